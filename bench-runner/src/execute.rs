@@ -52,6 +52,8 @@ pub async fn execute(order: Order<'_>, signals: Signals) -> Result<Exit, Failure
     let display = Display::new(order.loudness, schedule(order.plan).len(), order.plan.duration());
     let _metrics = serve_metrics(&order, &display).await?;
     let directory = open(&order)?;
+    let plan = directory.with_saved_rules(order.plan)?;
+    let order = Order { plan: &plan, ..order };
     if let Some(words) = disk::warning(order.plan, directory.path()) {
         terminal::note(&format!("warning: {words}\n"));
     }

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::failure::Failure;
+use crate::plan::Plan;
 
 /// Where runs go unless the user says otherwise; created when missing.
 pub const DEFAULT_OUT: &str = "runs";
@@ -111,13 +112,25 @@ impl RunDirectory {
         write_json(&self.path.join(name), value).map_err(Failure::from)
     }
 
+    /// `plan` under the rules that this run started with, so that its old and new trials are judged alike.
+    pub(crate) fn with_saved_rules(&self, plan: &Plan) -> anyhow::Result<Plan> {
+        let saved: Value = read_json(&self.path.join("plan.json"))?;
+        let mut plan = plan.clone();
+        plan.effective = saved["effective"].clone();
+        for (index, cell) in plan.cells.iter_mut().enumerate() {
+            cell.counted = Vec::deserialize(&saved["cells"][index]["counted"])
+                .with_context(|| format!("plan.json: invalid `counted` of {}", cell.head.id))?;
+        }
+        Ok(plan)
+    }
+
     /// Complains when `plan` is not the one that this run was begun with, naming the first difference.
     pub fn must_have_plan(&self, plan: &Value) -> Result<(), Failure> {
         let saved: Value = read_json(&self.path.join("plan.json")).map_err(Failure::usage)?;
-        match difference("", &saved, plan) {
+        match difference("", &inputs(saved), &inputs(plan.clone())) {
             None => Ok(()),
             Some(what) => Err(Failure::usage(anyhow!(
-                "cannot resume {}: its plan is another one: {what}\nstart a new run, or restore the scenario that it was begun with",
+                "cannot resume {}: the scenario differs from the saved plan: {what}\nstart a new run, or restore the scenario that it was begun with",
                 self.path.display()
             ))),
         }
@@ -219,6 +232,24 @@ fn take_name(parent: &Path, name: &str) -> io::Result<String> {
 fn timestamp() -> String {
     let now = std::time::SystemTime::now();
     humantime::format_rfc3339_seconds(now).to_string().replace(':', "-")
+}
+
+/// The parts of a plan that its scenario determines. Messages, estimates and the choice of checkers vary between releases.
+fn inputs(mut plan: Value) -> Value {
+    fn remove(value: &mut Value, pointer: &str, keys: &[&str]) {
+        if let Some(Value::Object(map)) = value.pointer_mut(pointer) {
+            map.retain(|key, _| !keys.contains(&key.as_str()));
+        }
+    }
+    remove(&mut plan, "", &["warnings"]);
+    remove(&mut plan, "/effective", &["lockbench"]);
+    for (list, cell) in [("cells", ""), ("controls", "/cell")] {
+        for entry in plan.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
+            remove(entry, cell, &["counted", "history_bytes"]);
+            remove(entry, &format!("{cell}/head"), &["reason"]);
+        }
+    }
+    plan
 }
 
 fn difference(path: &str, old: &Value, new: &Value) -> Option<String> {

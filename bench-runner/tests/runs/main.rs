@@ -23,6 +23,7 @@ mod postgres;
 mod quorum;
 mod quorum_faults;
 mod reliability;
+mod saved_runs;
 mod services;
 mod staging;
 mod supervisor;

@@ -16,12 +16,12 @@ const ENVIRONMENT: [&str; 9] = [
     "memory_kib",
     "open_files",
     "shared_cores",
-    "transport",
+    "transport.protocol",
     "servers",
 ];
 
-/// What a server says of itself and is another each time: how long it took to start, and whom an ensemble elected.
-const MOMENTARY: [&str; 2] = ["ready_ms", "role"];
+/// Server facts that are not compared: start-up time, the outcome of an election, and messages.
+const MOMENTARY: [&str; 3] = ["ready_ms", "role", "warnings"];
 
 /// Parts of the scenario that change nothing about what is measured.
 const INDIFFERENT: [&str; 5] = ["name", "gates", "keep", "prefix", "lockbench"];
@@ -34,7 +34,8 @@ const STRATEGIES: &str = "scenario.strategies.";
 pub fn differences(base: &RunResult, candidate: &RunResult) -> Vec<String> {
     let mut found: Vec<Difference> = Vec::new();
     for part in ENVIRONMENT {
-        let [one, other] = [base, candidate].map(|run| lasting(run.environment.get(part)));
+        let pointer = format!("/{}", part.replace('.', "/"));
+        let [one, other] = [base, candidate].map(|run| lasting(run.environment.pointer(&pointer)));
         differ(&format!("environment.{part}"), one.as_ref(), other.as_ref(), &mut found);
     }
     let scenario = |run: &RunResult| {

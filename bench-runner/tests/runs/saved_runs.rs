@@ -1,0 +1,112 @@
+//! Runs saved by a release (run directory format 1) open in this build.
+
+use std::fs;
+use std::process::Command;
+
+use serde_json::{Value, json};
+
+use crate::support::{Bench, json};
+
+const PAUSED: &str = "redis-lua.seckill.closed.naive.none.pause-client";
+
+/// A directory with `scenario.yaml` and two runs of it, `finished` and `interrupted`.
+fn released() -> Bench {
+    let bench = Bench::new("");
+    let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/run-format-1.tar.gz");
+    let mut tar = Command::new("tar");
+    assert!(tar.args(["xzf", archive, "-C"]).arg(bench.folder.path()).status().unwrap().success());
+    bench
+}
+
+fn output(bench: &Bench, arguments: &[&str], code: i32) -> String {
+    let ended = bench.command(arguments).ends();
+    assert_eq!(ended.code, Some(code), "{arguments:?}: {ended:?}");
+    ended.stdout
+}
+
+fn edit(bench: &Bench, file: &str, change: impl FnOnce(&mut Value)) {
+    let path = bench.folder.path().join(file);
+    let mut value = json(&path);
+    change(&mut value);
+    fs::write(path, value.to_string()).unwrap();
+}
+
+/// Asserts that every field of `old` is in `new`, with the same value.
+fn assert_kept(old: &Value, new: &Value, path: &str) {
+    match old {
+        Value::Object(fields) => {
+            for (name, value) in fields {
+                let kept = new.get(name).unwrap_or_else(|| panic!("{path}/{name} is missing"));
+                assert_kept(value, kept, &format!("{path}/{name}"));
+            }
+        }
+        Value::Array(items) => {
+            assert_eq!(items.len(), new.as_array().unwrap().len(), "{path}");
+            for (index, item) in items.iter().enumerate() {
+                assert_kept(item, &new[index], &format!("{path}/{index}"));
+            }
+        }
+        _ => assert_eq!(old, new, "{path}"),
+    }
+}
+
+#[test]
+fn reports_gates_and_histories_open() {
+    let bench = released();
+    for (run, gate) in [("finished", 0), ("interrupted", 4)] {
+        for format in ["text", "markdown", "csv", "junit", "openmetrics"] {
+            assert!(output(&bench, &["report", run, "--format", format], 0).contains("redis-lua"));
+        }
+        let report = output(&bench, &["report", run, "--format", "json"], 0);
+        let saved = json(&bench.folder.path().join(run).join("run.json"));
+        assert_kept(&saved, &serde_json::from_str(&report).unwrap(), run);
+        assert!(output(&bench, &["gate", run], gate).contains("violations == 0"));
+    }
+    let trace = output(&bench, &["history", "finished", PAUSED, "--violation", "1"], 0);
+    assert!(trace.contains("mutual-exclusion"), "{trace}");
+}
+
+#[test]
+fn judging_again_gives_the_same_results() {
+    let bench = released();
+    let cells = || json(&bench.folder.path().join("finished/run.json"))["cells"].clone();
+    let before = cells();
+    output(&bench, &["judge", "finished"], 0);
+    let after = cells();
+    for index in 0..6 {
+        for field in ["verdict", "damage", "throughput", "outcomes", "response_us", "recovery_us"] {
+            assert_kept(&before[index][field], &after[index][field], field);
+        }
+    }
+}
+
+#[test]
+fn resume_ignores_saved_messages() {
+    let bench = released();
+    edit(&bench, "interrupted/plan.json", |plan| {
+        plan["warnings"] = json!(["other wording"]);
+        plan["cells"][0]["head"]["reason"] = json!("other wording");
+    });
+    output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
+    let run = json(&bench.folder.path().join("interrupted/run.json"));
+    assert_eq!(run["partial"], false);
+    assert!(run["cells"].as_array().unwrap().iter().all(|cell| cell["trials"] == 2));
+    output(&bench, &["gate", "interrupted"], 0);
+    output(&bench, &["judge", "interrupted"], 0);
+}
+
+#[test]
+fn compare_ignores_saved_messages_but_not_data() {
+    let bench = released();
+    edit(&bench, "interrupted/run.json", |run| {
+        run["environment"]["transport"]["options"] = json!("other wording");
+        run["environment"]["servers"]["redis"]["warnings"] = json!(["other wording"]);
+    });
+    let compare = ["compare", "finished", "interrupted", "--format", "json"];
+    let comparison: Value = serde_json::from_str(&output(&bench, &compare, 1)).unwrap();
+    assert_eq!(comparison["differences"], json!([]));
+    edit(&bench, "interrupted/run.json", |run| {
+        run["environment"]["transport"]["protocol"] = json!("tls");
+    });
+    output(&bench, &compare, 2);
+}
