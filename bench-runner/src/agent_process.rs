@@ -157,6 +157,7 @@ impl AgentProcess {
                 cpu_per_second_us: done.cpu_per_second_us,
                 finished: alive.then(|| done.outcomes.values().sum()),
                 errors: if alive { done.errors } else { BTreeMap::new() },
+                request_errors: done.request_errors,
                 scripts_reloaded: done.scripts_reloaded,
                 wake_ups: alive.then_some(done.wake_ups),
                 session_timeout: self.progress.session_timeout,

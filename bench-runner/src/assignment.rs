@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use results::request_errors::RequestErrors;
 use results::session_timeout::SessionTimeout;
 use results::wake_ups::WakeUps;
 use serde::{Deserialize, Serialize};
@@ -141,6 +142,9 @@ pub struct Done {
     pub cpu_per_second_us: Option<Vec<u64>>,
     /// Errors of locks and registers by class.
     pub errors: BTreeMap<String, u64>,
+    /// Failed requests with their reasons, including background and per-node requests.
+    #[serde(default)]
+    pub request_errors: RequestErrors,
     /// Scripts loaded again.
     pub scripts_reloaded: u64,
     /// What woke callers before they were granted a lock.

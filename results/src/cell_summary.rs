@@ -10,7 +10,6 @@ use crate::cell::CellHead;
 use crate::cell_verdict;
 use crate::comparison::FIGURES;
 use crate::event::Outcome;
-use crate::figures::add_counts;
 use crate::injection::Injections;
 use crate::judgement::Judgement;
 use crate::latency::{LatencyKind, LatencySet, Tag};
@@ -25,6 +24,7 @@ use crate::saturation;
 use crate::session_timeout::SessionTimeout;
 use crate::steadiness;
 use crate::trial::SlowCommand;
+use crate::trial_costs::add_counts;
 use crate::trial_result::TrialFigures;
 use crate::verdict::ViolationKind;
 use crate::wake_ups::WakeUps;
@@ -120,7 +120,10 @@ fn measure(cell: &mut CellResult, figures: &[&TrialFigures]) {
     cell.series = figures.iter().map(|f| f.series.clone()).collect();
     for figures in figures {
         add_counts(&mut cell.errors, &figures.errors);
+        cell.request_errors.merge(&figures.request_errors);
     }
+    cell.failed_releases =
+        figures.iter().filter_map(|f| f.failed_releases).reduce(u64::saturating_add);
     cell.slowlog = slowlog(figures);
 }
 

@@ -93,7 +93,7 @@ pub enum EventKind {
     Finish = 13,
     /// A renewal went out (`Info`) or was answered. `arg`: the new valid-until, 0 if the client does not tell.
     Renew = 14,
-    /// The place in the lock's queue was acknowledged. `arg`: the place.
+    /// The place in the lock's queue was acknowledged (`Ok`) or lost (`Fail`). `arg`: the place, 0 if unknown.
     Enqueued = 15,
     /// A fault began; written by the controller. `arg`: index of the fault.
     FaultBegin = 16,
@@ -318,4 +318,10 @@ pub mod flags {
     pub const READER: u16 = 1 << 8;
     /// About a lock that the caller holds already and asks for once more.
     pub const AGAIN: u16 = 1 << 9;
+    /// Of a release: it succeeded, and the server replied that the caller still holds the lock.
+    pub const STILL_HELD: u16 = 1 << 10;
+    /// Derived, never recorded: a release of the operation failed or was not answered.
+    pub(crate) const RELEASE_FAILED: u16 = 1 << 14;
+    /// Derived, never recorded: the client signalled the loss of the lock.
+    pub(crate) const LOSS_SIGNALLED: u16 = 1 << 15;
 }

@@ -1,7 +1,5 @@
 //! What was measured in a trial: how fast, how fair, at what cost.
 
-use std::collections::BTreeMap;
-
 use crate::admission::admission;
 use crate::aftermath::Aftermath;
 use crate::aftershocks::aftershocks;
@@ -23,16 +21,13 @@ use crate::run::{HandOvers, PerOutcome};
 use crate::sale::{Crowd, Sale, sale};
 use crate::saturation;
 use crate::series::Series;
-use crate::trial::{ServerFacts, TrialFacts};
+use crate::trial::TrialFacts;
 use crate::trial_result::TrialFigures;
 use crate::verdict::Finding;
-use crate::wake_ups::WakeUps;
 use crate::window::{SECOND, Window};
 
 /// The longest window that is read, seconds: a month.
 const WINDOW_MAX: u64 = 31 * 24 * 3_600;
-/// The server whose costs are not the costs of the lock.
-const REGISTER_SERVER: &str = "witness";
 
 /// A trial whose facts make no sense.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -64,6 +59,7 @@ pub struct Figures<'a> {
     finished: u64,
     turned_away: u64,
     untold: u64,
+    failed_releases: u64,
     longest_wait: Option<Nanos>,
     shares: Shares,
     reads: Reads,
@@ -101,6 +97,7 @@ impl<'a> Figures<'a> {
             finished: 0,
             turned_away: 0,
             untold: 0,
+            failed_releases: 0,
             longest_wait: None,
             shares: Shares::default(),
             reads: Reads::default(),
@@ -148,6 +145,7 @@ impl<'a> Figures<'a> {
             return;
         }
         *self.outcomes.get_mut(operation.outcome) += 1;
+        self.failed_releases += u64::from(operation.only_release_failed());
         self.crowd.count(operation);
         self.reads.count(operation);
         self.wait(operation);
@@ -242,6 +240,7 @@ impl<'a> Figures<'a> {
             outside: self.outside,
             outcomes: self.outcomes,
             grants: self.grants,
+            failed_releases: Some(self.failed_releases),
             locks: Some(self.locks),
             locks_seen: Some(self.locks_seen),
             throughput: self.grants as f64 / self.window.seconds(),
@@ -334,47 +333,9 @@ impl<'a> Figures<'a> {
     }
 }
 
-impl TrialFigures {
-    fn add_costs(&mut self, facts: &TrialFacts) {
-        let of_lock = || facts.servers.iter().filter(|(name, _)| *name != REGISTER_SERVER);
-        // If one of several servers does not tell, the sum is not known.
-        let sum = |cost: fn(&ServerFacts) -> Option<u64>| {
-            let costs = of_lock().map(|(_, server)| cost(server));
-            costs.reduce(|sum, cost| Some(sum?.saturating_add(cost?))).flatten()
-        };
-        self.commands = sum(|server| server.commands);
-        self.bytes = sum(|server| server.bytes);
-        self.server_cpu_us = sum(|server| server.cpu_us);
-        self.syncs = sum(|server| server.syncs);
-        self.sync_us = sum(|server| server.sync_us);
-        self.watches = sum(|server| server.watches);
-        let agents = facts.agents.iter().map(|agent| agent.cpu_us);
-        self.agent_cpu_us = agents.reduce(|sum, cpu| Some(sum?.saturating_add(cpu?))).flatten();
-        for (name, server) in &facts.servers {
-            if let Some(slow) = server.slowlog.as_ref().filter(|slow| !slow.is_empty()) {
-                self.slowlog.insert(name.clone(), slow.clone());
-            }
-        }
-        self.wake_ups = WakeUps::sum(facts.agents.iter().map(|agent| agent.wake_ups));
-        self.session_timeout = facts.agents.iter().filter_map(|agent| agent.session_timeout).max();
-        for agent in &facts.agents {
-            add_counts(&mut self.errors, &agent.errors);
-            self.scripts_reloaded = self.scripts_reloaded.saturating_add(agent.scripts_reloaded);
-        }
-    }
-}
-
 fn channels_left(aftermath: &Aftermath) -> Vec<String> {
     let left = aftermath.leftovers.iter().flatten();
     left.filter_map(|left| left.as_channel().map(str::to_owned)).collect()
-}
-
-/// Adds `more` to `counts`, name by name.
-pub(crate) fn add_counts(counts: &mut BTreeMap<String, u64>, more: &BTreeMap<String, u64>) {
-    for (name, count) in more {
-        let sum = counts.entry(name.clone()).or_default();
-        *sum = sum.saturating_add(*count);
-    }
 }
 
 fn granted(operation: &Operation) -> bool {

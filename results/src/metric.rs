@@ -25,7 +25,7 @@ pub enum Metric {
     Latency(Latency, Percentile),
     /// Commands of the lock's server per grant.
     CostCommands,
-    /// Operations that ended with an error or unknown, as a share of all.
+    /// Operations that ended with an error or unknown, or whose release failed, as a share of all.
     ErrorShare,
 }
 
@@ -217,6 +217,7 @@ impl Metric {
             Self::ErrorShare => {
                 let outcomes = cell.outcomes?;
                 let bad = outcomes.error.saturating_add(outcomes.unknown);
+                let bad = bad.saturating_add(cell.failed_releases.unwrap_or(0));
                 (outcomes.total() > 0).then(|| bad as f64 / outcomes.total() as f64)
             }
         }

@@ -156,6 +156,7 @@ impl OpenOperation {
             EventKind::Check if answered => self.passed = event.at,
             EventKind::Check => operation.gave_up = true,
             EventKind::LostSignal if operation.told_of_loss == 0 => {
+                operation.flags |= flags::LOSS_SIGNALLED;
                 operation.told_of_loss = if event.arg == 0 { event.at } else { event.arg };
             }
             EventKind::ReleaseCall => operation.release_call = event.at,
@@ -163,6 +164,8 @@ impl OpenOperation {
                 operation.release_return = event.at;
                 if answered {
                     operation.release = Released::from_code(event.arg);
+                } else {
+                    operation.flags |= flags::RELEASE_FAILED;
                 }
             }
             EventKind::Finish => {
@@ -184,6 +187,9 @@ impl OpenOperation {
             EventKind::AcquireReturn => {
                 again.returned = event.at;
                 again.granted = event.outcome == StepOutcome::Ok;
+            }
+            EventKind::ReleaseReturn if event.outcome != StepOutcome::Ok => {
+                self.operation.flags |= flags::RELEASE_FAILED;
             }
             _ => {}
         }

@@ -79,6 +79,12 @@ impl Operation {
         self.flags & flags::OPTIONAL != 0 && matches!(self.acquired, StepOutcome::Fail)
     }
 
+    /// Whether its release failed although its outcome shows no failure.
+    pub(crate) const fn only_release_failed(&self) -> bool {
+        self.flags & flags::RELEASE_FAILED != 0
+            && matches!(self.outcome, Outcome::Granted | Outcome::Denied | Outcome::Refused)
+    }
+
     /// Whether its caller could do what it came for: who loses the lock under his work was granted it, and did not.
     pub(crate) const fn was_carried_out(&self) -> bool {
         !self.gave_up && self.flags & flags::STALE == 0

@@ -25,6 +25,7 @@ pub(crate) fn remarks(cell: &CellResult) -> Vec<String> {
         .chain(loss_notice(cell))
         .chain(fence_in_vain(cell))
         .chain(errors(cell))
+        .chain(cell.request_errors.lines())
         .collect()
 }
 

@@ -18,6 +18,7 @@ use crate::finding_summary::{FindingSummary, Place};
 use crate::injection::Injections;
 use crate::percentiles::{Percentile, Percentiles};
 use crate::rate::Rate;
+use crate::request_errors::RequestErrors;
 use crate::sale::Sale;
 use crate::session_timeout::SessionTimeout;
 use crate::stale_writes::StaleWrites;
@@ -203,6 +204,12 @@ pub struct CellResult {
     /// Errors of locks and registers by class, whole trials.
     #[serde(default)]
     pub errors: BTreeMap<String, u64>,
+    /// Failed requests with their reasons, including background and per-node requests.
+    #[serde(default)]
+    pub request_errors: RequestErrors,
+    /// Operations of the window whose release failed, and whose outcome is neither `error`, `unknown` nor `cancelled`.
+    #[serde(default)]
+    pub failed_releases: Option<u64>,
     /// What a reader of this cell should know.
     #[serde(default)]
     pub notes: Vec<String>,
@@ -264,6 +271,8 @@ impl CellResult {
             series: Vec::new(),
             slowlog: BTreeMap::new(),
             errors: BTreeMap::new(),
+            request_errors: RequestErrors::default(),
+            failed_releases: None,
             notes: Vec::new(),
         }
     }

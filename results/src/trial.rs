@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use crate::event::Nanos;
 use crate::host::HostFacts;
 use crate::injection::Injection;
+use crate::request_errors::RequestErrors;
 use crate::session_timeout::SessionTimeout;
 use crate::verdict::ViolationKind;
 use crate::wake_ups::WakeUps;
@@ -137,6 +138,9 @@ pub struct AgentFacts {
     pub finished: Option<u64>,
     /// Errors by class (`lost`, `refused`, `unreachable`, ...), whole trial.
     pub errors: BTreeMap<String, u64>,
+    /// Failed requests with their reasons, including background and per-node requests.
+    #[serde(default)]
+    pub request_errors: RequestErrors,
     /// Scripts loaded again because a server had forgotten them.
     pub scripts_reloaded: u64,
     /// What woke its callers before they were granted a lock, whole trial; `None` if it died.

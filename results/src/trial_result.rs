@@ -10,6 +10,7 @@ use crate::business::Business;
 use crate::cache::Cache;
 use crate::injection::Injections;
 use crate::percentiles::Percentiles;
+use crate::request_errors::RequestErrors;
 use crate::run::{HandOvers, PerOutcome, TimeSplit, TrialSeries};
 use crate::sale::Sale;
 use crate::session_timeout::SessionTimeout;
@@ -142,6 +143,12 @@ pub struct TrialFigures {
     pub slowlog: BTreeMap<String, Vec<SlowCommand>>,
     /// Errors of locks and registers by class.
     pub errors: BTreeMap<String, u64>,
+    /// Failed requests with their reasons, including background and per-node requests.
+    #[serde(default)]
+    pub request_errors: RequestErrors,
+    /// Operations of the window whose release failed, and whose outcome is neither `error`, `unknown` nor `cancelled`.
+    #[serde(default)]
+    pub failed_releases: Option<u64>,
     /// Scripts loaded again because a server had forgotten them.
     pub scripts_reloaded: u64,
     /// What woke callers before they were granted a lock, whole trial; `None` if an agent died.

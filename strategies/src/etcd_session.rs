@@ -14,6 +14,7 @@ use crate::clock::Moment;
 use crate::etcd_connection::answer;
 use crate::etcd_errors::explain;
 use crate::lock::{LockError, LossNotice};
+use crate::probe::{Probe, Request};
 
 /// How often the original looks whether a sign of life is due, or the session must be thought over; it waits as long
 /// after an error before it tries again.
@@ -28,6 +29,7 @@ pub(crate) struct EtcdSession {
     patience: Duration,
     loss: LossNotice,
     owed: Rc<Owed>,
+    probe: Rc<dyn Probe>,
     attendants: RefCell<JoinSet<()>>,
 }
 
@@ -44,8 +46,10 @@ impl EtcdSession {
     /// `patience`: how long an answer may take.
     pub(crate) async fn open(
         client: &Client,
-        (server, ttl): (&str, Duration),
+        server: &str,
+        ttl: Duration,
         patience: Duration,
+        probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {
         let mut leases = client.lease_client();
         let granting = async || leases.grant(whole_seconds(ttl), None).await;
@@ -58,11 +62,16 @@ impl EtcdSession {
             patience,
             loss: LossNotice::default(),
             owed: Rc::default(),
+            probe: Rc::clone(&probe),
             attendants: RefCell::default(),
         };
         let (loss, ttl, lease) = (session.loss.clone(), session.ttl, session.lease);
+        let server = server.to_owned();
         session.attendants.borrow_mut().spawn_local(async move {
-            keep_alive(leases, lease, ttl).await;
+            let report = |error: &Error| probe.failed(Request::Renewal, &explain(&server, error));
+            keep_alive(leases, lease, ttl, report).await;
+            let reason = "the session expired or was not confirmed within its TTL".to_owned();
+            probe.failed(Request::Renewal, &LockError::Lost { server, reason });
             loss.give();
         });
         Ok(session)
@@ -87,11 +96,15 @@ impl EtcdSession {
     pub(crate) fn delete_aside(&self, mut kv: KvClient, key: String) {
         let (owed, loss, patience) = (Rc::clone(&self.owed), self.loss.clone(), self.patience);
         owed.keys.borrow_mut().insert(key.clone());
+        let (server, probe) = (self.server.clone(), Rc::clone(&self.probe));
         let mut attendants = self.attendants.borrow_mut();
         while attendants.try_join_next().is_some() {}
         attendants.spawn_local(async move {
             let mut is_gone = async || {
-                matches!(timeout(patience, kv.delete(key.as_str(), None)).await, Ok(Ok(_)))
+                let deleting = async || kv.delete(key.as_str(), None).await;
+                let deleted = within(&server, patience, deleting).await;
+                Request::Cleanup.report(&*probe, &deleted);
+                deleted.is_ok()
             };
             while !is_gone().await && loss.given().is_none() {
                 sleep(TICK).await;
@@ -151,27 +164,29 @@ fn whole_seconds(ttl: Duration) -> i64 {
 }
 
 /// Gives signs of life, three in each `ttl`, until the server says that the lease is gone, or has said nothing for `ttl`.
-async fn keep_alive(mut leases: LeaseClient, lease: i64, ttl: Duration) {
+async fn keep_alive(mut leases: LeaseClient, lease: i64, ttl: Duration, report: impl Fn(&Error)) {
     let mut last_answer = Moment::now();
     let left = |last_answer| ttl.saturating_sub(Moment::now().since(last_answer));
     while !left(last_answer).is_zero() {
         match timeout(left(last_answer), leases.keep_alive(lease)).await {
             Ok(Ok(stream)) => {
                 last_answer = Moment::now();
-                if converse(stream, ttl, &mut last_answer).await == Ending::Gone {
-                    return;
+                match converse(stream, ttl, &mut last_answer).await {
+                    Ok(Ending::Gone) => return,
+                    Ok(Ending::Broken) => {}
+                    Err(error) => report(&error),
                 }
             }
             // The answer to the first sign of life was that there is no such lease.
             Ok(Err(Error::LeaseKeepAliveError(_))) => return,
-            Ok(Err(_)) | Err(_) => {}
+            Ok(Err(error)) => report(&error),
+            Err(_) => {}
         }
         sleep(TICK.min(left(last_answer))).await;
     }
 }
 
 /// Why nothing more is said over a stream.
-#[derive(PartialEq, Eq)]
 enum Ending {
     /// The lease is gone, or must be thought to be.
     Gone,
@@ -183,22 +198,22 @@ async fn converse(
     (mut keeper, mut answers): (LeaseKeeper, LeaseKeepAliveStream),
     ttl: Duration,
     last_answer: &mut Moment,
-) -> Ending {
+) -> Result<Ending, Error> {
     let mut ticks = tokio::time::interval(TICK);
     loop {
         tokio::select! {
-            answer = answers.message() => match answer {
-                Ok(Some(answer)) if answer.ttl() > 0 => *last_answer = Moment::now(),
-                Ok(Some(_)) => return Ending::Gone,
-                Ok(None) | Err(_) => return Ending::Broken,
+            answer = answers.message() => match answer? {
+                Some(answer) if answer.ttl() > 0 => *last_answer = Moment::now(),
+                Some(_) => return Ok(Ending::Gone),
+                None => return Ok(Ending::Broken),
             },
             _ = ticks.tick() => {
                 let silence = Moment::now().since(*last_answer);
                 if silence >= ttl {
-                    return Ending::Gone;
+                    return Ok(Ending::Gone);
                 }
-                if silence >= ttl / 3 && keeper.keep_alive().await.is_err() {
-                    return Ending::Broken;
+                if silence >= ttl / 3 {
+                    keeper.keep_alive().await?;
                 }
             }
         }

@@ -1,6 +1,6 @@
 //! One session with PostgreSQL: a connection of its own, and the locks that the server frees when it ends.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
 use tokio::task::JoinSet;
@@ -20,6 +20,8 @@ pub(crate) struct PostgresSession {
     loss: LossNotice,
     /// How long the server lets us wait for a lock, as it was told last.
     limit: Cell<Option<Duration>>,
+    /// Session-level locks that the caller holds, once per acquisition.
+    held: RefCell<Vec<i64>>,
     /// Locks held in the transaction that is open.
     in_transaction: Cell<u32>,
     _carrier: JoinSet<()>,
@@ -49,6 +51,7 @@ impl PostgresSession {
             client,
             loss,
             limit: Cell::new(None),
+            held: RefCell::default(),
             in_transaction: Cell::new(0),
             _carrier: carrier,
         })
@@ -61,6 +64,20 @@ impl PostgresSession {
 
     /// Takes lock `key` until it is given back; `false` if it was not free for `patience`.
     pub(crate) async fn take(&self, key: i64, patience: Duration) -> Result<bool, Error> {
+        let taken = self.request(key, patience).await;
+        // A timeout or cancel can fire just as the server grants the lock. The statement then fails, but a session-level
+        // lock survives that.
+        let aborted = taken.as_ref().is_err_and(|error| error.as_db_error().is_some());
+        if aborted && !self.held.borrow().contains(&key) {
+            self.give_back(key).await?;
+        }
+        if matches!(taken, Ok(true)) {
+            self.held.borrow_mut().push(key);
+        }
+        in_time(taken)
+    }
+
+    async fn request(&self, key: i64, patience: Duration) -> Result<bool, Error> {
         if patience.is_zero() {
             return Ok(self.client.query_one(&self.try_lock, &[&key]).await?.get(0));
         }
@@ -69,12 +86,17 @@ impl PostgresSession {
             self.client.batch_execute(&format!("SET {}", lock_timeout(patience))).await?;
             self.limit.set(Some(patience));
         }
-        in_time(self.client.query_one(&self.lock, &[&key]).await.map(|_| true))
+        self.client.query_one(&self.lock, &[&key]).await.map(|_| true)
     }
 
-    /// Gives lock `key` back; whether it was held.
+    /// Gives lock `key` back; whether it was held. A failure ends the session, which is the only other way to free it.
     pub(crate) async fn give_back(&self, key: i64) -> Result<bool, Error> {
-        Ok(self.client.query_one(&self.unlock, &[&key]).await?.get(0))
+        let index = self.held.borrow().iter().rposition(|held| *held == key);
+        if let Some(index) = index {
+            self.held.borrow_mut().remove(index);
+        }
+        let reply = self.client.query_one(&self.unlock, &[&key]).await;
+        Ok(reply.inspect_err(|_| self.loss.give())?.get(0))
     }
 
     /// Takes lock `key` until the transaction ends, which this begins if none is open.
@@ -99,7 +121,7 @@ impl PostgresSession {
         if taken.as_ref().is_ok_and(|taken| *taken) {
             self.in_transaction.set(self.in_transaction.get() + 1);
         } else {
-            self.client.batch_execute(undo).await?;
+            self.client.batch_execute(undo).await.inspect_err(|_| self.loss.give())?;
         }
         taken
     }

@@ -4,6 +4,8 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use crate::lock::LockError;
+
 /// A named place in the code of a strategy or a caller, where a crash or a pause shows what it is worth.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Point {
@@ -50,6 +52,42 @@ pub enum WakeUp {
     LeaseEnd,
 }
 
+/// A request whose failure is not returned to the caller.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Request {
+    /// A lease renewal or session keep-alive.
+    Renewal,
+    /// A request to one node of a quorum.
+    Node,
+    /// A request that was sent again.
+    Retried,
+    /// A rollback, or the removal of a queue entry or helper key.
+    Cleanup,
+    /// A reconnect or resubscription for release notifications.
+    Subscription,
+}
+
+impl Request {
+    /// The name used in reports.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Renewal => "renewal",
+            Self::Node => "node",
+            Self::Retried => "retried",
+            Self::Cleanup => "cleanup",
+            Self::Subscription => "subscription",
+        }
+    }
+
+    /// Reports the error in `result`, if any, to `probe`.
+    pub(crate) fn report<T>(self, probe: &dyn Probe, result: &Result<T, LockError>) {
+        if let Err(error) = result {
+            probe.failed(self, error);
+        }
+    }
+}
+
 /// What a caller has to wait for at a point; almost always nothing, which costs nothing.
 #[must_use = "a halt holds up nobody who does not await it"]
 pub struct Halt<'a>(Option<Pin<Box<dyn Future<Output = ()> + 'a>>>);
@@ -85,6 +123,15 @@ pub trait Probe {
 
     /// The waiter got this place in the lock's own queue.
     fn enqueued(&self, _place: u64) {}
+
+    /// The waiter lost its place in the queue and starts over.
+    fn dequeued(&self) {}
+
+    /// The server applied the current release and replied that the lock is still held.
+    fn still_held(&self) {}
+
+    /// A request failed, and no return value reports it.
+    fn failed(&self, _request: Request, _error: &LockError) {}
 
     /// A waiter was granted the lock after this had woken it. Nothing is told of grants without sleep.
     fn woken(&self, _by: WakeUp) {}

@@ -1,20 +1,29 @@
 //! The way to a connection of a Redis server that hears messages and does nothing else.
 
+use std::rc::Rc;
+
 use redis::aio::{PubSubSink, PubSubStream};
 use redis::{AsyncConnectionConfig, Client, RedisError};
 
 use crate::lock::LockError;
+use crate::probe::{Probe, Request};
 use crate::redis_errors::{Phase, Speaker};
 use crate::redis_link::Transport;
 use crate::redis_route::Route;
 use crate::strategy::RedisAddress;
 
 /// Opens connections for messages to one server.
-#[derive(Debug)]
 pub(crate) struct Messages {
     route: Route,
     transport: Transport,
     speaker: Speaker,
+    probe: Rc<dyn Probe>,
+}
+
+impl std::fmt::Debug for Messages {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.speaker.fmt(f)
+    }
 }
 
 impl Messages {
@@ -23,12 +32,16 @@ impl Messages {
     /// # Errors
     ///
     /// [`LockError::Unreachable`] when the URL is none.
-    pub(crate) fn new(address: &RedisAddress, transport: Transport) -> Result<Self, LockError> {
+    pub(crate) fn new(
+        address: &RedisAddress,
+        transport: Transport,
+        probe: Rc<dyn Probe>,
+    ) -> Result<Self, LockError> {
         let mut speaker = Speaker { server: address.to_string(), secrets: Vec::new() };
         let route = Route::of(address, transport.nodelay)
             .map_err(|error| speaker.explain(&error, Phase::Connecting))?;
         speaker.secrets.extend(route.login().password().map(str::to_owned));
-        Ok(Self { route, transport, speaker })
+        Ok(Self { route, transport, speaker, probe })
     }
 
     /// Connects: what subscribes, and what hears. Both end together.
@@ -44,6 +57,11 @@ impl Messages {
             Ok(Err(error)) => Err(self.speaker.explain(&error, Phase::Connecting)),
             Err(_) => Err(self.late("no connection for messages", limit)),
         }
+    }
+
+    /// Reports a failure in the background.
+    pub(crate) fn report(&self, error: &LockError) {
+        self.probe.failed(Request::Subscription, error);
     }
 
     /// The error for a subscription that failed: whatever became of it, no lock was taken by it.

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::Mutex;
 
 use crate::lock::LockError;
+use crate::probe::{Probe, Request};
 use crate::quorum::Answer;
 use crate::redis_link::{RedisLink, Transport};
 use crate::redis_script::Script;
@@ -39,7 +40,8 @@ pub(crate) struct Asking {
 
 /// The connections of one worker to all nodes.
 pub(crate) struct Nodes {
-    nodes: Vec<Node>,
+    all: Vec<Node>,
+    probe: Rc<dyn Probe>,
     asking: Asking,
 }
 
@@ -63,6 +65,7 @@ impl Nodes {
         asking: Asking,
         transport: Transport,
         scripts: &[Script],
+        probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {
         let links: Result<Vec<_>, _> =
             addresses.iter().map(|address| RedisLink::unopened(address, transport)).collect();
@@ -72,8 +75,11 @@ impl Nodes {
             let none = LockError::Unsupported("no address of its Redis nodes was given");
             return Err(greeted.into_iter().find_map(Result::err).unwrap_or(none));
         }
+        for greeting in &greeted {
+            Request::Node.report(&*probe, greeting);
+        }
         let node = |link| Node { link: Rc::new(link), connecting: Mutex::default() };
-        Ok(Self { nodes: links.into_iter().map(node).collect(), asking })
+        Ok(Self { all: links.into_iter().map(node).collect(), probe, asking })
     }
 
     /// Puts `question` to every node and waits for all answers, each for at most the time-out of a node. Whoever is too
@@ -86,17 +92,21 @@ impl Nodes {
         &self,
         question: impl AsyncFn(&RedisLink) -> Result<bool, LockError>,
     ) -> Vec<Answer> {
-        let asked = self.nodes.iter().map(|node| node.ask(self.asking.node_timeout, &question));
-        match self.asking.fan_out {
+        let asked = self.all.iter().map(|node| node.ask(self.asking.node_timeout, &question));
+        let answers = match self.asking.fan_out {
             FanOut::Parallel => together(asked).await,
             FanOut::Sequential => {
-                let mut answers = Vec::with_capacity(self.nodes.len());
+                let mut answers = Vec::with_capacity(self.all.len());
                 for answer in asked {
                     answers.push(answer.await);
                 }
                 answers
             }
+        };
+        for answer in &answers {
+            Request::Node.report(&*self.probe, answer);
         }
+        answers
     }
 }
 

@@ -95,7 +95,10 @@ impl Hub {
             connection = loop {
                 match self.subscribe().await {
                     Ok(connection) => break connection,
-                    Err(_) => tokio::time::sleep(RECONNECT).await,
+                    Err(error) => {
+                        self.messages.report(&error);
+                        tokio::time::sleep(RECONNECT).await;
+                    }
                 }
             };
         }

@@ -16,7 +16,7 @@ use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, LossNotice, Modes, Release,
 };
-use crate::probe::{Probe, WakeUp};
+use crate::probe::{Probe, Request, WakeUp};
 use crate::redis_line::{Line, compare_and_expire, extend, millis};
 use crate::redis_links::{LinkOptions, Links, WorkerLink};
 use crate::redis_messages::Messages;
@@ -72,7 +72,7 @@ impl RegistryInstance {
         options: LinkOptions,
         probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {
-        let messages = Messages::new(address, options.transport)?;
+        let messages = Messages::new(address, options.transport, Rc::clone(&probe))?;
         let registry = Registry {
             id: Uuid::new_v4().to_string().into(),
             name: registry_key.to_owned(),
@@ -232,7 +232,9 @@ impl RegistryClient {
                 let borrowed = way.borrow(&*registry.probe).await;
                 let line = Line { link: &borrowed, probe: &*registry.probe };
                 // A failure is for the next time to make good.
-                if let Ok(renewed) = registry.renew(&line, &ours, &milliseconds).await {
+                let renewal = registry.renew(&line, &ours, &milliseconds).await;
+                Request::Renewal.report(&*registry.probe, &renewal);
+                if let Ok(renewed) = renewal {
                     registry.probe.renewed(renewed);
                     if !renewed {
                         return ours.loss_notice().give();

@@ -124,7 +124,14 @@ impl LockInstance for RedlockInstance {
         let scripts = [compare_and_delete.clone(), prolong.clone()];
         let (asking, transport) = (self.options.asking(), self.options.transport());
         Ok(Box::new(RedlockClient {
-            nodes: Nodes::open(&self.addresses, asking, transport, &scripts).await?,
+            nodes: Nodes::open(
+                &self.addresses,
+                asking,
+                transport,
+                &scripts,
+                Rc::clone(&self.probe),
+            )
+            .await?,
             options: self.options.clone(),
             recipe: self.recipe,
             compare_and_delete,

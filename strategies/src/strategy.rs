@@ -313,6 +313,11 @@ pub trait Strategy {
         None
     }
 
+    /// Whether the loss of any one of its servers makes the lock unavailable, although it has several.
+    fn needs_every_server(&self) -> bool {
+        false
+    }
+
     /// Whether a grant of a fixed lease ends by itself when nobody gives it back.
     fn lapses(&self) -> bool {
         true

@@ -67,7 +67,8 @@ impl<R: Recipe> Strategy for ZooKeeperStrategy<R> {
         probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
         let address = setup.endpoints.service(BackendKind::ZooKeeper)?;
-        let sessions = ZooKeeperSessions::open(address, self.session, setup.seed).await?;
+        let sessions =
+            ZooKeeperSessions::open(address, self.session, setup.seed, Rc::clone(&probe)).await?;
         Ok(Box::new(Instance { recipe: self.recipe.clone(), sessions: Rc::new(sessions), probe }))
     }
 
@@ -207,6 +208,9 @@ impl<R: Recipe> LockClient for Caller<R> {
         }
         let (parent, began, placed) = (path_of(&request.key), Moment::now(), Cell::new(false));
         for losses in 0.. {
+            if placed.take() {
+                self.probe.dequeued();
+            }
             let session = self.sessions.current().await?;
             let turn = Turn {
                 session: &session,
@@ -229,6 +233,7 @@ impl<R: Recipe> LockClient for Caller<R> {
                 Ok(Outcome::Denied | Outcome::Displaced) => break,
                 // All that was asked for went with the session; the next one begins at the end of the queue.
                 Err(error) if is_session_over(&error) && may_begin_again => {
+                    session.retried(&error);
                     session.pause(losses).await;
                 }
                 Err(error) => return Err(session.explain(&error)),

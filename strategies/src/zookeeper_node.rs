@@ -129,6 +129,7 @@ async fn create(
                 parents_made = true;
             }
             Err(error) if is_connection_loss(&error) && losses < session.retries() => {
+                session.retried(&error);
                 session.pause(losses).await;
                 losses += 1;
                 if let Some(node) = find(session, parent, name).await? {

@@ -12,6 +12,7 @@ use tokio::task::JoinSet;
 use zookeeper_client::{Client, Error, SessionState, StateWatcher};
 
 use crate::lock::{LockError, LossNotice};
+use crate::probe::{Probe, Request};
 use crate::strategy::ServerAddress;
 use crate::zookeeper_connection::connect;
 use crate::zookeeper_errors::{explain, is_connection_loss, is_session_over};
@@ -27,6 +28,7 @@ pub(crate) struct ZooKeeperSession {
     chores: UnboundedSender<Chore>,
     dice: RefCell<Xoshiro256PlusPlus>,
     attendants: JoinSet<()>,
+    probe: Rc<dyn Probe>,
 }
 
 /// A deletion that is tried until it succeeds or the session, and the node with it, is gone.
@@ -53,6 +55,7 @@ impl ZooKeeperSession {
         address: &ServerAddress,
         options: SessionOptions,
         seed: u64,
+        probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {
         let server = address.to_string();
         let timeout = options.session_timeout.0;
@@ -71,11 +74,16 @@ impl ZooKeeperSession {
         let mut attendants = JoinSet::new();
         let grace = client.session_timeout() * options.expiration_percent / 100;
         let grace = (options.loss_policy == LossPolicy::Lost).then_some(grace);
-        attendants.spawn_local(watch_over(client.state_watcher(), bell.clone(), grace));
-        attendants.spawn_local(carry_out(to_do, client.clone(), options.retry_base.0));
+        let reporter = |request| {
+            let (probe, server) = (Rc::clone(&probe), server.clone());
+            move |error: &Error| probe.failed(request, &explain(&server, error))
+        };
+        let (renewal, cleanup) = (reporter(Request::Renewal), reporter(Request::Cleanup));
+        attendants.spawn_local(watch_over(client.state_watcher(), bell.clone(), grace, renewal));
+        attendants.spawn_local(carry_out(to_do, client.clone(), options.retry_base.0, cleanup));
         let dice = RefCell::new(Xoshiro256PlusPlus::seed_from_u64(seed));
         let own_address = own_address(address.servers()).await.unwrap_or_default();
-        Ok(Self { client, server, own_address, options, bell, chores, dice, attendants })
+        Ok(Self { client, server, own_address, options, bell, chores, dice, attendants, probe })
     }
 
     /// The client of its library, for the request that [`ZooKeeperSession::once`] waits for.
@@ -117,6 +125,7 @@ impl ZooKeeperSession {
         loop {
             match self.once(request(&self.client)).await {
                 Err(error) if is_connection_loss(&error) && tries < self.options.retries => {
+                    self.retried(&error);
                     self.pause(tries).await;
                     tries += 1;
                 }
@@ -132,6 +141,11 @@ impl ZooKeeperSession {
     ) -> Result<T, Error> {
         let answer = tokio::time::timeout(self.options.connection_timeout.0, request).await;
         answer.unwrap_or(Err(Error::Timeout))
+    }
+
+    /// Reports an error after which the request is sent again.
+    pub(crate) fn retried(&self, error: &Error) {
+        self.probe.failed(Request::Retried, &self.explain(error));
     }
 
     /// The pause after try `tries` (from 0) on which the connection broke.
@@ -230,9 +244,17 @@ impl Bell {
 }
 
 /// Rings when the connection breaks; with a `grace`, only when it did not come back within it.
-async fn watch_over(mut states: StateWatcher, bell: Bell, grace: Option<Duration>) {
+async fn watch_over(
+    mut states: StateWatcher,
+    bell: Bell,
+    grace: Option<Duration>,
+    report: impl Fn(&Error),
+) {
     loop {
         let mut state = states.changed().await;
+        if state == SessionState::Disconnected {
+            report(&Error::ConnectionLoss);
+        }
         if state == SessionState::Disconnected
             && let Some(grace) = grace
             && let Ok(next) = tokio::time::timeout(grace, states.changed()).await
@@ -242,16 +264,29 @@ async fn watch_over(mut states: StateWatcher, bell: Bell, grace: Option<Duration
         match state {
             SessionState::SyncConnected | SessionState::ConnectedReadOnly => {}
             SessionState::Disconnected => bell.ring(),
+            SessionState::Expired => {
+                report(&Error::SessionExpired);
+                return bell.ring();
+            }
             _ => return bell.ring(),
         }
     }
 }
 
-async fn carry_out(mut chores: UnboundedReceiver<Chore>, client: Client, pause: Duration) {
+async fn carry_out(
+    mut chores: UnboundedReceiver<Chore>,
+    client: Client,
+    pause: Duration,
+    report: impl Fn(&Error),
+) {
     while let Some(chore) = chores.recv().await {
         while let Err(error) = chore.attempt(&client).await
-            && is_connection_loss(&error)
+            && error != Error::NoNode
         {
+            report(&error);
+            if !is_connection_loss(&error) {
+                break;
+            }
             tokio::time::sleep(pause).await;
         }
     }

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use tokio::sync::Mutex;
 
 use crate::lock::LockError;
+use crate::probe::Probe;
 use crate::strategy::ServerAddress;
 use crate::zookeeper_options::SessionOptions;
 use crate::zookeeper_session::ZooKeeperSession;
@@ -15,6 +16,7 @@ pub(crate) struct ZooKeeperSessions {
     address: ServerAddress,
     options: SessionOptions,
     seed: u64,
+    probe: Rc<dyn Probe>,
     current: RefCell<Rc<ZooKeeperSession>>,
     opening: Mutex<()>,
 }
@@ -25,12 +27,14 @@ impl ZooKeeperSessions {
         address: &ServerAddress,
         options: SessionOptions,
         seed: u64,
+        probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {
-        let first = ZooKeeperSession::open(address, options, seed).await?;
+        let first = ZooKeeperSession::open(address, options, seed, Rc::clone(&probe)).await?;
         Ok(Self {
             address: address.clone(),
             options,
             seed,
+            probe,
             current: RefCell::new(Rc::new(first)),
             opening: Mutex::new(()),
         })
@@ -45,7 +49,9 @@ impl ZooKeeperSessions {
         if let Some(session) = self.lasting() {
             return Ok(session);
         }
-        let next = ZooKeeperSession::open(&self.address, self.options, self.seed).await?;
+        let next =
+            ZooKeeperSession::open(&self.address, self.options, self.seed, Rc::clone(&self.probe))
+                .await?;
         let next = Rc::new(next);
         self.current.replace(Rc::clone(&next));
         Ok(next)

@@ -16,7 +16,7 @@ use strategies::catalog::STRATEGIES;
 use strategies::lock::{Acquisition, Certainty, LeasePolicy, Release};
 use strategies::mutants::MUTANTS;
 use strategies::probe::Silent;
-use strategies::strategy::{Endpoints, Entry, Role};
+use strategies::strategy::{BackendKind, Endpoints, Entry, Role};
 use support::{DEADLINE, World, block_on, granted, is_denied, open, request, until};
 
 /// Locks that people may choose in order to see them fail: whoever holds one for a while, or wants one that is held, breaks it.
@@ -363,5 +363,32 @@ fn mutants_stand_apart_and_name_what_shows_them() {
         assert!(strategies::catalog::find(name).is_none(), "{name} can be chosen by accident");
         assert!(strategies::roster::find(name).is_some(), "{name}");
         assert!(!mutant.shows.is_empty() && (mutant.entry.build)(&Value::Null).is_ok(), "{name}");
+    }
+}
+
+#[tokio::test(flavor = "local")]
+async fn an_acquire_that_times_out_as_the_lock_is_released_holds_nothing() {
+    let world = World::new();
+    for entry in locks() {
+        let (mut holder, mut waiter) = (world.client(entry).await, world.client(entry).await);
+        // The release sweeps across the deadline. A timeout inside the server has the narrowest window.
+        let rounds = if entry.needs.contains(&BackendKind::Postgres) { 600 } else { 20 };
+        for round in 0..rounds {
+            let answer = holder.acquire(&request("race", 10_000, 60_000)).await;
+            assert!(!is_denied(&answer), "{}: still held in round {round}", entry.name);
+            let release = async {
+                let due = Instant::now() + Duration::from_micros(2_500 + round * 1_500 / rounds);
+                while Instant::now() < due {
+                    tokio::task::yield_now().await;
+                }
+                holder.release(granted(answer)).await.unwrap();
+            };
+            let wanted = request("race", 3, 60_000);
+            let (raced, ()) = tokio::join!(waiter.acquire(&wanted), release);
+            if let Acquisition::Granted(lease) = raced.unwrap() {
+                waiter.release(lease).await.unwrap();
+            }
+        }
+        nothing_is_left(&world, entry, &["race"]).await;
     }
 }

@@ -11,8 +11,9 @@ use std::time::Duration;
 
 use cable::{Cable, Cut};
 use nix::sys::signal::Signal;
-use serde_json::Value;
+use serde_json::{Value, json};
 use strategies::lock::{AcquireRequest, LockClient, Mode, Release};
+use strategies::probe::Request;
 use strategies::strategy::{Endpoints, RedisAddress};
 use support::redisson::{Heard, renewed};
 use support::{World, entry, granted, is_denied, open, request, until};
@@ -130,5 +131,86 @@ async fn a_master_that_refuses_stops_no_renewal_in_the_slots_after_its_own() {
     for lease in leases.drain(1..) {
         assert!(!lease.lost(), "{lease:?}");
         assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
+    }
+}
+
+#[tokio::test(flavor = "local")]
+async fn a_release_is_retried_while_its_slot_migrates() {
+    let (cluster, heard) = (ClusteredRedis::start(), Rc::new(Heard::default()));
+    let mut client = client("redisson-lock", cluster.url(), &heard).await;
+    let lease = granted(client.acquire(&request("moving", 0, 60_000)).await);
+    cluster.begin_to_move("moving");
+    let finish = async {
+        until("TRYAGAIN", || heard.failed_with(Request::Retried, "TRYAGAIN") > 0).await;
+        cluster.end_to_move("moving");
+    };
+    let (released, ()) = tokio::join!(client.release(lease), finish);
+    assert_eq!(released.unwrap(), Release::Removed);
+    assert!(!cluster.second.exists("moving"));
+}
+
+#[tokio::test(flavor = "local")]
+async fn only_retryable_replies_are_retried_and_only_as_often_as_configured() {
+    let options = json!({ "retry-attempts": 2, "retry-delay": { "from": "1ms", "to": "2ms" } });
+    let closed = test_servers::free_port().to_string();
+    for (setup, code, retries) in [
+        (&["REPLICAOF", "127.0.0.1", &closed][..], "READONLY", 2),
+        (&["CONFIG", "SET", "min-replicas-to-write", "1"], "NOREPLICAS", 2),
+        (&["CONFIG", "SET", "maxmemory", "1"], "OOM", 0),
+    ] {
+        let (world, heard) = (World::new(), Rc::new(Heard::default()));
+        let mut client = world.client_with(entry("redisson-lock"), &options, heard.clone()).await;
+        world.server.ask::<()>(setup);
+        let error = client.acquire(&request("rejected", 0, 60_000)).await.unwrap_err();
+        assert!(error.to_string().contains(code), "{error}");
+        assert_eq!(heard.failed_with(Request::Retried, code), retries, "{code}");
+    }
+}
+
+#[tokio::test(flavor = "local")]
+async fn behind_a_sharding_proxy_locks_are_renewed_slot_by_slot() {
+    // To a standalone client, a node that owns every slot behaves like such a proxy.
+    let (cluster, heard) = (ClusteredRedis::start(), Rc::new(Heard::default()));
+    let mut client = client("redisson-lock", cluster.first.url(), &heard).await;
+    let one = granted(client.acquire(&renewed("one", 0, 2_000)).await);
+    let two = granted(client.acquire(&renewed("two", 0, 2_000)).await);
+    until("both outlived their lease", || heard.renewed.get() >= 8).await;
+    assert_eq!(heard.failed_with(Request::Renewal, "CROSSSLOT"), 1);
+    for lease in [one, two] {
+        assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
+    }
+}
+
+#[tokio::test(flavor = "local")]
+async fn rejected_renewals_are_reported() {
+    for name in ["redisson-lock", "redis-pubsub-lock"] {
+        let (world, heard) = (World::new(), Rc::new(Heard::default()));
+        let mut client = client(name, world.server.url(), &heard).await;
+        let _lease = granted(client.acquire(&renewed("rejected", 0, 1_500)).await);
+        world.server.ask::<()>(&["ACL", "SETUSER", "default", "resetkeys"]);
+        until(name, || heard.failed_with(Request::Renewal, "NOPERM") > 0).await;
+    }
+}
+
+#[tokio::test(flavor = "local")]
+async fn a_release_reports_a_leftover_hold() {
+    let world = World::new();
+    for kind in [
+        "lock",
+        "fair-lock",
+        "fenced-lock",
+        "spin-lock",
+        "read-write-lock",
+        "multi-lock",
+        "red-lock",
+    ] {
+        let (name, heard) = (format!("redisson-{kind}"), Rc::new(Heard::default()));
+        let mut client = world.client_with(entry(&name), &Value::Null, heard.clone()).await;
+        let leftover = granted(client.acquire(&request(kind, 0, 60_000)).await);
+        let reentry = granted(client.acquire(&request(kind, 0, 60_000)).await);
+        for lease in [reentry, leftover] {
+            client.release(lease).await.unwrap();
+            assert_eq!(heard.still_held.get(), 1, "{name}");
+        }
     }
 }

@@ -7,13 +7,14 @@ use std::time::Duration;
 use results::event::{Event, EventKind, StepOutcome};
 use results::wake_ups::WakeUps;
 use strategies::clock::Moment;
-use strategies::probe::{Halt, Point, Probe, WakeUp};
+use strategies::lock::LockError;
+use strategies::probe::{Halt, Point, Probe, Request, WakeUp};
 
 use crate::recorder::Recorder;
 use crate::trap::Trap;
 
 /// A probe that records. What is told outside any operation (by a watchdog's own task) has no operation to be
-/// recorded for and is passed over.
+/// recorded for and is passed over, except that failures are counted.
 #[derive(Debug)]
 pub struct Listener {
     recorder: Rc<Recorder>,
@@ -48,6 +49,18 @@ impl Probe for Listener {
 
     fn enqueued(&self, place: u64) {
         self.record(EventKind::Enqueued, StepOutcome::Ok, place);
+    }
+
+    fn dequeued(&self) {
+        self.record(EventKind::Enqueued, StepOutcome::Fail, 0);
+    }
+
+    fn still_held(&self) {
+        self.recorder.still_held.set(true);
+    }
+
+    fn failed(&self, request: Request, error: &LockError) {
+        self.recorder.request_failed(request.name(), error);
     }
 
     fn woken(&self, by: WakeUp) {

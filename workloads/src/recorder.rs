@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use results::event::{Event, EventKind, OpId, Outcome, StepOutcome};
 use results::history_writer::HistoryWriter;
+use results::request_errors::RequestErrors;
 use results::wake_ups::WakeUps;
 use strategies::clock::Moment;
 
@@ -72,6 +73,8 @@ pub struct Tally {
     pub outcomes: [u64; Outcome::ALL.len()],
     /// Errors of locks and registers by class; those of the register begin with `register-`.
     pub errors: BTreeMap<&'static str, u64>,
+    /// Failed requests with their reasons, including background and per-node requests.
+    pub request_errors: RequestErrors,
     /// Scripts that had to be loaded again, of locks and registers.
     pub scripts_reloaded: u64,
     /// What woke callers before they were granted a lock.
@@ -93,6 +96,8 @@ pub struct Recorder {
     current: Cell<Option<(OpId, u32)>>,
     /// What time it is, if it was read since the code that runs right now last waited for something.
     latest: Cell<Option<Moment>>,
+    /// Set by the strategy just before a release returns, and taken by the session right after.
+    pub(crate) still_held: Cell<bool>,
 }
 
 impl std::fmt::Debug for Recorder {
@@ -110,6 +115,7 @@ impl Recorder {
             gauge: Arc::default(),
             current: Cell::new(None),
             latest: Cell::new(None),
+            still_held: Cell::new(false),
         }
     }
 
@@ -138,6 +144,11 @@ impl Recorder {
     /// Counts an error by its class.
     pub fn error(&self, class: &'static str) {
         *self.tally.borrow_mut().errors.entry(class).or_default() += 1;
+    }
+
+    /// Counts a failed request with its reason.
+    pub fn request_failed(&self, request: &str, reason: &dyn std::fmt::Display) {
+        self.tally.borrow_mut().request_errors.add(request, &reason.to_string(), 1);
     }
 
     /// Counts a script that had to be loaded again.

@@ -166,7 +166,7 @@ impl Session {
                 Err(Outcome::Denied)
             }
             Err(error) => {
-                let failed = self.lock_failed(&error);
+                let failed = self.lock_failed("acquire", &error);
                 self.record(&held, EventKind::AcquireReturn, failed, (0, 0));
                 Err(ending(error.certainty()))
             }
@@ -269,10 +269,15 @@ impl Session {
         match released {
             Ok(release) => {
                 let code = report(release) as u64;
-                self.record(held, EventKind::ReleaseReturn, StepOutcome::Ok, (code, 0));
+                // Other readers, or the caller's outer hold, remain by design.
+                let leftover = self.around.recorder.still_held.take()
+                    && held.marks & (flags::SHARED | flags::AGAIN) == 0;
+                let marks = if leftover { flags::STILL_HELD } else { 0 };
+                let step = (EventKind::ReleaseReturn, StepOutcome::Ok, marks);
+                self.record_at(Moment::now(), held, step, (code, 0));
             }
             Err(error) => {
-                let failed = self.lock_failed(&error);
+                let failed = self.lock_failed("release", &error);
                 self.record(held, EventKind::ReleaseReturn, failed, (0, 0));
             }
         }
@@ -309,7 +314,8 @@ impl Session {
         }
     }
 
-    fn lock_failed(&self, error: &LockError) -> StepOutcome {
+    fn lock_failed(&self, request: &str, error: &LockError) -> StepOutcome {
+        self.around.recorder.request_failed(request, error);
         self.around.recorder.error(error.class());
         outcome(error.certainty())
     }

@@ -162,6 +162,7 @@ impl Instance {
         // The lock's own leases end what a hung connection leaves behind.
         if let Ok(Err(error)) = tokio::time::timeout(CLOSE, lock.close()).await {
             recorder.error(error.class());
+            recorder.request_failed("close", &error);
         }
         let recording_stopped = recorder.finish();
         Ok(Ended { history, tally: recorder.tally(), recording_stopped, scheduled })

@@ -144,9 +144,9 @@ struct Shared {
 
 impl Shared {
     async fn open_session(&self) -> Result<Rc<EtcdSession>, LockError> {
-        let wanted = (self.server.as_str(), self.options.session_ttl.0);
+        let (ttl, probe) = (self.options.session_ttl.0, Rc::clone(&self.probe));
         let patience = self.options.response_timeout.0;
-        EtcdSession::open(&self.client, wanted, patience).await.map(Rc::new)
+        EtcdSession::open(&self.client, &self.server, ttl, patience, probe).await.map(Rc::new)
     }
 
     async fn ask<T>(

@@ -60,7 +60,8 @@ holder ends. It lives in the memory of the server and is never written to disk; 
 
 **On the wire.** Every caller has a connection of its own. The number is the name of the lock, hashed to 64 bits (FNV-1a). With `level: session`, acquire:
 `SELECT pg_advisory_lock(number)`, and `pg_try_advisory_lock` without patience; release: `SELECT pg_advisory_unlock(number)`; 1 round trip each,
-prepared when the connection was opened. How long a caller waits is `lock_timeout`, set when it changes. With `level: transaction`, acquire: `BEGIN; SET LOCAL lock_timeout = n; SELECT pg_advisory_xact_lock(number)` in one message;
+prepared when the connection was opened. How long a caller waits is `lock_timeout`, set when it changes.
+A timeout can coincide with the grant, so `pg_advisory_unlock` follows every timeout (the server logs a warning if nothing was held). With `level: transaction`, acquire: `BEGIN; SET LOCAL lock_timeout = n; SELECT pg_advisory_xact_lock(number)` in one message;
 release: `COMMIT`.
 
 **Follows.** The functions of PostgreSQL, called as its manual describes them. Tests lock the same numbers by hand and are kept out.
@@ -215,7 +216,7 @@ impl Caller {
             return Err(LockError::Lost { server, reason });
         };
         let answer = answer.map_err(|error| self.shared.explain(&error));
-        if !matches!(answer, Err(LockError::Lost { .. })) {
+        if !matches!(answer, Err(LockError::Lost { .. })) && session.loss().given().is_none() {
             self.session = Some(session);
         }
         answer

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::clock::Moment;
 use crate::lock::{Certainty, Extension, Lease, LockError, Release};
 use crate::options;
+use crate::probe::Request;
 use crate::redis_line::{Line, compare_and_delete, compare_and_expire, extend, millis};
 use crate::redis_links::Connections;
 use crate::redis_polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
@@ -178,6 +179,7 @@ impl Wire for Waited {
             return Ok(Some(lease));
         }
         let given_back = line.run(&self.compare_and_delete, &lease, &[]).await;
+        Request::Cleanup.report(line.probe, &given_back);
         let certainty = if given_back.is_ok() { Certainty::NotApplied } else { Certainty::Unknown };
         Err(self.unconfirmed(replicas, certainty))
     }

@@ -242,6 +242,8 @@ fn timeouts(key: &str) -> String {
 }
 
 impl Wire for FairLock {
+    const QUEUED: bool = true;
+
     fn waiting(&self, key: &str, owner: &str) -> Waiting {
         Waiting::Message(format!("{}:{owner}", names::channel(key)))
     }

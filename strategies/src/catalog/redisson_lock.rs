@@ -50,8 +50,10 @@ after the release gets the lock.
 
 **With replicas** (`backend: redis-replicated` or `redis-cluster`). Each script is followed by a `WAIT` for all replicas in the same flush, for at most `slaves-sync-timeout`;
 one of them is enough. If none has it, the lock is given back and asked for again, up to `retry-attempts` times with `retry-delay` in between. A master that
-is known to have no replicas is not waited for: so a failover loses what was granted after the last one had gone. In a Cluster a release
-is refused with `TRYAGAIN` while the slot of its lock moves.
+is known to have no replicas is not waited for: so a failover loses what was granted after the last one had gone.
+
+**Retries.** A command that is rejected with `TRYAGAIN`, `LOADING`, `CLUSTERDOWN`, `MASTERDOWN`, `READONLY`, `BUSY` or `NOREPLICAS` is sent again after
+`retry-delay`, up to `retry-attempts` times, even past the acquire timeout.
 
 **Follows.** Redisson 4.8.0 (`RedissonLock`) with one server, held against it command by command: see
 [fidelity](fidelity.md). A renewed lease has one length for all locks of an instance, as the original's `lockWatchdogTimeout`.
@@ -63,6 +65,8 @@ is refused with `TRYAGAIN` while the slot of its lock moves.
 - What takes a lock or gives it back is not sent again because its answer is late. With replicas the original does that, and one try may count as two holds.
 - Where a worker stops waiting for an answer, the original may renew a lock that nobody knows of; here it ends with its lease.
 - A renewal that fails stops none of the others (one that is not answered delays them), and a key that is no lock any more counts as a lock that is gone; the original leaves out the rest of its tick.
+- Behind a sharding proxy, both renew slot by slot. Redisson detects the proxy at start-up by reading the keys `test1` and `test2`. This client touches
+  no key outside the run: it switches at the first `CROSSSLOT` reply and repeats that renewal at once.
 - There is one timer for renewals. The original starts another whenever an instance holds a lock again after none, and each renews all: after 200 such turns
   it was seen to renew 200 times as often.
 - In a Cluster the message of a release passes over all nodes, as with `shardedSubscriptionMode: OFF`; the original finds out by itself whether it can keep it to

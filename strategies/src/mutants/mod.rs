@@ -8,6 +8,7 @@ mod careless;
 mod crowded;
 mod fenced;
 mod forgetful;
+mod misreporting;
 mod panics;
 mod quorums;
 mod sketches;
@@ -32,6 +33,10 @@ pub static MUTANTS: &[&Mutant] = &[
     &forgetful::NO_TTL,
     &forgetful::LEASE_TOO_LONG,
     &sleepy::SLEEPY_WAITER,
+    &misreporting::TIMEOUT_KEEPS_LOCK,
+    &misreporting::RELEASE_ALWAYS_SUCCEEDS,
+    &misreporting::QUEUE_IGNORED,
+    &misreporting::SILENT_EXPIRY,
     &panics::PANICS,
     &sketches::NEVER_TELLS_ITS_VALUE,
     &sketches::RELEASES_ANYWAY,

@@ -1,9 +1,11 @@
 //! One call of a Redisson client: a script by its hash, loaded on first use.
 
+use std::cell::Cell;
 use std::time::Duration;
 
 use redis::FromRedisValue;
 
+use super::options::RedissonOptions;
 use super::replicas;
 use crate::lock::LockError;
 use crate::probe::Probe;
@@ -17,9 +19,24 @@ pub(crate) struct Call<'a> {
     pub(crate) probe: &'a dyn Probe,
     /// How long replicas may take, where there are any.
     pub(crate) sync_timeout: Duration,
+    /// Set when a release replied that the lock is still held.
+    pub(crate) still_held: Cell<bool>,
 }
 
-impl Call<'_> {
+impl<'a> Call<'a> {
+    pub(crate) fn new(
+        link: &'a RedisLink,
+        probe: &'a dyn Probe,
+        options: &RedissonOptions,
+    ) -> Self {
+        Self {
+            link,
+            probe,
+            sync_timeout: options.slaves_sync_timeout.0,
+            still_held: Cell::new(false),
+        }
+    }
+
     /// Runs a script by its hash, one round trip; three when the server does not know it (any more): it is loaded, and
     /// run by its hash again. Where the master has replicas it waits for them.
     pub(crate) async fn run<T: FromRedisValue>(

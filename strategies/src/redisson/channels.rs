@@ -221,7 +221,9 @@ impl Hub {
             && let Some(mut sink) = self.sink.borrow().clone()
         {
             // Where it fails the connection is gone, and all its subscriptions with it.
-            let _ = sink.unsubscribe(&*channel.name).await;
+            if let Err(error) = sink.unsubscribe(&*channel.name).await {
+                self.messages.report(&self.messages.failed(&error));
+            }
         }
         *told = Told::Nothing;
         channel.permits.forget_permits(channel.permits.available_permits());
@@ -247,7 +249,10 @@ impl Hub {
         let (sink, stream) = loop {
             match self.messages.connect().await {
                 Ok(connection) => break connection,
-                Err(_) => tokio::time::sleep(RECONNECT).await,
+                Err(error) => {
+                    self.messages.report(&error);
+                    tokio::time::sleep(RECONNECT).await;
+                }
             }
         };
         self.sink.send_replace(Some(sink));
@@ -257,7 +262,9 @@ impl Hub {
             // One without a place joins when it has got one: nobody is heard before this ends.
             if channel.waiters.get() > 0 && channel.placed.get() {
                 // Where it fails the new connection has ended as well, which its stream will tell.
-                let _ = self.join(&channel).await;
+                if let Err(error) = self.join(&channel).await {
+                    self.messages.report(&error);
+                }
             }
         }
         stream

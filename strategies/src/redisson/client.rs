@@ -1,47 +1,30 @@
 //! One Redisson client and its callers: trying, waiting for a message, giving back.
 
+use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 
-use super::call::Call;
 use super::channels::{Channels, Subscription};
 use super::errands::Errands;
 use super::hash_lock::{Answer, Ask, Ending, GiveBack, Waiting, Wire};
 use super::names;
 use super::options::RedissonOptions;
 use super::renewal::Renewal;
+use super::shared::Core;
 use super::spin::Spin;
 use super::watchdog::Watchdog;
 use crate::clock::Moment;
 use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
-    LockInstance, Mode, Release,
+    LockInstance, Release,
 };
-use crate::probe::{Probe, WakeUp};
-use crate::redis_link::RedisLink;
+use crate::probe::{Probe, Request, WakeUp};
 use crate::redis_links::{Links, WorkerLink};
 use crate::redis_messages::Messages;
 use crate::redis_script::Script;
 use crate::strategy::RedisAddress;
-
-/// What a client owns once, shared by its callers.
-struct Core<W> {
-    wire: W,
-    options: RedissonOptions,
-    id: String,
-    probe: Rc<dyn Probe>,
-    channels: Channels,
-    /// Renews what is held alone.
-    watchdog: Rc<Watchdog>,
-    /// Renews what is held together with others.
-    readers: Rc<Watchdog>,
-    /// What goes on for as long as the client lives.
-    services: Errands,
-    /// What ends by itself.
-    errands: Errands,
-}
 
 /// One Redisson client.
 pub(crate) struct RedissonInstance<W> {
@@ -63,7 +46,7 @@ impl<W: Wire> RedissonInstance<W> {
             |renewal| Rc::new(Watchdog::new(renewal, link.clone(), &options, Rc::clone(&probe)));
         let (watchdog, readers) = (watchdog(Renewal::Owners), watchdog(Renewal::Readers));
         let services = Errands::default();
-        let messages = Messages::new(address, options.transport())?;
+        let messages = Messages::new(address, options.transport(), Rc::clone(&probe))?;
         let most = options.channels();
         let channels = Channels::open(messages, W::TIDINGS, most, &services).await?;
         let core = Core {
@@ -88,6 +71,7 @@ impl<W: Wire> RedissonInstance<W> {
             owner: format!("{}:{worker}", self.core.id).into(),
             link: self.links.worker().await?,
             core: Rc::clone(&self.core),
+            still_held: Cell::new(false),
         })
     }
 }
@@ -109,38 +93,14 @@ pub(crate) struct RedissonClient<W> {
     owner: Rc<str>,
     link: WorkerLink,
     core: Rc<Core<W>>,
+    /// Whether the server replied to the last release that the lock is still held.
+    still_held: Cell<bool>,
 }
 
 /// What one try came to.
 enum Tried {
     Granted(Lease),
     Taken { for_now: Option<Duration> },
-}
-
-impl<W> Core<W> {
-    /// What the next scripts are run with.
-    fn call<'a>(&'a self, link: &'a RedisLink) -> Call<'a> {
-        let sync_timeout = self.options.slaves_sync_timeout.0;
-        Call { link, probe: &*self.probe, sync_timeout }
-    }
-
-    /// Agrees to renew leases of this length, or says why not.
-    fn agree(&self, timeout: Duration, ending: Ending) -> Result<(), LockError> {
-        match ending {
-            Ending::Watched => {
-                self.watchdog.agree(timeout)?;
-                self.readers.agree(timeout)
-            }
-            Ending::Lease => {
-                Err(LockError::Unsupported("nobody renews its leases: ask for a fixed lease"))
-            }
-            Ending::Never => Ok(()),
-        }
-    }
-
-    fn watchdog(&self, mode: Mode) -> &Rc<Watchdog> {
-        if mode == Mode::Shared { &self.readers } else { &self.watchdog }
-    }
 }
 
 impl<W: Wire> RedissonClient<W> {
@@ -168,8 +128,22 @@ impl<W: Wire> RedissonClient<W> {
         keys: &[&str],
         arguments: &[&str],
     ) -> Result<redis::Value, LockError> {
-        let link = self.link.borrow(&*self.core.probe).await;
-        self.core.call(&link).run(script, keys, arguments).await
+        self.core.send(&self.link, async |call| call.run(script, keys, arguments).await).await
+    }
+
+    /// Releases one hold and stops renewing it.
+    pub(crate) async fn unlock(&self, lease: &Lease) -> Result<Release, LockError> {
+        let _parting = Parting { watchdogs: [&self.core.watchdog, &self.core.readers], lease };
+        self.give_back(lease, self.core.options.retry_attempts).await
+    }
+
+    /// Whether the server replied to the last release that the lock is still held.
+    pub(crate) fn still_held(&self) -> bool {
+        self.still_held.get()
+    }
+
+    pub(crate) fn probe(&self) -> &dyn Probe {
+        &*self.core.probe
     }
 
     /// One try, and the next after each that no replica confirmed; those are taken back.
@@ -182,20 +156,24 @@ impl<W: Wire> RedissonClient<W> {
             }
             let (key, owner) = (Rc::clone(&ask.key), Rc::clone(&ask.owner));
             // It fails for the same reason, and has done its work on the master.
-            let _ = self.give_back(&Lease::new(key, owner, Moment::now(), ask.ttl), 0).await;
+            let undone = self.give_back(&Lease::new(key, owner, Moment::now(), ask.ttl), 0).await;
+            Request::Cleanup.report(self.probe(), &undone);
             if left == 0 {
                 return tried;
             }
             left -= 1;
+            Request::Retried.report(self.probe(), &tried);
             tokio::time::sleep(self.core.options.retry_pause()).await;
         }
     }
 
     /// One try; a grant of a renewed lease is entered with the watchdog.
     async fn once(&self, ask: &Ask) -> Result<Tried, LockError> {
-        let link = self.link.borrow(&*self.core.probe).await;
-        let sent = Moment::now();
-        let token = match self.core.wire.take(&self.core.call(&link), ask).await? {
+        let taking = self.core.send(&self.link, async |call| {
+            Ok((Moment::now(), self.core.wire.take(call, ask).await?))
+        });
+        let (sent, answer) = taking.await?;
+        let token = match answer {
             Answer::Granted { token } => token,
             Answer::Taken { for_now } => return Ok(Tried::Taken { for_now }),
         };
@@ -214,6 +192,10 @@ impl<W: Wire> RedissonClient<W> {
 
     /// Waits as the lock has it until `give_up`.
     async fn wait(&self, ask: &Ask, give_up: Moment) -> Result<Acquisition, LockError> {
+        if W::QUEUED {
+            // The reply does not include the position.
+            self.core.probe.enqueued(0);
+        }
         let answer = match self.core.wire.waiting(&ask.key, &ask.owner) {
             Waiting::Message(channel) => self.wait_for_message(ask, &channel, give_up).await?,
             Waiting::Pauses => self.wait_in_pauses(ask, give_up).await?,
@@ -277,8 +259,7 @@ impl<W: Wire> RedissonClient<W> {
 
     /// Says that this caller waits no longer.
     async fn leave(&self, ask: &Ask) -> Result<(), LockError> {
-        let link = self.link.borrow(&*self.core.probe).await;
-        self.core.wire.give_up(&self.core.call(&link), ask).await
+        self.core.send(&self.link, async |call| self.core.wire.give_up(call, ask).await).await
     }
 
     /// Gives one hold back; so many times more if no replica confirms it, which the latch makes harmless.
@@ -293,12 +274,18 @@ impl<W: Wire> RedissonClient<W> {
             latch_ttl: self.core.options.latch_ttl(),
         };
         let released = loop {
-            let link = self.link.borrow(&*self.core.probe).await;
-            match self.core.wire.give_back(&self.core.call(&link), &ask).await {
-                Err(LockError::NoQuorum { .. }) if W::LATCHED && again > 0 => again -= 1,
+            let releasing = self.core.send(&self.link, async |call| {
+                let released = self.core.wire.give_back(call, &ask).await;
+                self.still_held.set(call.still_held.get());
+                released
+            });
+            match releasing.await {
+                Err(error @ LockError::NoQuorum { .. }) if W::LATCHED && again > 0 => {
+                    self.core.probe.failed(Request::Retried, &error);
+                }
                 answer => break answer,
             }
-            drop(link);
+            again -= 1;
             tokio::time::sleep(self.core.options.retry_pause()).await;
         };
         if W::LATCHED && released.is_ok() {
@@ -313,7 +300,8 @@ impl<W: Wire> RedissonClient<W> {
         self.core.errands.send(async move {
             let link = link.borrow(&*probe).await;
             // Where it fails the latch ends by itself.
-            let _ = link.query::<redis::Value>(redis::cmd("DEL").arg(latch)).await;
+            let deleted = link.query::<redis::Value>(redis::cmd("DEL").arg(latch)).await;
+            Request::Cleanup.report(&*probe, &deleted);
         });
     }
 }
@@ -345,7 +333,7 @@ impl<W: Wire> LockClient for RedissonClient<W> {
         };
         if answer.is_err() {
             // Whoever stays in the queue of a fair lock keeps those behind out until his time is up, as he does if this fails.
-            let _ = self.leave(&ask).await;
+            Request::Cleanup.report(self.probe(), &self.leave(&ask).await);
         }
         answer
     }
@@ -357,9 +345,11 @@ impl<W: Wire> LockClient for RedissonClient<W> {
     }
 
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
-        let _parting =
-            Parting { watchdogs: [&self.core.watchdog, &self.core.readers], lease: &lease };
-        self.give_back(&lease, self.core.options.retry_attempts).await
+        let released = self.unlock(&lease).await?;
+        if self.still_held() {
+            self.core.probe.still_held();
+        }
+        Ok(released)
     }
 }
 

@@ -92,6 +92,9 @@ pub(crate) trait Wire: Clone + 'static {
     /// Whether a release leaves its answer under a latch, which is then taken away.
     const LATCHED: bool = true;
 
+    /// Whether a rejected attempt puts the caller in a queue.
+    const QUEUED: bool = false;
+
     /// What the messages on its channels tell.
     const TIDINGS: Tidings = Tidings::Releases;
 
@@ -216,7 +219,10 @@ pub(crate) fn taken_for(milliseconds: i64) -> Answer {
 pub(crate) fn given_back(call: &Call<'_>, answer: &redis::Value) -> Result<Release, LockError> {
     match answer {
         redis::Value::Nil => Ok(Release::NotHeld),
-        redis::Value::Int(0 | 1) => Ok(Release::Removed),
+        redis::Value::Int(last @ (0 | 1)) => {
+            call.still_held.set(*last == 0);
+            Ok(Release::Removed)
+        }
         answer => Err(call.link.unexpected(answer)),
     }
 }

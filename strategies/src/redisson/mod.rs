@@ -15,6 +15,8 @@ pub(crate) mod permits;
 pub(crate) mod plain_lock;
 pub(crate) mod renewal;
 mod replicas;
+mod retry;
+mod shared;
 pub(crate) mod spin;
 pub(crate) mod strategy;
 pub(crate) mod wall_clock;

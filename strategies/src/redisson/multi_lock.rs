@@ -18,7 +18,7 @@ use crate::lock::{
     LockInstance, LossNotice, Release,
 };
 use crate::options;
-use crate::probe::Probe;
+use crate::probe::{Probe, Request};
 use crate::quorum::{Answer, undecided};
 use crate::redis_line::millis;
 use crate::redis_script::Script;
@@ -108,6 +108,10 @@ impl Strategy for MultiLock {
             nodes.push(node.await?);
         }
         Ok(Box::new(MultiLockInstance { needed: self.needed, nodes }))
+    }
+
+    fn needs_every_server(&self) -> bool {
+        self.needed == Needed::All
     }
 
     fn connections_aside(&self) -> u32 {
@@ -225,15 +229,20 @@ impl LockClient for MultiLockClient {
 
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
         let mut answers: Vec<Answer> = Vec::new();
-        for node in &mut self.nodes {
+        for node in &self.nodes {
             // Also where it is not believed to be held: the answer to a grant may have been lost.
             let part = node.part_of(&lease);
-            answers.push(node.release(part).await.map(|release| release == Release::Removed));
+            let released = node.unlock(&part).await;
+            Request::Node.report(node.probe(), &released);
+            answers.push(released.map(|release| release == Release::Removed));
         }
         let spare = self.needed.spare(answers.len());
         let gone = answers.iter().filter(|answer| matches!(answer, Ok(false))).count();
         let removed = answers.iter().filter(|answer| matches!(answer, Ok(true))).count();
         if removed + spare >= answers.len() {
+            if self.nodes.iter().filter(|node| node.still_held()).count() > spare {
+                self.nodes[0].probe().still_held();
+            }
             Ok(Release::Removed)
         } else if gone > spare {
             Ok(Release::NotHeld)
@@ -300,7 +309,8 @@ impl MultiLockClient {
     async fn give_back(&mut self, held: Vec<(usize, Lease)>) {
         for (place, lease) in held {
             // Where it fails the lock ends with its lease.
-            let _ = self.nodes[place].release(lease).await;
+            let node = &self.nodes[place];
+            Request::Cleanup.report(node.probe(), &node.unlock(&lease).await);
         }
     }
 }
@@ -318,9 +328,12 @@ impl Refusals {
             self.denied = true;
             return;
         };
+        node.probe().failed(Request::Node, &error);
         if error.certainty() == Certainty::Unknown {
             let perhaps = node.claim(wanted);
-            self.doubt |= node.release(perhaps).await.is_err();
+            let undone = node.unlock(&perhaps).await;
+            Request::Cleanup.report(node.probe(), &undone);
+            self.doubt |= undone.is_err();
         }
         self.error = self.error.take().or(Some(error));
     }

@@ -34,7 +34,7 @@ pub(crate) struct RedissonOptions {
     pub(crate) subscription_connection_pool_size: NonZeroU32,
     /// How long replicas may take to have what a script did, on top of the time for an answer; 1s if left out. Only where the master has some.
     pub(crate) slaves_sync_timeout: Period,
-    /// How often a renewal is sent again, and with replicas whatever none of them confirmed; 4 if left out. Takes part in the time to live of latches.
+    /// Retries after a retryable reply such as `TRYAGAIN`, an unanswered renewal, or a write that no replica confirmed; 4 if left out. Takes part in the time to live of latches.
     pub(crate) retry_attempts: u32,
     /// The pause before that, evenly drawn between two bounds; from 1s to 2s if left out.
     pub(crate) retry_delay: Jitter,

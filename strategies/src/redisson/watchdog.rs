@@ -9,9 +9,10 @@ use super::call::Call;
 use super::errands::Errands;
 use super::options::RedissonOptions;
 use super::renewal::{Due, Renewal};
+use super::retry::{has_code, is_retryable};
 use crate::clock::Moment;
 use crate::lock::{Lease, LockError, LossNotice};
-use crate::probe::Probe;
+use crate::probe::{Probe, Request};
 use crate::redis_line::millis;
 use crate::redis_links::WorkerLink;
 use crate::redis_script::Script;
@@ -28,6 +29,8 @@ pub(crate) struct Watchdog {
     timeout: Cell<Option<Duration>>,
     /// Whether the tick goes.
     running: Cell<bool>,
+    /// Whether the server rejected a batch with `CROSSSLOT`, as a sharding proxy does.
+    sharded: Cell<bool>,
     held: RefCell<BTreeMap<Rc<str>, VecDeque<Holder>>>,
 }
 
@@ -53,6 +56,7 @@ impl Watchdog {
             options: *options,
             timeout: Cell::new(None),
             running: Cell::new(false),
+            sharded: Cell::new(false),
             held: RefCell::default(),
         }
     }
@@ -127,8 +131,14 @@ impl Watchdog {
         for left in (0..=self.options.retry_attempts).rev() {
             let mut unanswered = Vec::new();
             for batch in batches {
-                let renewed = self.renew(&batch).await;
-                if let Err(LockError::Lost { .. } | LockError::Unreachable { .. }) = renewed {
+                let Err(error) = self.renew(&batch).await else { continue };
+                self.probe.failed(Request::Renewal, &error);
+                if has_code(&error, "CROSSSLOT") && !self.sharded.replace(true) {
+                    return Box::pin(self.renew_all()).await;
+                }
+                if is_retryable(&error)
+                    || matches!(error, LockError::Lost { .. } | LockError::Unreachable { .. })
+                {
                     unanswered.push(batch);
                 }
             }
@@ -143,7 +153,7 @@ impl Watchdog {
 
     /// All that is held. Where keys may be apart, a batch has those of one slot.
     async fn batches(&self) -> Vec<Vec<Due>> {
-        let apart = self.link.borrow(&*self.probe).await.parts_keys();
+        let apart = self.sharded.get() || self.link.borrow(&*self.probe).await.parts_keys();
         let slot = |due: &Due| apart.then(|| slot_of(&due.key));
         let mut due: Vec<Due> = self
             .held
@@ -181,8 +191,7 @@ impl Watchdog {
         let rest = rest.iter().map(String::as_str);
         let arguments: Vec<&str> = std::iter::once(&*milliseconds).chain(rest).collect();
         let link = self.link.borrow(&*self.probe).await;
-        let sync_timeout = self.options.slaves_sync_timeout.0;
-        let call = Call { link: &link, probe: &*self.probe, sync_timeout };
+        let call = Call::new(&link, &*self.probe, &self.options);
         let sent = Moment::now();
         let answers: Vec<u8> = call.run(&self.script, &keys, &arguments).await?;
         for (due, ours) in batch.iter().zip(answers) {

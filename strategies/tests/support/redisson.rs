@@ -3,8 +3,8 @@
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
-use strategies::lock::{AcquireRequest, LeasePolicy};
-use strategies::probe::{Probe, WakeUp};
+use strategies::lock::{AcquireRequest, LeasePolicy, LockError};
+use strategies::probe::{Probe, Request, WakeUp};
 
 use test_servers::RedisServer;
 
@@ -16,9 +16,30 @@ pub(crate) struct Heard {
     pub(crate) woken: RefCell<Vec<WakeUp>>,
     pub(crate) renewed: Cell<u32>,
     pub(crate) gone: Cell<u32>,
+    pub(crate) failures: RefCell<Vec<(Request, String)>>,
+    pub(crate) still_held: Cell<u32>,
+}
+
+impl Heard {
+    /// How many requests of this kind failed with this error code.
+    pub(crate) fn failed_with(&self, request: Request, code: &str) -> usize {
+        self.failures
+            .borrow()
+            .iter()
+            .filter(|(kind, why)| *kind == request && why.contains(code))
+            .count()
+    }
 }
 
 impl Probe for Heard {
+    fn failed(&self, request: Request, error: &LockError) {
+        self.failures.borrow_mut().push((request, error.to_string()));
+    }
+
+    fn still_held(&self) {
+        self.still_held.set(self.still_held.get() + 1);
+    }
+
     fn woken(&self, by: WakeUp) {
         self.woken.borrow_mut().push(by);
     }

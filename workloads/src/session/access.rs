@@ -120,7 +120,10 @@ impl Session {
         fence: Option<Fence>,
     ) -> Result<Answer, RegisterError> {
         let register = self.around.register.as_ref().expect("a workload with steps has a register");
-        register.take(step, (op.0, args), fence, || self.around.recorder.script_reloaded()).await
+        register
+            .take(step, (op.0, args), fence, || self.around.recorder.script_reloaded())
+            .await
+            .inspect_err(|error| self.around.recorder.request_failed("resource", error))
     }
 
     /// The register has seen a later holder: nothing was read or written, and the section is left.

@@ -1,0 +1,91 @@
+//! Failed requests, counted by the reason that the server or the client library gave.
+
+use std::cmp::Reverse;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Distinct reasons that are kept per kind of request.
+const REASONS_MAX: usize = 16;
+
+/// Stands for all reasons beyond the limit.
+const OTHER: &str = "other reasons";
+
+/// Failed requests by kind and reason.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RequestErrors(Vec<RequestError>);
+
+/// Requests of one kind that failed for one reason.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct RequestError {
+    /// `acquire`, `release`, `renewal`, `node`, `retried`, `cleanup`, `subscription`, `close` or `resource`.
+    pub(crate) request: String,
+    /// The error message, without credentials.
+    pub(crate) reason: String,
+    /// How many failed.
+    pub(crate) count: u64,
+}
+
+impl RequestErrors {
+    /// Counts `count` failures.
+    pub fn add(&mut self, request: &str, reason: &str, count: u64) {
+        let same = |error: &&mut RequestError| error.request == request && error.reason == reason;
+        if let Some(known) = self.0.iter_mut().find(same) {
+            known.count = known.count.saturating_add(count);
+        } else if reason != OTHER
+            && self.0.iter().filter(|error| error.request == request).count() >= REASONS_MAX
+        {
+            self.add(request, OTHER, count);
+        } else {
+            self.0.push(RequestError { request: request.into(), reason: reason.into(), count });
+        }
+    }
+
+    /// Adds all failures of `other`.
+    pub fn merge(&mut self, other: &Self) {
+        for error in &other.0 {
+            self.add(&error.request, &error.reason, error.count);
+        }
+    }
+
+    /// One entry per kind of request: all its failures, under its most frequent reason.
+    pub(crate) fn by_request(&self) -> Vec<RequestError> {
+        let mut errors = self.0.clone();
+        errors.sort_by_key(|error| {
+            (error.request.clone(), error.reason == OTHER, Reverse(error.count))
+        });
+        let kinds = errors.chunk_by(|one, next| one.request == next.request);
+        kinds
+            .map(|kind| RequestError {
+                count: kind.iter().map(|error| error.count).fold(0, u64::saturating_add),
+                ..kind[0].clone()
+            })
+            .collect()
+    }
+
+    /// One line per kind of request.
+    pub(crate) fn lines(&self) -> Vec<String> {
+        let line = |RequestError { request, reason, count }| {
+            format!("{request} errors: {count}, most often: {reason}")
+        };
+        self.by_request().into_iter().map(line).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reasons_are_bounded_and_every_failure_is_counted() {
+        let mut errors = RequestErrors::default();
+        errors.add("node", "timeout", 2);
+        (0..100).for_each(|number| errors.add("node", &number.to_string(), 1));
+        errors.add("release", "NOPERM", 3);
+        errors.merge(&errors.clone());
+        assert_eq!(errors.0.len(), REASONS_MAX + 2);
+        let expected =
+            ["node errors: 204, most often: timeout", "release errors: 6, most often: NOPERM"];
+        assert_eq!(errors.lines(), expected);
+    }
+}

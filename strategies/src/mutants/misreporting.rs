@@ -1,0 +1,105 @@
+//! Locks whose replies to the caller differ from the state on the server.
+
+use std::cell::Cell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use crate::lock::{Extension, Lease, LockError, Release};
+use crate::mutant::{Mutant, build, pretender};
+use crate::redis_line::{Line, compare_and_delete};
+use crate::redis_polling::{Ask, CLAIMS, Wire, set_nx};
+use crate::redis_script::Script;
+use crate::strategy::{BackendKind, Claims, Entry};
+
+pub(super) static TIMEOUT_KEEPS_LOCK: Mutant = Mutant {
+    entry: pretender(
+        "mutant-timeout-keeps-lock",
+        "times out although it acquired the lock",
+        |block| build(block, Misreporting::new(Defect::TimeoutKeepsLock)),
+    ),
+    shows: "phantom-hold",
+};
+
+pub(super) static RELEASE_ALWAYS_SUCCEEDS: Mutant = Mutant {
+    entry: pretender("mutant-release-always-succeeds", "ignores the reply to a release", |block| {
+        build(block, Misreporting::new(Defect::ReleaseAlwaysSucceeds))
+    }),
+    shows: "false-release",
+};
+
+pub(super) static QUEUE_IGNORED: Mutant = Mutant {
+    entry: Entry {
+        claims: Claims { fifo: true, ..CLAIMS },
+        ..pretender("mutant-queue-ignored", "enqueues waiters, serves in any order", |block| {
+            build(block, Misreporting::new(Defect::QueueIgnored))
+        })
+    },
+    shows: "fifo-inversion",
+};
+
+pub(super) static SILENT_EXPIRY: Mutant = Mutant {
+    entry: pretender("mutant-silent-expiry", "hides that its lease expires", |block| {
+        build(block, Misreporting::new(Defect::SilentExpiry))
+    }),
+    shows: "loss-unnoticed",
+};
+
+/// Which acquisition of an instance is reported as a timeout.
+const DROPPED: u32 = 5;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Defect {
+    TimeoutKeepsLock,
+    ReleaseAlwaysSucceeds,
+    QueueIgnored,
+    SilentExpiry,
+}
+
+#[derive(Clone)]
+struct Misreporting {
+    defect: Defect,
+    acquisitions: Rc<Cell<u32>>,
+    compare_and_delete: Script,
+}
+
+impl Misreporting {
+    fn new(defect: Defect) -> Self {
+        Self { defect, acquisitions: Rc::default(), compare_and_delete: compare_and_delete() }
+    }
+}
+
+impl Wire for Misreporting {
+    const BACKEND: BackendKind = BackendKind::Redis;
+
+    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
+        let Some(lease) = set_nx(line, ask).await? else {
+            if self.defect == Defect::QueueIgnored {
+                line.probe.enqueued(0);
+            }
+            return Ok(None);
+        };
+        self.acquisitions.set(self.acquisitions.get() + 1);
+        Ok(match self.defect {
+            Defect::TimeoutKeepsLock if self.acquisitions.get() == DROPPED => None,
+            Defect::SilentExpiry => {
+                Some(Lease::endless(lease.key, lease.owner, lease.request_sent))
+            }
+            _ => Some(lease),
+        })
+    }
+
+    async fn extend(
+        &self,
+        _line: &Line<'_>,
+        _lease: &mut Lease,
+        _ttl: Duration,
+    ) -> Result<Extension, LockError> {
+        Err(LockError::Unsupported("a mutant cannot extend a lease"))
+    }
+
+    async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {
+        let removed = line.run(&self.compare_and_delete, lease, &[]).await?;
+        let reported = removed || self.defect == Defect::ReleaseAlwaysSucceeds;
+        Ok(if reported { Release::Removed } else { Release::NotHeld })
+    }
+}
