@@ -63,7 +63,8 @@ pub fn drop_clean_histories(
     judgement: &Judgement,
 ) -> Result<()> {
     let result = &judgement.result;
-    let clean = result.findings.iter().all(|found| found.verdict == Verdict::Valid);
+    let clean =
+        result.findings.iter().all(|found| found.verdict == Verdict::Valid || found.untried);
     if !clean || result.partial.is_some() || result.imbalance.is_some() {
         return Ok(());
     }

@@ -7,6 +7,7 @@ use crate::checker::History;
 use crate::event::{Nanos, flags};
 use crate::hold::Hold;
 use crate::injection::{Injection, Injections};
+use crate::lockouts::leftover;
 use crate::wait::Wait;
 
 /// Who wants a lock is not granted it sooner: he has to ask for it.
@@ -14,10 +15,12 @@ const GRANTED_WITHIN: Nanos = 1_000_000;
 
 /// How the injections of a trial went, and how long each key that was held when one struck took to be granted again,
 /// to whomever. A key that was not granted again has no such time. Each application instance has `per_instance` workers.
+/// No operation starts after `load_end`.
 pub(crate) fn aftershocks(
     injections: &[Injection],
     history: &History,
     per_instance: u32,
+    load_end: Nanos,
 ) -> (Option<Injections>, Vec<Nanos>) {
     if injections.is_empty() {
         return (None, Vec::new());
@@ -46,9 +49,12 @@ pub(crate) fn aftershocks(
                 instances.insert(hold.op.worker() / per_instance);
             }
             if locks > before {
-                match holds.get(next) {
+                match recovered(holds, next, next_fault(injections, at), load_end) {
                     Some(next) => recoveries.push(next.start - wanted(waits, next, at)),
-                    None => counts.stuck += u64::from(waits.iter().any(|wait| wait.to > at)),
+                    None => {
+                        counts.stuck +=
+                            u64::from(next < holds.len() || waits.iter().any(|wait| wait.to > at));
+                    }
                 }
             }
         }
@@ -57,6 +63,30 @@ pub(crate) fn aftershocks(
         counts.sessions += instances.len() as u64;
     }
     (Some(counts), recoveries)
+}
+
+/// When the first fault after `at` took effect.
+fn next_fault(injections: &[Injection], at: Nanos) -> Nanos {
+    injections
+        .iter()
+        .filter_map(Injection::struck)
+        .filter(|next| *next > at)
+        .min()
+        .unwrap_or(Nanos::MAX)
+}
+
+/// The acquisition, from index `next` on, that shows the key to be available again. Re-entering a leftover hold does not, and
+/// a leftover that expired only because the load ended has not recovered.
+fn recovered(holds: &[Hold], mut next: usize, next_fault: Nanos, load_end: Nanos) -> Option<&Hold> {
+    while let Some(run) = leftover::next_run(holds, next)
+        && (run.start == next || holds[run.start].start < next_fault)
+    {
+        next = run.end;
+        if holds.get(next)?.start >= load_end {
+            return None;
+        }
+    }
+    holds.get(next)
 }
 
 /// Whether a holder whom `injection` struck could then meet somebody else with the same lock: others could be granted it
@@ -115,7 +145,7 @@ mod tests {
     fn a_key_recovers_when_it_is_granted_again() {
         let history = history(&[(0, 1, 10), (3, 1, 170), (2, 2, 20), (3, 2, 120)]);
         let after = |at, workers| {
-            let (counts, recoveries) = aftershocks(&[pause(at, workers)], &history, 2);
+            let (counts, recoveries) = aftershocks(&[pause(at, workers)], &history, 2, Nanos::MAX);
             (counts.unwrap().hit, recoveries)
         };
         // Worker 0 held key 1; nobody of the victims held key 2.
@@ -126,7 +156,7 @@ mod tests {
         assert_eq!(after(5, None), (0, vec![]));
         // Never granted again: no time.
         assert_eq!(after(500, None), (1, vec![]));
-        assert_eq!(aftershocks(&[], &history, 2), (None, vec![]));
+        assert_eq!(aftershocks(&[], &history, 2, Nanos::MAX), (None, vec![]));
     }
 
     #[test]
@@ -134,7 +164,7 @@ mod tests {
         let mut history = history(&[(0, 1, MS)]);
         let restart = Injection { away: true, ended: Some(9 * MS), ..pause(5 * MS, None) };
         let tried = |history: &History, injection: &Injection| {
-            aftershocks(std::slice::from_ref(injection), history, 2).0.unwrap().hit
+            aftershocks(std::slice::from_ref(injection), history, 2, Nanos::MAX).0.unwrap().hit
         };
         assert_eq!(tried(&history, &restart), 1);
         // Given back while nobody could answer.
@@ -149,7 +179,8 @@ mod tests {
     fn whose_lock_nobody_else_wants_is_not_tried() {
         let tried = |waits| {
             let holds = history(&[(0, 1, 10)]).holds;
-            let found = aftershocks(&[pause(100, None)], &History::new(holds, waits, 10), 2);
+            let found =
+                aftershocks(&[pause(100, None)], &History::new(holds, waits, 10), 2, Nanos::MAX);
             found.0.unwrap().hit
         };
         assert_eq!(tried(vec![wait(1, 20, 200)]), 1);
@@ -160,8 +191,10 @@ mod tests {
     #[test]
     fn a_key_that_nobody_wanted_recovers_from_when_somebody_does() {
         let holds = history(&[(0, 1, 10), (3, 1, 170)]).holds;
-        let recovered =
-            |waits| aftershocks(&[pause(100, None)], &History::new(holds.clone(), waits, 10), 2).1;
+        let recovered = |waits| {
+            aftershocks(&[pause(100, None)], &History::new(holds.clone(), waits, 10), 2, Nanos::MAX)
+                .1
+        };
         assert_eq!(recovered(vec![wait(1, 150, 160)]), [20]);
         assert_eq!(recovered(vec![wait(1, 20, 90)]), [0], "he had given up");
     }
@@ -171,7 +204,7 @@ mod tests {
         // Workers 0 and 1 share an instance, 2 and 3 another.
         let history = history(&[(0, 1, 10), (1, 2, 20), (2, 3, 30), (3, 4, 200)]);
         let lost = |injections: &[Injection]| {
-            let counts = aftershocks(injections, &history, 2).0.unwrap();
+            let counts = aftershocks(injections, &history, 2, Nanos::MAX).0.unwrap();
             (counts.hit, counts.locks, counts.sessions)
         };
         assert_eq!(lost(&[pause(100, Some(vec![(0, 1)]))]), (1, 2, 1));
@@ -184,7 +217,8 @@ mod tests {
     fn a_key_that_is_wanted_and_never_granted_again_is_stuck() {
         let stuck = |waits| {
             let holds = history(&[(0, 1, 10)]).holds;
-            let found = aftershocks(&[pause(100, None)], &History::new(holds, waits, 4), 2);
+            let found =
+                aftershocks(&[pause(100, None)], &History::new(holds, waits, 4), 2, Nanos::MAX);
             (found.0.unwrap().stuck, found.1)
         };
         assert_eq!(stuck(vec![wait(1, 20, 200)]), (1, vec![]));
@@ -195,8 +229,21 @@ mod tests {
     fn what_is_not_proved_counts_for_nothing() {
         let silent = Injection { proof: None, ..pause(100, None) };
         let history = history(&[(0, 1, 10), (3, 1, 170)]);
-        let (counts, recoveries) = aftershocks(&[silent], &history, 2);
+        let (counts, recoveries) = aftershocks(&[silent], &history, 2, Nanos::MAX);
         assert_eq!(counts, Some(Injections { planned: 1, ..Injections::default() }));
         assert!(recoveries.is_empty());
+    }
+
+    #[test]
+    fn reentering_a_leftover_hold_is_not_recovery() {
+        let mut history = history(&[(0, 1, 10), (0, 1, 170), (0, 1, 300), (3, 1, 900)]);
+        history.holds[1].flags = flags::STILL_HELD;
+        history.holds[2].flags = flags::STILL_HELD;
+        let after = |load_end| {
+            let (counts, recoveries) = aftershocks(&[pause(100, None)], &history, 2, load_end);
+            (counts.unwrap().stuck, recoveries)
+        };
+        assert_eq!(after(1_000), (0, vec![800]));
+        assert_eq!(after(500), (1, vec![]));
     }
 }

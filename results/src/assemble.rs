@@ -4,9 +4,9 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
 use crate::aftermath::Aftermath;
-use crate::checker::{History, Wait};
+use crate::checker::{History, Queued, Wait};
 use crate::encounters::Encounters;
-use crate::event::{Event, EventKind, Nanos, OpId, Outcome, StepOutcome};
+use crate::event::{Event, EventKind, Nanos, OpId, Outcome, StepOutcome, flags};
 use crate::history::HistoryError;
 use crate::history_reader::HistoryReader;
 use crate::host::HostFacts;
@@ -82,6 +82,7 @@ struct Assembly<'a> {
     holds: Sorter,
     waits: Vec<Wait>,
     tokens: Vec<TokenGrant>,
+    queued: Vec<Queued>,
     /// Granted operations that did not come to their own end.
     cut_short: Vec<OpId>,
     /// Operations that were cancelled while they waited.
@@ -184,6 +185,7 @@ impl<'a> Assembly<'a> {
             holds: Sorter::default(),
             waits: Vec::new(),
             tokens: Vec::new(),
+            queued: Vec::new(),
             cut_short: Vec::new(),
             called_off: Vec::new(),
             troubles: Vec::new(),
@@ -321,6 +323,7 @@ impl<'a> Assembly<'a> {
             Some(hold) => {
                 self.holds.push(hold);
                 self.tokens.extend(TokenGrant::of(own));
+                self.queued.extend(part.queued());
                 let cut_short = matches!(outcome, Outcome::Cancelled | Outcome::Unknown);
                 if cut_short {
                     self.cut_short.push(own.op);
@@ -337,12 +340,13 @@ impl<'a> Assembly<'a> {
                 if perhaps && outcome == Outcome::Cancelled {
                     self.called_off.push(own.op);
                 }
+                let failed = matches!(outcome, Outcome::Error | Outcome::Unknown);
                 self.waits.push(Wait {
                     op: own.op,
                     key: own.key,
                     from: own.acquire_call,
                     to: part.waited_until().max(own.acquire_call),
-                    flags: own.flags,
+                    flags: own.flags | if failed { flags::ACQUIRE_FAILED } else { 0 },
                     perhaps,
                     unanswered: own.acquire_return == 0,
                 });
@@ -364,6 +368,7 @@ impl<'a> Assembly<'a> {
     fn history(mut self, workers: u32) -> History {
         self.cut_short.sort_unstable();
         self.called_off.sort_unstable();
+        self.queued.sort_unstable_by_key(|queued| (queued.key, queued.request_sent));
         let dead = self.obituaries;
         let unexcused =
             self.unfinished.into_iter().filter(|(agent, _)| !dead.contains(&u64::from(*agent)));
@@ -377,6 +382,7 @@ impl<'a> Assembly<'a> {
             cut_short: self.cut_short,
             called_off: self.called_off,
             tokens: self.tokens,
+            queued: self.queued,
             injections: self.injections,
             encounters: self.encounters,
             host: self.host,

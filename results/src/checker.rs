@@ -3,7 +3,7 @@
 use crate::aftermath::Aftermath;
 use crate::contention;
 use crate::encounters::Encounters;
-use crate::event::OpId;
+use crate::event::{Nanos, OpId};
 use crate::hold::Hold;
 use crate::host::HostFacts;
 use crate::injection::Injection;
@@ -29,6 +29,8 @@ pub struct History {
     pub called_off: Vec<OpId>,
     /// All fencing tokens, in no order; empty for a lock without tokens.
     pub tokens: Vec<TokenGrant>,
+    /// Acquisitions that waited in an acknowledged queue position, sorted by key, then by winning request.
+    pub queued: Vec<Queued>,
     /// What was done to clients and servers on purpose.
     pub injections: Vec<Injection>,
     /// What the host did meanwhile.
@@ -43,6 +45,17 @@ pub struct History {
     pub cut: bool,
     /// Number of workers that could compete for a key.
     pub workers: u32,
+}
+
+/// An acquisition whose position in the lock's queue was acknowledged.
+#[derive(Debug, Clone, Copy)]
+pub struct Queued {
+    pub(crate) op: OpId,
+    pub(crate) key: u32,
+    pub(crate) acknowledged: Nanos,
+    /// When the request that won the lock was sent.
+    pub(crate) request_sent: Nanos,
+    pub(crate) shared: bool,
 }
 
 impl History {
@@ -64,6 +77,11 @@ impl History {
         let from = self.holds.partition_point(|hold| hold.key < key);
         let to = self.holds.partition_point(|hold| hold.key <= key);
         &self.holds[from..to]
+    }
+
+    /// Whether the trial ended during `wait`.
+    pub(crate) fn was_cancelled(&self, wait: &Wait) -> bool {
+        self.called_off.binary_search(&wait.op).is_ok()
     }
 
     /// Whether `op` did not come to its own end: what it left half done is held against no lock.

@@ -320,6 +320,8 @@ pub mod flags {
     pub const AGAIN: u16 = 1 << 9;
     /// Of a release: it succeeded, and the server replied that the caller still holds the lock.
     pub const STILL_HELD: u16 = 1 << 10;
+    /// Derived, never recorded: the acquire may have ended with an error instead of a rejection.
+    pub(crate) const ACQUIRE_FAILED: u16 = 1 << 13;
     /// Derived, never recorded: a release of the operation failed or was not answered.
     pub(crate) const RELEASE_FAILED: u16 = 1 << 14;
     /// Derived, never recorded: the client signalled the loss of the lock.

@@ -230,7 +230,8 @@ impl<'a> Figures<'a> {
         let begun = self.outcomes.total();
         let (hand_overs, busiest) = self.follow(history);
         let per_instance = self.facts.workers_per_instance();
-        let (injections, recoveries) = aftershocks(&history.injections, history, per_instance);
+        let (injections, recoveries) =
+            aftershocks(&history.injections, history, per_instance, self.window.end);
         for recovery in recoveries {
             self.latencies.record(Tag::whole(LatencyKind::Recovery), recovery);
         }

@@ -66,9 +66,7 @@ fn found(
 fn excuse(kind: ViolationKind, cell: &CellResult) -> String {
     match kind.promise() {
         Promise::Safety => format!("with the guard {} only damage counts", cell.head.guard),
-        Promise::Liveness | Promise::Hygiene => {
-            "this lock does not promise to be without".to_owned()
-        }
+        Promise::Liveness | Promise::Hygiene => "this lock makes no such guarantee".to_owned(),
     }
 }
 

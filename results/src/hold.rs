@@ -2,7 +2,7 @@
 
 use zerocopy::FromZeros;
 
-use crate::event::{Nanos, OpId, StepOutcome};
+use crate::event::{Nanos, OpId, StepOutcome, flags};
 use crate::operation::Operation;
 
 /// Nanoseconds per unit of most times that a hold keeps in 32 bits: they reach 73 minutes.
@@ -48,7 +48,7 @@ pub struct Hold {
     pub entered: u32,
     /// Sequence number of the last write that the register confirmed; 0 as above.
     pub wrote: u32,
-    /// Bits of [`flags`](crate::event::flags).
+    /// Bits of [`flags`].
     pub flags: u16,
     /// A [`Released`](crate::event::Released) code, or [`NO_RELEASE`].
     pub release: u8,
@@ -167,7 +167,26 @@ impl Hold {
         self.release_return().or(self.release_call()).unwrap_or(self.end())
     }
 
-    /// Whether one of the given [`flags`](crate::event::flags) is set.
+    /// Whether it excludes all other holders.
+    #[inline]
+    pub(crate) const fn is_exclusive(&self) -> bool {
+        !self.has(flags::SHARED | flags::PERMIT)
+    }
+
+    /// The hold among the `later` ones that certainly replaced this one on the server before it called release. Clocks may
+    /// differ by `step`.
+    #[inline]
+    pub(crate) fn successor<'a>(&self, later: &'a [Self], step: Nanos) -> Option<&'a Self> {
+        let called = self.release_call().filter(|_| self.is_exclusive())?;
+        let mut meanwhile =
+            later.iter().take_while(|other| other.start.saturating_add(step) <= called);
+        let returned = self.start.saturating_add(step);
+        meanwhile.find(|other| {
+            other.request_sent() >= returned && other.op != self.op && other.is_exclusive()
+        })
+    }
+
+    /// Whether one of the given [`flags`] is set.
     #[inline]
     pub const fn has(&self, flags: u16) -> bool {
         self.flags & flags != 0

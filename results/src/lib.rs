@@ -63,6 +63,7 @@ mod late_write;
 pub mod latency;
 pub mod left_out;
 mod legend;
+mod lockouts;
 mod matrix;
 mod meanings;
 mod median;

@@ -28,7 +28,7 @@ pub(crate) const fn latency(latency: Latency) -> &'static str {
             "from the release by one holder to the grant of somebody who was waiting already"
         }
         Latency::Recovery => {
-            "from a fault, or from when somebody wanted it, to the next grant of a key that was held then (cut: one was never granted again)"
+            "from a fault, or from when somebody wanted it, to the next grant of a key that was held then (re-entering a leftover hold does not count; cut: a key never recovered)"
         }
         Latency::LossNotice => {
             "from a fault to the moment at which a holder that it struck was told that its lock is gone"

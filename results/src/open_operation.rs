@@ -1,5 +1,6 @@
 //! An operation while its events come in, and the rule for where its hold ends.
 
+use crate::checker::Queued;
 use crate::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome, flags};
 use crate::hold::Hold;
 use crate::operation::Operation;
@@ -22,6 +23,8 @@ pub(crate) struct OpenOperation {
     renewing: Nanos,
     /// Until when it lets its lease run out on purpose; 0 if it does not.
     lapses: Nanos,
+    /// When its position in the queue was acknowledged; 0 if it has none.
+    enqueued: Nanos,
     acknowledged: bool,
     section: Section,
     closed: bool,
@@ -73,6 +76,7 @@ impl OpenOperation {
             ttl: 0,
             renewing: 0,
             lapses: 0,
+            enqueued: 0,
             acknowledged: false,
             section: Section::default(),
             closed: false,
@@ -144,6 +148,9 @@ impl OpenOperation {
             }
             EventKind::AcquireCall => operation.acquire_call = event.at,
             EventKind::AcquireReturn => self.acquired(event),
+            EventKind::Enqueued if operation.acquire_return == 0 => {
+                self.enqueued = if answered { event.at } else { 0 };
+            }
             EventKind::Token => operation.token = event.arg,
             EventKind::Enter => self.enter(event),
             EventKind::Read if answered => self.saw_the_register(event),
@@ -257,6 +264,20 @@ impl OpenOperation {
         let mut hold = Hold::of(&self.operation)?;
         (hold.entered, hold.wrote) = (short(self.entered), short(self.wrote));
         Some(hold)
+    }
+
+    /// Its wait in the queue, if it was acknowledged.
+    #[inline]
+    pub(crate) fn queued(&self) -> Option<Queued> {
+        let Operation { op, key, request_sent, flags, .. } = self.operation;
+        let shared = flags & flags::SHARED != 0;
+        (self.enqueued != 0).then_some(Queued {
+            op,
+            key,
+            acknowledged: self.enqueued,
+            request_sent,
+            shared,
+        })
     }
 
     /// Ends it, whether it was finished or not.

@@ -61,7 +61,7 @@ fn faults(cell: &CellResult) -> Option<String> {
     let several = several.unwrap_or_default();
     let stuck = match stuck {
         0 => String::new(),
-        stuck => format!("; keys that were never granted again: {stuck}"),
+        stuck => format!("; keys that never recovered: {stuck}"),
     };
     Some(format!(
         "faults: {planned} due, {proved} proved, {hit} struck a holder who could then meet another{several}{stuck}"

@@ -114,6 +114,26 @@ pub enum Check {
     },
     /// A cached value rebuilt more than once.
     DuplicateRebuild,
+    /// A hold on the server that no client knows of.
+    PhantomHold(Handoff),
+    /// A release that reported success and did not free the caller's lock.
+    FalseRelease(Handoff),
+    /// A queued waiter that was served after a later arrival.
+    FifoInversion,
+    /// A holder that used a lost lock and was never notified.
+    LossUnnoticed,
+}
+
+/// How a lock passes from one client to the next, as far as checkers can rely on it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Handoff {
+    /// How long an abandoned hold may block its key: the lease or session, plus slack.
+    pub expiry_ns: Nanos,
+    /// Whether a rejection proves that the key is held. Queue and quorum locks also reject because of other waiters.
+    pub rejects_only_if_held: bool,
+    /// The acquire timeout, if waiters are served in order.
+    pub fifo_timeout_ns: Option<Nanos>,
 }
 
 /// What one agent process reported and how it ended.

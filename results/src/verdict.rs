@@ -158,7 +158,7 @@ impl ViolationKind {
             }
             Self::Starvation => "A waiter must not be passed over for ever",
             Self::DoubleRun => "A job takes effect once for each tick",
-            Self::PhantomHold => "A lock must not be held by nobody",
+            Self::PhantomHold => "The server must not keep a lock that no client believes it holds",
             Self::FalseRelease => "A release must not report what it did not do",
             Self::LostWakeUp => "A lock that is free and wanted must be handed over",
             Self::SplitGrant => "A lock must not be owned on two servers at once",
@@ -191,14 +191,7 @@ impl ViolationKind {
 
     /// Whether this build looks for violations of this kind.
     pub const fn is_judged(self) -> bool {
-        !matches!(
-            self,
-            Self::LossUnnoticed
-                | Self::FifoInversion
-                | Self::PhantomHold
-                | Self::FalseRelease
-                | Self::SplitGrant
-        )
+        !matches!(self, Self::SplitGrant)
     }
 
     /// Whether a violation of this kind is two or more that hold a lock at the same time and must not.

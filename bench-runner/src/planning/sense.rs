@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use results::rule::Field;
-use results::trial::Check;
+use results::trial::{Check, Handoff};
 use results::verdict::{Promise, ViolationKind};
 use strategies::lock::Mode;
-use strategies::strategy::{Claims, Entry, Role, Strategy};
+use strategies::strategy::{BackendKind, Claims, Entry, Role, Strategy};
 use workloads::caller::Caller;
 use workloads::guard::Guard;
 use workloads::workload::{Demand, Workload};
@@ -103,6 +103,9 @@ pub fn checks(cell: &Cell) -> Vec<Check> {
         ]);
         checks.extend(wake_bound(cell, entry).map(|bound_ns| Check::LostWakeUp { bound_ns }));
     }
+    if entry.role == Role::Lock && !workload.lapses() {
+        checks.extend(hygiene(cell, entry, permits).unwrap_or_default());
+    }
     if cell.faults.iter().any(|fault| fault.name == SPLIT_BRAIN) {
         // A holder may remove its own grant on one server while another has given the lock away.
         checks.retain(|check| *check != Check::NonOwnerRelease);
@@ -112,6 +115,27 @@ pub fn checks(cell: &Cell) -> Vec<Check> {
     }
     checks.extend(workload.checks());
     checks
+}
+
+/// The checks of whether clients and server agree on who holds the lock, and who is next.
+fn hygiene(cell: &Cell, entry: &Entry, permits: bool) -> Option<Vec<Check>> {
+    let strategy = (entry.build)(&cell.strategy.options).ok()?;
+    let nanos = |duration: Duration| u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX);
+    let sleep = strategy.wake_bound(cell.lock.policy());
+    let fifo = entry.claims.fifo && !permits;
+    let in_order = fifo && scarce_connections(&*strategy, cell.clients).is_none();
+    let handoff = Handoff {
+        expiry_ns: nanos(cell.lock.lease.max(sleep.unwrap_or_default()) + WAKE_SLACK),
+        rejects_only_if_held: !entry.claims.fifo
+            && !entry.needs.contains(&BackendKind::RedisQuorum),
+        fifo_timeout_ns: in_order.then(|| nanos(cell.lock.patience)),
+    };
+    let mut checks = vec![Check::PhantomHold(handoff)];
+    if !permits {
+        checks.extend([Check::FalseRelease(handoff), Check::LossUnnoticed]);
+    }
+    checks.extend(fifo.then_some(Check::FifoInversion));
+    Some(checks)
 }
 
 /// What is looked for between the lock and the register. With `cas` a holder who came after a later one writes only what
@@ -163,6 +187,7 @@ fn claimed(kind: ViolationKind, entry: &Entry) -> bool {
         ViolationKind::Starvation => no_starvation,
         ViolationKind::LostWakeUp => wake_up,
         ViolationKind::FifoInversion => fifo,
+        ViolationKind::PhantomHold | ViolationKind::FalseRelease => true,
         _ => false,
     }
 }
@@ -180,6 +205,10 @@ pub const fn kind(check: &Check) -> ViolationKind {
         Check::LostWakeUp { .. } => ViolationKind::LostWakeUp,
         Check::Starvation => ViolationKind::Starvation,
         Check::Leak => ViolationKind::Leak,
+        Check::PhantomHold(_) => ViolationKind::PhantomHold,
+        Check::FalseRelease(_) => ViolationKind::FalseRelease,
+        Check::FifoInversion => ViolationKind::FifoInversion,
+        Check::LossUnnoticed => ViolationKind::LossUnnoticed,
         Check::Oversell => ViolationKind::Oversell,
         Check::DoubleRun => ViolationKind::DoubleRun,
         Check::LostUpdate

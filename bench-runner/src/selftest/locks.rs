@@ -112,6 +112,11 @@ fn guilty() -> Vec<LockCase> {
         Some(match mutant.entry.name {
             "mutant-reader-beside-writer" => LockCase { workload: documents(), ..case },
             "mutant-permit-returned-twice" => LockCase { workload: resource(), ..case },
+            "mutant-silent-expiry" => {
+                let mut workload = seckill(1);
+                workload.options["work"] = json!("60ms");
+                LockCase { workload, ..case }
+            }
             _ => case,
         })
     });
@@ -131,11 +136,15 @@ fn guilty() -> Vec<LockCase> {
 /// The shape in which the defect of a mutant shows; contention alone for most, `None` for one that needs a fault.
 fn shape_for(mutant: &str) -> Option<Shape> {
     Some(match mutant {
-        "mutant-plain-del" | "mutant-shared-owner" => OUTLIVED,
+        "mutant-plain-del" | "mutant-shared-owner" | "mutant-silent-expiry" => OUTLIVED,
         "mutant-get-then-del" | "sketch-held-by-me-then-unlock" => LATE,
         "mutant-lease-too-short" | "sketch-releases-anyway" => LONG_WORK,
         "mutant-token-before-grant" => OVERTAKEN,
         "mutant-no-ttl" | "mutant-lease-too-long" => FORGOTTEN,
+        "mutant-timeout-keeps-lock" => Shape { patience: ms(50), lease: ms(2_000), ..WAITED_OUT },
+        "mutant-release-always-succeeds" => {
+            Shape { workers: 2, work: ms(100), lease: ms(50), think: ms(200), ..LATE }
+        }
         "mutant-sleepy-waiter" => OFTEN_FREE,
         "sketch-never-tells-its-value" => WAITED_OUT,
         "mutant-watchdog-asks-for-a-stranger" => Shape { lease: ms(200), work: ms(600), ..RENEWED },

@@ -52,8 +52,10 @@ fn called_off(history: &History, name: &str) -> bool {
 
 /// The last who perhaps was granted `key` and never heard of it, those apart whom the end of the trial cancelled.
 fn unheard(history: &History, key: u32) -> Option<&Wait> {
-    let cancelled = |wait: &Wait| history.called_off.binary_search(&wait.op).is_ok();
-    of_key(&history.waits, key).iter().rev().find(|wait| wait.perhaps && !cancelled(wait))
+    of_key(&history.waits, key)
+        .iter()
+        .rev()
+        .find(|wait| wait.perhaps && !history.was_cancelled(wait))
 }
 
 /// What the last one did that may have left `name` behind: of its key, the last grant that is not known to have been

@@ -7,8 +7,11 @@ use crate::verdict::Finding;
 mod balance;
 mod double_run;
 mod duplicate_rebuild;
+mod false_release;
+mod fifo_inversion;
 mod grant_born_dead;
 mod leak;
+mod loss_unnoticed;
 mod lost_update;
 mod lost_wake_up;
 mod mutual_exclusion;
@@ -17,6 +20,7 @@ mod over_admission;
 mod overcrowding;
 mod oversell;
 mod permit_over_issue;
+mod phantom_hold;
 mod reader_writer_overlap;
 mod revision;
 mod serial_number;
@@ -41,6 +45,10 @@ pub fn checker(check: &Check) -> Box<dyn Checker> {
             Box::new(lost_wake_up::LostWakeUp { bound_ns: *bound_ns })
         }
         Check::Starvation => Box::new(starvation::Starvation),
+        Check::PhantomHold(handoff) => Box::new(phantom_hold::PhantomHold(*handoff)),
+        Check::FalseRelease(handoff) => Box::new(false_release::FalseRelease(*handoff)),
+        Check::FifoInversion => Box::new(fifo_inversion::FifoInversion),
+        Check::LossUnnoticed => Box::new(loss_unnoticed::LossUnnoticed),
         Check::Leak => Box::new(leak::Leak),
         Check::Oversell => Box::new(oversell::Oversell),
         Check::LostUpdate => Box::new(lost_update::LostUpdate),

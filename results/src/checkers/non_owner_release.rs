@@ -2,7 +2,7 @@
 
 use crate::by_key::by_key;
 use crate::checker::{Checker, History};
-use crate::event::{Event, Nanos, Released, flags};
+use crate::event::{Event, Released};
 use crate::hold::Hold;
 use crate::tally::{Named, Tally, granted, released, reported};
 use crate::verdict::{Finding, ViolationKind};
@@ -27,8 +27,10 @@ impl Checker for NonOwnerRelease {
         for (holds, _) in by_key(&history.holds, &history.waits) {
             for (place, hold) in holds.iter().enumerate() {
                 let told = reported(hold, Released::Removed) || reported(hold, Released::NotHeld);
-                tally.expose(u64::from(hold.contended && is_exclusive(hold) && told));
-                if let Some(successor) = replaced_by(hold, &holds[place + 1..], step) {
+                tally.expose(u64::from(hold.contended && hold.is_exclusive() && told));
+                if reported(hold, Released::Removed)
+                    && let Some(successor) = hold.successor(&holds[place + 1..], step)
+                {
                     tally.breach_at(hold.release_call().unwrap_or(hold.end()), || {
                         tell(hold, successor)
                     });
@@ -37,25 +39,6 @@ impl Checker for NonOwnerRelease {
         }
         tally.conclude(history, "no release of a contended grant said what it did")
     }
-}
-
-const fn is_exclusive(hold: &Hold) -> bool {
-    !hold.has(flags::SHARED | flags::PERMIT)
-}
-
-/// The grant among the `later` ones that replaced that of `hold` before its release left and reported a removal, where
-/// clocks may differ by `step`.
-#[inline]
-fn replaced_by<'a>(hold: &Hold, later: &'a [Hold], step: Nanos) -> Option<&'a Hold> {
-    let called = hold.release_call()?;
-    if !reported(hold, Released::Removed) || !is_exclusive(hold) {
-        return None;
-    }
-    let meanwhile = later.iter().take_while(|other| other.start.saturating_add(step) <= called);
-    let returned = hold.start.saturating_add(step);
-    meanwhile.into_iter().find(|other| {
-        other.request_sent() >= returned && other.op != hold.op && is_exclusive(other)
-    })
 }
 
 fn tell(hold: &Hold, successor: &Hold) -> (String, Vec<Event>) {

@@ -316,7 +316,7 @@ proptest! {
 
 #[test]
 fn a_kind_that_nobody_looks_for_yet_is_refused() {
-    let refused = Gate::parse("fifo-inversion == 0").unwrap_err();
-    assert_eq!(refused.message, "judging `fifo-inversion` is not built yet");
+    let refused = Gate::parse("split-grant == 0").unwrap_err();
+    assert_eq!(refused.message, "judging `split-grant` is not built yet");
     assert!(Gate::parse("starvation == 0").is_ok());
 }

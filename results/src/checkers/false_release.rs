@@ -1,0 +1,84 @@
+//! A17: a release reported success and did not free the caller's lock.
+
+use crate::by_key::by_key;
+use crate::checker::{Checker, History};
+use crate::event::{Released, flags};
+use crate::hold::Hold;
+use crate::lockouts::idle;
+use crate::tally::{Named, Tally, granted, released, reported};
+use crate::trial::Handoff;
+use crate::verdict::{Finding, ViolationKind};
+use crate::wait::Wait;
+
+/// Counts successful releases after which the caller still held the lock, or which removed nothing. *Exposures* are
+/// releases that returned.
+pub(crate) struct FalseRelease(pub(crate) Handoff);
+
+impl Checker for FalseRelease {
+    fn kind(&self) -> ViolationKind {
+        ViolationKind::FalseRelease
+    }
+
+    fn check(&self, history: &History) -> Finding {
+        let mut tally = Tally::new(self.kind());
+        for (holds, waits) in by_key(&history.holds, &history.waits) {
+            for (index, hold) in holds.iter().enumerate() {
+                tally.expose(u64::from(hold.release_return().is_some()));
+                if !reported(hold, Released::Removed) {
+                    continue;
+                }
+                let owner = undisturbed_owner(history, hold, &holds[index + 1..], waits);
+                if owner.is_none() && !hold.has(flags::STILL_HELD) {
+                    continue;
+                }
+                tally.breach_at(hold.last_seen(), || {
+                    let why = owner.map_or_else(
+                        || "the server still counted a hold of this client".to_owned(),
+                        |owner| format!("{} held the key before and after it", Named(owner.op)),
+                    );
+                    let what = format!(
+                        "the release of key {} by {} reported success, but {why}",
+                        hold.key,
+                        Named(hold.op)
+                    );
+                    (
+                        what,
+                        owner
+                            .into_iter()
+                            .chain([hold])
+                            .map(granted)
+                            .chain(released(hold))
+                            .collect(),
+                    )
+                });
+            }
+        }
+        let success = |hold: &Hold| reported(hold, Released::Removed);
+        if idle::find(history, self.0).iter().any(|it| it.proved && it.after.is_some_and(success)) {
+            // A rejected acquire that took the key looks the same.
+            return tally.undecided(history, "a key stayed locked after a successful release");
+        }
+        tally.conclude_if_tried(history, "no release returned")
+    }
+}
+
+/// The hold that replaced `hold` and survived its release: its own release removed a lock, which can only have been its own.
+#[inline]
+fn undisturbed_owner<'a>(
+    history: &History,
+    hold: &Hold,
+    later: &'a [Hold],
+    waits: &[Wait],
+) -> Option<&'a Hold> {
+    let owner = hold.successor(later, history.host.clock_step_back_ns)?;
+    let end = owner.last_seen();
+    // A server fault can undo a release, or leave two servers in charge.
+    let faulted =
+        || history.injections.iter().any(|fault| fault.workers.is_none() && fault.planned < end);
+    let survived = reported(owner, Released::Removed)
+        && owner.release_call()? > hold.last_seen()
+        && !later.iter().any(|other| other.op != owner.op && other.request_sent() < end)
+        && !waits.iter().any(|wait| wait.perhaps && wait.from < end)
+        && !faulted();
+    survived.then_some(owner)
+}

@@ -1,0 +1,72 @@
+//! A11: a queued waiter was served after a later arrival.
+
+use crate::checker::{Checker, History, Queued};
+use crate::event::Event;
+use crate::hold::{Hold, UNIT};
+use crate::lockouts::lockout::SLACK;
+use crate::tally::{Named, Tally, epsilon, granted};
+use crate::verdict::{Finding, ViolationKind};
+
+/// Counts waiters that were overtaken by an acquire which was called after their queue position had been acknowledged.
+/// Readers do not overtake each other. *Exposures* are queued acquisitions that no fault affected.
+pub(crate) struct FifoInversion;
+
+impl Checker for FifoInversion {
+    fn kind(&self) -> ViolationKind {
+        ViolationKind::FifoInversion
+    }
+
+    fn check(&self, history: &History) -> Finding {
+        let mut tally = Tally::new(self.kind());
+        let blur = epsilon(history).saturating_add(UNIT);
+        for queue in history.queued.chunk_by(|one, next| one.key == next.key) {
+            let holds = history.holds_of(queue[0].key);
+            let mut served = holds.iter().peekable();
+            // The latest arrival among those served so far, and among the writers of these.
+            let (mut latest, mut latest_writer): (Option<&Hold>, Option<&Hold>) = (None, None);
+            for waiter in queue.iter().filter(|waiter| !is_faulted(history, waiter)) {
+                while let Some(hold) =
+                    served.next_if(|hold| hold.start.saturating_add(blur) < waiter.request_sent)
+                {
+                    let later = |known: &&Hold| known.wait_start() > hold.wait_start();
+                    latest = latest.filter(later).or(Some(hold));
+                    if hold.is_exclusive() {
+                        latest_writer = latest_writer.filter(later).or(Some(hold));
+                    }
+                }
+                tally.expose(1);
+                let rival = if waiter.shared { latest_writer } else { latest };
+                if let Some(rival) = rival
+                    && rival.wait_start() > waiter.acknowledged.saturating_add(blur)
+                {
+                    tally.breach_at(rival.start, || describe(holds, waiter, rival));
+                }
+            }
+        }
+        tally.conclude_if_tried(history, "no queue position was acknowledged")
+    }
+}
+
+/// Whether a fault may have cost `waiter` its position.
+fn is_faulted(history: &History, waiter: &Queued) -> bool {
+    history.injections.iter().any(|fault| {
+        fault.missed.is_none()
+            && fault.concerns(waiter.op.worker())
+            && fault.planned < waiter.request_sent
+            && fault
+                .ended
+                .or(fault.begun)
+                .is_none_or(|end| end.saturating_add(SLACK) > waiter.acknowledged)
+    })
+}
+
+fn describe(holds: &[Hold], waiter: &Queued, rival: &Hold) -> (String, Vec<Event>) {
+    let what = format!(
+        "{} was already queued for key {} when {} called acquire, and was served after it",
+        Named(waiter.op),
+        waiter.key,
+        Named(rival.op)
+    );
+    let own = holds.iter().find(|hold| hold.op == waiter.op);
+    (what, own.into_iter().chain([rival]).map(granted).collect())
+}

@@ -1,0 +1,47 @@
+//! A5: a holder used a lost lock and was never notified.
+
+use crate::by_key::by_key;
+use crate::checker::{Checker, History};
+use crate::event::{Released, flags};
+use crate::tally::{Named, Tally, granted, released, reported};
+use crate::verdict::{Finding, ViolationKind};
+
+/// Counts holders that wrote, or released "successfully", after another client had taken over their lock, and whose
+/// client had signalled no loss by the time of the release. *Exposures* are contended exclusive acquisitions.
+pub(crate) struct LossUnnoticed;
+
+impl Checker for LossUnnoticed {
+    fn kind(&self) -> ViolationKind {
+        ViolationKind::LossUnnoticed
+    }
+
+    fn check(&self, history: &History) -> Finding {
+        let mut tally = Tally::new(self.kind());
+        let step = history.host.clock_step_back_ns;
+        for (holds, _) in by_key(&history.holds, &history.waits) {
+            for (index, hold) in holds.iter().enumerate() {
+                tally.expose(u64::from(hold.contended && hold.is_exclusive()));
+                let Some(next) = hold.successor(&holds[index + 1..], step) else { continue };
+                let action = match next.entered {
+                    _ if hold.has(flags::LOSS_SIGNALLED) => continue,
+                    entered if entered != 0 && hold.wrote > entered => "wrote",
+                    _ if reported(hold, Released::Removed) => "released successfully",
+                    _ => continue,
+                };
+                tally.breach_at(next.start, || {
+                    let what = format!(
+                        "{} lost key {} to {} and then {action}, without a loss signal",
+                        Named(hold.op),
+                        hold.key,
+                        Named(next.op)
+                    );
+                    (
+                        what,
+                        [granted(hold), granted(next)].into_iter().chain(released(hold)).collect(),
+                    )
+                });
+            }
+        }
+        tally.conclude(history, "no contended grant")
+    }
+}

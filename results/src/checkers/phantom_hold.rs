@@ -1,0 +1,37 @@
+//! A16: the server keeps a hold that no client knows of.
+
+use crate::by_key::by_key;
+use crate::checker::{Checker, History};
+use crate::lockouts::{idle, leftover, monopoly};
+use crate::tally::Tally;
+use crate::trial::Handoff;
+use crate::verdict::{Finding, ViolationKind};
+
+/// Counts the periods in which a key was provably held although every client had released it. A key that is stuck for
+/// an unproved reason makes the verdict `unknown`. *Exposures* are acquisitions.
+pub(crate) struct PhantomHold(pub(crate) Handoff);
+
+impl Checker for PhantomHold {
+    fn kind(&self) -> ViolationKind {
+        ViolationKind::PhantomHold
+    }
+
+    fn check(&self, history: &History) -> Finding {
+        let mut tally = Tally::new(self.kind());
+        tally.expose(history.holds.len() as u64);
+        let mut lockouts = idle::find(history, self.0);
+        for (holds, waits) in by_key(&history.holds, &history.waits) {
+            lockouts.extend(leftover::find(holds));
+            if let Some(timeout) = self.0.fifo_timeout_ns {
+                lockouts.extend(monopoly::find(history, holds, waits, timeout));
+            }
+        }
+        for lockout in lockouts.iter().filter(|lockout| lockout.proved) {
+            tally.breach_at(lockout.from, || lockout.describe(history));
+        }
+        match lockouts.iter().find(|lockout| !lockout.proved) {
+            Some(stuck) => tally.undecided(history, &stuck.describe(history).0),
+            None => tally.conclude(history, "no grant"),
+        }
+    }
+}
