@@ -42,7 +42,16 @@ impl Gates {
         let unfit = |why: &str| Misuse(format!("{}/plan.json: {why}", run.path().display()));
         let rules: Option<Vec<&str>> = run.planned("gates")?.iter().map(Value::as_str).collect();
         let rules = rules.ok_or_else(|| unfit("a gate is no rule"))?;
-        Ok(Self::read(rules).map_err(|error| unfit(&format!("{error:#}")))?)
+        let gates = Self::read(rules).map_err(|error| unfit(&format!("{error:#}")))?;
+        Ok(gates.implicit_if(run.plan()["default_gates"] == true))
+    }
+
+    /// The same rules, as the default of a scenario without gates if `implicit`.
+    pub(crate) fn implicit_if(mut self, implicit: bool) -> Self {
+        if implicit {
+            self.rules = self.rules.into_iter().map(Gate::implicit).collect();
+        }
+        self
     }
 
     fn of(rules: Vec<Gate>) -> Self {

@@ -103,7 +103,8 @@ impl<'a> Ledger<'a> {
             cells: BTreeMap::new(),
             troubles: Vec::new(),
             imbalance: None,
-            gates: Gates::read(plan.gates.iter().map(String::as_str))?,
+            gates: Gates::read(plan.gates.iter().map(String::as_str))?
+                .implicit_if(plan.default_gates),
         })
     }
 

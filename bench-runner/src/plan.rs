@@ -51,6 +51,8 @@ pub struct Plan {
     pub backends: Backends,
     /// The rules, as written.
     pub gates: Vec<String>,
+    /// Whether the scenario has no `gates` key, so that the default rule applies.
+    pub default_gates: bool,
     /// What is left out of the scenario; `None` if it is run as a whole.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub left_out: Option<LeftOut>,

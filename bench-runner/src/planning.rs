@@ -201,6 +201,7 @@ fn draft(
         cells: matrix.cells,
         controls,
         gates,
+        default_gates: scenario.gates.is_none(),
         left_out: None,
         effective: Value::Null,
     };

@@ -116,6 +116,7 @@ impl RunDirectory {
     pub(crate) fn with_saved_rules(&self, plan: &Plan) -> anyhow::Result<Plan> {
         let saved: Value = read_json(&self.path.join("plan.json"))?;
         let mut plan = plan.clone();
+        plan.default_gates = saved["default_gates"] == true;
         plan.effective = saved["effective"].clone();
         for (index, cell) in plan.cells.iter_mut().enumerate() {
             cell.counted = Vec::deserialize(&saved["cells"][index]["counted"])
@@ -241,7 +242,7 @@ fn inputs(mut plan: Value) -> Value {
             map.retain(|key, _| !keys.contains(&key.as_str()));
         }
     }
-    remove(&mut plan, "", &["warnings"]);
+    remove(&mut plan, "", &["warnings", "default_gates"]);
     remove(&mut plan, "/effective", &["lockbench"]);
     for (list, cell) in [("cells", ""), ("controls", "/cell")] {
         for entry in plan.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {

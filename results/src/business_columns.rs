@@ -1,6 +1,7 @@
 //! The columns of a workload's own business: what was done under the lock, and how often it went wrong.
 
 use crate::column::{Column, breaches, count, shown};
+use crate::latency::LatencyKind;
 use crate::percentiles::Percentile;
 use crate::run::CellResult;
 use crate::verdict::ViolationKind;
@@ -68,7 +69,7 @@ const CACHE: Columns = &[
     }),
     Column::new("reader\nwait\np99", READER_WAIT, |cell| {
         let wait = cell.cache.and_then(|cache| cache.reader_wait_us);
-        vec![wording::point(wait.as_ref(), Percentile::P99)]
+        vec![wording::ranked(cell, LatencyKind::ReaderWait, wait.as_ref(), Percentile::P99)]
     }),
 ];
 
@@ -138,11 +139,11 @@ const READING: Columns = &[
     }),
     Column::new("reader\nwait\np99", READER_WAIT, |cell| {
         let wait = cell.business.reading.and_then(|reading| reading.reader_wait_us);
-        vec![wording::point(wait.as_ref(), Percentile::P99)]
+        vec![wording::ranked(cell, LatencyKind::ReaderWait, wait.as_ref(), Percentile::P99)]
     }),
     Column::new("writer\nwait\np99", "how long writers waited for the lock", |cell| {
         let wait = cell.business.reading.and_then(|reading| reading.writer_wait_us);
-        vec![wording::point(wait.as_ref(), Percentile::P99)]
+        vec![wording::ranked(cell, LatencyKind::WriterWait, wait.as_ref(), Percentile::P99)]
     }),
     Column::new("torn\nreads", "readers under whose eyes the document changed", |cell| {
         count(cell.business.reading.map(|reading| reading.torn))

@@ -1,6 +1,6 @@
 //! From the trials of a cell to its entry in `run.json`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::admission::Admission;
 use crate::availability::Availability;
@@ -8,6 +8,7 @@ use crate::business::Business;
 use crate::cache::Cache;
 use crate::cell::CellHead;
 use crate::cell_verdict;
+use crate::censoring::{PER_TRIAL, ranked};
 use crate::comparison::FIGURES;
 use crate::event::Outcome;
 use crate::injection::Injections;
@@ -43,14 +44,71 @@ pub fn cell_result(
     cores: Option<f64>,
     trials: &[Judgement],
 ) -> CellResult {
-    let mut cell = summary_of(head, counted, cores, trials);
-    let each: Vec<CellResult> =
-        trials.chunks(1).map(|trial| summary_of(head, counted, cores, trial)).collect();
-    for figure in &FIGURES {
-        let values = each.iter().map(|one| figure.metric.measure(one)).collect();
-        cell.per_trial.insert(figure.name.to_owned(), values);
+    let mut summary = CellSummary::new(head, counted, cores);
+    for trial in trials {
+        summary.add(trial.clone());
     }
-    cell
+    summary.finish()
+}
+
+/// Builds the same result as [`cell_result`] from one trial at a time, without keeping their histograms.
+#[derive(Debug)]
+pub struct CellSummary<'a> {
+    head: &'a CellHead,
+    counted: &'a [ViolationKind],
+    cores: Option<f64>,
+    trials: Vec<Judgement>,
+    latencies: LatencySet,
+    per_trial: BTreeMap<String, Vec<Option<f64>>>,
+    per_trial_bounds: BTreeSet<String>,
+}
+
+impl<'a> CellSummary<'a> {
+    /// A summary of no trials.
+    pub fn new(head: &'a CellHead, counted: &'a [ViolationKind], cores: Option<f64>) -> Self {
+        Self {
+            head,
+            counted,
+            cores,
+            trials: Vec::new(),
+            latencies: LatencySet::default(),
+            per_trial: FIGURES.iter().map(|figure| (figure.name.to_owned(), Vec::new())).collect(),
+            per_trial_bounds: BTreeSet::new(),
+        }
+    }
+
+    /// Adds the next trial.
+    pub fn add(&mut self, mut trial: Judgement) {
+        let latencies = std::mem::take(&mut trial.latencies);
+        let alone = summary_of(
+            self.head,
+            self.counted,
+            self.cores,
+            std::slice::from_ref(&trial),
+            &latencies,
+        );
+        for figure in &FIGURES {
+            self.per_trial
+                .entry(figure.name.to_owned())
+                .or_default()
+                .push(figure.metric.measure(&alone));
+            if alone.lower_bounds.iter().flatten().any(|name| name == figure.name) {
+                self.per_trial_bounds.insert(format!("{PER_TRIAL}{}", figure.name));
+            }
+        }
+        self.latencies.merge(&latencies);
+        self.trials.push(trial);
+    }
+
+    /// The result of the cell.
+    pub fn finish(self) -> CellResult {
+        let mut cell =
+            summary_of(self.head, self.counted, self.cores, &self.trials, &self.latencies);
+        if let Some(bounds) = &mut cell.lower_bounds {
+            bounds.extend(self.per_trial_bounds);
+        }
+        CellResult { per_trial: self.per_trial, ..cell }
+    }
 }
 
 /// The entry without what single trials said.
@@ -59,6 +117,7 @@ fn summary_of(
     counted: &[ViolationKind],
     cores: Option<f64>,
     trials: &[Judgement],
+    latencies: &LatencySet,
 ) -> CellResult {
     let mut cell = CellResult::empty(head.clone(), counted.to_vec());
     if !head.applicable || trials.is_empty() {
@@ -71,14 +130,12 @@ fn summary_of(
     let whole = trials.iter().filter(|trial| trial.result.partial.is_none());
     let whole: Vec<&TrialFigures> = whole.map(|trial| &trial.result.figures).collect();
     rate_by_time(&mut cell, &whole);
-    let mut latencies = LatencySet::default();
-    for trial in trials {
-        latencies.merge(&trial.latencies);
-    }
-    show_latencies(&mut cell, &latencies);
+    show_latencies(&mut cell, latencies);
+    cell.host_cpu_percent = figures.iter().filter_map(|f| f.host_cpu_percent).max();
     cell.saturated = Some(saturated(&figures, cores));
     annotate(&mut cell, trials, cores);
     cell.notes.extend(steadiness::remark(head, &whole));
+    cell.notes.extend(steadiness::drift(head, &whole));
     cell
 }
 
@@ -143,17 +200,19 @@ fn rate_by_time(cell: &mut CellResult, whole: &[&TrialFigures]) {
 }
 
 fn show_latencies(cell: &mut CellResult, latencies: &LatencySet) {
-    let by_outcome = |kind| -> Option<LatencyByOutcome> {
+    let mut bounds = Vec::new();
+    let mut rank = |kind| ranked(latencies, kind, &mut bounds);
+    let mut by_outcome = |kind| -> Option<LatencyByOutcome> {
         let points = |outcome| latencies.percentiles(Tag::new(kind, outcome));
         let any = Outcome::ALL.into_iter().any(|outcome| points(outcome).is_some());
-        any.then(|| PerOutcome::build(points))
+        any.then(|| PerOutcome { granted: rank(kind), ..PerOutcome::build(points) })
     };
     cell.response_us = by_outcome(LatencyKind::Response);
     cell.wait_us = by_outcome(LatencyKind::Wait);
     cell.hold_us = by_outcome(LatencyKind::Hold);
     cell.release_us = by_outcome(LatencyKind::Release);
     cell.pacer_lag_us = latencies.percentiles(Tag::whole(LatencyKind::PacerLag));
-    cell.queue_us = latencies.percentiles(Tag::whole(LatencyKind::Queue));
+    cell.queue_us = rank(LatencyKind::Queue);
     cell.recovery_us = latencies.percentiles(Tag::whole(LatencyKind::Recovery));
     cell.loss_notice_us = latencies.percentiles(Tag::whole(LatencyKind::LossNotice));
     cell.hand_over_us = latencies.percentiles(Tag::whole(LatencyKind::HandOver));
@@ -162,15 +221,16 @@ fn show_latencies(cell: &mut CellResult, latencies: &LatencySet) {
         neighbour.quiet = latencies.percentiles(Tag::whole(LatencyKind::NeighbourQuiet));
     }
     if let Some(cache) = &mut cell.cache {
-        cache.reader_wait_us = latencies.percentiles(Tag::whole(LatencyKind::ReaderWait));
+        cache.reader_wait_us = rank(LatencyKind::ReaderWait);
     }
     if let Some(reading) = &mut cell.business.reading {
-        reading.reader_wait_us = latencies.percentiles(Tag::whole(LatencyKind::ReaderWait));
-        reading.writer_wait_us = latencies.percentiles(Tag::whole(LatencyKind::WriterWait));
+        reading.reader_wait_us = rank(LatencyKind::ReaderWait);
+        reading.writer_wait_us = rank(LatencyKind::WriterWait);
     }
     if let Some(reentry) = &mut cell.business.reentry {
         reentry.wait_us = latencies.percentiles(Tag::whole(LatencyKind::Again));
     }
+    cell.lower_bounds = Some(bounds);
 }
 
 fn cost(figures: &[&TrialFigures]) -> Cost {

@@ -32,6 +32,9 @@ pub(crate) fn judge(cell: &mut CellResult, trials: &[Judgement]) {
     }));
     let verdicts: Vec<Verdict> = trials.iter().map(|trial| verdict(&cell.counted, trial)).collect();
     cell.verdict = verdicts.iter().copied().max();
+    let mut undecided = trials.iter().zip(&verdicts).filter(|(_, it)| **it != Verdict::Valid);
+    cell.uncontended = cell.verdict == Some(Verdict::Unknown)
+        && undecided.all(|(trial, _)| trial.result.figures.uncontended);
     cell.broken_trials = broken(verdicts.into_iter());
     let damage: Vec<u64> = ViolationKind::ALL
         .into_iter()

@@ -84,6 +84,11 @@ impl History {
         self.called_off.binary_search(&wait.op).is_ok()
     }
 
+    /// Whether any acquisition was contended.
+    pub(crate) fn is_contended(&self) -> bool {
+        self.holds.iter().any(|hold| hold.contended)
+    }
+
     /// Whether `op` did not come to its own end: what it left half done is held against no lock.
     pub fn interrupted(&self, op: OpId) -> bool {
         self.cut_short.binary_search(&op).is_ok()

@@ -3,10 +3,12 @@
 use crate::business_columns::BUSINESSES;
 use crate::column::{Column, Lines, count, shown};
 use crate::event::Outcome;
+use crate::latency::LatencyKind;
 use crate::meanings;
 use crate::metric::Latency;
 use crate::percentiles::{Percentile, Percentiles};
 use crate::run::{CellResult, LatencyByOutcome};
+use crate::saturation;
 use crate::stale_writes::StaleWrites;
 use crate::wording::{self, DASH};
 
@@ -141,6 +143,9 @@ fn flags(cell: &CellResult) -> Vec<&'static str> {
     if saturated.witness == Some(true) {
         flags.push("witness busy");
     }
+    if saturation::host(cell.host_cpu_percent) {
+        flags.push("CPU busy");
+    }
     if cell.notes.iter().any(|note| note.contains("partial")) {
         flags.push("partial");
     }
@@ -161,13 +166,7 @@ fn granted(latency: Option<&LatencyByOutcome>) -> Option<&Percentiles> {
 
 fn response(cell: &CellResult) -> Lines {
     let granted = granted(cell.response_us.as_ref());
-    let point = |percentile: Percentile| {
-        if cell.cuts(percentile) {
-            wording::CUT.to_owned()
-        } else {
-            wording::point(granted, percentile)
-        }
-    };
+    let point = |percentile| wording::ranked(cell, LatencyKind::Response, granted, percentile);
     [Percentile::P50, Percentile::P99].map(point).to_vec()
 }
 

@@ -18,6 +18,11 @@ impl Shares {
         *self.0.entry(worker).or_default() += 1;
     }
 
+    /// Includes a worker that called acquire, whatever the outcome.
+    pub(crate) fn asked(&mut self, worker: u32) {
+        self.0.entry(worker).or_default();
+    }
+
     /// Jain's index over `workers`, those without a grant included: (Σx)² / (n Σx²). `None` without grants.
     pub(crate) fn jain(&self, workers: u32) -> Option<f64> {
         let sum: f64 = self.0.values().map(|grants| *grants as f64).sum();

@@ -24,6 +24,7 @@ use crate::series::Series;
 use crate::trial::TrialFacts;
 use crate::trial_result::TrialFigures;
 use crate::verdict::Finding;
+use crate::wait::Wait;
 use crate::window::{SECOND, Window};
 
 /// The longest window that is read, seconds: a month.
@@ -146,6 +147,9 @@ impl<'a> Figures<'a> {
         }
         *self.outcomes.get_mut(operation.outcome) += 1;
         self.failed_releases += u64::from(operation.only_release_failed());
+        if self.facts.open_load && operation.acquire_call != 0 {
+            self.shares.asked(operation.op.worker());
+        }
         self.crowd.count(operation);
         self.reads.count(operation);
         self.wait(operation);
@@ -167,20 +171,33 @@ impl<'a> Figures<'a> {
 
     fn record(&mut self, operation: &Operation) {
         let outcome = operation.outcome;
-        let of = |kind| Tag::new(kind, outcome);
+        let cancelled = outcome == Outcome::Cancelled;
+        // What a cancelled operation completed is an ordinary sample.
+        let of = |kind, completed: bool| match (cancelled, completed) {
+            (true, true) => Tag::new(kind, Outcome::Granted),
+            (true, false) => Tag::unfinished(kind),
+            (false, _) => Tag::new(kind, outcome),
+        };
+        // Operations that no worker took are recorded under numbers above those of the workers.
+        let taken = operation.op.worker() < self.facts.workers;
+        let released = operation.flags & flags::RELEASE_FAILED == 0;
         if self.facts.open_load {
-            self.add(of(LatencyKind::PacerLag), between(operation.intended, operation.released));
-            self.add(of(LatencyKind::Queue), between(operation.released, operation.taken));
+            self.add(
+                of(LatencyKind::PacerLag, true),
+                between(operation.intended, operation.released),
+            );
+            self.add(of(LatencyKind::Queue, taken), between(operation.released, operation.taken));
         }
-        if operation.acquired != StepOutcome::Info {
+        let answered = operation.acquired != StepOutcome::Info;
+        if answered || cancelled {
             let wait = between(operation.acquire_call, operation.acquire_return);
-            self.add(of(LatencyKind::Wait), wait);
+            self.add(of(LatencyKind::Wait, answered), wait);
         }
         if operation.acquired == StepOutcome::Ok {
             let hold = between(operation.acquire_return, operation.release_call);
-            self.add(of(LatencyKind::Hold), hold);
+            self.add(of(LatencyKind::Hold, !released), hold);
             let release = between(operation.release_call, operation.release_return);
-            self.add(of(LatencyKind::Release), release);
+            self.add(of(LatencyKind::Release, released), release);
         }
         let end = if operation.release_return == 0 {
             operation.finished
@@ -188,7 +205,7 @@ impl<'a> Figures<'a> {
             operation.release_return
         };
         let response = between(operation.intended, end);
-        self.add(of(LatencyKind::Response), response);
+        self.add(of(LatencyKind::Response, false), response);
         let in_time = self.facts.slo_response_ns.zip(response).is_some_and(|(slo, at)| at <= slo);
         let done = operation.was_carried_out();
         // A read that a cache served without its lock is as good as any.
@@ -248,7 +265,8 @@ impl<'a> Figures<'a> {
             offered: self.facts.scheduled.unwrap_or(begun).max(begun),
             good: self.facts.slo_response_ns.map(|_| self.good),
             open_load: self.facts.open_load,
-            jain: self.shares.jain(self.facts.workers),
+            jain: self.jain(history),
+            host_cpu_percent: self.facts.host.cpu_percent,
             longest_wait_ns: self.longest_wait,
             hand_overs,
             time_split: busiest.as_ref().map(|flow| flow.time_split(self.window)),
@@ -276,6 +294,14 @@ impl<'a> Figures<'a> {
         figures.add_costs(self.facts);
         // The neighbour's commands are not the lock's.
         let probes = self.neighbour.map_or(0, |neighbour| neighbour.loaded_ns.len() as u64);
+        let overlap = self
+            .seen
+            .end
+            .min(self.window.end)
+            .saturating_sub(self.seen.start.max(self.window.start));
+        let probes =
+            (u128::from(probes) * u128::from(overlap)).div_ceil(self.window.length().into());
+        let probes = u64::try_from(probes).unwrap_or(u64::MAX);
         figures.commands = figures.commands.map(|commands| commands.saturating_sub(probes));
         let lag = self.latencies.percentiles(Tag::whole(LatencyKind::PacerLag));
         figures.generator_saturated =
@@ -288,6 +314,14 @@ impl<'a> Figures<'a> {
             .collect();
         figures.series = self.series.finish();
         (figures, self.latencies)
+    }
+
+    /// Fairness among the workers that had work. If no client ever waited, the lock treated all alike.
+    fn jain(&self, history: &History) -> Option<f64> {
+        let jain = self.shares.jain(if self.facts.open_load { 0 } else { self.facts.workers })?;
+        let unopposed =
+            !history.holds.is_empty() && history.waits.is_empty() && !history.is_contended();
+        Some(if unopposed { 1.0 } else { jain })
     }
 
     /// Follows one key after the other: how the locks went on, and the flow of the key with most grants. Nothing is kept
@@ -320,6 +354,15 @@ impl<'a> Figures<'a> {
         {
             for wait in waits {
                 self.latencies.record(Tag::whole(kind), wait);
+            }
+        }
+        if reading.is_some() || history.aftermath.cache.is_some() {
+            let cancelled =
+                |wait: &&Wait| self.window.holds(wait.from) && history.was_cancelled(wait);
+            for wait in history.waits.iter().filter(cancelled) {
+                let writes = reading.is_some() && wait.flags & flags::READER == 0;
+                let kind = if writes { LatencyKind::WriterWait } else { LatencyKind::ReaderWait };
+                self.latencies.record(Tag::unfinished(kind), wait.to - wait.from);
             }
         }
         Business { reading, reentry: self.reentry, ..Business::of(history) }

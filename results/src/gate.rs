@@ -36,9 +36,18 @@ impl Gate {
         let meaning = if versus::is_meant(text) {
             Meaning::Versus(versus::parse(text)?)
         } else {
-            Meaning::Limit(Limit { rule: rule::parse(text)? })
+            Meaning::Limit(Limit { rule: rule::parse(text)?, implicit: false })
         };
         Ok(Self { text: text.to_owned(), meaning })
+    }
+
+    /// The same rule as the default of a scenario without gates: it passes cells that are `unknown` only for lack of contention.
+    #[must_use]
+    pub fn implicit(mut self) -> Self {
+        if let Meaning::Limit(limit) = &mut self.meaning {
+            limit.implicit = true;
+        }
+        self
     }
 
     /// As it was written.
@@ -89,7 +98,7 @@ impl Gate {
     /// `fail` if any cell breaks the rule; otherwise `no-data` if any cell cannot answer, or if there is no cell;
     /// otherwise `pass`. A cell cannot answer where the quantity was not measured, where there may be more than was
     /// seen and that could change the answer (a trial was not decided, a wait had not ended), where there were fewer exposures than the rule asks for, and for latencies
-    /// where the load generator was saturated, or more operations were never answered than the percentile leaves out;
+    /// where the load generator was saturated;
     /// against a base also where the two cannot be compared, and where a regression was not measured again yet.
     pub fn evaluate(&self, run: &RunResult, baselines: &Baselines) -> GateResult {
         let (cells, details) = match &self.meaning {
@@ -111,6 +120,8 @@ impl Gate {
 #[derive(Debug, Clone, PartialEq)]
 struct Limit {
     rule: Rule,
+    /// Whether it is the default of a scenario without gates.
+    implicit: bool,
 }
 
 impl Limit {
@@ -160,14 +171,20 @@ impl Limit {
         let Some(measured) = metric.measure(cell).filter(possible) else {
             return no_data(metric.scarcity(cell).unwrap_or_else(|| "not measured".to_owned()));
         };
-        if let Some(why) = metric.distrust(cell) {
+        if let Some(why) = metric.saturation(cell) {
             return no_data(format!("{}, but {why}", metric.show(measured)));
         }
-        if let Some(why) = metric.doubt(cell).filter(|_| self.more_might_decide(measured)) {
-            return no_data(why);
+        let doubt = metric.doubt(cell);
+        let bound = doubt.is_some() && metric.unit() == Unit::Micros;
+        let shown = format!("{}{}", if bound { "at least " } else { "" }, metric.show(measured));
+        if let Some(why) = doubt.filter(|_| self.more_might_decide(measured)) {
+            if self.implicit && cell.uncontended {
+                return None;
+            }
+            return no_data(if bound { format!("{shown}; {why}") } else { why });
         }
         if !self.rule.comparison.holds(measured, self.rule.value) {
-            return Some((GateOutcome::Fail, metric.show(measured)));
+            return Some((GateOutcome::Fail, shown));
         }
         let least = self.rule.exposures_min?;
         let exposures = metric.exposures(cell).unwrap_or(0);

@@ -14,6 +14,9 @@ pub struct HostFacts {
     pub anomaly: Option<String>,
     /// From when to when everything on it stood still, as far as that was noticed. No two of them overlap.
     pub standstills: Vec<(Nanos, Nanos)>,
+    /// Utilisation of the available CPUs during the window, percent.
+    #[serde(default)]
+    pub cpu_percent: Option<u64>,
 }
 
 impl HostFacts {

@@ -19,7 +19,7 @@ use crate::latency::{Latencies, LatencySet};
 use crate::neighbour::NeighbourFacts;
 use crate::operation::Operation;
 use crate::regular_file;
-use crate::tally::{Named, epsilon};
+use crate::tally::{Named, UNCONTENDED, epsilon};
 use crate::trial::{AgentFacts, TrialFacts};
 use crate::trial_result::{FORMAT, TrialResult};
 use crate::verdict::{Finding, Promise, Verdict};
@@ -142,7 +142,7 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
     for finding in &mut findings {
         bound_chances(finding, met);
     }
-    let (figures, latencies) = figures.finish(&history);
+    let (mut figures, latencies) = figures.finish(&history);
     if let Some(injections) = figures.injections {
         let doubt = doubt(&history.injections);
         let idle = idle(&history.injections, injections.locks);
@@ -155,6 +155,8 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
             cast_doubt(finding, anomaly);
         }
     }
+    let worked = figures.outcomes.granted > figures.failed_releases.unwrap_or(0);
+    figures.uncontended = worked && only_uncontended(&facts, &findings);
     let result = TrialResult {
         format: FORMAT,
         partial: facts.partial.clone().or_else(|| history.truncated.clone()),
@@ -168,13 +170,30 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
     Ok(Judgement { result, latencies })
 }
 
+/// Whether some findings that count are not `valid`, all of them for lack of contention.
+fn only_uncontended(facts: &TrialFacts, findings: &[Finding]) -> bool {
+    let mut open = findings
+        .iter()
+        .filter(|it| {
+            facts.counted.contains(&it.kind) && it.verdict != Verdict::Valid && !it.untried
+        })
+        .peekable();
+    facts.injections.is_empty()
+        && facts.host.anomaly.is_none()
+        && open.peek().is_some()
+        && open.all(|it| it.reason.as_ref().is_some_and(|reason| reason.ends_with(UNCONTENDED)))
+}
+
 /// Harm is done to a register only where two operations meet, of which there were so many: whatever else was written was no
 /// chance for it.
 fn bound_chances(finding: &mut Finding, met: u64) {
     if finding.kind.is_damage() {
         finding.exposures = finding.exposures.min(met.max(finding.count));
         if finding.exposures == 0 {
-            cast_doubt(finding, "nobody else wanted the same lock meanwhile");
+            cast_doubt(
+                finding,
+                &format!("nobody else wanted the same lock meanwhile{UNCONTENDED}"),
+            );
         }
     }
 }

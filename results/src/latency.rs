@@ -115,6 +115,11 @@ impl Tag {
         Self { kind, outcome: None }
     }
 
+    /// The tag of the stretches of `kind` that the end of the trial cut short. Their samples are the time elapsed until then.
+    pub(crate) const fn unfinished(kind: LatencyKind) -> Self {
+        Self { kind, outcome: Some(Outcome::Cancelled) }
+    }
+
     /// The tag written as `text`, such as `response.granted`.
     pub fn named(text: &str) -> Option<Self> {
         let (kind, outcome) = match text.split_once('.') {
@@ -122,7 +127,7 @@ impl Tag {
             None => (text, None),
         };
         let kind = LatencyKind::ALL.into_iter().find(|known| known.name() == kind)?;
-        if kind.by_outcome() != outcome.is_some() {
+        if kind.by_outcome() != outcome.is_some() && outcome != Some(Outcome::Cancelled.name()) {
             return None;
         }
         let known = |name| Outcome::ALL.into_iter().find(|known| known.name() == name);
@@ -183,6 +188,13 @@ impl Latencies {
         add(&mut self.histogram, &other.histogram);
         self.clipped = self.clipped.saturating_add(other.clipped);
         self.max = self.max.max(other.max);
+    }
+
+    /// The same with `count` more samples that are longer than all others.
+    pub(crate) fn with_endless(&self, count: u64) -> Self {
+        let mut all = self.clone();
+        all.histogram.saturating_record_n(LONGEST, count);
+        Self { max: Some(Nanos::MAX), ..all }
     }
 
     /// Number of samples.
@@ -278,7 +290,12 @@ impl LatencySet {
 
     /// The points of one of them; `None` without samples.
     pub fn percentiles(&self, tag: Tag) -> Option<Percentiles> {
-        self.0.get(&tag).filter(|latencies| latencies.count() > 0).map(Latencies::percentiles)
+        self.get(tag).map(Latencies::percentiles)
+    }
+
+    /// The samples under `tag`, if there are any.
+    pub(crate) fn get(&self, tag: Tag) -> Option<&Latencies> {
+        self.0.get(&tag).filter(|latencies| latencies.count() > 0)
     }
 
     /// All of them.

@@ -4,7 +4,7 @@ use crate::matrix::Section;
 use crate::run::RunResult;
 
 /// What stands in place of a figure.
-const INSTEAD: &str = "few: too few samples for that percentile; cut: more operations than it leaves out had no answer when the trial ended; no data: not measured; –: makes no sense here";
+const INSTEAD: &str = "few: too few samples for that percentile; ≥: a lower bound, because operations were unfinished when the trial ended; cut: did not finish within the trial; no data: not measured; –: makes no sense here";
 
 /// What a chance is where something was broken on purpose.
 const FAULTED: &str =

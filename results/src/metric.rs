@@ -1,5 +1,6 @@
 //! What a gate can ask about: names, units, and where a result says it.
 
+use crate::censoring::PER_TRIAL;
 use crate::event::Outcome;
 use crate::finding_summary::{FindingSummary, Place};
 use crate::percentiles::{Percentile, Percentiles};
@@ -99,12 +100,12 @@ impl Latency {
 
     /// What had not ended when its trial did, so that nobody knows how long it would have taken, if it matters at
     /// `percentile`.
-    fn endless(self, percentile: Percentile, cell: &CellResult) -> Option<String> {
+    pub(crate) fn endless(self, percentile: Percentile, cell: &CellResult) -> Option<String> {
         let (what, count) = match self {
-            Self::Recovery => ("keys that were never granted again", cell.injections?.stuck),
+            Self::Recovery => ("keys that never recovered", cell.injections?.stuck),
             Self::LossNotice => ("holders who were never told", cell.injections?.untold),
-            Self::Response | Self::Wait if percentile == Percentile::Max => {
-                ("operations without an answer when the trial ended", cell.outcomes?.cancelled)
+            _ if cell.is_lower_bound(self.name(), percentile) => {
+                ("operations unfinished when the trial ended", cell.outcomes?.cancelled)
             }
             _ => return None,
         };
@@ -234,14 +235,21 @@ impl Metric {
 
     /// Why what `cell` says about a latency is not what its callers felt, if it is not.
     pub fn distrust(self, cell: &CellResult) -> Option<String> {
-        let Self::Latency(_, percentile) = self else { return None };
-        if cell.saturated.and_then(|saturated| saturated.generator) == Some(true) {
-            return Some("the load generator was saturated".to_owned());
-        }
-        cell.cuts(percentile).then(|| {
-            let share = 100.0 * cell.unanswered();
-            format!("{share:.1}% of the operations had no answer when the trial ended")
+        let Self::Latency(latency, percentile) = self else { return None };
+        let names = [latency.name().to_owned(), format!("{PER_TRIAL}{}", latency.name())];
+        let bound = names.iter().any(|name| cell.is_lower_bound(name, percentile));
+        self.saturation(cell).or_else(|| {
+            bound.then(|| {
+                let share = 100.0 * cell.unanswered();
+                format!("only a lower bound: {share:.1}% of the operations were unfinished")
+            })
         })
+    }
+
+    /// Why a latency of `cell` measures the load generator, if it does.
+    pub(crate) fn saturation(self, cell: &CellResult) -> Option<String> {
+        let saturated = matches!(self, Self::Latency(..)) && cell.saturated?.generator?;
+        saturated.then(|| "the load generator was saturated".to_owned())
     }
 
     /// Why what `cell` says is no more than a lower bound, if it is: a kind that the metric counts was not judged in every

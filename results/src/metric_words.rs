@@ -56,7 +56,11 @@ const SINGLE: [(&str, &str, &str); 10] = [
     ("throughput", meanings::THROUGHPUT, "throughput >= 800/s"),
     ("goodput", meanings::GOODPUT, "goodput >= 95%"),
     ("cost.commands", meanings::COMMANDS, "cost.commands <= 5"),
-    ("error-share", "operations that ended with an error or unknown, of all", "error-share < 0.1%"),
+    (
+        "error-share",
+        "share of operations that ended with an error or an unknown outcome, or whose release failed",
+        "error-share < 0.1%",
+    ),
     (
         "LATENCY.PERCENTILE",
         "one of the latencies response, wait, hold, release (of granted operations), pacer-lag, queue, hand-over, recovery, loss-notice, at p50, p90, p99, p999 or max",

@@ -72,7 +72,9 @@ pub(crate) fn reading(history: &History, window: Window) -> Option<(Reading, Wai
     for hold in history.holds.iter().filter(|hold| window.holds(hold.wait_start())) {
         waits.note(hold.flags, hold.start - hold.wait_start());
     }
-    for wait in history.waits.iter().filter(|wait| window.holds(wait.from)) {
+    for wait in
+        history.waits.iter().filter(|wait| window.holds(wait.from) && !history.was_cancelled(wait))
+    {
         waits.note(wait.flags, wait.to.saturating_sub(wait.from));
     }
     let overwritten = documents.iter().map(|document| undone(document, history).len() as u64);

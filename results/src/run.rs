@@ -17,6 +17,7 @@ use crate::cell::CellHead;
 use crate::finding_summary::{FindingSummary, Place};
 use crate::injection::Injections;
 use crate::percentiles::{Percentile, Percentiles};
+use crate::quantity::quantity;
 use crate::rate::Rate;
 use crate::request_errors::RequestErrors;
 use crate::sale::Sale;
@@ -26,6 +27,9 @@ use crate::trial::SlowCommand;
 use crate::verdict::{Verdict, ViolationKind};
 use crate::wake_ups::WakeUps;
 
+pub use crate::cell_metrics::{
+    Fairness, HandOvers, NeighbourLatency, Saturation, SerialCeiling, Spread, TimeSplit,
+};
 pub use crate::control_result::ControlResult;
 pub use crate::cost::Cost;
 pub use crate::gate_result::{GateDetail, GateOutcome, GateResult};
@@ -83,6 +87,12 @@ impl RunResult {
         command.replacen(&self.run, self.place(), 1)
     }
 
+    /// A notice about the cells whose safety was not exercised, if there are any.
+    pub fn unexercised(&self) -> Option<String> {
+        let cells = self.cells.iter().filter(|cell| cell.uncontended).count();
+        (cells > 0).then(|| format!("safety was not exercised in {}: too little contention; use fewer keys or a longer hold to test it", quantity(cells, "cell")))
+    }
+
     /// Why nothing in it is to be believed, if so.
     pub fn distrust(&self) -> Option<&'static str> {
         let why = if self.trusted {
@@ -106,6 +116,9 @@ pub struct CellResult {
     pub head: CellHead,
     /// The worst verdict of the counted kinds; `null` if nothing was run.
     pub verdict: Option<Verdict>,
+    /// Whether lack of contention is the only reason for the verdict `unknown`.
+    #[serde(default)]
+    pub uncontended: bool,
     /// The kinds of violation that decide the verdict.
     #[serde(default)]
     pub counted: Vec<ViolationKind>,
@@ -135,6 +148,10 @@ pub struct CellResult {
     pub offered: Option<f64>,
     /// Intended start to release acknowledged. With a closed load this is the service time.
     pub response_us: Option<LatencyByOutcome>,
+    /// The percentiles that unfinished operations could raise, such as `response.p99`; with the prefix `per-trial.` if that
+    /// holds for a value in `per_trial`. Unfinished operations are ranked among the granted ones. `null` in older results.
+    #[serde(default)]
+    pub lower_bounds: Option<Vec<String>>,
     /// Acquire called to granted or denied.
     pub wait_us: Option<LatencyByOutcome>,
     /// Granted to release sent.
@@ -177,6 +194,9 @@ pub struct CellResult {
     pub loss_notice_us: Option<Percentiles>,
     /// Whether something else than the lock was the limit.
     pub saturated: Option<Saturation>,
+    /// CPU utilisation of the host in the busiest trial, percent.
+    #[serde(default)]
+    pub host_cpu_percent: Option<u64>,
     /// Where a wall second of the busiest key goes.
     #[serde(default)]
     pub time_split: Option<TimeSplit>,
@@ -233,6 +253,9 @@ impl CellResult {
         Self {
             head,
             verdict: None,
+            uncontended: false,
+            lower_bounds: None,
+            host_cpu_percent: None,
             counted,
             violations: ViolationKind::ALL.into_iter().map(|kind| (kind, None)).collect(),
             damage: None,
@@ -308,83 +331,4 @@ impl CellResult {
         let known = worst.or(overlaps).map(|finding| finding.exposures);
         known.or_else(|| findings().map(|finding| finding.exposures).min())
     }
-}
-
-/// A figure of every trial, with its middle and its ends.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub struct Spread {
-    /// The middle.
-    pub median: f64,
-    /// The smallest.
-    pub min: f64,
-    /// The largest.
-    pub max: f64,
-    /// In the order of the trials.
-    pub per_trial: Vec<f64>,
-}
-
-/// How hand-overs of exclusive keys went.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct HandOvers {
-    /// To an operation that was already waiting when the lock was released: the samples of `hand_over_us`.
-    pub to_waiter: u64,
-    /// To a newcomer although somebody was already waiting.
-    pub barged: u64,
-    /// To a newcomer while nobody waited.
-    pub idle: u64,
-    /// Grants before the release of the one before: no hand-over at all.
-    pub overlapped: u64,
-}
-
-/// What a plain GET on the lock's server took, from when it was due, over all trials.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub struct NeighbourLatency {
-    /// Beside the load, within the windows.
-    pub loaded: Option<Percentiles>,
-    /// Before the load began.
-    pub quiet: Option<Percentiles>,
-    /// Probes without an answer.
-    pub failed: u64,
-}
-
-/// How the grants were shared out among the workers.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub struct Fairness {
-    /// Jain's index of the grants per worker: 1 is equal, 1/workers is one worker gets all. The lowest trial.
-    pub jain: Option<f64>,
-    /// Grants that passed over an operation which had called acquire earlier, all trials.
-    pub overtakes: Option<u64>,
-    /// The longest time from acquire called to an answer or the end of the run.
-    pub longest_wait_us: Option<f64>,
-}
-
-/// Whether something else than the lock was the limit, in any trial; `null` where nobody can tell.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Saturation {
-    /// The agents could not keep up with the load.
-    pub generator: Option<bool>,
-    /// The witness used nine tenths of a core or more.
-    pub witness: Option<bool>,
-}
-
-/// Where a wall second of the busiest key goes, as shares of 1 (mean of the trials).
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub struct TimeSplit {
-    /// Somebody held the lock, steps at the register included.
-    pub work: f64,
-    /// Free, and wanted.
-    pub hand_over: f64,
-    /// Free, and not wanted.
-    pub idle: f64,
-}
-
-/// What the busiest key can carry at most: 1 / (mean hold + mean hand-over).
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub struct SerialCeiling {
-    /// Grants per second that the key could carry (mean of the trials).
-    pub per_second: f64,
-    /// Grants per second that it carried.
-    pub achieved: f64,
-    /// Achieved / possible.
-    pub efficiency: f64,
 }

@@ -48,6 +48,11 @@ pub(crate) fn witness(facts: &TrialFacts, window: Window) -> Option<bool> {
     Some(cores(cpu, window.length()) >= BUSY)
 }
 
+/// Whether a host with this CPU utilisation was saturated.
+pub(crate) fn host(percent: Option<u64>) -> bool {
+    percent.is_some_and(|percent| percent as f64 / 100.0 >= BUSY)
+}
+
 /// How many cores `cpu_us` of CPU time are, spent within `window_ns`.
 pub(crate) fn cores(cpu_us: u64, window_ns: u64) -> f64 {
     cpu_us as f64 * NANOS_PER_MICRO / window_ns.max(1) as f64

@@ -1,6 +1,7 @@
 //! Whether a cell was still changing while it was measured: the first seconds of its windows beside the last.
 
 use crate::cell::CellHead;
+use crate::median::median;
 use crate::trial_result::TrialFigures;
 use crate::window::SECOND;
 use crate::wording;
@@ -42,6 +43,28 @@ pub(crate) fn remark(head: &CellHead, trials: &[&TrialFigures]) -> Option<String
             wording::number(late)
         )
     })
+}
+
+/// A smaller change across trials is not reported.
+const DRIFT_MIN: f64 = 0.2;
+
+/// Trials with fewer acquisitions differ by chance.
+const GRANTS_MIN: u64 = 100;
+
+/// A remark if throughput moved in one direction across the trials: the first and the last third do not overlap, and
+/// their medians are far apart.
+pub(crate) fn drift(head: &CellHead, trials: &[&TrialFigures]) -> Option<String> {
+    if head.fault != "none" || trials.iter().all(|trial| trial.grants < GRANTS_MIN) {
+        return None;
+    }
+    let rates: Vec<f64> = trials.iter().map(|trial| trial.throughput).collect();
+    let (first, rest) = rates.split_at(rates.len() / 3);
+    let (middle, last) = rest.split_at(rest.len() - first.len());
+    let (early, late) = (median(first.to_vec())?, median(last.to_vec())?);
+    let ahead = |one: f64, other: f64| (other - one) * (late - early) > 0.0;
+    let apart = first.iter().all(|one| last.iter().all(|other| ahead(*one, *other)));
+    let trend = apart && ahead(early, median(middle.to_vec())?);
+    (trend && (early - late).abs() > DRIFT_MIN * early.max(late)).then(|| format!("throughput drifted from {}/s in the first trials to {}/s in the last; raise server-warmup, or check for other load on the host", wording::number(early), wording::number(late)))
 }
 
 /// The mean of some values, and its standard error.

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use crate::quantity::quantity;
 use crate::run::{ControlResult, GateOutcome, GateResult, RunResult};
+use crate::saturation;
 use crate::verdict::Verdict;
 use crate::wording;
 
@@ -166,6 +167,13 @@ pub(crate) fn ungated(run: &RunResult) -> Option<String> {
     let more = if more > 0 { format!(" and {more} more") } else { String::new() };
     let named = free[..free.len().min(DETAILS_SHOWN)].join(", ");
     Some(format!("no gate is about these cells, which are violated: {named}{more}"))
+}
+
+/// The saved warnings, and those that follow from the cells.
+pub(crate) fn warnings(run: &RunResult) -> Vec<String> {
+    let busy = run.cells.iter().filter(|cell| saturation::host(cell.host_cpu_percent)).count();
+    let busy = (busy > 0).then(|| format!("the host's CPU was saturated in {} (marked \"CPU busy\"): more cores may give higher throughput and lower latency", quantity(busy, "cell")));
+    run.warnings.iter().cloned().chain(busy).chain(run.unexercised()).collect()
 }
 
 /// Which figures are not those of the original that a lock follows.

@@ -16,6 +16,9 @@ pub(crate) fn epsilon(history: &History) -> Nanos {
     history.host.clock_step_back_ns.max(EPSILON)
 }
 
+/// Ends the reason of a finding that is `unknown` for lack of contention. Saved reasons are never matched against it.
+pub(crate) const UNCONTENDED: &str = " (too little contention)";
+
 /// A finding while it is being made.
 pub(crate) struct Tally(Finding);
 
@@ -88,7 +91,15 @@ impl Tally {
     /// The finding; `vacuous` is why nobody can tell if there was no exposure.
     pub(crate) fn conclude(self, history: &History, vacuous: &str) -> Finding {
         if self.0.exposures == 0 {
-            return self.undecided(history, vacuous);
+            let needs_rivals = self.0.kind.is_overlap()
+                || matches!(
+                    self.0.kind,
+                    ViolationKind::DuplicateRebuild | ViolationKind::OverAdmission
+                );
+            let uncontended =
+                !history.holds.is_empty() && (needs_rivals || !history.is_contended());
+            let cause = if uncontended { UNCONTENDED } else { "" };
+            return self.undecided(history, &format!("{vacuous}{cause}"));
         }
         self.decided(history, Verdict::Valid, None)
     }
@@ -97,7 +108,10 @@ impl Tally {
     /// came up: `vacuous` is why it did not.
     pub(crate) fn conclude_if_tried(self, history: &History, vacuous: &str) -> Finding {
         let untried = self.0.exposures == 0 && self.0.count == 0 && history.truncated.is_none();
-        Finding { untried, ..self.conclude(history, vacuous) }
+        if untried {
+            return Finding { untried, ..self.undecided(history, vacuous) };
+        }
+        self.conclude(history, vacuous)
     }
 
     /// The finding where the history cannot decide, unless something is proved.

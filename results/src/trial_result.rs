@@ -72,6 +72,12 @@ pub struct TrialFigures {
     pub good: Option<u64>,
     /// Whether operations had a schedule.
     pub open_load: bool,
+    /// Whether lack of contention is the only reason why findings that count are `unknown`.
+    #[serde(default)]
+    pub uncontended: bool,
+    /// CPU utilisation of the host, percent.
+    #[serde(default)]
+    pub host_cpu_percent: Option<u64>,
     /// Points of every latency by tag. Percentiles over trials come from the histograms; `max` and `clipped` from here.
     pub latencies: BTreeMap<String, Percentiles>,
     /// How hand-overs went.

@@ -1,6 +1,7 @@
 //! Figures in words.
 
 use crate::finding_summary::FindingSummary;
+use crate::latency::LatencyKind;
 use crate::percentiles::{Percentile, Percentiles};
 use crate::quantity::quantity;
 use crate::run::{CellResult, GateOutcome, Spread};
@@ -12,7 +13,7 @@ pub(crate) const NO_DATA: &str = "no data";
 pub(crate) const DASH: &str = "–";
 /// A percentile without enough samples.
 pub(crate) const FEW: &str = "few";
-/// A point that nobody knows, because more operations were never answered, or keys never granted again, than it leaves out.
+/// A latency of which no operation finished, or a recovery that never came.
 pub(crate) const CUT: &str = "cut";
 /// Latencies are kept up to this, microseconds.
 const LONGEST_US: f64 = 120e6;
@@ -38,6 +39,22 @@ pub(crate) fn point(latency: Option<&Percentiles>, percentile: Percentile) -> St
         None => FEW.to_owned(),
         Some(micros) if latency.clipped > 0 && micros >= LONGEST_US => "≥120s".to_owned(),
         Some(micros) => duration(micros),
+    }
+}
+
+/// A percentile of a latency of `cell`, marked if it is a lower bound.
+pub(crate) fn ranked(
+    cell: &CellResult,
+    kind: LatencyKind,
+    latency: Option<&Percentiles>,
+    percentile: Percentile,
+) -> String {
+    match latency.and_then(|latency| latency.at(percentile)) {
+        Some(micros) if cell.is_lower_bound(kind.name(), percentile) => {
+            format!("≥{}", duration(micros))
+        }
+        None if latency.is_none() && cell.cuts(percentile) => CUT.to_owned(),
+        _ => point(latency, percentile),
     }
 }
 

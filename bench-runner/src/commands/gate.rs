@@ -40,6 +40,9 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     if let Some(left_out) = left_out {
         push(&mut text, format_args!("{}\n", plain(&left_out.words())));
     }
+    if let Some(notice) = result.unexercised() {
+        push(&mut text, format_args!("{notice}\n"));
+    }
     print(&text)?;
     Ok(judging::exit(&result))
 }

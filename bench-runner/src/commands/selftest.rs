@@ -282,6 +282,7 @@ fn plan(seed: u64, cells: Vec<Cell>) -> Plan {
             witness: managed,
         },
         gates: Vec::new(),
+        default_gates: false,
         left_out: None,
         warnings: Vec::new(),
         effective: Value::Null,

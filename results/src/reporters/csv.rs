@@ -4,6 +4,7 @@ use std::io;
 
 use crate::event::Outcome;
 use crate::harmless::field;
+use crate::metric::{Latency, Metric};
 use crate::percentiles::{Percentile, Percentiles};
 use crate::reporter::{Entry, Reporter};
 use crate::run::{CellResult, LatencyByOutcome, RunResult};
@@ -79,6 +80,7 @@ impl RowOf<'_> {
         add("witness_saturated", flag(saturated.and_then(|s| s.witness)));
         self.latencies(&mut fields);
         self.kinds(&mut fields);
+        self.caveats(&mut fields);
         fields
     }
 
@@ -129,6 +131,25 @@ impl RowOf<'_> {
         }
     }
 
+    /// Errors, and what limits the meaning of the other fields.
+    fn caveats(&self, fields: &mut Fields) {
+        let cell = self.cell;
+        let errors = |cell: &CellResult| {
+            let lines: Vec<String> =
+                cell.request_errors.lines().iter().map(|line| field(line)).collect();
+            lines.join("; ")
+        };
+        let values = [
+            ("lower_bounds", cell.map(lower_bounds)),
+            ("error_share", number(cell.and_then(|cell| Metric::ErrorShare.measure(cell)))),
+            ("failed_releases", count(cell.and_then(|cell| cell.failed_releases))),
+            ("request_errors", cell.map(errors)),
+            ("uncontended", flag(cell.map(|cell| cell.uncontended))),
+            ("host_cpu_percent", count(cell.and_then(|cell| cell.host_cpu_percent))),
+        ];
+        fields.extend(values.map(|(name, value)| (name.to_owned(), value.unwrap_or_default())));
+    }
+
     fn kinds(&self, fields: &mut Fields) {
         for kind in ViolationKind::ALL {
             let finding = self.cell.and_then(|cell| cell.finding(kind));
@@ -142,6 +163,21 @@ impl RowOf<'_> {
             }
         }
     }
+}
+
+/// The names of the latency fields that are lower bounds.
+fn lower_bounds(cell: &CellResult) -> String {
+    let mut names = Vec::new();
+    for latency in Latency::ALL {
+        for point in Percentile::ALL {
+            if Metric::Latency(latency, point).measure(cell).is_some()
+                && latency.endless(point, cell).is_some()
+            {
+                names.push(format!("{}_{}_us", latency.name().replace('-', "_"), point.name()));
+            }
+        }
+    }
+    names.join(" ")
 }
 
 fn verdict(verdict: Verdict) -> String {

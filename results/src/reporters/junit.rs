@@ -22,8 +22,9 @@ struct Junit;
 
 impl Reporter for Junit {
     fn render(&self, run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
+        let unexercised = run.unexercised();
         let suites = [
-            Suite { name: "run", cases: vec![whole(run)], skipped: &[] },
+            Suite { name: "run", cases: vec![whole(run)], skipped: unexercised.as_slice() },
             Suite {
                 name: "controls",
                 cases: run.controls.iter().map(control).collect(),

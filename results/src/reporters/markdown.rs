@@ -77,7 +77,7 @@ impl Reporter for Markdown {
         if let Some(left_out) = &run.left_out {
             writeln!(out, "- {}", markdown(&left_out.words()))?;
         }
-        for warning in &run.warnings {
+        for warning in &summary_lines::warnings(run) {
             writeln!(out, "- warning: {}", markdown(warning))?;
         }
         Ok(())

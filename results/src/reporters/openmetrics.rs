@@ -6,7 +6,7 @@ use std::io;
 
 use crate::cell::CellHead;
 use crate::exposition::{head, label, sample};
-use crate::metric::Latency;
+use crate::metric::{Latency, Metric};
 use crate::percentiles::Percentile;
 use crate::reporter::{Entry, Reporter};
 use crate::run::{CellResult, GateOutcome, RunResult};
@@ -29,7 +29,7 @@ struct Family {
     value: fn(&CellResult) -> Option<f64>,
 }
 
-const FAMILIES: [Family; 6] = [
+const FAMILIES: [Family; 9] = [
     Family {
         name: "lockbench_violations",
         unit: "",
@@ -65,6 +65,24 @@ const FAMILIES: [Family; 6] = [
         unit: "",
         help: "Trials that the figures are made of.",
         value: |cell| Some(f64::from(cell.trials)),
+    },
+    Family {
+        name: "lockbench_error_ratio",
+        unit: "ratio",
+        help: "Share of the operations that failed, or whose release failed.",
+        value: |cell| Metric::ErrorShare.measure(cell),
+    },
+    Family {
+        name: "lockbench_uncontended",
+        unit: "",
+        help: "Whether safety was not exercised for lack of contention.",
+        value: |cell| Some(f64::from(u8::from(cell.uncontended))),
+    },
+    Family {
+        name: "lockbench_host_cpu_ratio",
+        unit: "ratio",
+        help: "CPU utilisation of the host in the busiest trial.",
+        value: |cell| Some(cell.host_cpu_percent? as f64 / 100.0),
     },
 ];
 
@@ -103,20 +121,46 @@ impl Reporter for OpenMetrics {
                 sample(family.name, labels, (family.value)(cell), out)?;
             }
         }
-        for (latency, name, help) in LATENCIES {
-            let name = format!("lockbench_{name}_seconds");
-            head(&name, ("gauge", "seconds"), help, out)?;
-            for (cell, labels) in &cells {
-                let Some(points) = latency.of(cell) else { continue };
-                for (percentile, quantile) in POINTS.into_iter().filter(|(p, _)| !cell.cuts(*p)) {
+        latencies(&cells, false, out)?;
+        latencies(&cells, true, out)?;
+        errors(&cells, out)?;
+        gates(run, out)?;
+        writeln!(out, "# EOF")
+    }
+}
+
+/// The exact percentiles, or under names of their own those that are lower `bounds`.
+fn latencies(
+    cells: &[(&CellResult, String)],
+    bounds: bool,
+    out: &mut dyn io::Write,
+) -> io::Result<()> {
+    for (latency, name, help) in LATENCIES {
+        let name = format!("lockbench_{name}{}_seconds", if bounds { "_lower_bound" } else { "" });
+        head(&name, ("gauge", "seconds"), help, out)?;
+        for (cell, labels) in cells {
+            let Some(points) = latency.of(cell) else { continue };
+            for (percentile, quantile) in POINTS {
+                if latency.endless(percentile, cell).is_some() == bounds {
                     let labels = format!("{labels},quantile=\"{quantile}\"");
                     sample(&name, &labels, points.at(percentile).map(|us| us / 1e6), out)?;
                 }
             }
         }
-        gates(run, out)?;
-        writeln!(out, "# EOF")
     }
+    Ok(())
+}
+
+fn errors(cells: &[(&CellResult, String)], out: &mut dyn io::Write) -> io::Result<()> {
+    let name = "lockbench_request_errors";
+    head(name, ("gauge", ""), "Failed requests in all trials, by kind of request.", out)?;
+    for (cell, labels) in cells {
+        for error in cell.request_errors.by_request() {
+            let labels = format!("{labels},request=\"{}\"", label(&error.request));
+            sample(name, &labels, Some(error.count as f64), out)?;
+        }
+    }
+    Ok(())
 }
 
 fn standing(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {

@@ -71,7 +71,7 @@ impl Reporter for Text {
         if let Some(left_out) = &run.left_out {
             writeln!(out, "{}", plain(&left_out.words()))?;
         }
-        for warning in &run.warnings {
+        for warning in &summary_lines::warnings(run) {
             writeln!(out, "warning: {}", plain(warning))?;
         }
         Ok(())
