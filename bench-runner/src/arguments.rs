@@ -140,6 +140,9 @@ pub struct RunArgs {
     /// Carry out only this repetition of each cell: it meets the same traffic and the same faults as before.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub trial: Option<u32>,
+    /// Time limit for warming each managed backend; `0s` turns it off. Overrides the scenario.
+    #[arg(long, value_name = "DURATION", env = "LOCKBENCH_SERVER_WARMUP")]
+    pub server_warmup: Option<humantime::Duration>,
     /// Go on with a run that was interrupted.
     #[arg(long, value_name = "RUN")]
     pub resume: Option<PathBuf>,

@@ -57,6 +57,23 @@ impl Counters {
     }
 }
 
+/// The traffic that reading the counters has caused, by server process.
+#[derive(Debug)]
+pub(crate) struct Readings(BTreeMap<u32, (u64, u64)>);
+
+impl Readings {
+    pub(crate) const NONE: Self = Self(BTreeMap::new());
+
+    /// `counters` without the earlier readings. This one took one command and `bytes`.
+    pub(crate) fn deduct(&mut self, mut counters: Counters, bytes: u64) -> Counters {
+        let own = self.0.entry(counters.process).or_default();
+        counters.commands = counters.commands.saturating_sub(own.0);
+        counters.bytes = counters.bytes.map(|all| all.saturating_sub(own.1));
+        *own = (own.0 + 1, own.1 + bytes);
+        counters
+    }
+}
+
 /// Counters of servers at one moment, by name; `None` for somebody's, because others use it too.
 pub type Snapshot = BTreeMap<String, Option<Counters>>;
 

@@ -11,12 +11,16 @@ use nix::sched::{CpuSet, sched_setaffinity};
 use nix::unistd::Pid;
 use serde::Serialize;
 use strategies::clock::Moment;
+use strategies::strategy::BackendKind;
 
 use crate::links::NetworkFacts;
+use crate::measurement::filesystem;
 use crate::selftest::score::{self, Score};
 use crate::server_info::ServerInfo;
 use crate::testbed::Testbed;
 use crate::transport::{RegisterLink, Transport};
+
+pub use crate::measurement::warmup::Warmup;
 
 /// Rounds of the clock check between two cores.
 const ROUNDS: u32 = 2_000;
@@ -55,6 +59,10 @@ pub struct Environment {
     pub networks: Vec<NetworkFacts>,
     /// Every server of the run.
     pub servers: BTreeMap<String, ServerInfo>,
+    /// The file system that holds the data of managed servers.
+    pub filesystem: Option<String>,
+    /// How each managed backend was warmed.
+    pub server_warmup: BTreeMap<BackendKind, Warmup>,
     /// Processes that the controller started for the whole run.
     pub processes: BTreeMap<String, u32>,
     /// What the last selftest of this very build found; `None` if it was not run.
@@ -77,7 +85,10 @@ impl Environment {
 
     /// Reads the machine, and adds what is known about the servers.
     pub fn observe(servers: BTreeMap<String, ServerInfo>) -> Self {
-        let warnings = servers.values().flat_map(|server| server.warnings.clone()).collect();
+        let filesystem = filesystem::of(&std::env::temp_dir());
+        let in_memory = filesystem.as_ref().and_then(|kind| filesystem::warning(kind, &servers));
+        let warnings =
+            servers.values().flat_map(|server| server.warnings.clone()).chain(in_memory).collect();
         Self {
             lockbench: env!("CARGO_PKG_VERSION"),
             kernel: kernel(),
@@ -93,6 +104,8 @@ impl Environment {
             register: RegisterLink::usual(),
             networks: Vec::new(),
             servers,
+            filesystem,
+            server_warmup: BTreeMap::new(),
             processes: BTreeMap::new(),
             selftest: score::load(),
             warnings,

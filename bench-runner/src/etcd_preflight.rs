@@ -50,6 +50,7 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, F
     // Some of a cluster may be down, not all.
     let Some(first) = found.first_mut() else { return Err(refusals.remove(0)) };
     first.info.warnings.push(SYNCS.to_owned());
+    first.info.warnings.extend(refusals.iter().map(|why| format!("could not check {why}")));
     let leaderless = found.iter().all(|member| member.info.role.is_none());
     if leaderless || found.len() <= refusals.len() {
         let what = "too few of its members answer: there is no quorum; start more of them";

@@ -16,6 +16,7 @@ use crate::failure::Failure;
 use crate::judging::{self, Ledger};
 use crate::leftovers;
 use crate::limits;
+use crate::measurement::warmup;
 use crate::metrics_server::MetricsServer;
 use crate::plan::{Cell, Keep, Plan};
 use crate::progress::{Display, Loudness};
@@ -49,7 +50,8 @@ pub struct Order<'a> {
 /// Runs a plan and returns how it ended, with everything saved in the folder of the run.
 pub async fn execute(order: Order<'_>, signals: Signals) -> Result<Exit, Failure> {
     limits::raise_open_files(order.plan)?;
-    let display = Display::new(order.loudness, schedule(order.plan).len(), order.plan.duration());
+    let mut display =
+        Display::new(order.loudness, schedule(order.plan).len(), order.plan.duration());
     let _metrics = serve_metrics(&order, &display).await?;
     let directory = open(&order)?;
     let plan = directory.with_saved_rules(order.plan)?;
@@ -58,8 +60,16 @@ pub async fn execute(order: Order<'_>, signals: Signals) -> Result<Exit, Failure
         terminal::note(&format!("warning: {words}\n"));
     }
     let reserve = Reserve::new(directory.path());
-    let testbed = testbed(&order, &directory, signals.clone()).await?;
-    let environment = Environment::of(&testbed).await?;
+    let mut testbed = testbed(&order, &directory, signals.clone()).await?;
+    let mut environment = Environment::of(&testbed).await?;
+    let mut interrupt = signals.clone();
+    tokio::select! {
+        warmed = warmup::warm(&mut testbed, order.plan, &mut display) => environment.server_warmup = warmed,
+        _ = interrupt.stop() => {}
+    }
+    environment
+        .warnings
+        .extend(environment.server_warmup.iter().filter_map(|(kind, it)| it.warning(*kind)));
     let mut ledger = Ledger::new(order.plan, directory.journal(), &environment)?;
     let run_file = directory.path().join(RUN_FILE);
     // A run that is killed in its first trial can be reported too; one that is resumed has had its say.
@@ -172,18 +182,21 @@ async fn carry_out<'a>(
     ledger: &mut Ledger<'a>,
 ) -> Option<Failure> {
     let mut before = Duration::ZERO;
+    let mut stopped = None;
     for job in jobs {
         stage.display.begin(format!("{} trial {}", job.cell.head.id, job.trial), before);
         let quiet = if job.control { Duration::ZERO } else { order.plan.quiet() };
         before = quiet + job.warmup + job.measure + crate::planning::OVERHEAD;
         if stage.signals.exit().is_some() {
-            return None;
+            break;
         }
-        if let Err(failure) = one(stage, order, job, ledger).await {
-            return Some(failure);
+        stopped = one(stage, order, job, ledger).await.err();
+        if stopped.is_some() {
+            break;
         }
     }
-    None
+    let merged = ledger.merge();
+    stopped.or(merged.err().map(Failure::from))
 }
 
 async fn one<'a>(
@@ -195,12 +208,13 @@ async fn one<'a>(
     let folder = stage.directory.trial(&job.cell.head.id, job.trial);
     let measured = (!job.control).then_some(job.cell);
     if let Some(judgement) = judging::finished(&folder, measured)? {
-        ledger.add(job.cell, &folder, judgement)?;
+        ledger.record(job.cell, &folder, &judgement.result);
         return Ok(());
     }
     ledger.warn(stage.testbed.company().await);
     let Taken { facts, hopeless, warnings } = trial::run(stage, job).await?;
     ledger.warn(warnings);
+    ledger.warn(Vec::from_iter(warmup::cold_again(&stage.testbed, &ledger.processes, job.cell)));
     let judgement = judging::judge_aside(&folder).await?;
     if !job.control && has_lock(job.cell) {
         stage.display.judged(judging::violations(&judgement, job.cell));
@@ -208,8 +222,10 @@ async fn one<'a>(
     if order.plan.keep == Keep::Violations {
         judging::drop_clean_histories(&folder, &facts, &judgement)?;
     }
-    ledger.add(job.cell, &folder, judgement)?;
-    stage.display.measured(ledger.save(&stage.directory.path().join(RUN_FILE))?);
+    ledger.record(job.cell, &folder, &judgement.result);
+    if let Some(run) = ledger.checkpoint(&stage.directory.path().join(RUN_FILE))? {
+        stage.display.measured(run);
+    }
     match hopeless {
         // With the disk full or a server gone, further trials would measure nothing.
         Some(why) => Err(Failure { exit: Exit::Partial, error: anyhow!("stopped: {why}") }),

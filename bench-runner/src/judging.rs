@@ -6,15 +6,17 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow};
 use results::cell::CellHead;
-use results::cell_summary::cell_result;
+use results::cell_summary::CellSummary;
 use results::finding_summary::Place;
 use results::judgement::{self, Judgement, RESULT_FILE};
 use results::quantity::quantity;
 use results::run::{CellResult, ControlResult, FORMAT, GateOutcome, RunResult};
 use results::run_file;
 use results::trial::TrialFacts;
+use results::trial_result::TrialResult;
 use results::verdict::Verdict;
 use serde_json::Value;
+use strategies::clock::Moment;
 use strategies::strategy::Entry;
 
 use crate::environment::Environment;
@@ -23,6 +25,12 @@ use crate::failure::Failure;
 use crate::gates::Gates;
 use crate::plan::{Cell, Control, Plan};
 use crate::run_directory::Journal;
+
+/// Up to this many trials, run.json is saved after each.
+const ALWAYS_SAVED: usize = 12;
+
+/// After that, the time between checkpoints is this multiple of their cost.
+const CHECKPOINT_SPACING: u32 = 100;
 
 /// The result of a trial that needs not be carried out again, if its folder holds one: of a whole one, or of one that proves
 /// something against its `cell`, which no other attempt can take back. A control has no cell of the matrix: `None`.
@@ -81,9 +89,14 @@ pub struct Ledger<'a> {
     plan: &'a Plan,
     run: String,
     environment: Value,
+    /// The server processes at the start of the run.
+    pub(crate) processes: BTreeMap<String, u32>,
     warnings: Vec<String>,
     cores: Option<f64>,
-    trials: BTreeMap<&'a str, Vec<PathBuf>>,
+    trials: BTreeMap<&'a str, BTreeMap<u32, PathBuf>>,
+    /// Cells with trials that are not merged yet.
+    stale: BTreeMap<&'a str, &'a Cell>,
+    next_checkpoint: Moment,
     cells: BTreeMap<&'a str, CellResult>,
     troubles: Vec<String>,
     imbalance: Option<String>,
@@ -99,7 +112,10 @@ impl<'a> Ledger<'a> {
             warnings: [plan.warnings.clone(), environment.warnings.clone()].concat(),
             cores: environment.cpu_count.map(|cores| cores as f64),
             environment: serde_json::to_value(environment)?,
+            processes: environment.processes.clone(),
             trials: BTreeMap::new(),
+            stale: BTreeMap::new(),
+            next_checkpoint: Moment::now(),
             cells: BTreeMap::new(),
             troubles: Vec::new(),
             imbalance: None,
@@ -119,23 +135,47 @@ impl<'a> Ledger<'a> {
 
     /// One more trial, the result of which is saved in `folder`.
     pub fn add(&mut self, cell: &'a Cell, folder: &Path, judgement: Judgement) -> Result<()> {
-        let result = &judgement.result;
+        let Judgement { result, .. } = judgement;
+        self.record(cell, folder, &result);
+        self.merge()
+    }
+
+    /// Like [`Ledger::add`], but leaves the merge to a later checkpoint.
+    pub(crate) fn record(&mut self, cell: &'a Cell, folder: &Path, result: &TrialResult) {
         let name = format!("{}, trial {}", result.cell, result.trial);
         self.troubles.extend(result.partial.iter().map(|why| format!("{name}: {why}")));
         if self.imbalance.is_none() {
             self.imbalance = result.imbalance.as_ref().map(|what| format!("{name}: {what}"));
         }
         let id = cell.head.id.as_str();
-        let folders = self.trials.entry(id).or_default();
-        let mut trials = Vec::with_capacity(folders.len() + 1);
-        for folder in folders.iter() {
-            trials.push(judgement::load(folder)?);
+        self.trials.entry(id).or_default().insert(result.trial, folder.to_owned());
+        self.stale.insert(id, cell);
+    }
+
+    /// Brings the results of all cells up to date.
+    pub(crate) fn merge(&mut self) -> Result<()> {
+        while let Some((id, cell)) = self.stale.pop_first() {
+            let mut summary = CellSummary::new(&cell.head, &cell.counted, self.cores);
+            for folder in self.trials[id].values() {
+                summary.add(judgement::load(folder)?);
+            }
+            self.cells.insert(id, summary.finish());
         }
-        folders.push(folder.to_owned());
-        trials.push(judgement);
-        trials.sort_by_key(|trial| trial.result.trial);
-        self.cells.insert(id, cell_result(&cell.head, &cell.counted, self.cores, &trials));
         Ok(())
+    }
+
+    /// Merges and saves the results so far, if that is due. The cost of a checkpoint grows with the number of trials, so
+    /// checkpoints are spaced to take a fixed share of the run.
+    pub(crate) fn checkpoint(&mut self, path: &Path) -> Result<Option<RunResult>, Failure> {
+        let began = Moment::now();
+        let trials: usize = self.trials.values().map(BTreeMap::len).sum();
+        if trials > ALWAYS_SAVED && began < self.next_checkpoint {
+            return Ok(None);
+        }
+        self.merge()?;
+        let run = self.save(path)?;
+        self.next_checkpoint = began + Moment::now().since(began) * CHECKPOINT_SPACING;
+        Ok(Some(run))
     }
 
     /// Cells that look worse than their base, and that base: no gate fails for them unless they do so once more.

@@ -37,7 +37,7 @@ const ARCHIVES: [&str; 7] = [
 ];
 
 /// What to type where it is not there.
-pub const REMEDY: &str = "install it: `apt-get install zookeeper default-jre-headless` (Debian, Ubuntu), or unpack a distribution of Apache ZooKeeper, install Java, and set ZOOKEEPER_HOME";
+pub const REMEDY: &str = "install it: `apt-get install zookeeper default-jre-headless` (Debian, Ubuntu), or install Java and either run `scripts/fetch-zookeeper` or set ZOOKEEPER_HOME to an unpacked Apache ZooKeeper";
 
 /// What the JVM is told.
 const JVM: [&str; 5] = [
@@ -47,6 +47,15 @@ const JVM: [&str; 5] = [
     "-XX:-UsePerfData",
     "-Djava.net.preferIPv4Stack=true",
 ];
+
+/// Without a configuration, logback logs every request at DEBUG, which halves throughput.
+const LOGBACK: &str = r#"<configuration>
+  <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
+    <encoder><pattern>%d %level %logger{0} %msg%n</pattern></encoder>
+  </appender>
+  <root level="WARN"><appender-ref ref="console"/></root>
+</configuration>
+"#;
 
 /// The unit of its clock: sessions are looked after so often.
 const TICK: Duration = Duration::from_millis(100);
@@ -127,7 +136,8 @@ fn java() -> Result<PathBuf, Failure> {
 
 fn class_path() -> Result<String, Failure> {
     if let Some(home) = std::env::var_os("ZOOKEEPER_HOME") {
-        let archives = Path::new(&home).join("lib");
+        // Servers run in directories of their own.
+        let archives = std::path::absolute(Path::new(&home).join("lib"))?;
         if archives.is_dir() {
             return Ok(format!("{}/*", archives.display()));
         }
@@ -138,9 +148,19 @@ fn class_path() -> Result<String, Failure> {
     }
     let archives = ARCHIVES.map(|name| format!("{DEBIAN}/{name}.jar"));
     match archives.iter().find(|archive| !Path::new(archive).exists()) {
-        Some(missing) => Err(Failure::environment(anyhow!("{missing} is missing; {REMEDY}"))),
+        Some(missing) => {
+            fetched().ok_or_else(|| Failure::environment(anyhow!("{missing} is missing; {REMEDY}")))
+        }
         None => Ok(archives.join(":")),
     }
+}
+
+/// The class path of the jars that `scripts/fetch-zookeeper` downloaded.
+fn fetched() -> Option<String> {
+    let data = std::env::var_os("XDG_DATA_HOME").filter(|it| !it.is_empty()).map(PathBuf::from);
+    let data = data.or_else(|| Some(std::env::home_dir()?.join(".local/share")))?;
+    let jars = data.join("lockbench/zookeeper/lib");
+    jars.is_dir().then(|| format!("{}/*", jars.display()))
 }
 
 async fn launch(
@@ -176,6 +196,7 @@ async fn launch(
 fn lay_out(folder: &Path, number: usize, ports: &[Ports]) -> Result<()> {
     let data = folder.join("data");
     fs::create_dir_all(&data).with_context(|| format!("could not create {}", data.display()))?;
+    fs::write(folder.join("logback.xml"), LOGBACK)?;
     fs::write(data.join("myid"), number.to_string())?;
     fs::write(folder.join("zoo.cfg"), configuration(ports[number - 1].clients, ports))?;
     Ok(())
@@ -202,6 +223,7 @@ fn arguments(class_path: &str) -> Vec<String> {
     let fixed = [
         "-Dzookeeper.forceSync=yes",
         "-Dzookeeper.preAllocSize=4096",
+        "-Dlogback.configurationFile=logback.xml",
         "-cp",
         class_path,
         "org.apache.zookeeper.server.quorum.QuorumPeerMain",

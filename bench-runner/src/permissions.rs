@@ -107,7 +107,7 @@ pub fn register_commands(cell: &Cell) -> Vec<&'static str> {
 }
 
 /// The locks that `plan` runs on this kind of server.
-fn locks_on(plan: &Plan, on: BackendKind) -> impl Iterator<Item = Box<dyn Strategy>> {
+pub(crate) fn locks_on(plan: &Plan, on: BackendKind) -> impl Iterator<Item = Box<dyn Strategy>> {
     cells(plan).filter_map(move |cell| {
         let entry = strategies::roster::find(&cell.strategy.name)?;
         cell.needs.contains(&on).then(|| (entry.build)(&cell.strategy.options).ok())?

@@ -30,6 +30,8 @@ pub struct Plan {
     pub own_clocks: bool,
     /// Time before the measured window of each trial.
     pub warmup: Duration,
+    /// The longest warm-up of each managed backend; zero turns it off.
+    pub server_warmup: Duration,
     /// The measured window of each trial.
     pub measure: Duration,
     /// Repetitions of each cell.

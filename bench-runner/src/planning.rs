@@ -46,6 +46,9 @@ use sense::scarce_connections;
 /// What a trial takes besides its window, as a guess: connecting, preparing, draining, judging.
 pub const OVERHEAD: Duration = Duration::from_millis(500);
 
+/// The default limit of the warm-up of a backend.
+const SERVER_WARMUP: Duration = Duration::from_secs(90);
+
 impl Plan {
     /// The plan of `scenario`.
     ///
@@ -190,6 +193,7 @@ fn draft(
         prefix: scenario.prefix.clone(),
         own_clocks: false,
         warmup: scenario.warmup,
+        server_warmup: scenario.server_warmup.unwrap_or(SERVER_WARMUP),
         measure: scenario.measure,
         trials: scenario.trials.unwrap_or(DEFAULT_TRIALS),
         repeat: scenario.repeat,

@@ -23,7 +23,13 @@ const TRY_OUT: &str = "SELECT pg_try_advisory_lock(hashtextextended($1, 0)), pg_
 pub async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failure> {
     let ManagedServer { pid, address, settings } = started;
     let mut server = look_at(&address).await?;
-    server.counts = server.connection.ask("CREATE EXTENSION pg_stat_statements", &[]).await.is_ok();
+    match server.connection.ask("CREATE EXTENSION pg_stat_statements", &[]).await {
+        Ok(_) => server.counts = true,
+        Err(error) => server
+            .info
+            .warnings
+            .push(format!("postgres: no cost metrics without pg_stat_statements: {error:#}")),
+    }
     server.processes = Some(Family::of(pid));
     server.info.managed = true;
     server.info.same_host = true;

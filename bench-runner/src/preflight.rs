@@ -66,6 +66,15 @@ pub async fn check(
             candidate.name
         ));
     }
+    let unchecked = [
+        (&server.run_id, "that it is distinct from the other servers", "run_id"),
+        (&server.maxmemory_policy, "whether it may evict locks", "maxmemory_policy"),
+    ];
+    for (_, what, field) in unchecked.into_iter().filter(|(value, ..)| value.is_none()) {
+        server
+            .warnings
+            .push(format!("{}: could not check {what}: {field} is not reported", candidate.name));
+    }
     Ok((connection, server))
 }
 

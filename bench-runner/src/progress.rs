@@ -116,9 +116,12 @@ impl Display {
             standing.since = since;
             standing.fault = fault;
         });
-        if let Voice::Silence = self.voice {
-            return;
-        }
+        let text = line(&self.standing.borrow());
+        self.status(text);
+    }
+
+    /// Replaces the progress line; without a terminal, prints it now and then.
+    pub(crate) fn status(&mut self, text: String) {
         let now = Moment::now();
         if let (Voice::Lines, Some(last)) = (&self.voice, self.last)
             && now.since(last) < BETWEEN_LINES
@@ -126,7 +129,6 @@ impl Display {
             return;
         }
         self.last = Some(now);
-        let text = line(&self.standing.borrow());
         match &self.voice {
             Voice::Bar(bar) => bar.set_message(text),
             Voice::Lines => say(&text),

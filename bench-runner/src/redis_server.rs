@@ -14,16 +14,14 @@ use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, Endpoints, RedisAddress};
 use tokio::time::{sleep, timeout};
 
-use crate::backend::{Backend, Counters, Snapshot};
+use crate::backend::{Backend, Counters, Readings, Snapshot};
 use crate::links::AgentLinks;
 use crate::lock_objects::{BATCH, LockObjects};
 use crate::permissions::pattern;
 use crate::redis_channels::{channels_left, tells_channels};
 use crate::redis_connection::{ask, connect};
+use crate::redis_statistics::{counters, slow_command};
 use crate::server_info::{Info, ServerInfo};
-
-/// Characters of a slow command that are kept.
-const SLOW_COMMAND_CHARS: usize = 120;
 
 /// How long a server that was silent the last time has for its next answer: a run asks many things of each.
 const SHORT_PATIENCE: Duration = Duration::from_millis(500);
@@ -48,6 +46,7 @@ pub struct RedisServer {
     connection: MultiplexedConnection,
     /// Whether the last question got no answer in time.
     silent: bool,
+    readings: Readings,
 }
 
 impl RedisServer {
@@ -58,7 +57,7 @@ impl RedisServer {
         info: ServerInfo,
         connection: MultiplexedConnection,
     ) -> Self {
-        Self { kind, name, address, info, connection, silent: false }
+        Self { kind, name, address, info, connection, silent: false, readings: Readings::NONE }
     }
 
     /// Where callers find it.
@@ -170,7 +169,18 @@ impl RedisServer {
     async fn over(&mut self, verb: &str, names: &[String]) -> Result<u64> {
         let mut command = vec![verb];
         command.extend(names.iter().map(String::as_str));
-        self.ask(&command).await
+        let reply = self.ask(&command).await;
+        let code =
+            reply.as_ref().err().and_then(|error| error.downcast_ref::<RedisError>()?.code());
+        if code != Some("CROSSSLOT") {
+            return reply;
+        }
+        // A sharding proxy takes the keys of one slot only.
+        let mut sum = 0;
+        for name in names {
+            sum += self.ask::<u64>(&[verb, name]).await?;
+        }
+        Ok(sum)
     }
 
     /// `None` for somebody's, because others use it too.
@@ -178,18 +188,8 @@ impl RedisServer {
         if !self.info.managed {
             return None;
         }
-        let info = Info::parse(&self.ask::<String>(&["INFO", "everything"]).await.ok()?);
-        let cpu = info.micros("used_cpu_sys").zip(info.micros("used_cpu_user"));
-        Some(Counters {
-            process: u32::try_from(info.count("process_id")?).ok()?,
-            commands: info.count("total_commands_processed")?,
-            bytes: info
-                .count("total_net_input_bytes")
-                .zip(info.count("total_net_output_bytes"))
-                .map(|(input, output)| input + output),
-            cpu_us: cpu.map(|(system, user)| system + user),
-            ..Counters::default()
-        })
+        let reply: String = self.ask(&["INFO", "everything"]).await.ok()?;
+        Some(self.readings.deduct(counters(&Info::parse(&reply))?, reply.len() as u64))
     }
 
     /// What it did between two looks, and its slow log.
@@ -198,9 +198,7 @@ impl RedisServer {
         let Some((before, after)) = before.zip(after) else {
             return ServerFacts { slowlog, ..ServerFacts::default() };
         };
-        let facts = after.since(before);
-        // The first look itself falls between the two.
-        ServerFacts { commands: facts.commands.and_then(|n| n.checked_sub(1)), slowlog, ..facts }
+        ServerFacts { slowlog, ..after.since(before) }
     }
 
     async fn slow_log(&mut self) -> Result<Vec<SlowCommand>> {
@@ -384,14 +382,6 @@ fn is_other(client: &str, me: u64) -> bool {
     let field = |name: &str| client.split(' ').find_map(|field| field.strip_prefix(name));
     let replica = field("flags=").is_some_and(|flags| flags.contains(['S', 'M']));
     !replica && field("id=").and_then(|id| id.parse().ok()) != Some(me)
-}
-
-fn slow_command(entry: Vec<Value>) -> Option<SlowCommand> {
-    let mut fields = entry.into_iter().skip(2);
-    let micros = u64::from_redis_value(fields.next()?).ok()?;
-    let words = Vec::<String>::from_redis_value(fields.next()?).ok()?;
-    let command = words.join(" ").chars().take(SLOW_COMMAND_CHARS).collect();
-    Some(SlowCommand { micros, command })
 }
 
 #[cfg(test)]

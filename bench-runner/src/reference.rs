@@ -193,6 +193,12 @@ static KEYS: &[Key] = &[
         "how much longer or shorter than that a round trip may be, each time anew; at most rtt",
     ),
     key("warmup", Form::Duration, "1s", "time before the measured window of each trial"),
+    key(
+        "server-warmup",
+        Form::Duration,
+        "90s",
+        "time limit for warming each managed backend before the first trial; `0s` turns it off",
+    ),
     key("measure", Form::Duration, "5s", "the measured window of each trial, 100ms to 24h"),
     key("trials", Form::Count(1, 1000), "3", "repetitions of each cell; 5 or more against a base"),
     key(

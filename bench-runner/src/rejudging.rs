@@ -4,7 +4,7 @@ use std::fs;
 
 use anyhow::{Context, Result};
 use results::cell::CellHead;
-use results::cell_summary::cell_result;
+use results::cell_summary::CellSummary;
 use results::judgement::{self, Judgement};
 use results::run::{CellResult, ControlResult, RunResult};
 use results::verdict::ViolationKind;
@@ -25,12 +25,17 @@ enum Which {
     Missing,
 }
 
-/// The result of `saved` as it was written, together with what is recorded of a trial in the middle of which lockbench was
-/// killed. Writes nothing.
+/// The result of `saved` as it was written, together with the trials since its last checkpoint, including one that was
+/// cut off. Writes nothing.
 pub fn completed(saved: &SavedRun) -> Result<RunResult> {
     let run = saved.result()?;
+    if !run.partial {
+        return Ok(run);
+    }
     for cell in saved.cells() {
-        if run.partial && saved.trials_of(cell)?.iter().any(|trial| !trial.is_judged()) {
+        let trials = saved.trials_of(cell)?;
+        let behind = |it: &CellResult| it.head.id == cell && (it.trials as usize) < trials.len();
+        if run.cells.iter().any(behind) || trials.iter().any(|trial| !trial.is_judged()) {
             return made_anew(saved, run, Which::Missing);
         }
     }
@@ -97,23 +102,21 @@ impl Rejudging<'_> {
         let head: CellHead = serde_json::from_value(part("head")).context("a cell of plan.json")?;
         let counted: Vec<ViolationKind> =
             serde_json::from_value(part("counted")).context("a cell of plan.json")?;
-        let trials: Vec<Judgement> = self
-            .saved
-            .trials_of(&head.id)?
-            .iter()
-            .map(|trial| again(trial, self.which, self.drops))
-            .collect::<Result<_>>()?;
+        let trials = self.saved.trials_of(&head.id)?;
         let faulted = part("faults").as_array().is_some_and(|faults| !faults.is_empty());
         let planned = self.repeat.filter(|_| faulted).unwrap_or(planned);
         self.partial |= head.applicable && (trials.len() as u64) < planned;
-        for Judgement { result, .. } in &trials {
-            self.partial |= result.partial.is_some();
-            self.balanced &= result.imbalance.is_none();
+        let mut summary = CellSummary::new(&head, &counted, self.cores);
+        for trial in &trials {
+            let judgement = again(trial, self.which, self.drops)?;
+            self.partial |= judgement.result.partial.is_some();
+            self.balanced &= judgement.result.imbalance.is_none();
+            summary.add(judgement);
         }
         if trials.is_empty() {
             return Ok(CellResult::empty(head, counted));
         }
-        Ok(cell_result(&head, &counted, self.cores, &trials))
+        Ok(summary.finish())
     }
 }
 

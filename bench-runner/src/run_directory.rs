@@ -242,7 +242,7 @@ fn inputs(mut plan: Value) -> Value {
             map.retain(|key, _| !keys.contains(&key.as_str()));
         }
     }
-    remove(&mut plan, "", &["warnings", "default_gates"]);
+    remove(&mut plan, "", &["warnings", "default_gates", "server_warmup"]);
     remove(&mut plan, "/effective", &["lockbench"]);
     for (list, cell) in [("cells", ""), ("controls", "/cell")] {
         for entry in plan.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {

@@ -77,6 +77,8 @@ pub struct Scenario {
     pub network: Option<Network>,
     /// Time before the measured window; 1 s if left out.
     pub warmup: Duration,
+    /// The longest warm-up of each managed backend, if the scenario sets it.
+    pub server_warmup: Option<Duration>,
     /// The measured window; 5 s if left out.
     pub measure: Duration,
     /// Repetitions of each cell; if left out, 3, or as many as its gates need.
@@ -217,6 +219,7 @@ impl Scenario {
             lock: Overrides::default(),
             network: None,
             warmup: Duration::from_secs(1),
+            server_warmup: None,
             measure: Duration::from_secs(5),
             trials: None,
             repeat: None,
@@ -301,6 +304,9 @@ impl Scenario {
         {
             self.warmup = warmup;
         }
+        self.server_warmup = fields.take("server-warmup").and_then(|node| {
+            duration("server-warmup", Bounds::from(Duration::ZERO), node, complaints)
+        });
         if let Some(measure) = fields.take("measure").and_then(|node| {
             duration("measure", Bounds::from(Duration::from_millis(100)), node, complaints)
         }) {

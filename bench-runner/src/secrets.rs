@@ -86,8 +86,12 @@ fn besides_variables(text: &str, place: Range<usize>) -> Vec<Range<usize>> {
 fn variable(text: &str, part: Range<usize>) -> Option<Range<usize>> {
     let start = part.start + text[part.clone()].find("${")?;
     let end = start + text[start..part.end].find('}')?;
-    let named = |sign: char| sign.is_ascii_alphanumeric() || sign == '_';
-    text[start + 2..end].chars().all(named).then_some(start..end + 1)
+    is_variable_name(&text[start + 2..end]).then_some(start..end + 1)
+}
+
+/// Whether `name` can only be the name of an environment variable.
+pub(crate) fn is_variable_name(name: &str) -> bool {
+    name.chars().all(|sign| sign.is_ascii_alphanumeric() || sign == '_')
 }
 
 /// User and password of an address that goes on at `begin`, and what it asks of its server, which may hold them too.
@@ -136,6 +140,7 @@ fn elsewhere(text: &str, found: &mut Vec<Range<usize>>) {
     let words = found.iter().map(|place| &text[place.clone()]);
     let words: Vec<&str> = words
         .map(|secret| secret.split_once(':').map_or(secret, |(_, password)| password))
+        .flat_map(|word| [word, word.rsplit(":-").next().unwrap_or(word).trim_end_matches('}')])
         .filter(|word| word.len() >= WORD_MIN)
         .collect();
     for word in words {
@@ -175,6 +180,9 @@ mod tests {
     fn secrets_are_found_however_they_are_written() {
         for text in [
             "redis: redis://u:c4nary@h:1",
+            "redis: redis://:${PW:-c4nary}@h:1 # c4nary",
+            "redis: ${URL:-redis://:c4nary@h:1}",
+            "postgres: postgres://h/db?password=${PW:-c4nary}",
             "redis: { address: redis://u:c4nary@h:1, disposable: true }",
             "redis: \"redis:\\/\\/u:c4nary@h:1\"",
             "redis: \"redis://u:\n    c4nary@h:1\"",

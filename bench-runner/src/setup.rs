@@ -14,6 +14,7 @@ use crate::managed_redis::{self, ManagedRedis};
 use crate::permissions::Permissions;
 use crate::plan::{Plan, Promotion, RedisBackend, ServiceBackend, server_name};
 use crate::preflight::{self, Candidate};
+use crate::preflight_names;
 use crate::redis_server::RedisServer;
 use crate::server_info::millis_since;
 use crate::service::Order;
@@ -169,7 +170,11 @@ impl Setup<'_> {
         } else {
             info.address = Some(address.to_string());
         }
-        Ok((RedisServer::new((kind, name), address, info, connection), managed))
+        let mut server = RedisServer::new((kind, name), address, info, connection);
+        if managed.is_none() {
+            preflight_names::check(&mut server, self.plan, &probe_key).await?;
+        }
+        Ok((server, managed))
     }
 }
 

@@ -10,7 +10,7 @@ use results::aftermath::Aftermath;
 use results::host::HostFacts;
 use results::judgement::{AFTERMATH_FILE, NEIGHBOUR_FILE, TRIAL_FILE};
 use results::trial::{AgentFacts, TrialFacts};
-use strategies::clock::Moment;
+
 use strategies::strategy::{Endpoints, Entry, RedisAddress, Strategy};
 use workloads::register::{RegisterError, RegisterSetup};
 use workloads::workload::Workload;
@@ -21,8 +21,11 @@ use crate::assignment::Assignment;
 use crate::barrier::ready;
 use crate::cut_short;
 use crate::failure::Failure;
+use crate::fault::Target;
+use crate::faults;
 use crate::links::Reach;
 use crate::lock_objects::LockObjects;
+use crate::measurement::sampling;
 use crate::neighbour::{self, Neighbour, Visitor};
 use crate::nemesis::Nemesis;
 use crate::permit_count::{self, Census};
@@ -34,16 +37,8 @@ use crate::session_length::as_granted;
 use crate::signals::Signals;
 use crate::testbed::{Attempt, Testbed};
 use crate::trial_names::TrialNames;
+use crate::trial_timing::{drain, nanos, timetable};
 use crate::view::{Timetable, View, Watched};
-
-/// From the order to start until the start, so that every agent has read it.
-const HEAD_START: Duration = Duration::from_millis(50);
-
-/// What the last answer to a caller who gives up may take.
-const LAST_ANSWER: Duration = Duration::from_millis(100);
-
-/// What agents may take, after the last operation, to put everything on disk; a busy machine takes its time.
-const GRACE: Duration = Duration::from_secs(3);
 
 /// How long what a lock left behind is looked at, to see it go: what has a time to live ends by itself, however long that is.
 const LONG_LOOK: Duration = Duration::from_secs(5);
@@ -132,7 +127,14 @@ pub async fn run(stage: &mut Stage<'_>, job: &Job<'_>) -> Result<Taken, Failure>
         signals: &mut stage.signals,
         display: &mut stage.display,
     };
-    let watched = view.watch(&mut agents, timetable, nemesis).await;
+    let readings = sampling::at_idle_moments(timetable, &assignments[0]);
+    let mut watched = view.watch(&mut agents, readings, nemesis).await;
+    if parts.strategy.needs_every_server() {
+        for injection in &mut watched.harm.injections {
+            injection.away |=
+                faults::find(&injection.fault).is_some_and(|it| it.target == Target::Process);
+        }
+    }
     let ends = agents.finish().await;
     if let Some(facts) = neighbour::facts(quiet, probe).await {
         write_json(&names.folder.join(NEIGHBOUR_FILE), &facts)?;
@@ -271,23 +273,6 @@ fn assignments(stage: &Stage<'_>, job: &Job<'_>, names: &Names) -> Vec<Assignmen
 /// Controls have a fixed shape, in which a missing lock must show: no network lies before their servers.
 const fn reach(job: &Job<'_>, agent: u32) -> Reach {
     if job.control { Reach::Direct } else { Reach::ThroughLinks(agent as usize) }
-}
-
-/// Long enough for a caller that began to wait at the very end and for its last answer, short enough to end on time.
-fn drain(job: &Job<'_>) -> Duration {
-    let patience = job.cell.lock.patience;
-    patience.clamp(Duration::from_millis(200), Duration::from_secs(1)) + LAST_ANSWER
-}
-
-fn nanos(duration: Duration) -> u64 {
-    u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
-}
-
-fn timetable(job: &Job<'_>) -> Timetable {
-    let start = Moment::now() + HEAD_START;
-    let window_start = start + job.warmup;
-    let window_end = window_start + job.measure;
-    Timetable { start, window_start, window_end, deadline: window_end + drain(job) + GRACE }
 }
 
 async fn aftermath(

@@ -9,6 +9,7 @@ use tokio::time::sleep;
 use crate::agents::Agents;
 use crate::backend::Snapshot;
 use crate::host_clocks::HostClocks;
+use crate::measurement::host_cpu::HostCpu;
 use crate::nemesis::Nemesis;
 use crate::progress::Display;
 use crate::signals::Signals;
@@ -90,6 +91,7 @@ impl View<'_> {
     ) -> Watched {
         let (mut before, mut after) = (None, None);
         let mut interrupted = false;
+        let (mut cpu, mut cpu_percent) = (HostCpu::now(), None);
         let mut deadline = timetable.deadline;
         let mut clocks = HostClocks::begin();
         while !agents.ended() && Moment::now() < deadline {
@@ -115,9 +117,11 @@ impl View<'_> {
             let now = Moment::now();
             if before.is_none() && now >= timetable.window_start {
                 before = Some(self.look().await);
+                cpu = HostCpu::now();
             }
             if after.is_none() && now >= timetable.window_end {
                 after = Some(self.look().await);
+                cpu_percent = HostCpu::now().percent_since(cpu);
             }
             // Once somebody wants to stop, nothing stands in the way of those who have to hear of it.
             if interrupted {
@@ -141,6 +145,7 @@ impl View<'_> {
         // Agents whose workers think may end just before the window does; once they have, nobody counts up any more.
         if after.is_none() && !interrupted {
             after = Some(self.look().await);
+            cpu_percent = HostCpu::now().percent_since(cpu);
         }
         let nobody_looked = |at| Look { at, counters: Snapshot::new() };
         let (troubles, host) = clocks.end();
@@ -150,7 +155,7 @@ impl View<'_> {
             interrupted,
             harm,
             troubles,
-            host,
+            host: HostFacts { cpu_percent, ..host },
         }
     }
 }

@@ -12,7 +12,7 @@ use strategies::zookeeper_connection::{self, is_encrypted};
 use tokio::time::{sleep, timeout};
 use zookeeper_client::{Client, Error, SessionState};
 
-use crate::backend::{Backend, Counters, Snapshot};
+use crate::backend::{Backend, Counters, Readings, Snapshot};
 use crate::links::AgentLinks;
 use crate::local_ports;
 use crate::lock_objects::LockObjects;
@@ -51,6 +51,7 @@ pub struct ZooKeeperEnsemble {
     address: ServerAddress,
     servers: Vec<ZooKeeperServer>,
     client: Client,
+    readings: Readings,
 }
 
 /// Connects to `address` with a session of our own.
@@ -72,7 +73,7 @@ impl ZooKeeperEnsemble {
         servers: Vec<ZooKeeperServer>,
         client: Client,
     ) -> Self {
-        Self { address, servers, client }
+        Self { address, servers, client, readings: Readings::NONE }
     }
 
     fn is_managed(&self) -> bool {
@@ -260,7 +261,8 @@ impl Backend for ZooKeeperEnsemble {
     async fn counters(&mut self) -> Snapshot {
         let mut counters = Snapshot::new();
         for server in &self.servers {
-            counters.insert(server.name.clone(), server.look_at_counters().await);
+            let read = server.look_at_counters().await;
+            counters.insert(server.name.clone(), read.map(|read| self.readings.deduct(read, 0)));
         }
         counters
     }

@@ -52,6 +52,7 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsem
         return Err(refuse(&address, what));
     }
     first.info.warnings.push(SYNCS.to_owned());
+    first.info.warnings.extend(refusals.iter().map(|why| format!("could not check {why}")));
     let connected = connect(&address).await;
     let client = connected.map_err(|error| refuse(&address, &no_session(&address, &error)))?;
     try_out(&client, probe).await.map_err(|error| refuse(&address, &no_node(&error)))?;

@@ -18,7 +18,7 @@ use results::event::{Event, EventKind, OpId, StepOutcome};
 use results::history::{Header, Origin};
 use results::history_writer::HistoryWriter;
 use results::host::HostFacts;
-use results::trial::{AgentFacts, Check, TrialFacts};
+use results::trial::{AgentFacts, Check, Handoff, TrialFacts};
 
 const FILES: u32 = 4;
 const WORKERS_PER_FILE: u32 = 4;
@@ -74,6 +74,8 @@ fn memory() -> Result<u64, Box<dyn Error>> {
 }
 
 fn checks() -> Vec<Check> {
+    let handoff =
+        Handoff { expiry_ns: 1_000_000_000, rejects_only_if_held: true, fifo_timeout_ns: None };
     vec![
         Check::MutualExclusion,
         Check::NonOwnerRelease,
@@ -81,6 +83,9 @@ fn checks() -> Vec<Check> {
         Check::LostWakeUp { bound_ns: 1_000_000_000 },
         Check::Starvation,
         Check::Leak,
+        Check::PhantomHold(handoff),
+        Check::FalseRelease(handoff),
+        Check::LossUnnoticed,
     ]
 }
 

@@ -318,9 +318,11 @@ impl<'a> Figures<'a> {
 
     /// Fairness among the workers that had work. If no client ever waited, the lock treated all alike.
     fn jain(&self, history: &History) -> Option<f64> {
-        let jain = self.shares.jain(if self.facts.open_load { 0 } else { self.facts.workers })?;
-        let unopposed =
-            !history.holds.is_empty() && history.waits.is_empty() && !history.is_contended();
+        if !self.facts.open_load {
+            return self.shares.jain(self.facts.workers);
+        }
+        let jain = self.shares.jain(0)?;
+        let unopposed = history.waits.is_empty() && !history.is_contended();
         Some(if unopposed { 1.0 } else { jain })
     }
 

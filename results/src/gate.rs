@@ -169,7 +169,10 @@ impl Limit {
         let no_data = |why: String| Some((GateOutcome::NoData, why));
         let possible = |measured: &f64| measured.is_finite() && *measured >= 0.0;
         let Some(measured) = metric.measure(cell).filter(possible) else {
-            return no_data(metric.scarcity(cell).unwrap_or_else(|| "not measured".to_owned()));
+            let endless = || metric.doubt(cell).filter(|_| metric.unit() == Unit::Micros);
+            return no_data(
+                metric.scarcity(cell).or_else(endless).unwrap_or_else(|| "not measured".to_owned()),
+            );
         };
         if let Some(why) = metric.saturation(cell) {
             return no_data(format!("{}, but {why}", metric.show(measured)));

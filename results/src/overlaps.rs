@@ -22,7 +22,10 @@ pub(crate) fn judge(kind: ViolationKind, history: &History, nobody: &str) -> Fin
     let mut tally = Tally::new(kind);
     count(history, &mut tally);
     let reason = if tally.is_exposed() { None } else { unsure(history) };
-    tally.conclude(history, reason.unwrap_or(nobody))
+    match reason {
+        Some(reason) => tally.undecided(history, reason),
+        None => tally.conclude(history, nobody),
+    }
 }
 
 fn count(history: &History, tally: &mut Tally) {

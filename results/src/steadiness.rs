@@ -48,6 +48,9 @@ pub(crate) fn remark(head: &CellHead, trials: &[&TrialFigures]) -> Option<String
 /// A smaller change across trials is not reported.
 const DRIFT_MIN: f64 = 0.2;
 
+/// The threshold when a third is a single trial, which is noisier than a median.
+const DRIFT_MIN_SINGLE: f64 = 1.0 / 3.0;
+
 /// Trials with fewer acquisitions differ by chance.
 const GRANTS_MIN: u64 = 100;
 
@@ -64,7 +67,8 @@ pub(crate) fn drift(head: &CellHead, trials: &[&TrialFigures]) -> Option<String>
     let ahead = |one: f64, other: f64| (other - one) * (late - early) > 0.0;
     let apart = first.iter().all(|one| last.iter().all(|other| ahead(*one, *other)));
     let trend = apart && ahead(early, median(middle.to_vec())?);
-    (trend && (early - late).abs() > DRIFT_MIN * early.max(late)).then(|| format!("throughput drifted from {}/s in the first trials to {}/s in the last; raise server-warmup, or check for other load on the host", wording::number(early), wording::number(late)))
+    let threshold = if first.len() == 1 { DRIFT_MIN_SINGLE } else { DRIFT_MIN };
+    (trend && (early - late).abs() > threshold * early.max(late)).then(|| format!("throughput drifted from {}/s in the first trials to {}/s in the last; raise server-warmup, or check for other load on the host", wording::number(early), wording::number(late)))
 }
 
 /// The mean of some values, and its standard error.
@@ -122,5 +126,21 @@ mod tests {
             trial(&[300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 1]);
         cut.window_ns -= SECOND / 2;
         assert_eq!(told("closed", &[cut]), None);
+    }
+
+    #[test]
+    fn a_trend_across_trials_is_drift_and_scatter_is_not() {
+        let drifts = |rates: &[f64]| {
+            let trials: Vec<_> = rates
+                .iter()
+                .map(|rate| TrialFigures { grants: 1_000, throughput: *rate, ..trial(&[]) })
+                .collect();
+            drift(&head("redis-lua", "closed", "none"), &trials.iter().collect::<Vec<_>>())
+        };
+        assert!(drifts(&[459.0, 664.0, 745.0]).unwrap().contains("from 459/s"));
+        assert!(drifts(&[900.0, 880.0, 700.0, 710.0, 500.0, 520.0]).is_some());
+        for steady in [&[541.0, 590.0, 709.0][..], &[550.0, 400.0, 745.0], &[459.0, 745.0]] {
+            assert_eq!(drifts(steady), None);
+        }
     }
 }

@@ -24,6 +24,17 @@ pub(crate) fn standing(run: &RunResult) -> Vec<String> {
     lines
 }
 
+/// How the managed servers were prepared, if that is recorded.
+pub(crate) fn preparation(run: &RunResult) -> Option<String> {
+    let warmups = run.environment.get("server_warmup")?.as_object()?.iter();
+    let warmups: Vec<String> = warmups
+        .filter_map(|(name, warmup)| Some(format!("{name} {:.1}s", warmup["seconds"].as_f64()?)))
+        .collect();
+    let filesystem = run.environment["filesystem"].as_str().unwrap_or("an unknown file system");
+    (!warmups.is_empty())
+        .then(|| format!("server data on {filesystem}; warm-up: {}", warmups.join(", ")))
+}
+
 /// What it was measured on, on one line.
 pub(crate) fn environment(run: &RunResult) -> String {
     let text = |path: &str| run.environment.pointer(path).and_then(Value::as_str);
@@ -44,7 +55,17 @@ pub(crate) fn environment(run: &RunResult) -> String {
     let load = run.environment.get("load_before").and_then(Value::as_f64);
     parts.extend(load.map(|load| format!("load {load:.2} before")));
     let servers = run.environment.get("servers").and_then(Value::as_object);
-    parts.extend(servers.into_iter().flatten().map(|(name, facts)| server(name, facts)));
+    let servers: Vec<(&String, &Value)> = servers.into_iter().flatten().collect();
+    // Numbered servers that are alike are listed once.
+    let unnumbered = |(name, facts): &(&String, &Value)| {
+        server(name.trim_end_matches(|c: char| c == '-' || c.is_ascii_digit()), facts)
+    };
+    parts.extend(servers.chunk_by(|one, next| unnumbered(one) == unnumbered(next)).map(|alike| {
+        match alike {
+            [(name, facts)] => server(name, facts),
+            _ => format!("{} x {}", alike.len(), unnumbered(&alike[0])),
+        }
+    }));
     if parts.is_empty() { "environment: not recorded".to_owned() } else { parts.join(", ") }
 }
 

@@ -318,6 +318,11 @@ pub trait Strategy {
         false
     }
 
+    /// Whether its queue drops live waiters by design, so that order is best effort.
+    fn queue_positions_expire(&self) -> bool {
+        false
+    }
+
     /// Whether a grant of a fixed lease ends by itself when nobody gives it back.
     fn lapses(&self) -> bool {
         true

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::io::{Read, Write as _};
 use std::net::{SocketAddr, TcpStream};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
@@ -80,6 +80,12 @@ impl ZooKeeperServer {
         let port = ports[number - 1].clients;
         let text = configuration(&data, port, ports, setup);
         std::fs::write(folder.path().join("zoo.cfg"), text).unwrap();
+        // Without a configuration, logback logs every request.
+        std::fs::write(
+            folder.path().join("logback.xml"),
+            r#"<configuration><root level="OFF"/></configuration>"#,
+        )
+        .unwrap();
         let mut server = Self { child: None, port, folder, flags: setup.flags };
         server.launch();
         server
@@ -97,6 +103,10 @@ impl ZooKeeperServer {
             .args(["-XX:+UseSerialGC", "-XX:-UsePerfData", "-Djava.net.preferIPv4Stack=true"])
             .arg(format!("-Dzookeeper.4lw.commands.whitelist={WORDS}"))
             .args(["-Dzookeeper.forceSync=yes", "-Dzookeeper.preAllocSize=4096"])
+            .arg(format!(
+                "-Dlogback.configurationFile={}/logback.xml",
+                self.folder.path().display()
+            ))
             .args(self.flags)
             .args(["-Dzookeeper.admin.enableServer=false", "-cp", &class_path()])
             .arg("org.apache.zookeeper.server.quorum.QuorumPeerMain")
@@ -226,7 +236,17 @@ fn class_path() -> String {
     }
     let archives = ARCHIVES.map(|name| format!("{DEBIAN}/{name}.jar"));
     let missing = archives.iter().find(|archive| !Path::new(archive).exists());
-    assert!(missing.is_none(), "{} is missing: {REMEDY}", missing.unwrap());
+    if let Some(missing) = missing {
+        return fetched().unwrap_or_else(|| panic!("{missing} is missing: {REMEDY}"));
+    }
     let more = MORE_ARCHIVES.map(|name| format!("{DEBIAN}/{name}.jar"));
     [archives.join(":"), more.join(":")].join(":")
+}
+
+/// The class path of the jars that `scripts/fetch-zookeeper` downloaded.
+fn fetched() -> Option<String> {
+    let data = std::env::var_os("XDG_DATA_HOME").filter(|it| !it.is_empty()).map(PathBuf::from);
+    let data = data.or_else(|| Some(std::env::home_dir()?.join(".local/share")))?;
+    let jars = data.join("lockbench/zookeeper/lib");
+    jars.is_dir().then(|| format!("{}/*", jars.display()))
 }

@@ -8,6 +8,7 @@ use crate::arguments::GateArgs;
 use crate::exit::Exit;
 use crate::gates::Gates;
 use crate::judging;
+use crate::rejudging::completed;
 use crate::saved_run::SavedRun;
 use crate::terminal::print;
 use crate::text::push;
@@ -16,7 +17,7 @@ use crate::usage::Misuse;
 /// Prints the outcome of every gate of the run; an untrusted run is exit 3, whatever its gates say.
 pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     let run = SavedRun::open(&args.run)?;
-    let mut result = run.result()?;
+    let mut result = completed(&run)?;
     let mut gates = Gates::of_run(&run)?;
     must_belong_together(&run, &result)?;
     if let Some(baseline) = &args.baseline {

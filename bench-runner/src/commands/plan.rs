@@ -14,6 +14,7 @@ use crate::exit::Exit;
 use crate::gates::Gates;
 use crate::limits::respect_ceilings;
 use crate::load::{Leg, Load};
+use crate::measurement::warmup::runs_on_jvm;
 use crate::permissions::{Permissions, WELCOME};
 use crate::plan::{
     Backends, Ceiling, ClusterBackend, Plan, RedisBackend, ReplicatedBackend, ServiceBackend,
@@ -91,7 +92,7 @@ fn user(backend: &RedisBackend) -> Option<String> {
 fn text(plan: &Plan) -> String {
     let run = plan.cells.iter().filter(|cell| cell.head.applicable).count();
     let mut text = format!(
-        "{}\n\ncells that make sense: {run} of {}, {} each{}; {}\nabout {}, {} of it under load; at most {} of histories\n",
+        "{}\n\ncells that make sense: {run} of {}, {} each{}; {}\nabout {}, {} of it under load; about {} of histories\n",
         crate::complaint::printable(&plan.name),
         plan.cells.len(),
         quantity(plan.trials, "trial"),
@@ -105,6 +106,18 @@ fn text(plan: &Plan) -> String {
         text.push_str(&words);
         text.push('\n');
     };
+    for (kind, backend) in &plan.backends.services {
+        if runs_on_jvm(*kind)
+            && matches!(backend, ServiceBackend::Managed { .. })
+            && !plan.server_warmup.is_zero()
+        {
+            line(format!(
+                "plus up to {} to warm up {}",
+                whole_seconds(plan.server_warmup),
+                kind.name()
+            ));
+        }
+    }
     let second_look = plan.second_look();
     if !second_look.is_zero() {
         let longest = whole_seconds(plan.duration() + second_look);

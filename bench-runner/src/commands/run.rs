@@ -34,6 +34,7 @@ pub fn run(args: &RunArgs) -> anyhow::Result<Exit> {
     }
     Gates::read(plan.gates.iter().map(String::as_str))?.must_have_baselines()?;
     respect_ceilings(&plan, &source)?;
+    plan.server_warmup = args.server_warmup.map_or(plan.server_warmup, Into::into);
     let order = Order {
         plan: &plan,
         scenario: &secrets::removed(&source.text),

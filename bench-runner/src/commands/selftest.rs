@@ -264,6 +264,7 @@ fn plan(seed: u64, cells: Vec<Cell>) -> Plan {
         seed,
         prefix: "lockbench-selftest".to_owned(),
         own_clocks: false,
+        server_warmup: Duration::ZERO,
         warmup: Control::WARMUP,
         measure: Control::MEASURE,
         trials: 1,

@@ -17,13 +17,14 @@ pub(super) const ENTRY: Entry = Entry {
     points: true,
     options: &[],
     commands: &[],
-    build: |fault| Box::new(ExpireSession { ambush: Ambush::of(fault), victim: None, began: None }),
+    build: |fault| {
+        Box::new(ExpireSession { ambush: Ambush::stopping(fault), victim: None, began: None })
+    },
 };
 
 const PAGE: &str = "\
 All sessions that one agent, chosen by chance, has with ZooKeeper or PostgreSQL are ended there at once, as when they expire: whatever was
-held in them is free. The agent finds its connections closed and hears of the end when it connects again. With `point` that happens while one of its
-callers stands at that point, with its whole process, for some milliseconds. Only for servers that lockbench started.
+held in them is free. The agent finds its connections closed and hears of the end when it connects again. The agent is paused for those few milliseconds, at `point` if one is given, so that it cannot reclaim a session. Only for servers that lockbench started.
 
 **Proof.** The servers, asked for each of these sessions, do not know it any more.
 

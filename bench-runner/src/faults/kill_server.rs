@@ -22,5 +22,5 @@ it is started again at the same address and in the same folder. Only for a serve
 
 **Proof.** The process was waited for and has ended, and is still gone when it is over.
 
-**What to expect.** Nobody is granted anything, and callers hear so within their time-outs. A naive holder works on, and may.
+**What to expect.** A lock on several servers stays available while a majority is up. Otherwise acquires fail within their timeouts. A naive holder works on, and may.
 ";

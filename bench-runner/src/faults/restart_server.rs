@@ -2,7 +2,6 @@
 
 use anyhow::Result;
 use async_trait::async_trait;
-use strategies::strategy::BackendKind;
 
 use crate::fault::{Entry, Fault, Hit, NODES, Scene, Target, WHICH};
 use crate::outage::Outage;
@@ -54,11 +53,8 @@ impl Fault for RestartServer {
         Ok(Hit::servers(&names))
     }
 
-    /// Servers that keep their locks together go on while most of them are there. All others are missing until they are back: what
-    /// one of a quorum has forgotten it can only grant then.
     fn takes_away(&self) -> bool {
-        let together = [BackendKind::ZooKeeper, BackendKind::Etcd];
-        self.fault.hits_most() || !together.into_iter().any(|kind| self.fault.is_on(kind))
+        self.fault.hits_most()
     }
 
     async fn proof(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {

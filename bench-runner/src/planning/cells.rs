@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use results::cell::CellHead;
+use results::history::BLOCK_BYTES;
 use serde_json::{Value, json};
 use workloads::caller::Caller;
 use workloads::guard::Guard;
@@ -14,8 +15,14 @@ use crate::planning::sense::counted;
 use crate::scenario::faults::{NONE, name_of};
 use crate::scenario::values::show;
 
-/// History bytes of one operation: seven records of some forty bytes each.
-const BYTES_PER_OPERATION: f64 = 300.0;
+/// History bytes of one operation: up to twelve records of forty bytes.
+const BYTES_PER_OPERATION: f64 = 480.0;
+
+/// Every history has a header block, an open block, and a last block that is written in full.
+const BYTES_PER_HISTORY: u64 = 3 * BLOCK_BYTES as u64;
+
+/// The facts, result and histograms of a trial.
+const BYTES_PER_TRIAL: u64 = 32 << 10;
 /// What an operation takes besides its work, as a guess for the size of histories.
 const OVERHEAD: Duration = Duration::from_micros(500);
 /// More operations per second than a host carries.
@@ -101,7 +108,8 @@ pub fn cell(
     reason = "bounded above, never negative"
 )]
 fn history_bytes(point: &Point) -> u64 {
-    (operations(point) * BYTES_PER_OPERATION) as u64
+    let fixed = BYTES_PER_TRIAL + BYTES_PER_HISTORY * u64::from(point.clients.instances);
+    fixed + (operations(point) * BYTES_PER_OPERATION) as u64
 }
 
 /// About how many operations a trial carries out at most.

@@ -19,6 +19,9 @@ pub fn effective(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
     if let (Some(block), Some(repeat)) = (effective.as_object_mut(), plan.repeat) {
         block.insert("repeat".to_owned(), repeat.into());
     }
+    if let Some(limit) = scenario.server_warmup {
+        effective["server-warmup"] = show(limit).into();
+    }
     effective
 }
 

@@ -168,10 +168,13 @@ pub fn scarce_connections(strategy: &dyn Strategy, clients: Clients) -> Option<u
 pub fn counted(cell: &Cell) -> Vec<ViolationKind> {
     let Some(entry) = strategies::roster::find(&cell.strategy.name) else { return Vec::new() };
     let guarded = cell.guard != Guard::None.name();
+    let best_effort =
+        (entry.build)(&cell.strategy.options).is_ok_and(|it| it.queue_positions_expire());
     checks(cell)
         .iter()
         .map(kind)
         .filter(|kind| match kind.promise() {
+            _ if *kind == ViolationKind::FifoInversion && best_effort => false,
             Promise::Safety => !guarded || kind.is_damage(),
             Promise::Liveness | Promise::Hygiene => claimed(*kind, entry),
         })

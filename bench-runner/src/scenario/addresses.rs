@@ -5,6 +5,7 @@ use crate::plan::Ceiling;
 use crate::scenario::fields::Fields;
 use crate::scenario::options::find;
 use crate::scenario::values::{count, flag, rate};
+use crate::secrets::is_variable_name;
 use crate::yaml::{self, Node};
 
 /// Looks up an environment variable.
@@ -107,7 +108,7 @@ pub fn place_of_terms(text: &str, kind: &str) -> Option<Place> {
     Some(find(&scenario, &format!("backends.{kind}.ceiling")))
 }
 
-/// `text` with every `${NAME}` replaced; complaints name the variable, never a value.
+/// `text` with every `${NAME}` and `${NAME:-default}` replaced; complaints name the variable, never a value.
 pub fn expand(
     text: &str,
     place: Place,
@@ -125,17 +126,40 @@ pub fn expand(
             );
             return None;
         };
-        if let Some(value) = environment(name) {
-            expanded.push_str(&value);
-        } else {
-            complaints.push(
-                Complaint::at(place, format!("the environment variable `{name}` is not set"))
-                    .remedy(format!("export {name}=...")),
-            );
-            whole = false;
+        match substitute(name, place, environment) {
+            Ok(value) => expanded.push_str(&value),
+            Err(complaint) => {
+                complaints.push(complaint);
+                whole = false;
+            }
         }
         rest = after;
     }
     expanded.push_str(rest);
     whole.then_some(expanded)
+}
+
+/// The value of `NAME` or `NAME:-default`. As in a shell, the default also replaces an empty value.
+fn substitute(
+    reference: &str,
+    place: Place,
+    environment: Environment<'_>,
+) -> Result<String, Complaint> {
+    let malformed = || {
+        Complaint::at(place, "unsupported syntax in a variable reference")
+            .remedy("write ${NAME} or ${NAME:-default}, without nesting")
+    };
+    match reference.split_once(":-") {
+        Some((name, default)) if is_variable_name(name) && !default.contains("${") => {
+            Ok(environment(name)
+                .filter(|value| !value.is_empty())
+                .unwrap_or_else(|| default.to_owned()))
+        }
+        None if is_variable_name(reference) => environment(reference).ok_or_else(|| {
+            Complaint::at(place, format!("the environment variable `{reference}` is not set"))
+                .remedy(format!("export {reference}=..."))
+        }),
+        // Anything else may contain a password, and is not quoted.
+        _ => environment(reference).ok_or_else(malformed),
+    }
 }

@@ -314,9 +314,13 @@ gates: [\"response.p99 < 10s\"]
     // Whether the generator or the lock was the limit depends on the machine; that most were never served does not.
     assert_eq!(run["cells"][0]["offered"], 300_000.0, "{}", run["cells"][0]);
     let measured = run["gates"][0]["details"][0]["measured"].as_str().unwrap();
-    let why = ["the load generator was saturated", "had no answer when the trial ended"];
+    let why = ["the load generator was saturated", "unfinished when the trial ended"];
     assert!(why.iter().any(|why| measured.contains(why)), "{measured}");
-    assert!(ended.stdout.contains("cut"), "{}", ended.stdout);
+    assert!(
+        run["cells"][0]["lower_bounds"].to_string().contains("response.p50"),
+        "{}",
+        ended.stdout
+    );
 }
 
 #[test]

@@ -22,6 +22,7 @@ mod tests {
     use super::*;
     use crate::event::{OpId, flags};
     use crate::hold::Hold;
+    use crate::tally::UNCONTENDED;
 
     #[test]
     fn whoever_never_looked_at_his_lease_is_not_said_to_have_been_alone() {
@@ -32,7 +33,8 @@ mod tests {
             history.holds.push(hold);
             MutualExclusion.check(&history).reason.unwrap_or_default()
         };
-        assert_eq!(reason(flags::CHECKING_CALLER, false), "no contended grant");
+        assert!(reason(flags::CHECKING_CALLER, false).ends_with(UNCONTENDED));
+        assert!(!reason(flags::CHECKING_CALLER, true).ends_with(UNCONTENDED));
         assert!(reason(flags::CHECKING_CALLER, true).contains("did not look at its lease"));
     }
 }

@@ -38,6 +38,12 @@ pub fn differences(base: &RunResult, candidate: &RunResult) -> Vec<String> {
         let [one, other] = [base, candidate].map(|run| lasting(run.environment.pointer(&pointer)));
         differ(&format!("environment.{part}"), one.as_ref(), other.as_ref(), &mut found);
     }
+    // Older runs did not record it.
+    if let [one @ Some(_), other @ Some(_)] =
+        [base, candidate].map(|run| run.environment.get("filesystem"))
+    {
+        differ("environment.filesystem", one, other, &mut found);
+    }
     let scenario = |run: &RunResult| {
         let mut scenario = run.scenario.clone();
         if let Some(map) = scenario.as_object_mut() {

@@ -278,9 +278,13 @@ fn latencies_of_a_saturated_generator_are_no_data() {
 }
 
 #[test]
-fn percentiles_beyond_which_lie_more_unanswered_operations_than_fit_are_no_data() {
+fn a_lower_bound_can_fail_an_upper_limit_and_cannot_pass_it() {
     let mut overrun = cell("a", "none");
     overrun.outcomes = Some(PerOutcome { granted: 950, cancelled: 50, ..PerOutcome::default() });
+    // An older result does not say which percentiles are exact.
+    assert_eq!(outcome("response.p90 < 80ms", &[overrun.clone()]), GateOutcome::NoData);
+    overrun.lower_bounds = Some(vec!["response.p99".into()]);
+    assert_eq!(outcome("response.p99 < 1us", &[overrun.clone()]), GateOutcome::Fail);
     assert_eq!(outcome("response.p99 < 80ms", &[overrun.clone()]), GateOutcome::NoData);
     assert_eq!(outcome("response.p90 < 80ms", &[overrun.clone()]), GateOutcome::Pass);
     assert_eq!(outcome("throughput > 1", &[overrun]), GateOutcome::Pass);

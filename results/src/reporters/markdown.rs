@@ -33,6 +33,9 @@ impl Reporter for Markdown {
             writeln!(out, "**{}**\n", markdown(&line))?;
         }
         writeln!(out, "{}", markdown(&summary_lines::environment(run)))?;
+        if let Some(line) = summary_lines::preparation(run) {
+            writeln!(out, "\n{}", markdown(&line))?;
+        }
         let sections = sections(run);
         for section in &sections {
             writeln!(out, "\n## {}\n", markdown(&section.title))?;

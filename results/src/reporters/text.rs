@@ -30,6 +30,9 @@ impl Reporter for Text {
             writeln!(out, "{}", plain(&line))?;
         }
         writeln!(out, "{}", plain(&summary_lines::environment(run)))?;
+        if let Some(line) = summary_lines::preparation(run) {
+            writeln!(out, "{}", plain(&line))?;
+        }
         let sections = sections(run);
         for section in &sections {
             writeln!(out, "\n{}\n", plain(&section.title))?;

@@ -86,6 +86,8 @@ each sends thousands of scripts a second until the time of the head is up.
 
 **Does not promise.** Order among callers that were not in the queue yet, nor among hosts whose clocks differ by more than
 the patience of their callers. What else `redisson-lock` does not.
+Each deadline in the queue is derived from the previous one and not from the current time. If the queue is not empty for a lease plus an acquire timeout, a
+live waiter is dropped and starts over: `fifo-inversion` reports that, and it does not count towards the verdict.
 ";
 
 /// Drops heads of the queue whose time is up.

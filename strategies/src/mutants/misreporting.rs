@@ -1,6 +1,7 @@
 //! Locks whose replies to the caller differ from the state on the server.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::collections::HashSet;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -59,12 +60,18 @@ enum Defect {
 struct Misreporting {
     defect: Defect,
     acquisitions: Rc<Cell<u32>>,
+    queued: Rc<RefCell<HashSet<Rc<str>>>>,
     compare_and_delete: Script,
 }
 
 impl Misreporting {
     fn new(defect: Defect) -> Self {
-        Self { defect, acquisitions: Rc::default(), compare_and_delete: compare_and_delete() }
+        Self {
+            defect,
+            acquisitions: Rc::default(),
+            queued: Rc::default(),
+            compare_and_delete: compare_and_delete(),
+        }
     }
 }
 
@@ -73,7 +80,9 @@ impl Wire for Misreporting {
 
     async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
         let Some(lease) = set_nx(line, ask).await? else {
-            if self.defect == Defect::QueueIgnored {
+            if self.defect == Defect::QueueIgnored
+                && self.queued.borrow_mut().insert(ask.owner.clone())
+            {
                 line.probe.enqueued(0);
             }
             return Ok(None);

@@ -95,6 +95,10 @@ impl<W: Wire> Strategy for RedissonStrategy<W> {
         }
     }
 
+    fn queue_positions_expire(&self) -> bool {
+        W::QUEUED
+    }
+
     fn lapses(&self) -> bool {
         W::ENDING != Ending::Never
     }

@@ -5,6 +5,7 @@
 
 pub(crate) mod faulted;
 pub(crate) mod metrics;
+pub(crate) mod single;
 
 use std::fs;
 use std::io::Read;
@@ -74,6 +75,7 @@ impl Bench {
         let child = command
             .current_dir(self.folder.path())
             .env("XDG_CACHE_HOME", self.folder.path().join("cache"))
+            .env("LOCKBENCH_SERVER_WARMUP", "0s")
             .stdin(Stdio::null())
             .stdout(output)
             .stderr(errors)
