@@ -16,8 +16,8 @@ setup: ## Install what is missing; says what it does
 build: setup ## Build the binary lockbench
 	cargo build --release --locked --bin lockbench
 
-bench: build ## Measure and judge native Redis locks under a flash sale, and print the matrix
-	$(lockbench) run scenarios/quickstart.yaml
+bench: build ## Compare native Redis, Redisson, RedLock and ZooKeeper locks
+	$(lockbench) run scenarios/four-locks.yaml
 
 test: export RUST_TEST_THREADS ?= $(threads)
 test: ## Every test, against real servers
@@ -26,6 +26,7 @@ test: ## Every test, against real servers
 
 check: ## Format, lints, documentation and the rules of the house
 	cargo fmt --all --check
+	shellcheck scripts/fetch-zookeeper
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 	cargo clippy -p bench-runner --no-default-features --locked -- -D warnings
 	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked

@@ -1,5 +1,5 @@
 # Which lock for which job? Locks that live in memory beside locks that a quorum or a database keeps, under three jobs, with
-# nothing broken. Locks that live by a session are compared with a lease that is renewed. Fourteen servers, about two minutes:
+# nothing broken. Locks that live by a session are compared with a lease that is renewed. Fourteen servers, about three minutes:
 # lockbench run scenarios/ap-vs-cp.yaml
 name: ap vs cp
 seed: 42

@@ -1,5 +1,5 @@
 # What does a lock cost that survives a power cut? A Redis that keeps everything in memory, beside servers that sync what they write before they answer: a Redis, the same with a
-# replica that must have the lock too, ZooKeeper and etcd. PostgreSQL syncs as well, but keeps its advisory locks in memory all the same. About a minute and a half:
+# replica that must have the lock too, ZooKeeper and etcd. PostgreSQL syncs as well, but keeps its advisory locks in memory all the same. About three minutes:
 # lockbench run scenarios/durability.yaml
 name: durability
 seed: 42

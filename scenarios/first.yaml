@@ -33,6 +33,7 @@ lock:
   patience: 500ms          # how long a caller waits
   # allow-short-lease: true    # where work is meant to outlive the lease
 
+server-warmup: 90s         # time limit for warming each managed backend; 0s turns it off
 warmup: 1s
 measure: 5s
 trials: 3

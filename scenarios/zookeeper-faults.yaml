@@ -3,6 +3,7 @@
 # lockbench run scenarios/zookeeper-faults.yaml
 name: zookeeper-faults
 seed: 42
+server-warmup: 0s   # checks safety only
 strategies: [zookeeper-mutex: { retry-base: 100ms }]
 workloads:
   - lock-only: { keys: 1, hold: 100ms }

@@ -1,4 +1,4 @@
-# What does a lock in ZooKeeper cost beside one in Redis, and what does it cost to wake everybody? An ensemble of three, about two minutes:
+# What does a lock in ZooKeeper cost beside one in Redis, and what does it cost to wake everybody? An ensemble of three, about three minutes:
 # lockbench run scenarios/zookeeper.yaml
 name: zookeeper
 seed: 42
