@@ -381,7 +381,7 @@ fn the_shipped_scenarios_plan_and_fit_the_schema() {
 fn the_quickstart_measures_for_less_than_two_minutes() {
     let answer = ask(repository(), &["plan", "scenarios/quickstart.yaml"]);
     assert_eq!(answer.code, 0, "{}", answer.err);
-    insta::with_settings!({ filters => vec![(r"at most .* of histories", "at most [BYTES] of histories")] }, {
+    insta::with_settings!({ filters => vec![(r"about [^;]* of histories", "about [BYTES] of histories")] }, {
         insta::assert_snapshot!(answer.out);
     });
 }
