@@ -4,7 +4,6 @@
 #![allow(clippy::print_stdout, reason = "it is a program")]
 
 #[path = "../tests/support/load.rs"]
-#[allow(dead_code, reason = "shared with other examples")]
 mod load;
 
 use std::time::Duration;
