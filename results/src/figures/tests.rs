@@ -232,8 +232,12 @@ fn where_a_second_of_the_busiest_key_goes() {
 
 #[test]
 fn fairness_counts_workers_that_got_nothing() {
-    let (figures, _) = measured(&facts(), &[operation(0, [0, 1, 2]), operation(1, [3, 4, 5])]);
-    assert!((figures.jain.unwrap() - 0.5).abs() < 1e-9);
+    let all =
+        [operation(0, [0, 1, 2]), operation(1, [3, 4, 5]), denied(2, [0, 5]), denied(3, [0, 5])];
+    let closed = TrialFacts { open_load: false, ..facts() };
+    assert_eq!(measured(&closed, &all[..2]).0.jain, Some(0.5));
+    assert_eq!(measured(&facts(), &all).0.jain, Some(0.5));
+    assert_eq!(measured(&facts(), &all[..2]).0.jain, Some(1.0), "an open load left two idle");
     let (none, _) = measured(&facts(), &[denied(0, [0, 30])]);
     assert_eq!((none.jain, none.longest_wait_ns), (None, Some(30 * MS)));
 }
