@@ -30,7 +30,7 @@ check: ## Format, lints, documentation and the rules of the house
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 	cargo clippy -p bench-runner --no-default-features --locked -- -D warnings
 	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked
-	cargo test --workspace --locked --test tidy
+	cargo test --workspace --locked --test runner_tests tidy::
 
 perf: build ## Measure lockbench itself (docs/performance.md); an idle machine, python3
 	cargo bench --locked --bench operation --bench record

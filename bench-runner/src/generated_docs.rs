@@ -19,7 +19,7 @@ pub fn pages() -> Vec<Page> {
     ]
 }
 
-const MADE: &str = "<!-- Made from the code: `UPDATE=1 cargo test -p bench-runner --test docs` writes it anew. -->";
+const MADE: &str = "<!-- Made from the code: `UPDATE=1 cargo test -p bench-runner --test runner_tests docs::` writes it anew. -->";
 
 fn scenario() -> String {
     let mut text = format!(

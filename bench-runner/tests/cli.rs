@@ -1,13 +1,11 @@
 //! The command line as its users meet it: help, plans, complaints and exit codes.
 
-#[path = "runs/support/mod.rs"]
-mod support;
-
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use assert_cmd::Command;
-use support::promised;
+
+use crate::support::promised;
 
 fn lockbench(folder: &Path) -> Command {
     let mut command = Command::cargo_bin("lockbench").expect("the binary is built");

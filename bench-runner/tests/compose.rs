@@ -1,5 +1,4 @@
 //! docker-compose.yml, the scenario that uses it and the page that explains it say the same.
-#![allow(missing_docs, clippy::unwrap_used, reason = "a test program")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

@@ -13,7 +13,7 @@ fn generated_pages_are_fresh() {
         let found = std::fs::read_to_string(&file).unwrap_or_default();
         assert!(
             found == text,
-            "{path} is out of date: UPDATE=1 cargo test -p bench-runner --test docs"
+            "{path} is out of date: UPDATE=1 cargo test -p bench-runner --test runner_tests docs::"
         );
     }
 }

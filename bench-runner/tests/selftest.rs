@@ -1,15 +1,12 @@
 //! `lockbench selftest`, as a user runs it.
 
-#![allow(missing_docs, clippy::unwrap_used, reason = "a test program")]
-
-#[path = "runs/support/mod.rs"]
-mod support;
-
 use std::time::Duration;
 
 use serde_json::Value;
-use support::{Bench, promised, soon};
 use test_servers::{PATIENCE, within};
+
+use crate::support;
+use crate::support::{Bench, promised, soon};
 
 #[test]
 fn everything_is_caught_and_cleared_and_the_score_stands_in_the_report() {

@@ -1,7 +1,5 @@
 //! Small synthetic histories, each with the verdict that it must get. The first line of each says what it shows.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
-
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -15,7 +13,7 @@ use results::verdict::{Verdict, ViolationKind};
 use serde::Deserialize;
 use serde_json::Value;
 
-mod facts;
+use crate::facts;
 
 /// What a golden history says besides its header.
 #[derive(Deserialize)]

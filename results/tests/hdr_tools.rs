@@ -1,7 +1,5 @@
 //! `HdrHistogram`'s own log processor reads the latencies of a trial, and reads what was measured.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
-
 use std::fs::File;
 use std::path::Path;
 use std::process::Command;

@@ -1,12 +1,9 @@
 //! The judge against brute force, and under changes that must not change its mind.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
-
 use std::collections::HashSet;
 use std::fmt::Write;
 use std::path::Path;
 
-use header::header;
 use proptest::prelude::*;
 use results::aftermath::Aftermath;
 use results::assemble::{assemble, events};
@@ -19,9 +16,8 @@ use results::operation::Operation;
 use results::trial::{Check, TrialFacts};
 use results::verdict::{Finding, Verdict};
 
-mod facts;
-#[path = "facts/header.rs"]
-mod header;
+use crate::facts;
+use crate::header::header;
 
 const MICRO: Nanos = 1_000;
 

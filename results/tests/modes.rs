@@ -1,7 +1,5 @@
 //! Locks that several may have at once: the judge against a search through all orders.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
-
 use proptest::prelude::*;
 use results::checker::History;
 use results::checkers::all_findings;

@@ -1,7 +1,5 @@
 //! Histories are read back whole, cut, damaged, from a killed writer and from a full disk.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
-
 use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -257,7 +255,10 @@ fn write_until_killed() {
 fn child(path: &Path, first: &str) -> Command {
     let mut command = Command::new("/bin/sh");
     command
-        .args(["-c", &format!("{first} exec \"$0\" --exact write_until_killed --nocapture")])
+        .args([
+            "-c",
+            &format!("{first} exec \"$0\" --exact reader::write_until_killed --nocapture"),
+        ])
         .arg(std::env::current_exe().unwrap())
         .env(WRITE_TO, path)
         .stdout(Stdio::piped());

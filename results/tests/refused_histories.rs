@@ -1,19 +1,15 @@
 //! Histories that tell nothing about a trial, although it names them.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
-
 use std::path::Path;
 
-use header::header;
 use results::aftermath::Aftermath;
 use results::assemble::{assemble, events};
 use results::history::{Header, HistoryError};
 use results::history_writer::HistoryWriter;
 use results::trial::TrialFacts;
 
-mod facts;
-#[path = "facts/header.rs"]
-mod header;
+use crate::facts;
+use crate::header::header;
 
 /// The histories of a trial without events, one per boot.
 fn save(directory: &Path, boots: &[&str]) -> TrialFacts {

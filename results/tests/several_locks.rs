@@ -1,8 +1,5 @@
 //! Operations that ask for several locks: one hold for each lock, and one operation that tells of them together.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
-
-use header::header;
 use results::aftermath::Aftermath;
 use results::assemble::assemble;
 use results::checker::History;
@@ -10,9 +7,8 @@ use results::event::{Event, EventKind, OpId, Outcome, StepOutcome};
 use results::history_writer::HistoryWriter;
 use results::operation::Operation;
 
-mod facts;
-#[path = "facts/header.rs"]
-mod header;
+use crate::facts;
+use crate::header::header;
 
 const OP: OpId = OpId::new(3, 0);
 

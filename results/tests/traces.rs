@@ -1,7 +1,5 @@
 //! Violations told and drawn: every golden history that has one, and what strangers may have written into them.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
-
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -18,7 +16,7 @@ use results::trial::Check;
 use results::verdict::Violation;
 use serde::Deserialize;
 
-mod facts;
+use crate::facts;
 
 /// Markup, an end of a line that nobody expects, and marks that turn text around or colour a terminal.
 const HOSTILE: &str = "<img src=x onerror=alert(1)>\u{2028}\u{202e}`\u{1b}[31m\"'&]]>";

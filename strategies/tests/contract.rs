@@ -1,9 +1,5 @@
 //! What every entry of the catalogue must keep, against real servers.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::rc::Rc;
@@ -17,7 +13,9 @@ use strategies::lock::{Acquisition, Certainty, LeasePolicy, Release};
 use strategies::mutants::MUTANTS;
 use strategies::probe::Silent;
 use strategies::strategy::{BackendKind, Endpoints, Entry, Role};
-use support::{DEADLINE, World, block_on, granted, is_denied, open, request, until};
+
+use crate::support;
+use crate::support::{DEADLINE, World, block_on, granted, is_denied, open, request, until};
 
 /// Locks that people may choose in order to see them fail: whoever holds one for a while, or wants one that is held, breaks it.
 const FAIL_BY_DESIGN: [&str; 2] = ["redlock-sketch", "redlock-plain-del"];

@@ -1,12 +1,6 @@
 //! `etcd-mutex` against real members of etcd: what it asks, whom it wakes, what it does when a session ends, and that
 //! it is the same lock as that of etcd's own client.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-#[path = "support/cable.rs"]
-mod cable;
-mod support;
-
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};
@@ -14,14 +8,16 @@ use std::process::{Child, Command, Stdio};
 use std::rc::Rc;
 use std::time::Duration;
 
-use cable::{Cable, Cut};
 use serde_json::{Value, json};
 use strategies::lock::{Acquisition, Certainty, LockClient, LockInstance, Release};
 use strategies::probe::{Probe, Silent};
 use strategies::strategy::{BackendKind, Endpoints};
-use support::{entry, granted, is_denied, request, until};
 use test_servers::{EtcdCluster, free_port};
 use tokio::task::JoinSet;
+
+use crate::cable::{Cable, Cut};
+use crate::support;
+use crate::support::{entry, granted, is_denied, request, until};
 
 /// Counts those who queue.
 #[derive(Default)]

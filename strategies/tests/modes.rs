@@ -1,9 +1,5 @@
 //! In which modes the locks of the catalogue can be had, against real servers: what an entry declares is what it serves.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::num::NonZeroU32;
 use std::time::Duration;
 
@@ -12,7 +8,9 @@ use strategies::catalog::STRATEGIES;
 use strategies::lock::{AcquireRequest, Certainty, LockClient, Mode, Modes, Release};
 use strategies::probe::Silent;
 use strategies::strategy::Entry;
-use support::{World, granted, is_denied, request};
+
+use crate::support;
+use crate::support::{World, granted, is_denied, request};
 
 const OF_TWO: Mode = Mode::Permit { of: NonZeroU32::new(2).unwrap() };
 

@@ -1,10 +1,6 @@
 //! `postgres-advisory-lock` against a real PostgreSQL: who waits where, what a lost connection frees, and that it is the
 //! lock that everybody else can take by hand.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
@@ -12,9 +8,11 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use strategies::lock::{Certainty, LockClient, Release};
 use strategies::probe::Silent;
-use support::{entry, granted, is_denied, locked_numbers, request, until};
 use test_servers::PostgresServer;
 use tokio::task::JoinSet;
+
+use crate::support;
+use crate::support::{entry, granted, is_denied, locked_numbers, request, until};
 
 const LEVELS: [&str; 2] = ["session", "transaction"];
 

@@ -1,5 +1,4 @@
 //! The way to a key of a Redis Cluster, wherever it goes.
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
 
 use redis::Cmd;
 use strategies::lock::Certainty;

@@ -1,9 +1,5 @@
 //! What sets the native Redis locks apart, each shown on a real server.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
@@ -12,9 +8,10 @@ use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::lock::{Certainty, Extension, LockClient, LockError, Release};
 use strategies::probe::{Halt, Point, Probe, Silent};
-use support::{DEADLINE, World, entry, granted, is_denied, request, until};
 use test_servers::RedisServer;
 use tokio::sync::Notify;
+
+use crate::support::{DEADLINE, World, entry, granted, is_denied, request, until};
 
 const LADDER: [&str; 4] = ["redis-setnx-expire", "redis-set-nx", "redis-owner-check", "redis-lua"];
 

@@ -1,9 +1,5 @@
 //! What a Redis connection says when something is wrong, and whether it recovers.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
@@ -13,8 +9,10 @@ use strategies::lock::{Certainty, LockError};
 use strategies::probe::Silent;
 use strategies::redis_link::{RedisLink, Transport};
 use strategies::strategy::{Endpoints, RedisAddress};
-use support::{DEADLINE, World, address, entry, granted, open, request};
 use test_servers::{RedisServer, free_port};
+
+use crate::support;
+use crate::support::{DEADLINE, World, address, entry, granted, open, request};
 
 const PASSWORD: &str = "correct-horse";
 

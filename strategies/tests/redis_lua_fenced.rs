@@ -1,11 +1,8 @@
 //! What sets `redis-lua-fenced` apart: its tokens, and what becomes of them when the server loses its data.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use strategies::lock::{LockClient, Release};
-use support::{World, entry, granted, is_denied, request, until};
+
+use crate::support::{World, entry, granted, is_denied, request, until};
 
 async fn token(client: &mut dyn LockClient, key: &str) -> u64 {
     let lease = granted(client.acquire(&request(key, 0, 60_000)).await);

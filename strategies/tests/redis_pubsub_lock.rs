@@ -1,9 +1,5 @@
 //! `redis-pubsub-lock` against a real server: who asks it, who is woken, and what is renewed.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -11,8 +7,9 @@ use serde_json::{Value, json};
 use strategies::lock::{LockInstance, Release};
 use strategies::probe::WakeUp;
 use strategies::strategy::Entry;
-use support::redisson::{Heard, renewed};
-use support::{DEADLINE, World, entry, granted, is_denied, request, until};
+
+use crate::support::redisson::{Heard, renewed};
+use crate::support::{DEADLINE, World, entry, granted, is_denied, request, until};
 
 fn lock() -> &'static Entry {
     entry("redis-pubsub-lock")

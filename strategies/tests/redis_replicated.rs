@@ -1,7 +1,4 @@
 //! Locks on a Redis master with replicas: who waits for them, and who finds the next master.
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
 
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -11,8 +8,10 @@ use serde_json::{Value, json};
 use strategies::lock::{Certainty, LockClient, LockError, Release};
 use strategies::probe::Silent;
 use strategies::strategy::{Endpoints, RedisAddress};
-use support::{granted, is_denied, open, request, until};
 use test_servers::ReplicatedRedis;
+
+use crate::support;
+use crate::support::{granted, is_denied, open, request, until};
 
 /// One worker of `strategy` that finds the master of `redis` by its role.
 async fn client(strategy: &str, options: Value, redis: &ReplicatedRedis) -> Box<dyn LockClient> {

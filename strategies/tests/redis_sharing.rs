@@ -1,19 +1,16 @@
 //! Several callers on one connection to Redis: whatever happens to one, the others get their own answers.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::rc::Rc;
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use redis::{Cmd, Value};
 use strategies::redis_link::{RedisLink, Transport};
-use support::{DEADLINE, address};
 use test_servers::RedisServer;
 use tokio::task::{LocalSet, yield_now};
 use tokio::time::timeout;
+
+use crate::support::{DEADLINE, address};
 
 fn echo(text: &str) -> Cmd {
     let mut command = redis::cmd("ECHO");

@@ -1,9 +1,5 @@
 //! `redisson-fair-lock` against a real server: who is served when, and what becomes of those who stop waiting.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -11,9 +7,10 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use strategies::lock::{AcquireRequest, LockClient, Release};
 use strategies::probe::Silent;
-use support::redisson::renewed;
-use support::{DEADLINE, World, entry, granted, is_denied, request, until};
 use tokio::task::JoinSet;
+
+use crate::support::redisson::renewed;
+use crate::support::{DEADLINE, World, entry, granted, is_denied, request, until};
 
 fn queue(world: &World, key: &str) -> Vec<String> {
     world.server.ask(&["LRANGE", &format!("redisson_lock_queue:{{{key}}}"), "0", "-1"])

@@ -1,17 +1,14 @@
 //! What the other locks of the Redisson family do differently from `redisson-lock`, against a real server.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use strategies::lock::Release;
 use strategies::probe::Silent;
-use support::redisson::renewed;
-use support::{DEADLINE, World, entry, granted, is_denied, request, until};
+
+use crate::support::redisson::renewed;
+use crate::support::{DEADLINE, World, entry, granted, is_denied, request, until};
 
 #[tokio::test(flavor = "local")]
 async fn a_spin_lock_neither_publishes_nor_subscribes() {

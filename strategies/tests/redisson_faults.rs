@@ -1,23 +1,18 @@
 //! What users reported of the original where something around it breaks: a link, a server, a key.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-#[path = "support/cable.rs"]
-mod cable;
-mod support;
-
 use std::rc::Rc;
 use std::time::Duration;
 
-use cable::{Cable, Cut};
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use strategies::lock::{AcquireRequest, LockClient, Mode, Release};
 use strategies::probe::Request;
 use strategies::strategy::{Endpoints, RedisAddress};
-use support::redisson::{Heard, renewed};
-use support::{World, entry, granted, is_denied, open, request, until};
 use test_servers::ClusteredRedis;
+
+use crate::cable::{Cable, Cut};
+use crate::support::redisson::{Heard, renewed};
+use crate::support::{World, entry, granted, is_denied, open, request, until};
 
 /// One worker of `strategy` that finds its server at `url`.
 async fn client(strategy: &str, url: String, heard: &Rc<Heard>) -> Box<dyn LockClient> {

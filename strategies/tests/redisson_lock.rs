@@ -1,9 +1,5 @@
 //! `redisson-lock` against a real server: hand-over, watchdog, re-entry, and what the original was reported to get wrong.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
@@ -11,9 +7,10 @@ use serde_json::{Value, json};
 use strategies::lock::{AcquireRequest, LeasePolicy, LockClient, LockError, LockInstance, Release};
 use strategies::probe::{Probe, Silent, WakeUp};
 use strategies::strategy::Entry;
-use support::redisson::{Heard, listeners, renewed};
-use support::{DEADLINE, World, entry, granted, is_denied, request, until};
 use tokio::task::JoinSet;
+
+use crate::support::redisson::{Heard, listeners, renewed};
+use crate::support::{DEADLINE, World, entry, granted, is_denied, request, until};
 
 fn lock() -> &'static Entry {
     entry("redisson-lock")

@@ -1,9 +1,5 @@
 //! The locks of Redisson that stand on several servers: which of these they need, and what they leave there.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
@@ -12,9 +8,10 @@ use serde_json::Value;
 use strategies::lock::{AcquireRequest, Certainty, LockClient, Release};
 use strategies::probe::Silent;
 use strategies::strategy::Endpoints;
-use support::redisson::{left, renewed};
-use support::{DEADLINE, address, entry, granted, is_denied, open, request, until};
 use test_servers::RedisServer;
+
+use crate::support::redisson::{left, renewed};
+use crate::support::{DEADLINE, address, entry, granted, is_denied, open, request, until};
 
 const MULTI: &str = "redisson-multi-lock";
 const RED: &str = "redisson-red-lock";

@@ -1,18 +1,15 @@
 //! `redisson-read-write-lock` against a real server: who may come in beside whom, and for how long.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use strategies::lock::{AcquireRequest, LockClient, LockInstance, Mode, Release};
 use strategies::probe::{Probe, Silent, WakeUp};
-use support::redisson::{Heard, left, listeners_of, renewed};
-use support::{DEADLINE, World, entry, granted, is_denied, request, until};
 use tokio::task::JoinSet;
+
+use crate::support::redisson::{Heard, left, listeners_of, renewed};
+use crate::support::{DEADLINE, World, entry, granted, is_denied, request, until};
 
 async fn instance(world: &World, probe: Rc<dyn Probe>) -> Box<dyn LockInstance> {
     world.instance(entry("redisson-read-write-lock"), &Value::Null, probe).await

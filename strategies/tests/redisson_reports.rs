@@ -1,9 +1,5 @@
 //! What users reported of the original: the smallest scene of each report that needs no fault, and what must come of it.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::cell::Cell;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -13,12 +9,13 @@ use serde_json::{Value, json};
 use strategies::lock::{Acquisition, Certainty, LockClient, LockInstance, Release};
 use strategies::probe::{Silent, WakeUp};
 use strategies::strategy::{Endpoints, Entry, RedisAddress};
-use support::redisson::{Heard, left, renewed};
-use support::{DEADLINE, World, entry, granted, is_denied, open, request, until};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
+
+use crate::support::redisson::{Heard, left, renewed};
+use crate::support::{DEADLINE, World, entry, granted, is_denied, open, request, until};
 
 fn lock() -> &'static Entry {
     entry("redisson-lock")

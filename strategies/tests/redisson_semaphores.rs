@@ -1,9 +1,5 @@
 //! The semaphores of Redisson against a real server: how many are inside, and what a dead holder takes along.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::cell::Cell;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -11,9 +7,10 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 use strategies::lock::{AcquireRequest, LeasePolicy, LockClient, Mode, Release};
 use strategies::probe::{Silent, WakeUp};
-use support::redisson::Heard;
-use support::{DEADLINE, World, entry, granted, is_denied, request, until};
 use tokio::task::JoinSet;
+
+use crate::support::redisson::Heard;
+use crate::support::{DEADLINE, World, entry, granted, is_denied, request, until};
 
 const BOTH: [&str; 2] = ["redisson-semaphore", "redisson-permit-semaphore"];
 

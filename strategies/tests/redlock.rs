@@ -1,9 +1,5 @@
 //! What Redlock does on five real servers while some of them are killed, stopped or forgetful.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::cell::Cell;
 use std::net::SocketAddr;
 use std::rc::Rc;
@@ -17,11 +13,13 @@ use strategies::lock::{
 };
 use strategies::probe::Silent;
 use strategies::strategy::{Endpoints, RedisAddress};
-use support::{address, entry, granted, is_denied, open, request, until};
 use test_servers::RedisServer;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
+
+use crate::support;
+use crate::support::{address, entry, granted, is_denied, open, request, until};
 
 /// Five servers that know nothing of each other.
 struct Five {

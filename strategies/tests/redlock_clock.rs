@@ -2,10 +2,7 @@
 //!
 //! The client is a process of its own, before whose clock stands a small library; nobody else's clock is touched.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
 #![allow(clippy::print_stdout, reason = "one test tells another")]
-
-mod support;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -16,9 +13,11 @@ use serde_json::json;
 use strategies::lock::Acquisition;
 use strategies::probe::Silent;
 use strategies::strategy::{Endpoints, RedisAddress};
-use support::{block_on, entry, open, request};
 use tempfile::TempDir;
 use test_servers::{RedisServer, eventually};
+
+use crate::support;
+use crate::support::{block_on, entry, open, request};
 
 /// Adds the seconds that stand in a file to the time of day, and leaves every other clock as it is.
 const SETTABLE_CLOCK: &str = r#"
@@ -64,7 +63,11 @@ fn acquired_meanwhile(strategy: &str, seconds: i64) -> Option<i64> {
     let nodes = RedisServer::start_several(3);
     let urls: Vec<String> = nodes.iter().map(RedisServer::url).collect();
     let client = Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "while_nobody_sets_the_clock_either_will_do", "--nocapture"])
+        .args([
+            "--exact",
+            "redlock_clock::while_nobody_sets_the_clock_either_will_do",
+            "--nocapture",
+        ])
         .env("LD_PRELOAD", settable_clock(folder.path()))
         .env("CLOCK_IS_SET_BY", &is_set_by)
         .envs([("STRATEGY", strategy), ("NODES", &urls.join(" "))])

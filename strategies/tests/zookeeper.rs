@@ -1,9 +1,5 @@
 //! The locks in ZooKeeper against real servers: order, requests, watches, deaths.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-mod support;
-
 use std::cell::{Cell, RefCell};
 use std::num::NonZeroU32;
 use std::rc::Rc;
@@ -14,9 +10,11 @@ use strategies::lock::{
     AcquireRequest, Extension, LeasePolicy, LockClient, LockInstance, Mode, Release,
 };
 use strategies::probe::{Probe, Silent};
-use support::{block_on, entry, granted, is_denied, request, until};
 use test_servers::ZooKeeperEnsemble;
 use tokio::task::JoinSet;
+
+use crate::support;
+use crate::support::{block_on, entry, granted, is_denied, request, until};
 
 /// The two that differ in nothing but what they watch.
 const BOTH: [&str; 2] = ["zookeeper-mutex", "zookeeper-herd"];

@@ -1,25 +1,19 @@
 //! Ours beside the real Curator: each keeps the other out, and the server receives as much from either.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-#[path = "support/cable.rs"]
-mod cable;
-#[path = "support/original.rs"]
-mod original;
-mod support;
-
 use std::num::NonZeroU32;
 use std::rc::Rc;
 use std::time::Duration;
 
-use cable::{Cable, Cut};
 use nix::sys::signal::Signal;
-use original::Original;
 use serde_json::{Value, json};
 use strategies::lock::{AcquireRequest, Acquisition, LockClient, LockInstance, Mode, Release};
 use strategies::probe::Silent;
-use support::{DEADLINE, entry, granted, is_denied, request, until};
 use test_servers::{ZooKeeperEnsemble, ZooKeeperServer};
+
+use crate::cable::{Cable, Cut};
+use crate::original::Original;
+use crate::support;
+use crate::support::{DEADLINE, entry, granted, is_denied, request, until};
 
 /// What Curator calls a lock, and what we do.
 const KINDS: [(&str, &str); 3] = [

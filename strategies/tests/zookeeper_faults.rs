@@ -1,21 +1,17 @@
 //! The locks in ZooKeeper when connections break, servers stop and sessions end.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-#[path = "support/cable.rs"]
-mod cable;
-mod support;
-
 use std::rc::Rc;
 use std::time::Duration;
 
-use cable::{Cable, Cut};
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use strategies::lock::{LockClient, LockInstance, Release};
 use strategies::probe::Silent;
-use support::{entry, granted, is_denied, request, until};
 use test_servers::ZooKeeperEnsemble;
+
+use crate::cable::{Cable, Cut};
+use crate::support;
+use crate::support::{entry, granted, is_denied, request, until};
 
 async fn open(at: &str, options: Value) -> (Box<dyn LockInstance>, Box<dyn LockClient>) {
     let (entry, endpoints) = (entry("zookeeper-mutex"), support::zookeeper(at));

@@ -3,22 +3,18 @@
 //! More of it stands where it belongs: lost answers, restarts and lost sessions in `zookeeper_faults.rs`; herds, watches and the order of readers and
 //! writers in `zookeeper.rs`.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-#[path = "support/cable.rs"]
-mod cable;
-mod support;
-
 use std::rc::Rc;
 use std::time::Duration;
 
-use cable::{Cable, Cut};
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::lock::{AcquireRequest, LockClient, LockInstance, Mode, Release};
 use strategies::probe::Silent;
-use support::{entry, granted, is_denied, request, until};
 use test_servers::ZooKeeperEnsemble;
+
+use crate::cable::{Cable, Cut};
+use crate::support;
+use crate::support::{entry, granted, is_denied, request, until};
 
 async fn open(
     name: &str,

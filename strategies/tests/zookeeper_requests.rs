@@ -1,23 +1,19 @@
 //! What the server counts for each act of a lock, ours beside the real Curator, as `docs/fidelity.md` prints it.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
-#[path = "support/original.rs"]
-mod original;
-mod support;
-
 use std::cell::Cell;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
-use original::Original;
 use serde_json::Value;
 use strategies::lock::{Acquisition, Lease, LockClient, LockInstance};
 use strategies::probe::Silent;
-use support::{entry, request, until};
 use test_servers::ZooKeeperEnsemble;
+
+use crate::original::Original;
+use crate::support;
+use crate::support::{entry, request, until};
 
 /// What a server has counted: requests that it received, transactions that it wrote, events that it sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,18 +1,15 @@
 //! The cache on a real witness: who rebuilds what.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
-
-mod support;
-
 use std::time::Duration;
 
 use results::event::{EventKind, Outcome};
 use results::verdict::Verdict;
 use serde_json::{Value, json};
-use support::verdict::{aftermath, findings};
-use support::{Outcomes, Trial, left_after_clearing, run};
 use test_servers::RedisServer;
 use workloads::guard::Guard;
+
+use crate::support::verdict::{aftermath, findings};
+use crate::support::{Outcomes, Trial, left_after_clearing, run};
 
 fn trial(strategy: &str, options: Value) -> Trial<'_> {
     Trial { strategy, workload: "cache-rebuild", options, ..Trial::default() }

@@ -1,16 +1,15 @@
 //! Resources that stand so many, on a real register and under real locks.
 
-mod support;
-
 use std::time::Duration;
 
 use results::event::Outcome;
 use results::verdict::Verdict;
 use serde_json::json;
-use support::verdict::{findings, findings_of};
-use support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
 use test_servers::RedisServer;
 use workloads::guard::Guard;
+
+use crate::support::verdict::{findings, findings_of};
+use crate::support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
 
 /// Eight callers, of whom three fit in.
 fn trial(strategy: &str) -> Trial<'_> {

@@ -1,7 +1,5 @@
 //! Every workload whose register can look at fencing tokens, under leases that end while their holders work.
 
-mod support;
-
 use std::collections::HashMap;
 use std::time::Duration;
 
@@ -9,12 +7,13 @@ use results::event::{Event, EventKind, OpId, Outcome, StepOutcome, flags};
 use results::verdict::Verdict;
 use serde_json::{Value, json};
 use strategies::strategy::RedisAddress;
-use support::verdict::findings;
-use support::{Outcomes, Trial, assert_conserved, left_after_clearing, run, runtime};
 use test_servers::RedisServer;
 use workloads::catalog::WORKLOADS;
 use workloads::guard::Guard;
 use workloads::register::{Fence, Register, RegisterSetup, Step};
+
+use crate::support::verdict::findings;
+use crate::support::{Outcomes, Trial, assert_conserved, left_after_clearing, run, runtime};
 
 /// Work of 30 ms under a lease of 20 ms.
 fn outlived(workload: &str) -> Option<Value> {

@@ -1,19 +1,16 @@
 //! The limiter on a real witness: who is let in beyond the limit, and who is not.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
-
-mod support;
-
 use std::time::Duration;
 
 use results::event::{EventKind, Outcome, StepOutcome};
 use results::verdict::Verdict;
 use serde_json::{Value, json};
-use support::verdict::{aftermath, findings, history};
-use support::{Outcomes, Trial, left_after_clearing, run};
 use test_servers::RedisServer;
 use workloads::caller::Caller;
 use workloads::guard::Guard;
+
+use crate::support::verdict::{aftermath, findings, history};
+use crate::support::{Outcomes, Trial, left_after_clearing, run};
 
 const ALGORITHMS: [&str; 3] = ["fixed", "sliding-log", "token-bucket"];
 

@@ -1,16 +1,15 @@
 //! Documents on a real register, under real locks.
 
-mod support;
-
 use std::time::Duration;
 
 use results::event::{Event, EventKind, Outcome, flags};
 use results::verdict::Verdict;
 use serde_json::json;
-use support::verdict::{aftermath, findings};
-use support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
 use test_servers::RedisServer;
 use workloads::guard::Guard;
+
+use crate::support::verdict::{aftermath, findings};
+use crate::support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
 
 /// A trial in which half of the callers write.
 fn trial(strategy: &str) -> Trial<'_> {

@@ -1,16 +1,15 @@
 //! Callers that take the lock which they hold, under locks that know their holder and locks that do not.
 
-mod support;
-
 use std::time::Duration;
 
 use results::event::{Event, EventKind, Outcome, StepOutcome, flags};
 use results::trial::Check;
 use results::verdict::Verdict;
 use serde_json::json;
-use support::verdict::findings_of;
-use support::{Outcomes, Trial, assert_conserved, run};
 use test_servers::RedisServer;
+
+use crate::support::verdict::findings_of;
+use crate::support::{Outcomes, Trial, assert_conserved, run};
 
 fn trial(strategy: &str) -> Trial<'_> {
     let options = json!({ "work": "1ms" });

@@ -1,16 +1,15 @@
 //! Scheduled jobs at a real register, under real strategies.
 
-mod support;
-
 use std::time::Duration;
 
 use results::event::Outcome;
 use results::verdict::Verdict;
 use serde_json::json;
-use support::verdict::{aftermath, findings};
-use support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
 use test_servers::RedisServer;
 use workloads::guard::Guard;
+
+use crate::support::verdict::{aftermath, findings};
+use crate::support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
 
 #[test]
 fn without_a_lock_a_tick_runs_twice() {

@@ -1,17 +1,16 @@
 //! The flash sale on a real register, under real strategies.
 
-mod support;
-
 use std::collections::HashSet;
 use std::time::Duration;
 
 use results::books::Pool;
 use results::event::{EventKind, OpId, Outcome, StepOutcome};
 use serde_json::json;
-use support::{Outcomes, Trial, assert_conserved, left_after_clearing, run};
 use test_servers::RedisServer;
 use workloads::caller::Caller;
 use workloads::guard::Guard;
+
+use crate::support::{Outcomes, Trial, assert_conserved, left_after_clearing, run};
 
 fn pools(outcomes: &Outcomes) -> Vec<Pool> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();

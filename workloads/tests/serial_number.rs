@@ -1,17 +1,16 @@
 //! Serial numbers from a real register, under real strategies.
 
-mod support;
-
 use std::time::Duration;
 
 use results::books::Series;
 use results::event::Outcome;
 use results::verdict::Verdict;
 use serde_json::json;
-use support::verdict::{aftermath, findings, history};
-use support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
 use test_servers::RedisServer;
 use workloads::guard::Guard;
+
+use crate::support::verdict::{aftermath, findings, history};
+use crate::support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
 
 fn numbers(series: &Series) -> Vec<u64> {
     series.issued.iter().map(|used| used.number).collect()

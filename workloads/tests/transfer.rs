@@ -1,17 +1,16 @@
 //! Transfers between two real registers, under real strategies and two locks each.
 
-mod support;
-
 use std::collections::HashMap;
 use std::time::Duration;
 
 use results::event::{EventKind, OpId, Outcome, StepOutcome};
 use results::verdict::Verdict;
 use serde_json::json;
-use support::verdict::{aftermath, findings, history};
-use support::{Outcomes, Trial, assert_cleared, assert_conserved, left_after_clearing, run};
 use test_servers::RedisServer;
 use workloads::guard::Guard;
+
+use crate::support::verdict::{aftermath, findings, history};
+use crate::support::{Outcomes, Trial, assert_cleared, assert_conserved, left_after_clearing, run};
 
 #[test]
 fn without_a_lock_balances_are_overwritten() {

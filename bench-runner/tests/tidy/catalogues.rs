@@ -4,7 +4,7 @@ use bench_runner::faults::FAULTS;
 use strategies::catalog::STRATEGIES;
 use workloads::catalog::WORKLOADS;
 
-use crate::tree::{code, expect_none, files, lines_with_word, sources};
+use super::tree::{code, expect_none, files, lines_with_word, sources};
 
 /// What lists and documents say about an entry.
 struct Listed {

@@ -1,6 +1,6 @@
 //! Which crate may depend on what, and what a library must not do.
 
-use crate::tree::{CRATES, code, expect_none, lines_with_word, read, sources};
+use super::tree::{CRATES, code, expect_none, lines_with_word, read, sources};
 
 /// Crates of asynchronous or network code; a name that begins with one of them and a dash counts too.
 const ASYNC_OR_NETWORK: [&str; 20] = [

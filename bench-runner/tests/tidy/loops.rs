@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::tree::{CRATES, code, expect_none, sources};
+use super::tree::{CRATES, code, expect_none, sources};
 
 /// Who imports whom, by module path (`planning::cells`).
 type Graph = BTreeMap<String, BTreeSet<String>>;

@@ -5,7 +5,7 @@ use std::path::Path;
 use bench_runner::exit::Exit;
 use results::verdict::ViolationKind;
 
-use crate::tree::{expect_none, files, read, root};
+use super::tree::{expect_none, files, read, root};
 
 /// The claims that `docs/claims.md` must answer: series and how many.
 const CLAIMS: [(char, u32); 5] = [('A', 7), ('R', 11), ('S', 6), ('Z', 6), ('U', 11)];

@@ -1,6 +1,6 @@
 //! What no source file may be called, contain or grow to.
 
-use crate::tree::{File, expect_none, files, lines_with_word, without_tests};
+use super::tree::{File, expect_none, files, lines_with_word, without_tests};
 
 /// Longest file, tests not counted.
 const LINES_MAX: usize = 400;

@@ -12,7 +12,7 @@ use strategies::lock::{
 use strategies::probe::{Probe, Silent};
 use strategies::strategy::{Endpoints, RedisAddress};
 
-use crate::peer::Peer;
+use crate::peers::peer::Peer;
 use crate::support::{World, entry, open, request};
 
 /// The timeout of all watchdogs, in milliseconds.

@@ -9,11 +9,11 @@ use strategies::probe::{Silent, WakeUp};
 use test_servers::RedisServer;
 use tokio::task::JoinSet;
 
-use crate::callers::{
+use crate::peers::callers::{
     Caller, FAIR_LOCK, Kind, LOCK, Length, MULTI_LOCK, READER, RED_LOCK, REGISTRY, WATCHDOG,
     WRITER, permit_semaphore, semaphore,
 };
-use crate::peer::Peer;
+use crate::peers::peer::Peer;
 use crate::support::redisson::{Heard, left, listeners_of};
 use crate::support::{World, entry, until};
 

@@ -8,14 +8,14 @@ use strategies::probe::Silent;
 use test_servers::RedisServer;
 use tokio::task::JoinSet;
 
-use crate::callers::{
+use crate::peers::callers::{
     Caller, FAIR_LOCK, Kind, LOCK, Length, MULTI_LOCK, READER, RED_LOCK, REGISTRY, WATCHDOG,
     WRITER, permit_semaphore, semaphore,
 };
-use crate::page::{self, Act, block, cells, counted, once};
-use crate::peer::Peer;
+use crate::peers::page::{self, Act, block, cells, counted, once};
+use crate::peers::peer::Peer;
+use crate::peers::trace::Monitor;
 use crate::support::{World, entry, until};
-use crate::trace::Monitor;
 
 /// How many threads the other has.
 const THREADS: u32 = 10;

@@ -5,11 +5,13 @@ use std::time::{Duration, Instant};
 
 use strategies::probe::Silent;
 
-use crate::callers::{Caller, FAIR_LOCK, LOCK, Length, MULTI_LOCK, READER, WATCHDOG, WRITER};
-use crate::gate::Gate;
-use crate::peer::Peer;
+use crate::peers::callers::{
+    Caller, FAIR_LOCK, LOCK, Length, MULTI_LOCK, READER, WATCHDOG, WRITER,
+};
+use crate::peers::gate::Gate;
+use crate::peers::peer::Peer;
+use crate::peers::trace::Monitor;
 use crate::support::{World, entry, until};
-use crate::trace::Monitor;
 
 async fn peer(world: &World) -> Rc<Peer> {
     Rc::new(Peer::start(&[&world.server], WATCHDOG).await)

@@ -1,8 +1,5 @@
 //! The real client, in a process of its own.
 
-#[path = "../support/class_path.rs"]
-mod class_path;
-
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::process::Stdio;
@@ -15,6 +12,7 @@ use tokio::sync::{Mutex, oneshot};
 
 use class_path::{REMEDY, class_path};
 
+use crate::original::class_path;
 use crate::support::DEADLINE;
 
 /// One process of the original; killed when dropped.

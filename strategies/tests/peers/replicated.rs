@@ -4,12 +4,12 @@ use std::rc::Rc;
 
 use test_servers::{RedisServer, ReplicatedRedis};
 
-use crate::callers::{Caller, LOCK, Length, WATCHDOG};
-use crate::gate::Gate;
-use crate::page::{self, block};
-use crate::peer::Peer;
+use crate::peers::callers::{Caller, LOCK, Length, WATCHDOG};
+use crate::peers::gate::Gate;
+use crate::peers::page::{self, block};
+use crate::peers::peer::Peer;
+use crate::peers::trace::Monitor;
 use crate::support::until;
-use crate::trace::Monitor;
 
 /// What a master is told when a lock is taken and given back for the first time, and for the second.
 async fn told_twice(master: &RedisServer, caller: &mut dyn Caller) -> [String; 2] {

@@ -2,7 +2,7 @@
 #![allow(dead_code, reason = "each program uses a part of it")]
 
 #[path = "class_path.rs"]
-mod class_path;
+pub(crate) mod class_path;
 
 use std::collections::HashMap;
 use std::io::{BufRead, BufReader, Write};

@@ -2,8 +2,6 @@
 //!
 //! Needs Java 17 and Maven; without them these tests fail and say what to install.
 
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
-
 mod callers;
 mod contention;
 mod fidelity;
@@ -12,6 +10,4 @@ mod oddities;
 mod page;
 mod peer;
 mod replicated;
-#[path = "../support/mod.rs"]
-mod support;
 mod trace;

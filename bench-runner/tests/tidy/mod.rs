@@ -5,4 +5,5 @@ mod crates;
 mod loops;
 mod pages;
 mod sources;
+mod test_modules;
 mod tree;

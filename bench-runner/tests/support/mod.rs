@@ -1,7 +1,6 @@
 //! What the tests of the whole program share: real servers, scenarios, and a lockbench to run them with.
 #![allow(dead_code, reason = "each test program uses its own part")]
 #![allow(clippy::disallowed_methods, reason = "waiting for a condition, with a deadline")]
-#![allow(clippy::unwrap_used, reason = "a helper of tests fails as a test does")]
 
 pub(crate) mod faulted;
 pub(crate) mod metrics;

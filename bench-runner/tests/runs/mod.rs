@@ -1,7 +1,4 @@
-//! Real runs of the whole program against real servers, a file for each capability: one test program, so that long
-//! tests wait beside each other.
-
-#![allow(missing_docs, clippy::unwrap_used, reason = "a test program")]
+//! Real runs of the whole program against real servers, a file for each capability.
 
 mod agent;
 mod business;
@@ -29,7 +26,6 @@ mod saved_runs;
 mod services;
 mod staging;
 mod supervisor;
-mod support;
 mod transport;
 mod verdicts;
 mod versus;

@@ -1,0 +1,13 @@
+//! Integration tests, in one binary so that they link once and run concurrently.
+
+#![allow(clippy::unwrap_used, reason = "a panic fails the test")]
+
+mod agent_protocol;
+mod cli;
+mod compose;
+mod docs;
+mod readme;
+mod runs;
+mod selftest;
+mod support;
+mod tidy;

@@ -1,0 +1,15 @@
+//! Integration tests, in one binary so that they link once and run concurrently.
+
+#![allow(clippy::unwrap_used, reason = "a panic fails the test")]
+
+mod facts;
+mod golden;
+mod hdr_tools;
+#[path = "facts/header.rs"]
+mod header;
+mod judging;
+mod modes;
+mod reader;
+mod refused_histories;
+mod several_locks;
+mod traces;

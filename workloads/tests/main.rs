@@ -1,0 +1,16 @@
+//! Integration tests, in one binary so that they link once and run concurrently.
+
+#![allow(clippy::unwrap_used, reason = "a panic fails the test")]
+
+mod cache_rebuild;
+mod concurrency_limit;
+mod fence;
+mod order_states;
+mod rate_limit;
+mod read_mostly;
+mod reentrant;
+mod scheduled_job;
+mod seckill;
+mod serial_number;
+mod support;
+mod transfer;
