@@ -15,7 +15,7 @@ use tokio::time::sleep;
 use crate::failure::Failure;
 use crate::own_server::OwnServer;
 use crate::plan::{Persistence, Promotion};
-use crate::port::{PORTS, free_port};
+use crate::port::free_port;
 use crate::program;
 use crate::redis_connection::{ask, connect};
 use crate::server_info::Info;
@@ -77,11 +77,8 @@ const TO_OTHERS: u16 = 10_000;
 fn free_port_of_node() -> io::Result<u16> {
     loop {
         let port = free_port()?;
-        // Both are among those that no outgoing connection gets.
-        let above = port + TO_OTHERS;
-        let other = if PORTS.contains(&above) { above } else { port - TO_OTHERS };
-        if TcpListener::bind(("127.0.0.1", other)).is_ok() {
-            return Ok(port.min(other));
+        if TcpListener::bind(("127.0.0.1", port + TO_OTHERS)).is_ok() {
+            return Ok(port);
         }
     }
 }

@@ -1,10 +1,10 @@
 //! Ports of this host that nobody listens on.
 
+use std::collections::VecDeque;
 use std::io;
-use std::net::TcpListener;
+use std::net::{TcpListener, UdpSocket};
 use std::ops::Range;
-use std::sync::OnceLock;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Mutex, PoisonError};
 
 /// Below the ports that systems give to outgoing connections: one of those could take a port between the look at it
 /// and the start of a server.
@@ -13,19 +13,54 @@ pub(crate) const PORTS: Range<u16> = 12_000..32_000;
 /// Programs that run at once, with ids one after the other, begin to look at places far from each other (Fibonacci hashing).
 const SPREAD: u32 = 0x9E37_79B9;
 
-/// A port on loopback where nobody listens now. No other call in this process returns it soon.
+/// Ports are reserved in blocks of this size.
+const BLOCK: u16 = 50;
+
+/// A process that holds this many blocks reuses the oldest.
+const BLOCKS_MAX: usize = 20;
+
+/// TCP ports that no other lockbench process allocates, even while their server is starting or restarting.
+///
+/// A UDP socket bound to the first port of a block reserves it. The kernel releases it when the process ends.
+struct Reservations {
+    blocks: VecDeque<(u16, UdpSocket)>,
+    unused: Range<u16>,
+}
+
+impl Reservations {
+    const fn new() -> Self {
+        Self { blocks: VecDeque::new(), unused: 0..0 }
+    }
+
+    fn next_port(&mut self) -> Option<u16> {
+        if self.unused.is_empty() {
+            let fresh = if self.blocks.len() < BLOCKS_MAX { reserve_block() } else { None };
+            let (first, socket) = fresh.or_else(|| self.blocks.pop_front())?;
+            self.unused = first..first + BLOCK;
+            self.blocks.push_back((first, socket));
+        }
+        self.unused.next()
+    }
+}
+
+fn reserve_block() -> Option<(u16, UdpSocket)> {
+    // The upper half is left for Redis Cluster bus ports, which are 10,000 above the client port.
+    let blocks = (PORTS.start..PORTS.start.midpoint(PORTS.end)).step_by(BLOCK.into());
+    let count = blocks.len();
+    let offset = std::process::id().wrapping_mul(SPREAD) as usize % count;
+    let reserve = |first| Some((first, UdpSocket::bind(("127.0.0.1", first)).ok()?));
+    blocks.cycle().skip(offset).take(count).find_map(reserve)
+}
+
+/// A free loopback port, reserved for this process.
 ///
 /// # Errors
 ///
 /// When none is free.
 pub(crate) fn free_port() -> io::Result<u16> {
-    static NEXT: OnceLock<AtomicU32> = OnceLock::new();
-    let next = NEXT.get_or_init(|| AtomicU32::new(std::process::id().wrapping_mul(SPREAD)));
-    let width = u32::from(PORTS.end - PORTS.start);
-    let mut ports = (0..width).map(|_| {
-        let step = next.fetch_add(1, Ordering::Relaxed) % width;
-        PORTS.start + u16::try_from(step).expect("the range is one of ports")
-    });
+    static RESERVED: Mutex<Reservations> = Mutex::new(Reservations::new());
+    let mut reserved = RESERVED.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut ports = std::iter::from_fn(|| reserved.next_port()).take(PORTS.len());
     let is_free = |port: &u16| TcpListener::bind(("127.0.0.1", *port)).is_ok();
     ports.find(is_free).ok_or_else(|| {
         let Range { start, end } = PORTS;
@@ -43,6 +78,16 @@ mod tests {
     fn no_port_is_given_twice() {
         let ports: Vec<u16> = (0..50).map(|_| free_port().unwrap()).collect();
         assert_eq!(ports.iter().collect::<HashSet<_>>().len(), 50);
+    }
+
+    #[test]
+    fn reservations_are_disjoint_and_bounded() {
+        let mut owners = [Reservations::new(), Reservations::new()];
+        let [first, second] = owners
+            .each_mut()
+            .map(|owner| (0..5_000).map(|_| owner.next_port().unwrap()).collect::<HashSet<_>>());
+        assert!(first.is_disjoint(&second));
+        assert_eq!(first.len(), BLOCKS_MAX * usize::from(BLOCK));
     }
 
     #[test]

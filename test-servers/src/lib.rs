@@ -8,6 +8,7 @@ mod clustered_redis;
 mod cpu;
 mod etcd_cluster;
 mod folder;
+mod jvm;
 // Servers of tests and those that lockbench starts find their ports in the same way.
 #[path = "../../bench-runner/src/port.rs"]
 mod port;
@@ -21,6 +22,7 @@ mod zookeeper_server;
 pub use clustered_redis::ClusteredRedis;
 pub use cpu::cpu_us;
 pub use etcd_cluster::EtcdCluster;
+pub use jvm::reserve_jvm_slot;
 pub use postgres_server::PostgresServer;
 pub use redis_server::{RedisServer, ask, try_ask};
 pub use replicated_redis::ReplicatedRedis;

@@ -17,6 +17,9 @@ use crate::free_port;
 /// What a server is asked for in plain text must come in this time, or counts as no answer.
 const WORD: Duration = Duration::from_secs(20);
 
+/// A starting server may accept a connection and never close it.
+const STARTUP_PROBE: Duration = Duration::from_secs(1);
+
 /// Archives that a server needs for TLS alone, and the command line; in an unpacked distribution they are among the others.
 const MORE_ARCHIVES: [&str; 4] = ["netty-all", "netty-codec", "netty-handler", "commons-cli"];
 
@@ -98,6 +101,7 @@ impl ZooKeeperServer {
     }
 
     fn launch(&mut self) {
+        crate::reserve_jvm_slot();
         let child = Command::new("setpriv")
             .args(["--pdeathsig", "KILL", "java", "-Xmx256m", "-XX:TieredStopAtLevel=1"])
             .args(["-XX:+UseSerialGC", "-XX:-UsePerfData", "-Djava.net.preferIPv4Stack=true"])
@@ -127,24 +131,24 @@ impl ZooKeeperServer {
     pub(crate) fn serves(&mut self) -> bool {
         let ended = self.child.as_mut().expect("it was stopped").try_wait().unwrap();
         assert!(ended.is_none(), "the ZooKeeper server ended at once; is it missing? {REMEDY}");
-        self.mode().is_some()
+        self.try_ask("srvr", STARTUP_PROBE).is_some_and(|answer| answer.contains("Mode: "))
     }
 
     /// `leader`, `follower`, `observer` or `standalone`; `None` while it serves nobody.
     pub fn mode(&self) -> Option<String> {
-        let answer = self.try_ask("srvr")?;
+        let answer = self.try_ask("srvr", WORD)?;
         answer.lines().find_map(|line| Some(line.strip_prefix("Mode: ")?.to_owned()))
     }
 
     /// The answer to a word of four letters.
     pub fn ask(&self, word: &str) -> String {
-        self.try_ask(word).expect("the ZooKeeper server answers")
+        self.try_ask(word, WORD).expect("the ZooKeeper server answers")
     }
 
-    fn try_ask(&self, word: &str) -> Option<String> {
+    fn try_ask(&self, word: &str, timeout: Duration) -> Option<String> {
         let address = SocketAddr::from(([127, 0, 0, 1], self.port));
-        let mut stream = TcpStream::connect_timeout(&address, WORD).ok()?;
-        stream.set_read_timeout(Some(WORD)).ok()?;
+        let mut stream = TcpStream::connect_timeout(&address, timeout).ok()?;
+        stream.set_read_timeout(Some(timeout)).ok()?;
         stream.write_all(word.as_bytes()).ok()?;
         let mut answer = String::new();
         stream.read_to_string(&mut answer).ok()?;

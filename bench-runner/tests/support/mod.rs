@@ -48,6 +48,9 @@ impl Bench {
 
     /// The same in this folder.
     pub(crate) fn in_folder(folder: TempDir, scenario: &str) -> Self {
+        if scenario.contains("zookeeper") {
+            test_servers::reserve_jvm_slot();
+        }
         fs::write(folder.path().join("scenario.yaml"), scenario).unwrap();
         Self { folder }
     }

@@ -33,6 +33,7 @@ impl Peer {
 
     /// The same for servers that are named in the words of the peer.
     pub(crate) async fn at(addresses: &str, watchdog: u64) -> Self {
+        test_servers::reserve_jvm_slot();
         let mut child = Command::new("setpriv")
             .args(["--pdeathsig", "KILL", "java", "-Xmx256m", "-XX:TieredStopAtLevel=1"])
             .args(["-cp", &class_path("java"), "lockbench.peer.Peer", addresses])

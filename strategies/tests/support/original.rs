@@ -56,6 +56,7 @@ impl Original {
 
     /// Starts a driver, the first of `arguments`, on a Java machine that is told `flags`.
     fn start(project: &'static str, flags: &[&str], arguments: &[&str]) -> Self {
+        test_servers::reserve_jvm_slot();
         let mut child = Command::new("setpriv")
             .args(["--pdeathsig", "KILL", "java"])
             .args(flags)
