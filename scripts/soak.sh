@@ -8,7 +8,9 @@ cd "$(dirname "$0")/.."
 minutes=${1:-30}
 
 echo "soak: property tests with 20,000 cases each"
-PROPTEST_CASES=20000 LOCKBENCH_IN_TIME=1 cargo test --release --workspace --quiet
+seed=$RANDOM
+echo "PROPTEST_RNG_SEED=$seed"
+PROPTEST_RNG_SEED=$seed PROPTEST_CASES=20000 LOCKBENCH_IN_TIME=1 cargo test --release --workspace --quiet
 
 cargo build --release --quiet --bin lockbench
 bash scripts/soak/selftest.sh

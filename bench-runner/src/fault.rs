@@ -15,6 +15,9 @@ use crate::redis_replicated::RedisReplicated;
 use crate::supervisor_link::SupervisorLink;
 use crate::testbed::Testbed;
 
+/// What stands behind `for` if a fault lasts until the measured window ends.
+pub const REST: &str = "rest";
+
 /// Whom a fault hits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Target {

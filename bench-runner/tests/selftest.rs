@@ -17,17 +17,7 @@ fn everything_is_caught_and_cleared_and_the_score_stands_in_the_report() {
     let before = bench.run(&[]).ends();
     assert!(before.stdout.contains("selftest not run with this build"), "{}", before.stdout);
 
-    // On a machine that others keep busy a broken lock may get through once. No good one may ever be convicted.
-    let mut card = selftest(&bench);
-    for _ in 0..2 {
-        let wrong = wrong(&card);
-        let escaped = |case: &&Value| case["expected"].as_str().unwrap().starts_with("caught");
-        assert!(wrong.iter().all(escaped), "{wrong:#?}");
-        if wrong.is_empty() {
-            break;
-        }
-        card = selftest(&bench);
-    }
+    let card = selftest(&bench);
     assert!(wrong(&card).is_empty(), "{:#?}", wrong(&card));
     assert!(
         card["caught"]["all"].as_u64() >= Some(28) && card["cleared"]["all"].as_u64() >= Some(10)

@@ -124,6 +124,22 @@ mod tests {
         vec![Value::Okay, one, Value::Nil, pong, none, array, twelve, Value::Okay]
     }
 
+    proptest::proptest! {
+        #[test]
+        fn the_fast_path_agrees_with_the_library_on_every_prefix(
+            reply in r"(\+OK[A-Z]?|\$-1|:-?[0-9]{1,2}|\$1\r\n[a-z]|-ERR x)\r\n",
+            rest in r"[+:$OK0-9\r\n-]{0,6}",
+        ) {
+            let bytes = format!("{reply}{rest}").into_bytes();
+            for end in 0..=bytes.len() {
+                if let Some(parsed) = short(&bytes[..end]) {
+                    let expected = redis::parse_redis_value(&bytes[..end]).unwrap();
+                    proptest::prop_assert_eq!(parsed, (expected, reply.len()));
+                }
+            }
+        }
+    }
+
     #[tokio::test]
     async fn answers_are_the_same_however_they_are_cut() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

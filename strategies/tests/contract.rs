@@ -15,7 +15,7 @@ use strategies::probe::Silent;
 use strategies::strategy::{BackendKind, Endpoints, Entry, Role};
 
 use crate::support;
-use crate::support::{DEADLINE, World, block_on, granted, is_denied, open, request, until};
+use crate::support::{World, block_on, granted, is_denied, open, request, until};
 
 /// Locks that people may choose in order to see them fail: whoever holds one for a while, or wants one that is held, breaks it.
 const FAIL_BY_DESIGN: [&str; 2] = ["redlock-sketch", "redlock-plain-del"];
@@ -175,11 +175,11 @@ async fn patience_bounds_the_wait() {
         let (mut holder, mut waiter) = (world.client(entry).await, world.client(entry).await);
         let lease = granted(holder.acquire(&request("patience", 0, 60_000)).await);
         let began = Instant::now();
-        assert!(is_denied(&waiter.acquire(&request("patience", 60, 60_000)).await));
+        assert!(is_denied(&waiter.acquire(&request("patience", 600, 60_000)).await));
         let lasted = began.elapsed();
         // At least all but the last pause; at most patience, a round trip, and a busy machine.
-        assert!(lasted >= Duration::from_millis(50), "{}: {lasted:?}", entry.name);
-        assert!(lasted < DEADLINE, "{}: {lasted:?}", entry.name);
+        assert!(lasted >= Duration::from_millis(500), "{}: {lasted:?}", entry.name);
+        assert!(lasted < Duration::from_millis(1_800), "{}: {lasted:?}", entry.name);
         holder.release(lease).await.unwrap();
         nothing_is_left(&world, entry, &["patience"]).await;
     }
@@ -209,9 +209,17 @@ async fn without_patience_there_is_exactly_one_attempt() {
             shortest = shortest.min(began.elapsed());
             sent.push(commands(entry));
         }
-        // The first may have to teach the server a script. One attempt is one round trip, or two where it takes two
-        // commands; a second attempt would double that.
+        // The first may have to teach the server a script.
         assert!(sent[1..].iter().all(|calls| *calls == sent[1]), "{}: {sent:?}", entry.name);
+        // Redis counts commands, so a second attempt shows as a second SET or script call.
+        // The fair lock calls one more script to leave the queue.
+        let limit = if entry.name == "redisson-fair-lock" { 2 } else { 1 };
+        let calls = sent[1].iter().flat_map(|calls| calls.split(' '));
+        for (name, count) in calls.filter_map(|call| call.split_once('=')) {
+            if ["set", "setnx", "eval", "evalsha"].contains(&name) {
+                assert!(count.parse::<u32>().unwrap() <= limit, "{}: {sent:?}", entry.name);
+            }
+        }
         // A busy machine holds up some of them, and not each.
         assert!(shortest < Duration::from_secs(1), "{}: it waited", entry.name);
         holder.release(lease).await.unwrap();

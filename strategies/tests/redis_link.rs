@@ -63,7 +63,7 @@ async fn a_server_that_stands_still_leaves_the_outcome_unknown() {
     let error = client.acquire(&request("k", 0, 60_000)).await.unwrap_err();
     assert_eq!(error.class(), "lost", "{error}");
     assert_eq!(error.certainty(), Certainty::Unknown);
-    assert!(began.elapsed() >= Duration::from_secs(3) && began.elapsed() < DEADLINE);
+    assert!((3..6).contains(&began.elapsed().as_secs()), "{:?}", began.elapsed());
     // The connection is gone, and a new one is not answered either: nothing is sent any more.
     let error = client.acquire(&request("k", 0, 60_000)).await.unwrap_err();
     assert_eq!(error.class(), "unreachable", "{error}");

@@ -286,7 +286,7 @@ async fn when_all_nodes_are_silent_the_outcome_is_unknown_and_the_wait_bounded()
         // Asked and taken back, all at once or one after the other.
         let rounds = if fan_out == "parallel" { 2 } else { 10 };
         assert!(lasted >= Duration::from_millis(50) * rounds, "{fan_out}: {lasted:?}");
-        assert!(lasted < support::DEADLINE, "{fan_out}: {lasted:?}");
+        assert!(lasted < Duration::from_secs(2), "{fan_out}: {lasted:?}");
         everything_is_taken_back(&five).await;
     }
 }
@@ -352,7 +352,7 @@ async fn a_silent_minority_costs_no_more_than_its_time_out() {
     let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
     let lasted = began.elapsed();
     assert!(lasted >= Duration::from_secs(1), "all answers are waited for: {lasted:?}");
-    assert!(lasted < support::DEADLINE, "{lasted:?}");
+    assert!(lasted < Duration::from_secs(2), "the timeouts must overlap: {lasted:?}");
     assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
     five.signal(&[0, 1], Signal::SIGCONT);
 }

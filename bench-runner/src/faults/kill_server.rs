@@ -1,8 +1,7 @@
 //! `kill-server`: the server under test is gone, for a while or until the trial is over.
 
-use crate::fault::{Entry, NODES, Target, WHICH};
+use crate::fault::{Entry, NODES, REST, Target, WHICH};
 use crate::faults::restart_server::RestartServer;
-use crate::scenario::faults::REST;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "kill-server",

@@ -5,6 +5,7 @@ use std::time::Duration;
 use strategies::probe::Point;
 
 use crate::complaint::{Complaint, Place};
+pub use crate::fault::REST;
 use crate::fault::{Entry, FaultOption, Takes};
 use crate::faults::{self, FAULTS};
 use crate::scenario::axes::{Item, item, items, unknown};
@@ -14,9 +15,6 @@ use crate::yaml::{Node, Shape};
 
 /// The name of the point of the axis at which nothing is broken.
 pub const NONE: &str = "none";
-
-/// What stands behind `for` if a fault lasts until the measured window ends.
-pub const REST: &str = "rest";
 
 /// When the first injection is due if the scenario does not say.
 const AT: Length = Length::Fixed(Duration::from_secs(1));

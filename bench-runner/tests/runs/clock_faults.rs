@@ -4,8 +4,7 @@ use serde_json::Value;
 use test_servers::RedisServer;
 
 use crate::support::faulted::{
-    by_the_lock, count, harmless, injections, measured, measured_until, overlapped, proved,
-    scenario, steady,
+    by_the_lock, count, harmless, injections, measured, overlapped, proved, scenario, steady,
 };
 use crate::support::{Bench, descendants};
 
@@ -19,7 +18,7 @@ fn by_a_minute(injection: &Value) -> bool {
 #[test]
 fn r9_leases_end_at_once_when_the_clock_of_their_server_jumps_forward() {
     let fault = "clock-jump: { at: 500ms, every: 300ms }";
-    let (bench, cell) = measured_until(&scenario("redis-lua", "200ms", fault), overlapped);
+    let (bench, cell) = measured(&scenario("redis-lua", "200ms", fault));
     assert!(overlapped(&cell), "{cell}");
     let told = &injections(&bench, &cell)[0];
     assert!(by_a_minute(told), "{told}");
@@ -30,7 +29,7 @@ fn r9_leases_end_at_once_when_the_clock_of_their_server_jumps_forward() {
 fn f10b_a_clock_that_is_set_back_lets_nobody_in_beside_a_holder() {
     let fault = "clock-jump: { at: 500ms, way: backward, by: 10s, every: 300ms }";
     let hit = |cell: &Value| proved(cell).1 >= 1;
-    let (_bench, cell) = measured_until(&steady("redis-lua", "100ms", fault), hit);
+    let (_bench, cell) = measured(&steady("redis-lua", "100ms", fault));
     assert!(hit(&cell), "{}", cell["injections"]);
     assert_eq!(count(&cell, "mutual-exclusion"), 0, "{cell}");
 }
@@ -40,7 +39,7 @@ fn f11_a_lock_that_looks_at_no_wall_clock_does_not_notice_that_of_its_client() {
     let fault = "clock-jump: { of: client, at: 300ms, every: 80ms }";
     // Which of the two is hit, and which holds the lock, is chance.
     let hit = |cell: &Value| proved(cell).1 >= 1;
-    let (bench, cell) = measured_until(&steady("redis-lua", "20ms", fault), hit);
+    let (bench, cell) = measured(&steady("redis-lua", "20ms", fault));
     assert!(hit(&cell), "{}", cell["injections"]);
     harmless(&cell);
     let told = injections(&bench, &cell);
@@ -62,7 +61,7 @@ fn redlock(strategy: &str, lease: &str) -> String {
 
 #[test]
 fn r10_a_client_that_times_itself_by_the_wall_clock_believes_in_leases_that_are_over() {
-    let (_bench, wall) = measured_until(&redlock("redlock-wall-clock", "300ms"), overlapped);
+    let (_bench, wall) = measured(&redlock("redlock-wall-clock", "300ms"));
     assert!(overlapped(&wall), "{wall}");
     let (_bench, monotonic) = measured(&redlock("redlock", "2s"));
     assert!(proved(&monotonic).1 > 0, "{}", monotonic["injections"]);

@@ -4,8 +4,7 @@ use serde_json::Value;
 
 use crate::support::Bench;
 use crate::support::faulted::{
-    by_the_lock, count, harmless, in_the_end, injections, measured, measured_until, overlapped,
-    proved, scenario,
+    by_the_lock, count, harmless, in_the_end, injections, measured, proved, scenario,
 };
 
 /// The locks that can live in a Cluster, each in its block.
@@ -80,7 +79,7 @@ fn every_lock_whose_keys_are_in_one_slot_works_there() {
 fn a_grant_that_no_replica_has_heard_of_is_lost_with_its_master() {
     let fault = "failover: { at: 300ms, replication: reset }";
     let text = in_cluster(NATIVE, ("400ms", "500ms"), "operator", fault);
-    let (bench, cell) = measured_until(&text, overlapped);
+    let (bench, cell) = measured(&text);
     assert_eq!(proved(&cell), (1, 1), "{:?}", injections(&bench, &cell));
     assert!(proof(&bench, &cell).contains("was master after"), "{cell}");
     assert!(count(&cell, "mutual-exclusion") > 0, "{cell}");

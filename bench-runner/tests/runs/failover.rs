@@ -4,8 +4,7 @@ use serde_json::Value;
 
 use crate::support::Bench;
 use crate::support::faulted::{
-    by_the_lock, count, in_the_end, injections, measured, measured_until, overlapped, proved,
-    scenario,
+    by_the_lock, count, in_the_end, injections, measured, overlapped, proved, scenario,
 };
 
 /// `strategy` with work of `hold` under a lease that outlives a standstill of the machine, on a replicated Redis with so many
@@ -31,7 +30,7 @@ fn proof(bench: &Bench, cell: &Value) -> String {
 #[test]
 fn f7_a_lock_that_no_replica_has_heard_of_is_granted_again_after_a_failover() {
     let text = replicated(NATIVE, "1s", 0, "failover: { at: 300ms }");
-    let (bench, cell) = measured_until(&text, overlapped);
+    let (bench, cell) = measured(&text);
     assert!(overlapped(&cell), "{:?}", injections(&bench, &cell));
     assert!(proof(&bench, &cell).contains("redis-replicated-2 was master"), "{cell}");
     assert_eq!(cell["options"]["strategy"]["backend"], "redis-replicated");
@@ -65,12 +64,12 @@ fn replicas_that_are_cut_off_matter_to_who_waits_for_them() {
 fn f8_two_masters_grant_the_same_lock_and_the_one_without_replicas_no_lock_that_waits_for_them() {
     let fault = "split-brain: { at: 300ms, for: 2s }";
     let seen = |cell: &Value| count(cell, "mutual-exclusion") > 0;
-    let (bench, cell) = measured_until(&replicated(NATIVE, "200ms", 3, fault), seen);
+    let (bench, cell) = measured(&replicated(NATIVE, "200ms", 3, fault));
     assert!(seen(&cell), "{:?}", injections(&bench, &cell));
     assert!(proof(&bench, &cell).contains("both said that they were the master"), "{cell}");
     // Sentinels take as long as they take: perhaps longer than the window.
     let split = |cell: &Value| proved(cell).0 == 1;
-    let (bench, cell) = measured_until(&replicated(WAITING, "200ms", 3, fault), split);
+    let (bench, cell) = measured(&replicated(WAITING, "200ms", 3, fault));
     assert!(split(&cell), "{:?}", injections(&bench, &cell));
     assert_eq!(by_the_lock(&cell), 0, "{cell}");
 }

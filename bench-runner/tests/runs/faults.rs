@@ -6,8 +6,7 @@ use test_servers::{PATIENCE, within};
 
 use crate::support::Bench;
 use crate::support::faulted::{
-    count, harmless, in_the_end, injections, measured, measured_until, overlapped, proved,
-    scenario, steady,
+    count, harmless, in_the_end, injections, measured, overlapped, proved, scenario, steady,
 };
 
 const LOCK_ONLY: &str = "lock-only: { keys: 1, hold: 5ms }";
@@ -16,7 +15,7 @@ const LOCK_ONLY: &str = "lock-only: { keys: 1, hold: 5ms }";
 fn r1_a_holder_that_pauses_longer_than_its_lease_is_not_alone_any_more() {
     let fault = "pause-client: { at: 500ms, for: 3x lease, point: after-grant }";
     let violated = |cell: &Value| cell["verdict"] == "violated";
-    let (bench, cell) = measured_until(&scenario("redis-lua", "5ms", fault), violated);
+    let (bench, cell) = measured(&scenario("redis-lua", "5ms", fault));
     assert_eq!(proved(&cell), (1, 1));
     assert!(violated(&cell), "{cell}");
     let finding = &cell["violations"]["mutual-exclusion"];
@@ -66,7 +65,7 @@ fn r8_a_server_that_forgets_its_locks_grants_them_twice_and_one_that_keeps_them_
     let fault = "restart-server: { at: 500ms, every: 1200ms }";
     // Held so long that the holder still works when the server is back.
     let forgetful = steady("redis-lua", "1s", fault).replace("measure: 2500ms", "measure: 4s");
-    let (bench, cell) = measured_until(&forgetful, overlapped);
+    let (bench, cell) = measured(&forgetful);
     assert!(overlapped(&cell), "{cell}");
     let injections = injections(&bench, &cell);
     assert!(injections.iter().all(|it| it["begun"].is_null() || it["ended"].is_u64()));
@@ -82,7 +81,7 @@ fn f12_a_server_that_stands_still_longer_than_a_lease_has_no_lock_any_more() {
     let text = scenario("redisson-lock", "3s", "pause-server: { at: 500ms, for: 2x lease }")
         .replace("lease: 400ms, patience: 3s", "lease: { renewed: 1s }, patience: 10s")
         .replace("measure: 2500ms", "measure: 6s");
-    let (_bench, cell) = measured_until(&text, overlapped);
+    let (_bench, cell) = measured(&text);
     assert!(overlapped(&cell), "{cell}");
 }
 
@@ -99,14 +98,14 @@ fn late_writers(guard: &str) -> String {
 #[test]
 fn f1f_a_fence_refuses_the_writes_of_holders_who_were_replaced_and_takes_none() {
     let taken = |cell: &Value| count(cell, "stale-write-accepted") > 0;
-    let (_bench, open) = measured_until(&late_writers("none"), taken);
+    let (_bench, open) = measured(&late_writers("none"));
     assert!(taken(&open) && proved(&open).1 >= 1, "{open}");
     assert_eq!(open["stale_writes"]["rejected"], Value::Null, "without a fence nobody refuses");
     let refused = |cell: &Value| {
         // The lock is as broken as without the fence.
         overlapped(cell) && cell["stale_writes"]["rejected"].as_u64() > Some(0)
     };
-    let (_bench, fenced) = measured_until(&late_writers("fence"), refused);
+    let (_bench, fenced) = measured(&late_writers("fence"));
     assert!(refused(&fenced), "{fenced}");
     assert_eq!((count(&fenced, "stale-write-accepted"), &fenced["damage"]), (0, &0.into()));
 }
@@ -115,7 +114,7 @@ fn f1f_a_fence_refuses_the_writes_of_holders_who_were_replaced_and_takes_none() 
 fn a3_tokens_that_begin_anew_are_seen() {
     let fault = "flush-all: { at: 500ms }";
     let seen = |cell: &Value| count(cell, "token-not-monotonic") > 0;
-    let (_bench, cell) = measured_until(&scenario("redis-lua-fenced", "20ms", fault), seen);
+    let (_bench, cell) = measured(&scenario("redis-lua-fenced", "20ms", fault));
     assert!(seen(&cell), "{cell}");
     let (_bench, cell) = measured(&steady("redis-lua-fenced", "20ms", "none"));
     let finding = &cell["violations"]["token-not-monotonic"];
@@ -126,7 +125,7 @@ fn a3_tokens_that_begin_anew_are_seen() {
 #[test]
 fn f20_flushed_locks_are_granted_again() {
     let fault = "flush-all: { at: 300ms, every: 300ms }";
-    let (_bench, cell) = measured_until(&scenario("redis-lua", "100ms", fault), overlapped);
+    let (_bench, cell) = measured(&scenario("redis-lua", "100ms", fault));
     assert!(overlapped(&cell), "{cell}");
 }
 
@@ -165,7 +164,7 @@ fn f20_the_watchdog_tells_a_holder_that_its_lock_was_deleted() {
             .replace("lease: 400ms", "lease: { renewed: 450ms }")
             .replace("gates: []", &format!("callers: [{caller}]\ngates: []"));
         let told = |cell: &Value| cell["loss_notice_us"]["count"].as_u64() >= Some(1);
-        let (_bench, cell) = measured_until(&text, told);
+        let (_bench, cell) = measured(&text);
         assert!(told(&cell), "{caller}: {cell}");
         // It looks every third of the lease.
         assert!(cell["loss_notice_us"]["max"].as_f64() > Some(0.0), "{caller}: {cell}");
@@ -234,8 +233,7 @@ fn d1_a_server_that_is_gone_until_the_end_grants_nothing_and_is_there_for_the_ne
 #[test]
 fn a_client_that_gets_little_of_its_processor_is_slow_and_right() {
     let fault = "slow-client: { at: 300ms, for: 1500ms, still: 40ms, runs: 10ms }";
-    let slowed = |cell: &Value| proved(cell).0 == 1;
-    let (bench, cell) = measured_until(&steady("redis-lua", "5ms", fault), slowed);
+    let (bench, cell) = measured(&steady("redis-lua", "5ms", fault));
     let injections = injections(&bench, &cell);
     assert_eq!(proved(&cell).0, 1, "{injections:?}");
     harmless(&cell);
@@ -247,7 +245,7 @@ fn a_client_that_gets_little_of_its_processor_is_slow_and_right() {
 fn r21_evicted_locks_are_granted_again_and_tokens_stay_where_only_what_expires_is_evicted() {
     let by = |policy: &str, seen: fn(&Value) -> bool| {
         let fault = format!("evict: {{ at: 300ms, every: 300ms, policy: {policy} }}");
-        let (_bench, cell) = measured_until(&scenario("redis-lua-fenced", "100ms", &fault), seen);
+        let (_bench, cell) = measured(&scenario("redis-lua-fenced", "100ms", &fault));
         assert!(seen(&cell), "{policy}: {cell}");
         cell
     };

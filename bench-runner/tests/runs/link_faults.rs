@@ -4,9 +4,7 @@ use serde_json::Value;
 use test_servers::PATIENCE;
 
 use crate::support::Bench;
-use crate::support::faulted::{
-    count, harmless, injections, measured, measured_until, proved, scenario, steady,
-};
+use crate::support::faulted::{count, harmless, injections, measured, proved, scenario, steady};
 
 const LOCK_ONLY: &str = "lock-only: { keys: 1, hold: 5ms }";
 
@@ -20,7 +18,7 @@ fn only_a_fence_refuses(fault: &str, caller: &str) {
             .replace("lease: 400ms", "lease: 100ms")
             .replace("measure: 2500ms", "measure: 5s")
             .replace("gates: []", &format!("callers: [{caller}]\nguards: [{guard}]\ngates: []"));
-        let (_bench, cell) = measured_until(&text, seen);
+        let (_bench, cell) = measured(&text);
         assert!(proved(&cell).1 >= 1 && seen(&cell), "{guard}: {cell}");
         cell
     };
@@ -38,7 +36,7 @@ fn proof(injections: &[Value]) -> &str {
 fn who_is_cut_off_from_the_lock_comes_back_and_has_done_no_harm() {
     let fault = "partition: { at: 200ms, for: 120ms, every: 220ms }";
     let hit = |cell: &Value| proved(cell).1 >= 1;
-    let (bench, cell) = measured_until(&steady("redis-lua", "30ms", fault), hit);
+    let (bench, cell) = measured(&steady("redis-lua", "30ms", fault));
     assert!(hit(&cell), "{cell}");
     harmless(&cell);
     let injections = injections(&bench, &cell);
@@ -140,7 +138,7 @@ fn r19_a_grant_whose_reply_is_lost_blocks_the_lock_until_its_lease_ends() {
 fn r19_without_a_lease_it_is_blocked_for_ever() {
     let fault = "lost-reply: { command: SETNX, at: 300ms, for: 2s }";
     let blocked = |cell: &Value| (proved(cell).0, count(cell, "leak")) == (1, 1);
-    let (_bench, cell) = measured_until(&steady("redis-setnx-expire", "5ms", fault), blocked);
+    let (_bench, cell) = measured(&steady("redis-setnx-expire", "5ms", fault));
     assert!(blocked(&cell) && cell["verdict"] == "violated", "{cell}");
 }
 
@@ -180,7 +178,7 @@ fn deaf_waiter(fault: &str) -> Value {
         .replace("lease: 400ms, patience: 3s", "lease: 8s, patience: 20s")
         .replace("measure: 2500ms", "measure: 10s")
         .replace("gates: []", "load: [closed: { think: 30s }]\ngates: []");
-    measured_until(&text, |cell| cell["injections"]["proved"] != 0).1
+    measured(&text).1
 }
 
 #[test]

@@ -7,7 +7,7 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 use test_servers::{PostgresServer, RedisServer, eventually, free_port};
 
-use crate::support::faulted::{measured_until, overlapped};
+use crate::support::faulted::{measured, overlapped};
 use crate::support::{Bench, Ended, alive, descendants, files, on_a_service};
 
 /// Both ways to hold a lock there.
@@ -62,7 +62,7 @@ fn a_server_is_started_as_an_ordinary_user_measured_and_gone_afterwards() {
 fn who_lost_its_session_works_on_beside_the_next() {
     let fault = "expire-session: { point: after-grant, at: 300ms, every: 700ms }";
     let text = crate::support::faulted::steady("postgres-advisory-lock", "50ms", fault);
-    let (_bench, cell) = measured_until(&text.replace("5s", "{ renewed: 5s }"), overlapped);
+    let (_bench, cell) = measured(&text.replace("5s", "{ renewed: 5s }"));
     assert!(overlapped(&cell), "{cell}");
 }
 

@@ -3,9 +3,7 @@
 use serde_json::Value;
 
 use crate::support::Bench;
-use crate::support::faulted::{
-    count, injections, measured, measured_until, overlapped, proved, scenario, steady,
-};
+use crate::support::faulted::{count, injections, measured, overlapped, proved, scenario, steady};
 
 /// RedLock with work of `hold`, for so long that a majority can come back from a fault meanwhile.
 fn redlock(hold: &str, fault: &str) -> String {
@@ -16,7 +14,7 @@ fn redlock(hold: &str, fault: &str) -> String {
 fn a_minority_that_is_gone_stops_nobody_and_a_majority_stops_all() {
     let grants = |cell: &Value| cell["availability"]["during"]["grants"].as_u64().unwrap();
     let fault = "kill-server: { nodes: minority, at: 500ms, for: 1s }";
-    let (bench, cell) = measured_until(&redlock("5ms", fault), |cell| grants(cell) > 0);
+    let (bench, cell) = measured(&redlock("5ms", fault));
     let target = injections(&bench, &cell)[0]["target"].as_str().unwrap().to_owned();
     assert_eq!(target.matches("redis-quorum-").count(), 2, "{target}");
     assert!(grants(&cell) > 0, "{}", cell["availability"]);
@@ -32,7 +30,7 @@ fn a_minority_that_is_gone_stops_nobody_and_a_majority_stops_all() {
 #[test]
 fn r11_a_majority_that_forgot_its_locks_grants_them_again() {
     let fault = "restart-server: { nodes: majority, at: 500ms, every: 1200ms }";
-    let (_bench, cell) = measured_until(&redlock("1s", fault), overlapped);
+    let (_bench, cell) = measured(&redlock("1s", fault));
     assert!(overlapped(&cell), "{cell}");
 }
 
@@ -42,7 +40,7 @@ fn is_outvoted(fault: &str) {
     let text = redlock("3s", &format!("{fault}: {{ at: 2s }}"))
         .replace("workers: 2", "workers: 1")
         .replace("gates: []", "load: [constant: { rate: 1/s, arrivals: uniform }]\ngates: []");
-    let (_bench, cell) = measured_until(&text, |cell| proved(cell) == (1, 1));
+    let (_bench, cell) = measured(&text);
     assert_eq!(proved(&cell), (1, 1), "{}", cell["injections"]);
     assert_eq!(count(&cell, "mutual-exclusion"), 0, "{cell}");
 }
@@ -55,7 +53,7 @@ fn one_node_that_forgot_its_locks_is_outvoted() {
 #[test]
 fn clocks_of_a_majority_that_jump_end_the_lock_and_one_does_not() {
     let fault = "clock-jump: { nodes: majority, at: 500ms, every: 300ms }";
-    let (_bench, cell) = measured_until(&redlock("400ms", fault), overlapped);
+    let (_bench, cell) = measured(&redlock("400ms", fault));
     assert!(overlapped(&cell), "{cell}");
     is_outvoted("clock-jump");
 }
@@ -77,7 +75,7 @@ fn smallest_majority(then: &str) -> Value {
         .replace("lease: 400ms", "lease: 2600ms")
         .replace("workers: 2", "workers: 1")
         .replace("measure: 2500ms", "measure: 5s");
-    measured_until(&text, overlapped).1
+    measured(&text).1
 }
 
 #[test]

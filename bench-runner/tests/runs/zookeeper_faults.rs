@@ -5,9 +5,7 @@ use serde_json::Value;
 use test_servers::{PATIENCE, within};
 
 use crate::support::Bench;
-use crate::support::faulted::{
-    count, harmless, injections, measured, measured_until, overlapped, proved,
-};
+use crate::support::faulted::{count, harmless, injections, measured, overlapped, proved};
 
 /// Two agents compete for one key under `fault`; `hold` is how long they keep it.
 fn scenario(hold: &str, fault: &str) -> String {
@@ -41,7 +39,7 @@ fn r17_without_a_quorum_nobody_is_granted_anything_and_nothing_is_lost() {
     // On a busy machine the first grant may be the one that the fault waits for.
     let begun = |cell: &Value| proved(cell) == (1, 1) && grants(cell, "before") > Some(0);
     // Whom it waits for works on until most servers are dead.
-    let (bench, cell) = measured_until(&scenario("300ms", fault), begun);
+    let (bench, cell) = measured(&scenario("300ms", fault));
     assert!(begun(&cell), "{cell}");
     let proof = proof(&bench, &cell);
     assert!(proof.contains("nobody served any more"), "{proof}");
@@ -60,7 +58,7 @@ fn a_lock_goes_on_while_one_of_three_servers_is_gone_or_stands_still() {
             let grants = cell["availability"][phase]["grants"].as_u64();
             proved(cell).0 == 1 && grants > Some(4)
         };
-        let (bench, cell) = measured_until(&scenario("5ms", fault), going_on);
+        let (bench, cell) = measured(&scenario("5ms", fault));
         assert!(going_on(&cell), "{cell}");
         assert!(proof(&bench, &cell).contains("zookeeper-"), "{fault}");
         harmless(&cell);
@@ -74,7 +72,7 @@ fn f1f_who_lost_its_session_works_on_beside_the_next_and_a_fence_refuses_its_wri
         let text = scenario("5ms", fault)
             .replace("lock-only: { keys: 1, hold: 5ms }", "seckill: { stock: 50, work: 50ms }")
             .replace("gates: []", &format!("guards: [{guard}]\ngates: []"));
-        let (bench, cell) = measured_until(&text, seen);
+        let (bench, cell) = measured(&text);
         assert!(seen(&cell), "{guard}: {cell}");
         (bench, cell)
     };

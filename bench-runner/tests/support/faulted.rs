@@ -38,18 +38,6 @@ pub(crate) fn measured(scenario: &str) -> (Bench, Value) {
     (bench, cell)
 }
 
-/// The same for what can happen and need not happen each time: measures until it is `seen`, three times at most.
-pub(crate) fn measured_until(scenario: &str, seen: impl Fn(&Value) -> bool) -> (Bench, Value) {
-    let mut last = measured(scenario);
-    for _ in 0..2 {
-        if seen(&last.1) {
-            break;
-        }
-        last = measured(scenario);
-    }
-    last
-}
-
 /// Whether a fault hit a holder, and somebody else was let in beside it.
 pub(crate) fn overlapped(cell: &Value) -> bool {
     proved(cell).1 >= 1 && count(cell, "mutual-exclusion") > 0

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 use tempfile::TempDir;
-use test_servers::{PATIENCE, within};
+use test_servers::within;
 
 /// A short run of locks that live on the service `name`, under renewed leases; with `more` lines.
 pub(crate) fn on_a_service(name: &str, locks: &str, more: &str) -> String {
@@ -113,7 +113,9 @@ const IN_TIME: &str = "LOCKBENCH_IN_TIME";
 
 /// How long what is promised within so many seconds may take here.
 pub(crate) fn promised(seconds: u64) -> Duration {
-    if std::env::var_os(IN_TIME).is_some() { Duration::from_secs(seconds) } else { PATIENCE }
+    // Concurrent tests share the cores.
+    let factor = if std::env::var_os(IN_TIME).is_some() { 1 } else { 4 };
+    Duration::from_secs(seconds * factor)
 }
 
 /// Nothing of a run may live longer than this after its end.

@@ -33,12 +33,13 @@ fn paths(code: &str, children: &[&str]) -> Vec<String> {
         let first = path.split("::").next().unwrap_or_default();
         ["crate", "super", "self"].contains(&first) || children.contains(&first)
     });
-    for start in ["crate::", "super::"] {
-        found.extend(code.match_indices(start).map(|(at, _)| {
-            let part = |c: char| !c.is_alphanumeric() && c != '_' && c != ':';
-            code[at..].split(part).next().unwrap_or_default().to_owned()
-        }));
-    }
+    let words = code.split(|c: char| !c.is_alphanumeric() && c != '_' && c != ':');
+    let is_local = |word: &&str| {
+        word.split_once("::").is_some_and(|(first, _)| {
+            ["crate", "super"].contains(&first) || children.contains(&first)
+        })
+    };
+    found.extend(words.filter(is_local).map(str::to_owned));
     found
 }
 
@@ -177,6 +178,16 @@ fn loop_through_parent_and_child_is_found() {
     ];
     let found = find_loop(&graph(&files)).expect("a loop");
     assert_eq!(found, ["planning", "planning::cells", "planning"]);
+}
+
+#[test]
+fn loop_through_a_child_named_in_an_expression_is_found() {
+    let files = [
+        ("a.rs", "mod b;\nstatic ALL: &[&E] = &[&b::ENTRY];"),
+        ("a/b.rs", "use crate::c::C;"),
+        ("c.rs", "use crate::a::ALL;"),
+    ];
+    assert_eq!(find_loop(&graph(&files)).expect("a loop"), ["a", "a::b", "c", "a"]);
 }
 
 #[test]
