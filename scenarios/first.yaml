@@ -1,4 +1,4 @@
-# A scenario of lockbench. Only name, strategies and workloads must be there; what stands here is the default or an example.
+# An annotated template. Only name, strategies and workloads must be there; what stands here is the default or an example.
 #   lockbench plan FILE              what it would run, and for how long
 #   lockbench run FILE               run it
 #   lockbench list                   every name that can stand here

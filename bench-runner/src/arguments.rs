@@ -1,11 +1,14 @@
 //! What can be typed after `lockbench`.
 
+mod kind;
+
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 
+pub use self::kind::Kind;
 use crate::which_violation::WhichViolation;
 
 /// Speed and safety of distributed locks, from the same operations.
@@ -50,15 +53,17 @@ pub enum Command {
     /// List what this build has.
     #[command(after_help = "Examples:
   lockbench list
-  lockbench list strategies")]
+  lockbench list strategies
+  lockbench list scenarios")]
     List(ListArgs),
     /// Print the page of a strategy, workload, load, caller, guard, fault, gate metric or report.
     #[command(after_help = "Example:
   lockbench explain redis-lua")]
     Explain(ExplainArgs),
     /// Write a first scenario with comments; never overwrites.
-    #[command(after_help = "Example:
-  lockbench init flash-sale.yaml")]
+    #[command(after_help = "Examples:
+  lockbench init flash-sale.yaml
+  lockbench init --from four-locks")]
     Init(InitArgs),
     /// Print the JSON Schema of scenarios, for editors.
     #[command(after_help = "Example:
@@ -124,6 +129,12 @@ Runs are taken in the order in which they are named. `lockbench list gates` show
     /// Owns managed servers; started by `lockbench run`.
     #[command(hide = true)]
     Supervisor,
+    /// Writes the man pages; used by `make dist`.
+    #[command(hide = true)]
+    Man {
+        /// An existing directory.
+        directory: PathBuf,
+    },
 }
 
 /// What `run` takes.
@@ -214,59 +225,6 @@ pub struct ListArgs {
     pub kind: Option<Kind>,
 }
 
-/// Kinds of things that have a name.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum Kind {
-    /// Lock algorithms, and controls with a known answer.
-    Strategies,
-    /// What happens around a lock.
-    Workloads,
-    /// When operations are due.
-    Loads,
-    /// How careful the code under the lock is.
-    Callers,
-    /// What the register refuses.
-    Guards,
-    /// What is broken meanwhile.
-    Faults,
-    /// What gates can be set on.
-    Gates,
-    /// What the matrix shows of a cell.
-    Columns,
-    /// Formats of reports.
-    Reports,
-}
-
-impl Kind {
-    /// Every kind, in the order of lists.
-    pub const ALL: [Self; 9] = [
-        Self::Strategies,
-        Self::Workloads,
-        Self::Loads,
-        Self::Callers,
-        Self::Guards,
-        Self::Faults,
-        Self::Gates,
-        Self::Columns,
-        Self::Reports,
-    ];
-
-    /// Its name on the command line.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Strategies => "strategies",
-            Self::Workloads => "workloads",
-            Self::Loads => "loads",
-            Self::Callers => "callers",
-            Self::Guards => "guards",
-            Self::Faults => "faults",
-            Self::Gates => "gates",
-            Self::Columns => "columns",
-            Self::Reports => "reports",
-        }
-    }
-}
-
 /// What `explain` takes.
 #[derive(Debug, Clone, Args)]
 pub struct ExplainArgs {
@@ -281,6 +239,9 @@ pub struct InitArgs {
     /// Where to write it.
     #[arg(default_value = "scenario.yaml")]
     pub path: PathBuf,
+    /// Copy this built-in scenario; `lockbench list scenarios` shows them.
+    #[arg(long, value_name = "NAME")]
+    pub from: Option<String>,
 }
 
 /// What `completions` takes.

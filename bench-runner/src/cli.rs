@@ -68,6 +68,7 @@ fn dispatch(arguments: Arguments) -> Exit {
         Command::Clean(args) => commands::clean::run(&args),
         Command::Selftest(args) => commands::selftest::run(&args, quiet),
         Command::Doctor => commands::doctor::run(),
+        Command::Man { directory } => commands::man::run(&directory),
         Command::Agent => return agent::run(),
         Command::Supervisor => return supervisor::run(),
     };

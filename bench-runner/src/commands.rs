@@ -10,6 +10,7 @@ pub mod history;
 pub mod init;
 pub mod judge;
 pub mod list;
+pub(crate) mod man;
 pub mod plan;
 pub mod report;
 pub mod run;

@@ -17,6 +17,7 @@ use crate::arguments::Kind;
 use crate::fault::{self, FaultOption, Takes, Target};
 use crate::faults::FAULTS;
 use crate::option_lines::{OptionLine, options};
+use crate::scenario::builtin;
 use crate::scenario::faults::REST;
 use crate::text::push;
 
@@ -89,6 +90,7 @@ const fn singular(kind: Kind) -> &'static str {
         Kind::Gates => "gate metric",
         Kind::Columns => "column of the matrix",
         Kind::Reports => "report format",
+        Kind::Scenarios => "scenario",
     }
 }
 
@@ -122,6 +124,10 @@ pub fn of(kind: Kind) -> Vec<Word> {
                 text: entry.page.to_owned(),
                 options: options(&(entry.schema)()),
             })
+            .collect(),
+        Kind::Scenarios => builtin::SCENARIOS
+            .iter()
+            .flat_map(|(name, text)| pairs(kind, &[(name, builtin::summary(text))]))
             .collect(),
         Kind::Loads => pairs(kind, &LOADS),
         Kind::Callers => Caller::ALL.iter().map(|caller| of_caller(*caller)).collect(),

@@ -162,28 +162,21 @@ fn write_whole(path: &Path, content: &[u8]) -> anyhow::Result<()> {
 }
 
 fn out_folder(out: Option<&Path>) -> Result<PathBuf, Failure> {
-    let Some(out) = out else {
-        let out = PathBuf::from(DEFAULT_OUT);
-        fs::create_dir_all(&out).map_err(|error| unusable(&out, &error))?;
-        return Ok(out);
-    };
-    match fs::metadata(out) {
-        Ok(found) if found.is_dir() => Ok(out.to_owned()),
-        Ok(_) => Err(Failure::usage(anyhow!(
-            "cannot write runs to {}: it is not a folder; name one with --out",
-            out.display()
-        ))),
-        Err(error) => Err(unusable(out, &error)),
-    }
+    let out = out.unwrap_or(Path::new(DEFAULT_OUT));
+    fs::create_dir_all(out).map_err(|error| unusable(out, &error))?;
+    Ok(out.to_owned())
 }
 
 fn unusable(out: &Path, error: &io::Error) -> Failure {
-    let remedy = if out.exists() || error.kind() != io::ErrorKind::NotFound {
-        "name another folder with --out".to_owned()
+    let cause = if out.symlink_metadata().is_ok() && !out.is_dir() {
+        "it is not a folder".to_owned()
     } else {
-        format!("create it with `mkdir -p {}`", out.display())
+        error.to_string()
     };
-    Failure::usage(anyhow!("cannot write runs to {}: {error}; {remedy}", out.display()))
+    Failure::usage(anyhow!(
+        "cannot write runs to {}: {cause}; name another folder with --out",
+        out.display()
+    ))
 }
 
 /// Keeps every other lockbench from writing into the run in `path` until it is dropped.

@@ -4,6 +4,7 @@ pub mod addresses;
 pub mod asked;
 pub mod axes;
 pub mod backends;
+pub(crate) mod builtin;
 pub mod cluster_backends;
 pub mod faults;
 pub mod fields;

@@ -7,6 +7,7 @@ mod agent_protocol;
 mod cli;
 mod compose;
 mod docs;
+mod installed;
 mod readme;
 mod runs;
 mod selftest;

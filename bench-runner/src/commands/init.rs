@@ -7,14 +7,16 @@ use anyhow::Context as _;
 
 use crate::arguments::InitArgs;
 use crate::exit::Exit;
+use crate::scenario::builtin;
 use crate::terminal::note;
 use crate::usage::Misuse;
 
-/// The scenario that is written: every key with its meaning.
+/// The default scenario: every key with its meaning.
 pub const FIRST: &str = include_str!("../../../scenarios/first.yaml");
 
-/// Writes it to the path that was asked for; never overwrites.
+/// Writes a scenario to the path that was asked for; never overwrites.
 pub fn run(args: &InitArgs, quiet: bool) -> anyhow::Result<Exit> {
+    let text = args.from.as_deref().map_or(Ok(FIRST), builtin::find)?;
     let path = args.path.display();
     let mut file = match OpenOptions::new().write(true).create_new(true).open(&args.path) {
         Ok(file) => file,
@@ -25,7 +27,7 @@ pub fn run(args: &InitArgs, quiet: bool) -> anyhow::Result<Exit> {
         }
         Err(error) => return Err(Misuse(format!("could not create {path}: {error}")).into()),
     };
-    file.write_all(FIRST.as_bytes()).with_context(|| format!("could not write {path}"))?;
+    file.write_all(text.as_bytes()).with_context(|| format!("could not write {path}"))?;
     if !quiet {
         note(&format!("wrote {path}; try: lockbench plan {path}\n"));
     }

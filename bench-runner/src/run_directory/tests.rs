@@ -32,15 +32,23 @@ fn a_bad_out_folder_is_a_usage_error_with_a_remedy() {
     let dangling = out.path().join("dangling");
     std::os::unix::fs::symlink("nowhere", &dangling).unwrap();
     for (bad, says) in [
-        (out.path().join("missing"), "mkdir -p"),
+        (file.join("below"), "--out"),
         (file, "not a folder"),
-        (dangling, "mkdir -p"),
+        (dangling, "not a folder"),
         (PathBuf::from("/proc/1"), "--out"),
     ] {
         let failure = RunDirectory::create(Some(&bad), "sale", "lockbench").unwrap_err();
         assert_eq!(failure.exit, Exit::Usage);
         assert!(failure.to_string().contains(says), "{failure}");
     }
+}
+
+#[test]
+fn a_missing_out_folder_is_created_with_its_parents() {
+    let root = tempfile::tempdir().unwrap();
+    let out = root.path().join("a/b");
+    RunDirectory::create(Some(&out), "sale", "lockbench").unwrap().become_latest();
+    assert!(out.join("latest").is_dir());
 }
 
 #[test]

@@ -423,7 +423,7 @@ fn a_full_disk_stops_the_run_and_what_was_finished_is_whole() {
 #[test]
 fn a_folder_that_cannot_take_runs_is_refused_before_anything_starts() {
     let bench = Bench::new(&scenario(1, "500ms"));
-    for out in ["missing", "scenario.yaml", "/proc/1"] {
+    for out in ["scenario.yaml/below", "scenario.yaml", "/proc/1"] {
         let ended = bench.run(&["--out", out]).ends();
         assert_eq!(ended.code, Some(2), "{out}: {ended:?}");
         assert!(ended.stderr.contains(out), "{ended:?}");

@@ -1,0 +1,59 @@
+//! The categories of `lockbench list`.
+
+use clap::ValueEnum;
+
+/// Kinds of things that have a name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum Kind {
+    /// Lock algorithms, and controls with a known answer.
+    Strategies,
+    /// What happens around a lock.
+    Workloads,
+    /// When operations are due.
+    Loads,
+    /// How careful the code under the lock is.
+    Callers,
+    /// What the register refuses.
+    Guards,
+    /// What is broken meanwhile.
+    Faults,
+    /// What gates can be set on.
+    Gates,
+    /// What the matrix shows of a cell.
+    Columns,
+    /// Formats of reports.
+    Reports,
+    /// Built-in scenarios, for `lockbench init --from`.
+    Scenarios,
+}
+
+impl Kind {
+    /// The kinds that `explain` and a plain `list` cover, in order.
+    pub const ALL: [Self; 9] = [
+        Self::Strategies,
+        Self::Workloads,
+        Self::Loads,
+        Self::Callers,
+        Self::Guards,
+        Self::Faults,
+        Self::Gates,
+        Self::Columns,
+        Self::Reports,
+    ];
+
+    /// Its name on the command line.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Strategies => "strategies",
+            Self::Workloads => "workloads",
+            Self::Loads => "loads",
+            Self::Callers => "callers",
+            Self::Guards => "guards",
+            Self::Faults => "faults",
+            Self::Gates => "gates",
+            Self::Columns => "columns",
+            Self::Reports => "reports",
+            Self::Scenarios => "scenarios",
+        }
+    }
+}
