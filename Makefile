@@ -2,10 +2,8 @@
 
 target := $(or $(CARGO_TARGET_DIR),target)
 lockbench := $(target)/release/lockbench
-# Tests mostly wait for their servers: as many at once as there are processors leave most of their time unused.
-threads := $(shell expr $$(getconf _NPROCESSORS_ONLN) \* 3 / 2)
 
-.PHONY: help setup build bench test check perf soak gate-quality
+.PHONY: help setup build dist bench test-fast test test-full check perf soak gate-quality
 
 help: ## This list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-12s %s\n", $$1, $$2 }' Makefile
@@ -16,17 +14,26 @@ setup: ## Install what is missing; says what it does
 build: setup ## Build the binary lockbench
 	cargo build --release --locked --bin lockbench
 
+dist: ## Build the release archive in target/archive
+	scripts/dist
+
 bench: build ## Compare native Redis, Redisson, RedLock and ZooKeeper locks
 	$(lockbench) run scenarios/four-locks.yaml
 
-test: export RUST_TEST_THREADS ?= $(threads)
-test: ## Every test, against real servers
+test-fast: ## Tests that need no server
+	scripts/test fast
+
+test: ## Every strategy, workload, backend and fault against real servers
 	@scripts/setup tests
-	cargo test --workspace --locked --no-fail-fast
+	scripts/test standard
+
+test-full: ## Also cross products, the selftest and long comparisons with Redisson and Curator
+	@scripts/setup tests
+	scripts/test full
 
 check: ## Format, lints, documentation and the rules of the house
 	cargo fmt --all --check
-	shellcheck scripts/fetch-zookeeper
+	shellcheck scripts/fetch-zookeeper scripts/dist scripts/test
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 	cargo clippy -p bench-runner --no-default-features --locked -- -D warnings
 	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked
