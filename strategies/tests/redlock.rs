@@ -351,8 +351,8 @@ async fn a_silent_minority_costs_no_more_than_its_time_out() {
     let began = Instant::now();
     let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
     let lasted = began.elapsed();
-    assert!(lasted >= Duration::from_secs(1), "all answers are waited for: {lasted:?}");
-    assert!(lasted < Duration::from_secs(2), "the timeouts must overlap: {lasted:?}");
+    assert!(lasted >= Duration::from_secs(2), "all answers are waited for: {lasted:?}");
+    assert!(lasted < Duration::from_secs(4), "the timeouts must overlap: {lasted:?}");
     assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
     five.signal(&[0, 1], Signal::SIGCONT);
 }
