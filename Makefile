@@ -39,8 +39,8 @@ check: ## Format, lints, documentation and the rules of the house
 	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked
 	cargo test --workspace --locked --test runner_tests tidy::
 
-perf: build ## Measure lockbench itself (docs/performance.md); an idle machine, python3
-	cargo bench --locked --bench operation --bench record
+perf: setup ## Measure lockbench itself (docs/performance.md); an idle machine, python3
+	cargo bench --profile dist --locked --bench operation --bench record
 	@set -e; for script in scripts/perf/*.sh; do \
 	  case $$script in */lib.sh) continue;; esac; \
 	  echo "== $$script"; bash "$$script"; \

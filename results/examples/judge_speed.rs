@@ -1,4 +1,4 @@
-//! Measures how fast a saved trial is judged: `cargo run --release -p results --example judge_speed [HOLDS] [KEYS]`.
+//! Measures how fast a saved trial is judged: `cargo run --profile dist -p results --example judge_speed [HOLDS] [KEYS]`.
 //!
 //! Writes four histories as `lock-only` does, six records per hold, puts them together, and through the checkers of such
 //! a cell on one core. Half as many go first, so that the memory that is told is what each hold adds.

@@ -3,7 +3,7 @@
 
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-release=${CARGO_TARGET_DIR:-$root/target}/release
+release=${CARGO_TARGET_DIR:-$root/target}/dist
 lockbench=$release/lockbench
 examples=$release/examples
 work=$(mktemp -d)
@@ -26,7 +26,7 @@ trap clean_up EXIT
 
 # build TARGET...: builds what is measured.
 build() {
-  cargo build --release --quiet --locked --manifest-path "$root/Cargo.toml" "$@"
+  cargo build --profile dist --quiet --locked --manifest-path "$root/Cargo.toml" "$@"
 }
 
 # start_server: a redis-server without persistence on a free loopback port, in $port.

@@ -5,4 +5,4 @@
 #
 # The ratios of grants/s are what `calibration` says in the entry of the strategy (strategies/src/catalog/).
 . "$(dirname "$0")/lib.sh"
-TMPDIR=/dev/shm cargo bench --quiet --locked --manifest-path "$root/Cargo.toml" -p strategies --bench beside_original -- "$@"
+TMPDIR=/dev/shm cargo bench --profile dist --quiet --locked --manifest-path "$root/Cargo.toml" -p strategies --bench beside_original -- "$@"
