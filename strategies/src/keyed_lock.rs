@@ -222,14 +222,14 @@ mod tests {
         });
     }
 
-    #[test]
-    fn a_waiter_that_gave_up_does_not_take_the_lock_along() {
-        runtime().block_on(async {
-            let held = lock("gave-up", Duration::ZERO).await.unwrap();
-            assert!(lock("gave-up", Duration::from_millis(5)).await.is_none());
-            drop(held);
-            assert!(lock("gave-up", Duration::ZERO).await.is_some());
-        });
+    #[tokio::test(start_paused = true)]
+    async fn a_waiter_times_out_on_time_and_leaves_the_lock_free() {
+        let held = lock("gave-up", Duration::ZERO).await.unwrap();
+        let start = tokio::time::Instant::now();
+        assert!(lock("gave-up", LONG).await.is_none());
+        assert_eq!(start.elapsed(), LONG);
+        drop(held);
+        assert!(lock("gave-up", Duration::ZERO).await.is_some());
     }
 
     #[test]

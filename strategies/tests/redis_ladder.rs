@@ -11,7 +11,7 @@ use strategies::probe::{Halt, Point, Probe, Silent};
 use test_servers::RedisServer;
 use tokio::sync::Notify;
 
-use crate::support::{DEADLINE, World, entry, granted, is_denied, request, until};
+use crate::support::{World, entry, granted, is_denied, request, until};
 
 const LADDER: [&str; 4] = ["redis-setnx-expire", "redis-set-nx", "redis-owner-check", "redis-lua"];
 
@@ -374,6 +374,7 @@ async fn workers_of_a_pool_wait_for_a_connection_and_tell() {
     let mut second = instance.client(2).await.unwrap();
     let (asked, other) = (request("a", 0, 60_000), request("b", 0, 60_000));
     let waited = Duration::from_millis(20);
+    let start = std::time::Instant::now();
     let (first_answer, second_answer, ()) =
         tokio::join!(first.acquire(&asked), second.acquire(&other), async {
             // The first holds the only connection while it stands at the point.
@@ -387,7 +388,7 @@ async fn workers_of_a_pool_wait_for_a_connection_and_tell() {
     drop(granted(second_answer));
     let waits = ear.waits.borrow();
     assert_eq!(waits.len(), 1, "only the second had to wait: {waits:?}");
-    assert!(waits[0] >= waited && waits[0] < DEADLINE, "{waits:?}");
+    assert!(waits[0] >= waited && waits[0] <= start.elapsed(), "{waits:?}");
 }
 
 #[tokio::test]

@@ -61,10 +61,11 @@ mod tests {
             let attempt = Attempt::Retry(1);
             comebacks.add(Due { arrival, attempt, intended, released: intended });
         };
-        leave(0, 40);
+        // Never due, however long the test stalls: the others must interrupt the wait for it.
+        leave(0, 3_600_000);
         let seen = async {
             let mut seen = Vec::new();
-            while seen.len() < 3 {
+            while seen.len() < 2 {
                 let due = comebacks.next(&timer).await;
                 assert!(Moment::now().0 >= due.intended, "{due:?} came too early");
                 seen.push(due.arrival);
@@ -72,13 +73,13 @@ mod tests {
             seen
         };
         let meanwhile = async {
-            leave(1, 20);
-            leave(2, 30);
+            leave(1, 30);
+            leave(2, 20);
             Rc::clone(&timer).drive().await
         };
         tokio::select! {
             biased;
-            seen = seen => assert_eq!(seen, [1, 2, 0]),
+            seen = seen => assert_eq!(seen, [2, 1]),
             ended = meanwhile => panic!("the timer ended: {ended:?}"),
         }
     }

@@ -35,9 +35,10 @@ fn proof(injections: &[Value]) -> &str {
 #[test]
 fn who_is_cut_off_from_the_lock_comes_back_and_has_done_no_harm() {
     let fault = "partition: { at: 200ms, for: 120ms, every: 220ms }";
-    let hit = |cell: &Value| proved(cell).1 >= 1;
-    let (bench, cell) = measured(&steady("redis-lua", "30ms", fault));
-    assert!(hit(&cell), "{cell}");
+    // With many keys every agent holds a lock, whichever one the fault picks.
+    let text = steady("redis-lua", "30ms", fault).replace("keys: 1,", "keys: 8,");
+    let (bench, cell) = measured(&text);
+    assert!(proved(&cell).1 >= 1, "{cell}");
     harmless(&cell);
     let injections = injections(&bench, &cell);
     for injection in injections.iter().filter(|it| it["missed"].is_null()) {

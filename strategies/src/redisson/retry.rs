@@ -45,3 +45,32 @@ pub(super) async fn retrying<T>(
         tokio::time::sleep(options.retry_pause()).await;
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::cell::RefCell;
+
+    use tokio::time::Instant;
+
+    use super::*;
+    use crate::probe::Silent;
+
+    /// The delays in milliseconds between the attempts of a command that always gets `reply`.
+    async fn delays(reply: &str) -> Vec<u128> {
+        let sent = RefCell::new(Vec::new());
+        let send = async || {
+            sent.borrow_mut().push(Instant::now());
+            Err::<(), _>(LockError::Refused { server: "redis".into(), reason: reply.into() })
+        };
+        assert!(retrying(&RedissonOptions::default(), &Silent, send).await.is_err());
+        sent.take().windows(2).map(|pair| (pair[1] - pair[0]).as_millis()).collect()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_retryable_reply_is_retried_after_the_retry_delay() {
+        let retried = delays("LOADING Redis is loading the dataset").await;
+        assert_eq!(retried.len(), 4);
+        assert!(retried.iter().all(|ms| (1_000..=2_001).contains(ms)), "{retried:?}");
+        assert!(delays("NOPERM no permission").await.is_empty());
+    }
+}
