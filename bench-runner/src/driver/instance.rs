@@ -220,10 +220,9 @@ impl Crew<'_> {
         aside.spawn_local(control(Rc::clone(&self.shift), plan.drained, wish));
         let mut turned_away = self.turned_away();
         let mut counted = 0;
-        if let Some(schedule) = Schedule::of(self.assignment, self.number) {
-            let counting = schedule.inspect(|arrival| {
-                counted += u64::from(plan.start.0 + arrival.due >= plan.window.0);
-            });
+        if let Some(mut schedule) = Schedule::of(self.assignment, self.number) {
+            let mut count = |due| counted += u64::from(plan.start.0 + due >= plan.window.0);
+            let counting = schedule.by_ref().inspect(|arrival| count(arrival.due));
             let alarm = Alarm::new()?;
             aside.spawn_local(worker::readmit(Rc::clone(&self.shift), Rc::clone(&queue)));
             let span = (plan.start, plan.end);
@@ -231,6 +230,9 @@ impl Crew<'_> {
                 paced = pace(counting, span, &alarm, &queue, &mut turned_away) => paced?,
                 () = self.shift.closing.wait(self.assignment.clients.workers) => queue.close(),
             }
+            // A pacer that fell behind is cut off with arrivals left. They were offered all the same.
+            let elapsed = Moment::now().0.saturating_sub(plan.start.0);
+            schedule.map(|arrival| arrival.due).take_while(|due| *due <= elapsed).for_each(count);
         }
         while let Some(worker) = workers.join_next().await {
             if worker.is_err_and(|error| error.is_panic()) {
