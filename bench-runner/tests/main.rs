@@ -9,6 +9,8 @@ mod compose;
 mod docs;
 mod installed;
 mod readme;
+#[rustfmt::skip]
+mod released_paths;
 mod runs;
 mod selftest;
 mod support;
