@@ -57,6 +57,11 @@ fn is_disk_full(error: &anyhow::Error) -> bool {
     })
 }
 
+/// A wrong argument, with a remedy in its words.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct Misuse(pub String);
+
 #[cfg(test)]
 mod tests {
     use super::*;

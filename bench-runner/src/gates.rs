@@ -9,8 +9,8 @@ use results::run::{GateResult, RunResult};
 use results::versus::{Base, Baselines};
 use serde_json::Value;
 
+use crate::failure::Misuse;
 use crate::saved_run::SavedRun;
-use crate::usage::Misuse;
 
 /// What a run is held to against a saved run that only the command line names.
 const AGAINST_ANY: [&str; 3] = [

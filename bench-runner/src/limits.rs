@@ -9,10 +9,10 @@ use strategies::strategy::BackendKind;
 use crate::complaint::{Complaint, Source};
 use crate::demand::Demand;
 use crate::failure::Failure;
+use crate::failure::Misuse;
 use crate::plan::{Ceiling, Cell, Plan, RedisBackend, ServiceBackend};
 use crate::scenario::addresses::place_of_terms;
 use crate::terminal;
-use crate::usage::Misuse;
 
 /// Files that a process opens besides its connections: libraries, pipes, logs, timers.
 const FILES_ASIDE: u64 = 64;

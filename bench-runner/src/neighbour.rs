@@ -7,26 +7,14 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow};
 use redis::{Client, Connection};
 use results::neighbour::NeighbourFacts;
-use serde::Serialize;
 use strategies::clock::Moment;
 use strategies::strategy::RedisAddress;
 use tokio::sync::oneshot;
 
 use crate::failure::Failure;
+pub use crate::plan::neighbour::{MOST, Neighbour};
 use crate::redis_connection::PATIENCE;
 use crate::signals::Signals;
-
-/// More often than this per second it would be a load of its own.
-pub const MOST: f64 = 1_000.0;
-
-/// How the lock's server is probed.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize)]
-pub struct Neighbour {
-    /// How often, per second.
-    pub rate: f64,
-    /// How long before the load of each trial, for comparison.
-    pub quiet: Duration,
-}
 
 /// What was probed: answers, and probes without one.
 #[derive(Debug, Clone, Default)]

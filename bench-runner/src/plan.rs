@@ -1,5 +1,7 @@
 //! The scenario validated and multiplied out: what will be run, without anything left to decide.
 
+pub(crate) mod neighbour;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -12,8 +14,8 @@ use strategies::lock::LeasePolicy;
 use strategies::strategy::{BackendKind, RedisAddress, ServerAddress};
 
 pub use crate::load::{Arrivals, Load};
-use crate::neighbour::Neighbour;
 pub use crate::own_redis::{ClusterBackend, Persistence, Promotion, ReplicatedBackend};
+use crate::plan::neighbour::Neighbour;
 
 /// Everything a run needs. Holds no `Option` that means "decide later" and no string to parse.
 #[derive(Debug, Clone, Serialize)]

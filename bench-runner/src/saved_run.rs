@@ -12,10 +12,10 @@ use results::run_file;
 use results::trial::TrialFacts;
 use serde_json::{Value, json};
 
+use crate::failure::Misuse;
 use crate::run_directory::{
     DEFAULT_OUT, JOURNAL_FILE, Journal, RUN_FILE, RunDirectory, lock, read_json,
 };
-use crate::usage::Misuse;
 
 /// A saved run.
 #[derive(Debug)]

@@ -31,7 +31,7 @@ use workloads::catalog::WORKLOADS;
 use workloads::guard::Guard;
 
 use crate::complaint::{Complaint, Place, Source};
-use crate::neighbour::Neighbour;
+use crate::plan::neighbour::Neighbour;
 use crate::plan::{Clients, Keep, Network};
 use crate::yaml::{self, Node, Pair};
 use addresses::Environment;

@@ -3,14 +3,10 @@
 use std::path::Path;
 
 use crate::complaint::{Complaint, Source};
+pub use crate::failure::Misuse;
 use crate::plan::Plan;
 use crate::scenario::Scenario;
 use crate::terminal;
-
-/// A wrong argument, with a remedy in its words.
-#[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-pub struct Misuse(pub String);
 
 /// The plan of the scenario in the file `path`; complaints go to standard error.
 ///

@@ -2,7 +2,7 @@
 
 use results::nearest::nearest;
 
-use crate::usage::Misuse;
+use crate::failure::Misuse;
 
 macro_rules! embed {
     ($($name:literal,)*) => {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::complaint::Complaint;
-use crate::neighbour::{MOST, Neighbour};
+use crate::plan::neighbour::{MOST, Neighbour};
 use crate::scenario::fields::Fields;
 use crate::scenario::values::{Bounds, duration, rate};
 use crate::yaml::Node;
