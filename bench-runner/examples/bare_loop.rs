@@ -12,8 +12,8 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use strategies::redis_link::{RedisLink, Transport};
-use strategies::redis_script::Script;
+use strategies::redis::client::link::{RedisLink, Transport};
+use strategies::redis::client::script::Script;
 use strategies::strategy::RedisAddress;
 use tokio::runtime::{Builder, LocalOptions};
 use tokio::task::JoinSet;

@@ -2,9 +2,9 @@
 
 use criterion::{Criterion, criterion_group, criterion_main};
 use nix::time::{ClockId, clock_gettime};
-use results::event::{Event, EventKind, OpId, StepOutcome};
+use results::history::event::{Event, EventKind, OpId, StepOutcome};
+use results::history::writer::HistoryWriter;
 use results::history::{Header, Origin};
-use results::history_writer::HistoryWriter;
 use std::hint::black_box;
 use std::path::Path;
 

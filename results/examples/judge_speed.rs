@@ -11,14 +11,14 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::time::Instant;
 
-use results::aftermath::Aftermath;
-use results::assemble::assemble;
+use results::analysis::assemble::assemble;
 use results::checkers::all_findings;
-use results::event::{Event, EventKind, OpId, StepOutcome};
+use results::history::aftermath::Aftermath;
+use results::history::event::{Event, EventKind, OpId, StepOutcome};
+use results::history::host::HostFacts;
+use results::history::trial::{AgentFacts, Check, Handoff, TrialFacts};
+use results::history::writer::HistoryWriter;
 use results::history::{Header, Origin};
-use results::history_writer::HistoryWriter;
-use results::host::HostFacts;
-use results::trial::{AgentFacts, Check, Handoff, TrialFacts};
 
 const FILES: u32 = 4;
 const WORKERS_PER_FILE: u32 = 4;

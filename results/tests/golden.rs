@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use results::aftermath::Aftermath;
-use results::assemble::assemble;
+use results::analysis::assemble::assemble;
 use results::checkers::all_findings;
-use results::host::HostFacts;
-use results::injection::Injection;
-use results::trial::{Check, TrialFacts};
-use results::verdict::{Verdict, ViolationKind};
+use results::history::aftermath::Aftermath;
+use results::history::host::HostFacts;
+use results::history::injection::Injection;
+use results::history::trial::{Check, TrialFacts};
+use results::history::verdict::{Verdict, ViolationKind};
 use serde::Deserialize;
 use serde_json::Value;
 

@@ -4,9 +4,9 @@ use std::fs::File;
 use std::path::Path;
 use std::process::Command;
 
-use results::event::Outcome;
-use results::hdr_log;
-use results::latency::{LatencyKind, LatencySet, Tag};
+use results::check::hdr_log;
+use results::history::event::Outcome;
+use results::metrics::latency::{LatencyKind, LatencySet, Tag};
 
 /// The tools as Maven Central has them.
 const TOOLS: &str = "org.hdrhistogram:HdrHistogram:2.2.2";

@@ -5,16 +5,18 @@ use std::fmt::Write;
 use std::path::Path;
 
 use proptest::prelude::*;
-use results::aftermath::Aftermath;
-use results::assemble::{assemble, events};
-use results::checker::History;
+use results::analysis::assemble::{assemble, events};
+use results::analysis::checker::History;
 use results::checkers::all_findings;
-use results::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome, flags};
-use results::history_writer::HistoryWriter;
-use results::hold::Hold;
-use results::operation::Operation;
-use results::trial::{Check, TrialFacts};
-use results::verdict::{Finding, Verdict};
+use results::history::aftermath::Aftermath;
+use results::history::event::{
+    Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome, flags,
+};
+use results::history::hold::Hold;
+use results::history::operation::Operation;
+use results::history::trial::{Check, TrialFacts};
+use results::history::verdict::{Finding, Verdict};
+use results::history::writer::HistoryWriter;
 
 use crate::facts;
 use crate::header::header;

@@ -1,13 +1,13 @@
 //! Locks that several may have at once: the judge against a search through all orders.
 
 use proptest::prelude::*;
-use results::checker::History;
+use results::analysis::checker::History;
 use results::checkers::all_findings;
-use results::event::{Nanos, OpId, Outcome, Released, StepOutcome, flags};
-use results::hold::Hold;
-use results::operation::Operation;
-use results::trial::Check;
-use results::verdict::{Finding, Verdict};
+use results::history::event::{Nanos, OpId, Outcome, Released, StepOutcome, flags};
+use results::history::hold::Hold;
+use results::history::operation::Operation;
+use results::history::trial::Check;
+use results::history::verdict::{Finding, Verdict};
 
 const MICRO: Nanos = 1_000;
 

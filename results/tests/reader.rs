@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use proptest::prelude::*;
-use results::event::{Event, EventKind, OpId, StepOutcome};
+use results::history::event::{Event, EventKind, OpId, StepOutcome};
+use results::history::reader::HistoryReader;
+use results::history::writer::HistoryWriter;
 use results::history::{BLOCK_BYTES, BLOCK_RECORDS, HEADER_BYTES, Header, HistoryError, Origin};
-use results::history_reader::HistoryReader;
-use results::history_writer::HistoryWriter;
 
 /// Set in the child process that writes a history for its parent: the path.
 const WRITE_TO: &str = "LOCKBENCH_TEST_WRITE_TO";

@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
-use results::aftermath::Aftermath;
-use results::assemble::{assemble, events};
+use results::analysis::assemble::{assemble, events};
+use results::history::aftermath::Aftermath;
+use results::history::trial::TrialFacts;
+use results::history::writer::HistoryWriter;
 use results::history::{Header, HistoryError};
-use results::history_writer::HistoryWriter;
-use results::trial::TrialFacts;
 
 use crate::facts;
 use crate::header::header;

@@ -1,11 +1,11 @@
 //! Operations that ask for several locks: one hold for each lock, and one operation that tells of them together.
 
-use results::aftermath::Aftermath;
-use results::assemble::assemble;
-use results::checker::History;
-use results::event::{Event, EventKind, OpId, Outcome, StepOutcome};
-use results::history_writer::HistoryWriter;
-use results::operation::Operation;
+use results::analysis::assemble::assemble;
+use results::analysis::checker::History;
+use results::history::aftermath::Aftermath;
+use results::history::event::{Event, EventKind, OpId, Outcome, StepOutcome};
+use results::history::operation::Operation;
+use results::history::writer::HistoryWriter;
 
 use crate::facts;
 use crate::header::header;

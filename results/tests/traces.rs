@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use results::aftermath::Aftermath;
-use results::assemble::assemble;
+use results::analysis::assemble::assemble;
 use results::checkers::all_findings;
-use results::injection::Injection;
-use results::swim_lanes;
-use results::testimony::lanes;
+use results::history::aftermath::Aftermath;
+use results::history::injection::Injection;
+use results::history::trial::Check;
+use results::history::verdict::Violation;
+use results::trace::swim_lanes;
+use results::trace::testimony::lanes;
+use results::trace::text as trace_text;
 use results::trace::{Subject, Trace};
-use results::trace_text;
-use results::trial::Check;
-use results::verdict::Violation;
 use serde::Deserialize;
 
 use crate::facts;

@@ -88,61 +88,23 @@
 pub mod calibration;
 pub mod catalog;
 pub mod clock;
+mod compat;
 pub mod connecting;
 pub mod cryptography;
 #[cfg(feature = "etcd")]
-pub mod etcd_connection;
-#[cfg(feature = "etcd")]
-pub mod etcd_errors;
-#[cfg(feature = "etcd")]
-mod etcd_options;
-#[cfg(feature = "etcd")]
-mod etcd_session;
-#[cfg(feature = "etcd")]
-mod etcd_watches;
+pub mod etcd;
 mod keyed_lock;
 pub mod lock;
-pub mod mutant;
 pub mod mutants;
 pub mod options;
 #[cfg(feature = "postgres")]
-pub mod postgres_connection;
-#[cfg(feature = "postgres")]
-mod postgres_session;
+pub mod postgres;
 pub mod probe;
-mod quorum;
-mod redis_answers;
-mod redis_cluster;
-mod redis_connection;
-mod redis_errors;
-mod redis_line;
-pub mod redis_link;
-pub mod redis_links;
-mod redis_login;
-mod redis_messages;
-mod redis_nodes;
-mod redis_notices;
-mod redis_polling;
-mod redis_registry;
-mod redis_route;
-pub mod redis_script;
-mod redis_server_link;
-pub mod redis_slot;
-mod redis_socket;
-mod redisson;
-mod redlock;
-mod redlock_options;
-mod redlock_recipe;
+pub mod redis;
 pub mod retry;
-pub mod roster;
 pub mod strategy;
 pub mod units;
-pub mod zookeeper_connection;
-mod zookeeper_errors;
-mod zookeeper_locks;
-mod zookeeper_node;
-mod zookeeper_options;
-mod zookeeper_queue;
-mod zookeeper_session;
-mod zookeeper_sessions;
-mod zookeeper_turn;
+pub mod zookeeper;
+
+#[doc(hidden)]
+pub use compat::*;

@@ -367,7 +367,7 @@ fn mutants_stand_apart_and_name_what_shows_them() {
         assert!(name.starts_with("mutant-") || name.starts_with("sketch-"), "{name}");
         assert!(names.insert(name), "{name} is used twice");
         assert!(strategies::catalog::find(name).is_none(), "{name} can be chosen by accident");
-        assert!(strategies::roster::find(name).is_some(), "{name}");
+        assert!(strategies::catalog::roster::find(name).is_some(), "{name}");
         assert!(!mutant.shows.is_empty() && (mutant.entry.build)(&Value::Null).is_ok(), "{name}");
     }
 }

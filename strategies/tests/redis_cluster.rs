@@ -2,8 +2,8 @@
 
 use redis::Cmd;
 use strategies::lock::Certainty;
-use strategies::redis_link::{RedisLink, Transport};
-use strategies::redis_script::Script;
+use strategies::redis::client::link::{RedisLink, Transport};
+use strategies::redis::client::script::Script;
 use strategies::strategy::RedisAddress;
 use test_servers::{ClusteredRedis, RedisServer};
 

@@ -7,7 +7,7 @@ use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use strategies::lock::{Certainty, LockError};
 use strategies::probe::Silent;
-use strategies::redis_link::{RedisLink, Transport};
+use strategies::redis::client::link::{RedisLink, Transport};
 use strategies::strategy::{Endpoints, RedisAddress};
 use test_servers::{RedisServer, free_port};
 

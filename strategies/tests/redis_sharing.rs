@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use redis::{Cmd, Value};
-use strategies::redis_link::{RedisLink, Transport};
+use strategies::redis::client::link::{RedisLink, Transport};
 use test_servers::RedisServer;
 use tokio::task::{LocalSet, yield_now};
 use tokio::time::timeout;

@@ -10,7 +10,7 @@ mod etcd_cluster;
 mod folder;
 mod jvm;
 // Servers of tests and those that lockbench starts find their ports in the same way.
-#[path = "../../bench-runner/src/port.rs"]
+#[path = "../../bench-runner/src/os/port.rs"]
 mod port;
 mod postgres_server;
 mod redis_server;

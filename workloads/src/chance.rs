@@ -1,6 +1,6 @@
 //! What a caller happens to want: bound to its operation, so that every strategy meets the same choices.
 
-use results::event::OpId;
+use results::history::event::OpId;
 
 /// A number that looks like chance, the same for the same operation.
 ///

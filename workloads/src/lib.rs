@@ -25,20 +25,18 @@
 
 pub mod caller;
 pub mod catalog;
-mod certainty;
 mod chance;
-pub mod guard;
+mod compat;
 pub mod keys;
-mod ledger;
-pub mod listener;
 pub mod op;
 pub mod perform;
 mod range;
-pub mod recorder;
 pub mod register;
 pub mod session;
 pub mod stop;
 pub mod surroundings;
 pub mod timer;
-pub mod trap;
 pub mod workload;
+
+#[doc(hidden)]
+pub use compat::*;

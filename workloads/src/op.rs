@@ -1,6 +1,6 @@
 //! One operation that is due.
 
-use results::event::{Nanos, OpId};
+use results::history::event::{Nanos, OpId};
 
 /// Which of the tries of one caller an operation is.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

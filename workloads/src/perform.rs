@@ -4,12 +4,12 @@ use std::future::poll_fn;
 use std::rc::Rc;
 use std::task::Poll;
 
-use results::event::{Event, EventKind, Outcome, StepOutcome, flags};
+use results::history::event::{Event, EventKind, Outcome, StepOutcome, flags};
 use strategies::clock::Moment;
 
 use crate::op::{Attempt, Op};
-use crate::recorder::Recorder;
 use crate::session::Session;
+use crate::session::recorder::Recorder;
 use crate::stop::Stop;
 use crate::workload::Workload;
 

@@ -7,9 +7,9 @@ use strategies::lock::LeasePolicy;
 use strategies::probe::Probe;
 
 use crate::caller::Caller;
-use crate::guard::Guard;
-use crate::recorder::Recorder;
 use crate::register::Register;
+use crate::register::guard::Guard;
+use crate::session::recorder::Recorder;
 use crate::timer::Timer;
 
 /// How all callers of an instance ask for the lock and how careful they are.

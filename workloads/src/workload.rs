@@ -4,16 +4,16 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use results::aftermath::Aftermath;
-use results::event::Outcome;
-use results::trial::Check;
+use results::history::aftermath::Aftermath;
+use results::history::event::Outcome;
+use results::history::trial::Check;
 use serde_json::Value;
 use strategies::strategy::OptionError;
 
-use crate::guard::Guard;
 pub use crate::op::Op;
 use crate::register::RegisterError;
 pub use crate::register::RegisterSetup;
+use crate::register::guard::Guard;
 use crate::session::Session;
 
 /// How arrivals choose their lock key.

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use results::event::{EventKind, Outcome};
-use results::verdict::Verdict;
+use results::history::event::{EventKind, Outcome};
+use results::history::verdict::Verdict;
 use serde_json::{Value, json};
 use test_servers::RedisServer;
-use workloads::guard::Guard;
+use workloads::register::guard::Guard;
 
 use crate::support::verdict::{aftermath, findings};
 use crate::support::{Outcomes, Trial, left_after_clearing, run};
@@ -25,7 +25,7 @@ fn verdict(outcomes: &Outcomes) -> Verdict {
     findings(outcomes)[0].verdict
 }
 
-fn rebuilds(outcomes: &Outcomes) -> Vec<results::books::Rebuild> {
+fn rebuilds(outcomes: &Outcomes) -> Vec<results::history::books::Rebuild> {
     aftermath(outcomes).cache.unwrap().into_iter().flat_map(|entry| entry.rebuilds).collect()
 }
 

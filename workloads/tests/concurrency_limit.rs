@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use results::event::Outcome;
-use results::verdict::Verdict;
+use results::history::event::Outcome;
+use results::history::verdict::Verdict;
 use serde_json::json;
 use test_servers::RedisServer;
-use workloads::guard::Guard;
+use workloads::register::guard::Guard;
 
 use crate::support::verdict::{findings, findings_of};
 use crate::support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
@@ -17,7 +17,8 @@ fn trial(strategy: &str) -> Trial<'_> {
     Trial { strategy, workload: "concurrency-limit", options, ..Trial::default() }
 }
 
-const PERMITS: results::trial::Check = results::trial::Check::PermitOverIssue { limit: 3 };
+const PERMITS: results::history::trial::Check =
+    results::history::trial::Check::PermitOverIssue { limit: 3 };
 
 #[test]
 fn without_a_lock_more_come_than_the_resource_stands() {

@@ -3,13 +3,13 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use results::event::{Event, EventKind, OpId, Outcome, StepOutcome, flags};
-use results::verdict::Verdict;
+use results::history::event::{Event, EventKind, OpId, Outcome, StepOutcome, flags};
+use results::history::verdict::Verdict;
 use serde_json::{Value, json};
 use strategies::strategy::RedisAddress;
 use test_servers::RedisServer;
 use workloads::catalog::WORKLOADS;
-use workloads::guard::Guard;
+use workloads::register::guard::Guard;
 use workloads::register::{Fence, Register, RegisterSetup, Step};
 
 use crate::support::verdict::findings;

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use results::event::Outcome;
-use results::verdict::Verdict;
+use results::history::event::Outcome;
+use results::history::verdict::Verdict;
 use serde_json::json;
 use test_servers::RedisServer;
-use workloads::guard::Guard;
+use workloads::register::guard::Guard;
 
 use crate::support::verdict::{aftermath, findings};
 use crate::support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};

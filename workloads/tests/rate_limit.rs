@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use results::event::{EventKind, Outcome, StepOutcome};
-use results::verdict::Verdict;
+use results::history::event::{EventKind, Outcome, StepOutcome};
+use results::history::verdict::Verdict;
 use serde_json::{Value, json};
 use test_servers::RedisServer;
 use workloads::caller::Caller;
-use workloads::guard::Guard;
+use workloads::register::guard::Guard;
 
 use crate::support::verdict::{aftermath, findings, history};
 use crate::support::{Outcomes, Trial, left_after_clearing, run};
@@ -74,14 +74,14 @@ fn nobody_is_refused_under_a_lock_although_there_was_room() {
         let redis = RedisServer::start(&[]);
         let outcomes = run(&redis, &trial("control-in-process", exposed(algorithm)));
         let facts = facts();
-        let figures = results::figures::Figures::new(&facts).unwrap();
+        let figures = results::check::figures::Figures::new(&facts).unwrap();
         let admission = figures.finish(&history(&outcomes)).0.admission.unwrap();
         assert_eq!(admission.wrongly_refused, Some(0), "{algorithm}: {admission:?}");
         assert!(admission.refused > 0 && admission.admitted > 0, "{algorithm}: {admission:?}");
     }
 }
 
-fn facts() -> results::trial::TrialFacts {
+fn facts() -> results::history::trial::TrialFacts {
     serde_json::from_value(json!({
         "format": 1, "run": "r", "cell": "c", "trial": 1, "window_start": 0, "window_end": 1_000_000_000_u64,
         "workers": 8, "keys": 1, "open_load": false, "scheduled": null, "slo_response_ns": null, "checks": [],

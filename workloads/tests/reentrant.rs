@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use results::event::{Event, EventKind, Outcome, StepOutcome, flags};
-use results::trial::Check;
-use results::verdict::Verdict;
+use results::history::event::{Event, EventKind, Outcome, StepOutcome, flags};
+use results::history::trial::Check;
+use results::history::verdict::Verdict;
 use serde_json::json;
 use test_servers::RedisServer;
 

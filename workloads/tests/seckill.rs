@@ -3,12 +3,12 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use results::books::Pool;
-use results::event::{EventKind, OpId, Outcome, StepOutcome};
+use results::history::books::Pool;
+use results::history::event::{EventKind, OpId, Outcome, StepOutcome};
 use serde_json::json;
 use test_servers::RedisServer;
 use workloads::caller::Caller;
-use workloads::guard::Guard;
+use workloads::register::guard::Guard;
 
 use crate::support::{Outcomes, Trial, assert_conserved, left_after_clearing, run};
 

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use results::books::Series;
-use results::event::Outcome;
-use results::verdict::Verdict;
+use results::history::books::Series;
+use results::history::event::Outcome;
+use results::history::verdict::Verdict;
 use serde_json::json;
 use test_servers::RedisServer;
-use workloads::guard::Guard;
+use workloads::register::guard::Guard;
 
 use crate::support::verdict::{aftermath, findings, history};
 use crate::support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};

@@ -3,11 +3,11 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use results::event::{EventKind, OpId, Outcome, StepOutcome};
-use results::verdict::Verdict;
+use results::history::event::{EventKind, OpId, Outcome, StepOutcome};
+use results::history::verdict::Verdict;
 use serde_json::json;
 use test_servers::RedisServer;
-use workloads::guard::Guard;
+use workloads::register::guard::Guard;
 
 use crate::support::verdict::{aftermath, findings, history};
 use crate::support::{Outcomes, Trial, assert_cleared, assert_conserved, left_after_clearing, run};
@@ -51,7 +51,7 @@ fn assert_two_holds_each(outcomes: &Outcomes) {
     for hold in &history.holds {
         keys.entry(hold.op).or_default().push(hold.key);
     }
-    let granted = |event: &&results::event::Event| {
+    let granted = |event: &&results::history::event::Event| {
         event.kind == EventKind::Finish && event.arg == Outcome::Granted as u64
     };
     for event in outcomes.events.iter().filter(granted) {
@@ -102,7 +102,7 @@ fn a_cancelled_transfer_gives_both_locks_back() {
     assert_conserved(&outcomes);
     assert_eq!(outcomes.of(Outcome::Cancelled), 2);
     let of = |kind| {
-        let ok = move |event: &&results::event::Event| {
+        let ok = move |event: &&results::history::event::Event| {
             event.kind == kind && event.outcome == StepOutcome::Ok
         };
         outcomes.events.iter().filter(ok).map(|event| event.key).collect::<Vec<_>>()

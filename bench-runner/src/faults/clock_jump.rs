@@ -5,9 +5,9 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use async_trait::async_trait;
 
-use crate::fault::{Entry, Fault, FaultOption, Hit, NODES, Scene, Takes, Target, WHICH};
+use crate::faults::fault::{Entry, Fault, FaultOption, Hit, NODES, Scene, Takes, Target, WHICH};
+use crate::os::wall_clock::Way;
 use crate::plan;
-use crate::wall_clock::Way;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "clock-jump",

@@ -1,7 +1,7 @@
 //! Wall clocks that faults of a scenario set: then all its cells run with clocks of their own, so that they can be set beside
 //! each other.
 
-use crate::fault::Target;
+use crate::faults::fault::Target;
 use crate::plan::Plan;
 use crate::scenario::Scenario;
 

@@ -1,8 +1,8 @@
 //! Finds values of an axis that are the same as an earlier one in everything.
 
-use crate::complaint::{Complaint, Place};
-use crate::planning::pairs::Pair;
+use crate::planning::matrix::pairs::Pair;
 use crate::scenario::Scenario;
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
 
 /// Complaints about values that would make the same cells twice.
 pub fn duplicates(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Vec<Complaint> {

@@ -3,14 +3,14 @@
 use serde_json::{Map, Value, json};
 
 use crate::plan::{Backends, Cell, Keep, Plan};
-use crate::planning::cells::{clients_value, faults_value, lock_value};
 use crate::planning::links::network_value;
 use crate::planning::loads::load_value;
-use crate::planning::pairs::Pair;
-use crate::scenario::values::Length;
-use crate::scenario::values::show;
+use crate::planning::matrix::cells::{clients_value, faults_value, lock_value};
+use crate::planning::matrix::pairs::Pair;
+use crate::scenario::syntax::values::Length;
+use crate::scenario::syntax::values::show;
+use crate::scenario::syntax::yaml::{Node, Shape};
 use crate::scenario::{DEFAULT_LEASE, DEFAULT_PATIENCE, Scenario};
-use crate::yaml::{Node, Shape};
 
 /// The effective scenario of `plan`, whose own `effective` is not looked at.
 pub fn effective(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) -> Value {

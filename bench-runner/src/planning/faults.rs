@@ -2,26 +2,26 @@
 
 use std::time::Duration;
 
-use results::quantity::quantity;
+use results::text::quantity::quantity;
 use strategies::strategy::BackendKind;
 
-use crate::complaint::{Complaint, Place};
-use crate::fault::{NODES, Target, nodes_meant};
+use crate::backends::catalog::SERVICES;
+use crate::backends::redis::replicated_setup;
+use crate::backends::service::Entry;
+use crate::faults::fault::{NODES, Target, nodes_meant};
+use crate::faults::network::link_fault::{AGENTS, LINK, ONE, REGISTER};
+use crate::faults::redis::replication_links::{RESET, SILENT};
 use crate::faults::{CLIENT, OF};
-use crate::link_fault::{AGENTS, LINK, ONE, REGISTER};
 use crate::plan::{Fault, RedisBackend, ReplicatedBackend, ServiceBackend, Setting, server_name};
-use crate::planning::pairs::Pair;
-use crate::replicated_setup;
-use crate::replication_links::{RESET, SILENT};
+use crate::planning::matrix::pairs::Pair;
 use crate::scenario::Scenario;
+use crate::scenario::backends::redis::{self as redis_backends, MANAGED};
+use crate::scenario::backends::replicated;
+use crate::scenario::backends::services::wanted_or_managed;
 use crate::scenario::faults::{FaultAt, Lasting, WantedFault, WantedSetting};
-use crate::scenario::fields::Placed;
-use crate::scenario::redis_backends::{self, MANAGED};
-use crate::scenario::replicated_backends;
-use crate::scenario::services::wanted_or_managed;
-use crate::scenario::values::{Length, show};
-use crate::service::Entry;
-use crate::services::SERVICES;
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::fields::Placed;
+use crate::scenario::syntax::values::{Length, show};
 
 /// The faults of the cells of `pair`, their multiples resolved, with their places in the axis. What cannot be injected
 /// is complained about.
@@ -348,6 +348,6 @@ fn no_target(
 fn has_sentinels(scenario: &Scenario) -> bool {
     let asked = scenario.backends.redis_replicated.as_ref();
     let ReplicatedBackend::Managed { sentinels, .. } =
-        asked.map_or(replicated_backends::MANAGED, |asked| asked.value);
+        asked.map_or(replicated::MANAGED, |asked| asked.value);
     sentinels > 0
 }

@@ -1,9 +1,9 @@
 //! Whether every value of an axis fits some cell: one that fits none is a mistake of its author.
 
-use results::rule::Field;
+use results::gate::rule::Field;
 
-use crate::complaint::{Complaint, Place};
 use crate::scenario::Scenario;
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
 
 /// One value of an axis.
 struct Value {

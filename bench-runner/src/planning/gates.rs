@@ -2,9 +2,9 @@
 
 use results::gate::{Gate, GateError};
 
-use crate::complaint::{Complaint, Place};
 use crate::plan::Plan;
-use crate::scenario::fields::Placed;
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::fields::Placed;
 use crate::scenario::{DEFAULT_GATE, Scenario};
 
 /// The rules as they were written; the usual one if nothing was.

@@ -7,12 +7,12 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use strategies::strategy::BackendKind;
 
-use crate::complaint::Complaint;
-use crate::fault::Target;
+use crate::faults::fault::Target;
 use crate::plan::{Cell, Network, Plan, RedisBackend};
-use crate::planning::expansion::Matrix;
+use crate::planning::matrix::expansion::Matrix;
 use crate::scenario::Scenario;
-use crate::scenario::values::show;
+use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::values::show;
 
 /// The kinds of servers that proxies stand before, and those that need none.
 const PROXIED: [BackendKind; 4] =
@@ -107,7 +107,7 @@ pub fn too_far(plan: &Plan) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     for cell in &plan.cells {
         let name = &cell.strategy.name;
-        let built = strategies::roster::find(name)
+        let built = strategies::catalog::roster::find(name)
             .and_then(|entry| (entry.build)(&cell.strategy.options).ok());
         let patience = built.and_then(|strategy| strategy.node_patience());
         if let Some((patience, network)) = patience.zip(cell.network)

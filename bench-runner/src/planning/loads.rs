@@ -2,12 +2,12 @@
 
 use serde_json::{Value, json};
 
-use crate::complaint::Complaint;
-use crate::load::Load;
-use crate::planning::pairs::Pair;
+use crate::plan::load::Load;
+use crate::planning::matrix::pairs::Pair;
 use crate::scenario::Scenario;
 use crate::scenario::loads::{LoadAt, WantedLoad};
-use crate::scenario::values::show;
+use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::values::show;
 
 /// The load of a cell, its multiples resolved.
 pub fn resolve(load: &LoadAt, pair: &Pair, complaints: &mut Vec<Complaint>) -> Option<Load> {

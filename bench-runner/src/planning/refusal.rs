@@ -1,13 +1,13 @@
 //! Why an entry refuses an option: serde's words in those of people, at their place, with the name that was meant.
 
-use results::nearest::nearest;
+use results::text::nearest::nearest;
 use strategies::strategy::OptionError;
 
-use crate::complaint::{Complaint, Place};
 use crate::scenario::asked::Overrides;
 use crate::scenario::axes::Wanted;
-use crate::scenario::homes;
+use crate::scenario::backends::homes;
 use crate::scenario::options::{find, find_key};
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
 
 /// A word that was written, and those that could have been.
 struct Misnomer<'e> {

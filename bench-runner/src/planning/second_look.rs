@@ -3,9 +3,9 @@
 
 use std::collections::HashSet;
 
-use results::cell::CellHead;
 use results::gate::Gate;
-use results::versus::Base;
+use results::gate::versus::Base;
+use results::run::cell::CellHead;
 
 use crate::plan::{Cell, Plan};
 

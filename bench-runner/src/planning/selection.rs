@@ -1,9 +1,9 @@
 //! A part of a plan: the cells that somebody asked for, and the rules that can speak about them.
 
-use results::cell::CellHead;
 use results::gate::Gate;
-use results::left_out::LeftOut;
-use results::versus::Base;
+use results::gate::versus::Base;
+use results::run::cell::CellHead;
+use results::run::left_out::LeftOut;
 
 use crate::plan::{Cell, Plan};
 

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use results::rule::Field;
-use results::trial::{Check, Handoff};
-use results::verdict::{Promise, ViolationKind};
+use results::gate::rule::Field;
+use results::history::trial::{Check, Handoff};
+use results::history::verdict::{Promise, ViolationKind};
 use strategies::lock::Mode;
 use strategies::strategy::{BackendKind, Claims, Entry, Role, Strategy};
 use workloads::caller::Caller;
-use workloads::guard::Guard;
+use workloads::register::guard::Guard;
 use workloads::workload::{Demand, Workload};
 
 use crate::plan::{Cell, Clients, Lock};
@@ -79,7 +79,9 @@ pub fn modeless(strategy: &dyn Strategy, workload: &dyn Workload) -> Option<Misf
 ///
 /// Empty for names that no catalogue has, which a plan never holds.
 pub fn checks(cell: &Cell) -> Vec<Check> {
-    let Some(entry) = strategies::roster::find(&cell.strategy.name) else { return Vec::new() };
+    let Some(entry) = strategies::catalog::roster::find(&cell.strategy.name) else {
+        return Vec::new();
+    };
     let Some(workload) = workloads::catalog::find(&cell.workload.name) else { return Vec::new() };
     let Ok(workload) = (workload.build)(&cell.workload.options) else { return Vec::new() };
     let (exclusion, permits) = match workload.demand() {
@@ -166,7 +168,9 @@ pub fn scarce_connections(strategy: &dyn Strategy, clients: Clients) -> Option<u
 
 /// The kinds that count as violations of `cell`: what it is checked for, less what the guard excuses and what nobody claims.
 pub fn counted(cell: &Cell) -> Vec<ViolationKind> {
-    let Some(entry) = strategies::roster::find(&cell.strategy.name) else { return Vec::new() };
+    let Some(entry) = strategies::catalog::roster::find(&cell.strategy.name) else {
+        return Vec::new();
+    };
     let guarded = cell.guard != Guard::None.name();
     let best_effort =
         (entry.build)(&cell.strategy.options).is_ok_and(|it| it.queue_positions_expire());
@@ -226,7 +230,7 @@ pub const fn kind(check: &Check) -> ViolationKind {
 
 #[cfg(test)]
 mod tests {
-    use results::verdict::ViolationKind;
+    use results::history::verdict::ViolationKind;
 
     use crate::plan::Plan;
     use crate::scenario::Scenario;

@@ -2,11 +2,11 @@ use std::collections::HashSet;
 
 use nix::time::{ClockId, clock_gettime};
 use proptest::prelude::*;
-use results::verdict::ViolationKind;
+use results::history::verdict::ViolationKind;
 
 use super::*;
-use crate::fault::Target;
 use crate::faults::FAULTS;
+use crate::faults::fault::Target;
 use crate::scenario::DEFAULT_GATE;
 
 fn plan(text: &str) -> Result<Plan, String> {
@@ -339,7 +339,7 @@ fn points_that_make_no_sense_are_kept_with_their_reason() {
 
 #[test]
 fn with_a_guard_the_damage_decides() {
-    use results::verdict::ViolationKind::{LostUpdate, MutualExclusion, Oversell};
+    use results::history::verdict::ViolationKind::{LostUpdate, MutualExclusion, Oversell};
     let plan =
         plan("name: x\nstrategies: [redis-lua]\nworkloads: [seckill]\nguards: [none, cas]\n")
             .expect("it is a scenario");

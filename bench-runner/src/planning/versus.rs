@@ -2,12 +2,12 @@
 
 use results::comparison::trials_needed;
 use results::gate::Gate;
-use results::quantity::quantity;
-use results::versus::Base;
+use results::gate::versus::Base;
+use results::text::quantity::quantity;
 
-use crate::complaint::{Complaint, Place};
 use crate::plan::Plan;
 use crate::scenario::Scenario;
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
 
 /// The fewest trials of a run that is set against a base.
 const TRIALS_MIN: u32 = 5;

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use crate::complaint::Complaint;
-use crate::scenario::fields::{Fields, Placed};
-use crate::scenario::values::{Bounds, Length, flag, length};
-use crate::yaml::{Node, Pair, Shape};
+use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::fields::{Fields, Placed};
+use crate::scenario::syntax::values::{Bounds, Length, flag, length};
+use crate::scenario::syntax::yaml::{Node, Pair, Shape};
 
 /// Length and kind of lease.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -57,8 +57,10 @@ pub fn read_lock(node: &Node, complaints: &mut Vec<Complaint>) -> Overrides {
 
 /// The keys of the lock in the block of a strategy or workload.
 pub fn read_overrides(pairs: &[Pair], complaints: &mut Vec<Complaint>) -> Overrides {
-    let node =
-        Node { shape: Shape::Map(pairs.to_vec()), place: crate::complaint::Place::default() };
+    let node = Node {
+        shape: Shape::Map(pairs.to_vec()),
+        place: crate::scenario::syntax::diagnostic::Place::default(),
+    };
     Fields::open(&node, "lock", complaints)
         .map(|mut fields| take(&mut fields, complaints))
         .unwrap_or_default()

@@ -3,14 +3,14 @@
 use strategies::catalog::OPTIONAL;
 use strategies::strategy::BackendKind;
 use workloads::caller::Caller;
-use workloads::guard::Guard;
+use workloads::register::guard::Guard;
 
-use crate::complaint::{Complaint, Place};
 use crate::scenario::asked::{Overrides, read_overrides};
-use crate::scenario::fields::{Placed, left_out};
-use crate::scenario::homes::{self, read_home};
-use crate::scenario::values::scalar;
-use crate::yaml::{Node, Pair, Shape};
+use crate::scenario::backends::homes::{self, read_home};
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::fields::{Placed, left_out};
+use crate::scenario::syntax::values::scalar;
+use crate::scenario::syntax::yaml::{Node, Pair, Shape};
 
 /// An entry of a catalogue that the scenario wants, with its options.
 #[derive(Debug, Clone, PartialEq)]

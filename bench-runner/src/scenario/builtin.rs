@@ -1,6 +1,6 @@
 //! The files of `scenarios/`, embedded so that an installed binary needs no checkout.
 
-use results::nearest::nearest;
+use results::text::nearest::nearest;
 
 use crate::failure::Misuse;
 

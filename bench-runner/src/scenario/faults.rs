@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use strategies::probe::Point;
 
-use crate::complaint::{Complaint, Place};
-pub use crate::fault::REST;
-use crate::fault::{Entry, FaultOption, Takes};
+pub use crate::faults::fault::REST;
+use crate::faults::fault::{Entry, FaultOption, Takes};
 use crate::faults::{self, FAULTS};
 use crate::scenario::axes::{Item, item, items, unknown};
-use crate::scenario::fields::Fields;
-use crate::scenario::values::{Bounds, Length, choice, length, parse_length, scalar};
-use crate::yaml::{Node, Shape};
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::fields::Fields;
+use crate::scenario::syntax::values::{Bounds, Length, choice, length, parse_length, scalar};
+use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// The name of the point of the axis at which nothing is broken.
 pub const NONE: &str = "none";

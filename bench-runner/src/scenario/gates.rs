@@ -2,10 +2,10 @@
 
 use results::comparison::FIGURES;
 
-use crate::complaint::{Complaint, Place};
-use crate::scenario::fields::{Fields, Placed};
-use crate::scenario::values::scalar;
-use crate::yaml::{Node, Shape};
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::fields::{Fields, Placed};
+use crate::scenario::syntax::values::scalar;
+use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// The rules in the list `node`. A block becomes one rule for violations and one for each of its figures.
 pub fn read_gates(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Placed<String>> {

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use crate::complaint::{Complaint, Place};
-use crate::load::{Arrivals, Load, Spread};
+use crate::plan::load::{Arrivals, Load, Spread};
 use crate::scenario::axes::{Item, items, unknown};
-use crate::scenario::fields::Fields;
-use crate::scenario::values::{Bounds, Length, choice, duration, factor, length, rate};
-use crate::yaml::{Node, Shape};
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::fields::Fields;
+use crate::scenario::syntax::values::{Bounds, Length, choice, duration, factor, length, rate};
+use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// When operations are due, as the scenario says it.
 #[derive(Debug, Clone, PartialEq)]
@@ -169,7 +169,7 @@ fn peak(
         (Some(peak), None) => rate("peak", peak, complaints),
         (None, Some(times)) => {
             let peak = factor("times", times, complaints)? * base?;
-            if peak > crate::scenario::values::MOST_PER_SECOND {
+            if peak > crate::scenario::syntax::values::MOST_PER_SECOND {
                 complaints.push(
                     Complaint::at(times.place, format!("the peak is {peak}/s"))
                         .remedy("it must be at most 10000000/s"),

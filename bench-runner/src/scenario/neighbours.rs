@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use crate::complaint::Complaint;
 use crate::plan::neighbour::{MOST, Neighbour};
-use crate::scenario::fields::Fields;
-use crate::scenario::values::{Bounds, duration, rate};
-use crate::yaml::Node;
+use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::fields::Fields;
+use crate::scenario::syntax::values::{Bounds, duration, rate};
+use crate::scenario::syntax::yaml::Node;
 
 /// Shorter than this there is nothing to see.
 const SHORTEST: Duration = Duration::from_millis(100);

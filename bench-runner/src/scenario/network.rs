@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use crate::complaint::Complaint;
 use crate::plan::Network;
-use crate::scenario::fields::Fields;
-use crate::scenario::values::{Bounds, duration, show};
-use crate::yaml::Node;
+use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::fields::Fields;
+use crate::scenario::syntax::values::{Bounds, duration, show};
+use crate::scenario::syntax::yaml::Node;
 
 /// Below this the cost of the proxy itself would be most of it; above it connecting alone takes seconds.
 const RTT: Bounds = Bounds { min: Duration::from_micros(100), max: Duration::from_millis(250) };

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use serde_json::{Map, Value};
 
-use crate::complaint::{Complaint, Place};
-use crate::scenario::values::{Length, parse_length, show};
-use crate::yaml::{Node, Scalar, Shape};
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::values::{Length, parse_length, show};
+use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
 
 /// What multiples in an option block are multiples of; `None` where that is not known.
 #[derive(Debug, Clone, Copy, Default)]

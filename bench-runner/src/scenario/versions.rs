@@ -3,9 +3,9 @@
 //! What stands there is put into the tree of the file, which is then read like any other. Every value keeps its own
 //! place, so a complaint about it points to where it was written.
 
-use crate::complaint::{Complaint, Place};
-use crate::scenario::values::{alike, scalar};
-use crate::yaml::{Node, Pair, Scalar, Shape};
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::values::{alike, scalar};
+use crate::scenario::syntax::yaml::{Node, Pair, Scalar, Shape};
 
 /// What may differ between versions; everything else holds for the whole run.
 const FREE: [&str; 9] = [
@@ -149,7 +149,7 @@ fn bad_name(pair: &Pair) -> Option<Complaint> {
 
 /// The complaint that `key` holds for the whole run, if it does. Keys that do not exist are found by who reads them.
 fn fixed(key: &str, place: Place) -> Option<Complaint> {
-    let known = crate::reference::keys().any(|known| known.path == key);
+    let known = crate::scenario::syntax::reference::keys().any(|known| known.path == key);
     (known && !FREE.contains(&key)).then(|| {
         let why = "cells that were not measured alike cannot be set beside each other";
         Complaint::at(place, format!("`{key}` holds for the whole run: {why}"))

@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use results::judgement::Judgement;
-use results::quantity::quantity;
-use results::verdict::{Finding, Verdict, ViolationKind};
+use results::check::judgement::Judgement;
+use results::history::verdict::{Finding, Verdict, ViolationKind};
+use results::text::quantity::quantity;
 use serde_json::{Value, json};
 use workloads::caller::Caller;
-use workloads::guard::Guard;
+use workloads::register::guard::Guard;
 
-use crate::load::{Load, Spread};
+use crate::plan::load::{Load, Spread};
 use crate::plan::{Cell, Chosen, Clients, Fault, Lock};
-use crate::planning::cells::{Point, cell};
+use crate::planning::matrix::cells::{Point, cell};
 
 /// What must come out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

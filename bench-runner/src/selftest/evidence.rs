@@ -4,15 +4,15 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use results::aftermath::Aftermath;
-use results::event::Event;
+use results::check::judgement::{self, AFTERMATH_FILE, JudgeError, Judgement, TRIAL_FILE};
 use results::history::Header;
-use results::history_reader::HistoryReader;
-use results::history_writer::HistoryWriter;
-use results::judgement::{self, AFTERMATH_FILE, JudgeError, Judgement, TRIAL_FILE};
-use results::trial::TrialFacts;
+use results::history::aftermath::Aftermath;
+use results::history::event::Event;
+use results::history::reader::HistoryReader;
+use results::history::trial::TrialFacts;
+use results::history::writer::HistoryWriter;
 
-use crate::run_directory::{read_json, write_json};
+use crate::store::run_directory::{read_json, write_json};
 
 /// Everything that is judged about a trial, in memory.
 #[derive(Debug, Clone)]

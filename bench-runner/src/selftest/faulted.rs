@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use results::verdict::ViolationKind;
+use results::history::verdict::ViolationKind;
 use serde_json::{Value, json};
 use strategies::probe::Point;
 use strategies::strategy::BackendKind;
-use workloads::guard::Guard;
+use workloads::register::guard::Guard;
 
 use crate::plan::{Chosen, Fault, server_name};
 use crate::selftest::case::{Answer, LockCase, Shape};

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use results::event::{Event, EventKind, Outcome, StepOutcome};
-use results::judgement::{self, Judgement, RESULT_FILE};
-use results::verdict::{Verdict, ViolationKind};
+use results::check::judgement::{self, Judgement, RESULT_FILE};
+use results::history::event::{Event, EventKind, Outcome, StepOutcome};
+use results::history::verdict::{Verdict, ViolationKind};
 use serde_json::Value;
 
-use crate::run_directory::{read_json, write_json};
 use crate::selftest::evidence::Evidence;
+use crate::store::run_directory::{read_json, write_json};
 
 /// Which recording a lie is told about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

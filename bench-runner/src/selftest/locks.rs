@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use results::verdict::ViolationKind;
+use results::history::verdict::ViolationKind;
 use serde_json::{Value, json};
 use strategies::mutants::MUTANTS;
-use workloads::guard::Guard;
+use workloads::register::guard::Guard;
 
 use crate::plan::Chosen;
 use crate::selftest::case::{Answer, LockCase, Shape, Trouble};
@@ -217,7 +217,7 @@ pub fn plain(strategy: &'static str, shape: Shape, answer: Answer) -> LockCase {
 
 /// Locks that poll do so often, so that nobody sleeps through a trial; those that are told have no such option.
 fn options_of(strategy: &str) -> Value {
-    let entry = strategies::roster::find(strategy);
+    let entry = strategies::catalog::roster::find(strategy);
     let polls = entry.is_some_and(|entry| {
         let commands = (entry.commands)(&Value::Null);
         !commands.is_empty() && !commands.contains(&"SUBSCRIBE")

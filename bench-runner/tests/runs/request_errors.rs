@@ -40,8 +40,8 @@ fn rejected_releases_count_as_errors_and_show_the_reason() {
     eventually("the load runs", || server.calls_of("hincrby") > 10);
     server.ask::<()>(&["ACL", "SETUSER", "default", "resetkeys", "~lockbench*"]);
     assert_eq!(running.ends().code, Some(1));
-    let run = results::run_file::load(&bench.latest().join("run.json")).unwrap();
-    assert!(results::metric::Metric::ErrorShare.measure(&run.cells[0]) > Some(0.1));
+    let run = results::run::file::load(&bench.latest().join("run.json")).unwrap();
+    assert!(results::run::metric::Metric::ErrorShare.measure(&run.cells[0]) > Some(0.1));
     for format in ["text", "markdown", "csv", "json"] {
         assert_reported(&bench, format, "NOPERM");
     }

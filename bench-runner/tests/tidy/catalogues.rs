@@ -82,7 +82,7 @@ fn defining(folder: &str) -> Vec<String> {
     let stem = |path: &str| {
         let inner = path.strip_prefix(folder)?.strip_prefix('/')?;
         let stem = inner.strip_suffix("/mod.rs").or_else(|| inner.strip_suffix(".rs"))?;
-        (!stem.contains('/') && stem != "mod").then(|| stem.to_owned())
+        stem.rsplit('/').next().filter(|name| *name != "mod").map(str::to_owned)
     };
     let defines = |text: &str| text.contains("static ENTRY:") || text.contains("const ENTRY:");
     files().iter().filter(|f| defines(&f.text)).filter_map(|f| stem(&f.path)).collect()

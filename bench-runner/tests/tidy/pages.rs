@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use bench_runner::exit::Exit;
-use results::verdict::ViolationKind;
+use results::history::verdict::ViolationKind;
 
 use super::tree::{expect_none, files, read, root};
 

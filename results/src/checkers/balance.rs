@@ -2,13 +2,13 @@
 
 use std::collections::HashSet;
 
-use crate::books::Account;
-use crate::checker::{Checker, History};
-use crate::event::OpId;
-use crate::evidence;
-use crate::tally::{Named, Tally};
-use crate::transfers::{Overwritten, Review};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::evidence;
+use crate::analysis::tally::{Named, Tally};
+use crate::history::books::Account;
+use crate::history::event::OpId;
+use crate::history::verdict::{Finding, ViolationKind};
+use crate::workload::transfers::{Overwritten, Review};
 
 /// Follows the balances of each account, each of which must follow from the one before, and puts the halves of each
 /// transfer together.

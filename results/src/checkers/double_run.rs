@@ -1,10 +1,10 @@
 //! A15: a job ran more than once for one tick.
 
-use crate::checker::{Checker, History};
-use crate::evidence;
-use crate::runs::Review;
-use crate::tally::{Named, Tally};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::evidence;
+use crate::analysis::tally::{Named, Tally};
+use crate::history::verdict::{Finding, ViolationKind};
+use crate::workload::jobs::Review;
 
 /// Counts the runs of each job and tick that took effect, beyond the first.
 ///

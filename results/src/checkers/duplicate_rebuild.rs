@@ -1,11 +1,11 @@
 //! A9: rebuilt more than once.
 
-use crate::books::{CacheEntry, Rebuild};
-use crate::checker::{Checker, History};
-use crate::event::{Event, OpId};
-use crate::rebuilds::{Kind, duplicates};
-use crate::tally::{Named, Tally, ended, granted};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::tally::{Named, Tally, ended, granted};
+use crate::history::books::{CacheEntry, Rebuild};
+use crate::history::event::{Event, OpId};
+use crate::history::verdict::{Finding, ViolationKind};
+use crate::workload::rebuilds::{Kind, duplicates};
 
 /// Counts the rebuilds of each cached value and epoch beyond the first: *concurrent* ones, which began while another one
 /// was still being made, and *serial* ones, which began after another one had been written. One that began after all

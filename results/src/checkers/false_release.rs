@@ -1,14 +1,14 @@
 //! A17: a release reported success and did not free the caller's lock.
 
-use crate::by_key::by_key;
-use crate::checker::{Checker, History};
-use crate::event::{Released, flags};
-use crate::hold::Hold;
-use crate::lockouts::idle;
-use crate::tally::{Named, Tally, granted, released, reported};
-use crate::trial::Handoff;
-use crate::verdict::{Finding, ViolationKind};
-use crate::wait::Wait;
+use crate::analysis::by_key::by_key;
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::lockouts::idle;
+use crate::analysis::tally::{Named, Tally, granted, released, reported};
+use crate::analysis::wait::Wait;
+use crate::history::event::{Released, flags};
+use crate::history::hold::Hold;
+use crate::history::trial::Handoff;
+use crate::history::verdict::{Finding, ViolationKind};
 
 /// Counts successful releases after which the caller still held the lock, or which removed nothing. *Exposures* are
 /// releases that returned.

@@ -1,11 +1,11 @@
 //! A11: a queued waiter was served after a later arrival.
 
-use crate::checker::{Checker, History, Queued};
-use crate::event::Event;
-use crate::hold::{Hold, UNIT};
-use crate::lockouts::lockout::SLACK;
-use crate::tally::{Named, Tally, epsilon, granted};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::checker::{Checker, History, Queued};
+use crate::analysis::lockouts::lockout::SLACK;
+use crate::analysis::tally::{Named, Tally, epsilon, granted};
+use crate::history::event::Event;
+use crate::history::hold::{Hold, UNIT};
+use crate::history::verdict::{Finding, ViolationKind};
 
 /// Counts waiters that were overtaken by an acquire which was called after their queue position had been acknowledged.
 /// Readers do not overtake each other. *Exposures* are queued acquisitions that no fault affected.

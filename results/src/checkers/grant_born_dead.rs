@@ -1,10 +1,10 @@
 //! A20: the lease had ended before it was handed out.
 
-use crate::checker::{Checker, History};
-use crate::event::Released;
-use crate::hold::Hold;
-use crate::tally::{Millis, Named, Tally, granted};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::tally::{Millis, Named, Tally, granted};
+use crate::history::event::Released;
+use crate::history::hold::Hold;
+use crate::history::verdict::{Finding, ViolationKind};
 
 /// Compares when acquire returned with until when the lease is good. *Exposures* are grants.
 pub(crate) struct GrantBornDead;

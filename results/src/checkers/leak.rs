@@ -1,11 +1,11 @@
 //! A6: something of a lock outlived its users.
 
-use crate::checker::{Checker, History};
-use crate::event::{Event, Released};
-use crate::hold::Hold;
-use crate::tally::{Tally, called, granted, released, reported};
-use crate::verdict::{Finding, ViolationKind};
-use crate::wait::{Wait, of_key};
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::tally::{Tally, called, granted, released, reported};
+use crate::analysis::wait::{Wait, of_key};
+use crate::history::event::{Event, Released};
+use crate::history::hold::Hold;
+use crate::history::verdict::{Finding, ViolationKind};
 
 /// Counts what was left on the lock's server after quiescence and will never go away by itself, unless only callers can have
 /// left it that were cancelled because the trial was over. *Exposures* are grants.
@@ -80,8 +80,8 @@ fn key_of(name: &str) -> Option<u32> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::aftermath::{Aftermath, Leftover};
-    use crate::event::OpId;
+    use crate::history::aftermath::{Aftermath, Leftover};
+    use crate::history::event::OpId;
 
     #[test]
     fn whatever_a_lock_calls_what_it_left_its_last_user_is_named() {

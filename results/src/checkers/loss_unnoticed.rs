@@ -1,10 +1,10 @@
 //! A5: a holder used a lost lock and was never notified.
 
-use crate::by_key::by_key;
-use crate::checker::{Checker, History};
-use crate::event::{Released, flags};
-use crate::tally::{Named, Tally, granted, released, reported};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::by_key::by_key;
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::tally::{Named, Tally, granted, released, reported};
+use crate::history::event::{Released, flags};
+use crate::history::verdict::{Finding, ViolationKind};
 
 /// Counts holders that wrote, or released "successfully", after another client had taken over their lock, and whose
 /// client had signalled no loss by the time of the release. *Exposures* are contended exclusive acquisitions.

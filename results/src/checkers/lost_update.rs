@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use crate::books::Pool;
-use crate::checker::{Checker, History};
-use crate::event::{Event, OpId};
-use crate::hold::Hold;
-use crate::late_write;
-use crate::tally::{Named, Tally, ended, granted};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::tally::{Named, Tally, ended, granted};
+use crate::history::books::Pool;
+use crate::history::event::{Event, OpId};
+use crate::history::hold::Hold;
+use crate::history::verdict::{Finding, ViolationKind};
+use crate::workload::late_write;
 
 /// How many of the forgotten operations are shown.
 const SHOWN: usize = 2;

@@ -1,13 +1,13 @@
 //! A18: free, wanted, and nobody woken.
 
-use crate::by_key::by_key;
-use crate::checker::{Checker, History};
-use crate::event::{Event, Nanos, OpId};
-use crate::hindrance::longest_free_of_them;
-use crate::hold::Hold;
-use crate::tally::{Millis, Named, Tally, called, granted, released};
-use crate::verdict::{Finding, ViolationKind};
-use crate::wait::{Wait, latest_ends};
+use crate::analysis::by_key::by_key;
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::hindrance::longest_free_of_them;
+use crate::analysis::tally::{Millis, Named, Tally, called, granted, released};
+use crate::analysis::wait::{Wait, latest_ends};
+use crate::history::event::{Event, Nanos, OpId};
+use crate::history::hold::Hold;
+use crate::history::verdict::{Finding, ViolationKind};
 
 /// Looks for gaps in which a lock was certainly free while somebody waited for it, longer than the bound.
 ///

@@ -1,8 +1,8 @@
 //! The checkers, one file each.
 
-use crate::checker::{Checker, History};
-use crate::trial::Check;
-use crate::verdict::Finding;
+use crate::analysis::checker::{Checker, History};
+use crate::history::trial::Check;
+use crate::history::verdict::Finding;
 
 mod balance;
 mod double_run;

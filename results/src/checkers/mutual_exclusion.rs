@@ -1,8 +1,8 @@
 //! A1: two definite holds of one key intersect.
 
-use crate::checker::{Checker, History};
-use crate::overlaps;
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::overlaps;
+use crate::history::verdict::{Finding, ViolationKind};
 
 /// Counts the pairs of holds that [`overlaps`] finds, of a lock that everybody wants alone.
 pub(crate) struct MutualExclusion;
@@ -20,9 +20,9 @@ impl Checker for MutualExclusion {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::event::{OpId, flags};
-    use crate::hold::Hold;
-    use crate::tally::UNCONTENDED;
+    use crate::analysis::tally::UNCONTENDED;
+    use crate::history::event::{OpId, flags};
+    use crate::history::hold::Hold;
 
     #[test]
     fn whoever_never_looked_at_his_lease_is_not_said_to_have_been_alone() {

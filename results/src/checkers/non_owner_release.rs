@@ -1,11 +1,11 @@
 //! A4: a release removed somebody else's grant.
 
-use crate::by_key::by_key;
-use crate::checker::{Checker, History};
-use crate::event::{Event, Released};
-use crate::hold::Hold;
-use crate::tally::{Named, Tally, granted, released, reported};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::by_key::by_key;
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::tally::{Named, Tally, granted, released, reported};
+use crate::history::event::{Event, Released};
+use crate::history::hold::Hold;
+use crate::history::verdict::{Finding, ViolationKind};
 
 /// Convicts a release that reported a removal although its own grant had been replaced before it left.
 ///

@@ -2,14 +2,14 @@
 
 use std::collections::HashMap;
 
-use crate::allowance::{Decision, replay};
-use crate::books::{Admissions, Admitted};
-use crate::checker::{Checker, History};
-use crate::event::{Event, OpId};
-use crate::hold::Hold;
-use crate::lapse::{Pair, too_close, wanted};
-use crate::tally::{Millis, Named, Tally, ended, granted};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::tally::{Millis, Named, Tally, ended, granted};
+use crate::history::books::{Admissions, Admitted};
+use crate::history::event::{Event, OpId};
+use crate::history::hold::Hold;
+use crate::history::verdict::{Finding, ViolationKind};
+use crate::workload::allowance::{Decision, replay};
+use crate::workload::lapse::{Pair, too_close, wanted};
 
 /// Holds the admissions of each user against the rule, exactly: at most the limit in each aligned window (fixed), in
 /// every half-open stretch of a window (sliding log), or at most burst + rate x time in every stretch (token bucket).

@@ -2,13 +2,13 @@
 
 use std::cmp::Reverse;
 
-use crate::by_key::by_key;
-use crate::checker::{Checker, History};
-use crate::event::Event;
-use crate::hold::Hold;
-use crate::permits::{scarce, visit};
-use crate::tally::{Named, Tally, ended, granted};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::by_key::by_key;
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::tally::{Named, Tally, ended, granted};
+use crate::history::event::Event;
+use crate::history::hold::Hold;
+use crate::history::verdict::{Finding, ViolationKind};
+use crate::workload::permits::{scarce, visit};
 
 /// Counts every visitor who came when as many as the resource stands were there already.
 ///

@@ -2,12 +2,12 @@
 
 use std::collections::HashSet;
 
-use crate::books::Pool;
-use crate::checker::{Checker, History};
-use crate::event::OpId;
-use crate::late_write;
-use crate::tally::{Tally, ended, granted};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::tally::{Tally, ended, granted};
+use crate::history::books::Pool;
+use crate::history::event::OpId;
+use crate::history::verdict::{Finding, ViolationKind};
+use crate::workload::late_write;
 
 /// How many of the takers that came too late are shown.
 const SHOWN: usize = 2;

@@ -1,13 +1,13 @@
 //! A13: more holders than permits, or another number of permits in the end than at the beginning.
 
-use crate::by_key::by_key;
-use crate::checker::{Checker, History};
-use crate::event::Event;
-use crate::hold::Hold;
-use crate::overlaps::more_are_good;
-use crate::permits::{Inside, excused, scarce, sweep};
-use crate::tally::{Named, Tally, ended, epsilon, granted};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::by_key::by_key;
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::overlaps::more_are_good;
+use crate::analysis::tally::{Named, Tally, ended, epsilon, granted};
+use crate::history::event::Event;
+use crate::history::hold::Hold;
+use crate::history::verdict::{Finding, ViolationKind};
+use crate::workload::permits::{Inside, excused, scarce, sweep};
 
 /// Counts every grant with which more definite holds of one key lasted at the same time than there are permits.
 ///

@@ -1,11 +1,11 @@
 //! A16: the server keeps a hold that no client knows of.
 
-use crate::by_key::by_key;
-use crate::checker::{Checker, History};
-use crate::lockouts::{idle, leftover, monopoly};
-use crate::tally::Tally;
-use crate::trial::Handoff;
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::by_key::by_key;
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::lockouts::{idle, leftover, monopoly};
+use crate::analysis::tally::Tally;
+use crate::history::trial::Handoff;
+use crate::history::verdict::{Finding, ViolationKind};
 
 /// Counts the periods in which a key was provably held although every client had released it. A key that is stuck for
 /// an unproved reason makes the verdict `unknown`. *Exposures* are acquisitions.

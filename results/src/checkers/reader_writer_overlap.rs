@@ -1,8 +1,8 @@
 //! A12: the definite hold of a writer intersects any other.
 
-use crate::checker::{Checker, History};
-use crate::overlaps;
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::overlaps;
+use crate::history::verdict::{Finding, ViolationKind};
 
 /// Counts the pairs of holds that [`overlaps`] finds, of a lock that readers may share: each pair has a writer in it.
 pub(crate) struct ReaderWriterOverlap;

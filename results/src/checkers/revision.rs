@@ -2,13 +2,13 @@
 
 use std::collections::HashSet;
 
-use crate::books::Document;
-use crate::checker::{Checker, History};
-use crate::event::OpId;
-use crate::evidence;
-use crate::reading::{Undone, undone};
-use crate::tally::{Named, Tally};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::evidence;
+use crate::analysis::tally::{Named, Tally};
+use crate::history::books::Document;
+use crate::history::event::OpId;
+use crate::history::verdict::{Finding, ViolationKind};
+use crate::workload::reading::{Undone, undone};
 
 /// Follows each document from revision to revision: each must be made from the one before.
 ///

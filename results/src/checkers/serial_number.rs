@@ -2,13 +2,13 @@
 
 use std::collections::HashSet;
 
-use crate::books::{Numbered, Series};
-use crate::checker::{Checker, History};
-use crate::event::OpId;
-use crate::evidence;
-use crate::numbers::Review;
-use crate::tally::{Named, Tally};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::evidence;
+use crate::analysis::tally::{Named, Tally};
+use crate::history::books::{Numbered, Series};
+use crate::history::event::OpId;
+use crate::history::verdict::{Finding, ViolationKind};
+use crate::workload::numbers::Review;
 
 /// Follows the numbers of each series: each draw must follow from the one before, and the numbers must be used in the
 /// order in which they were drawn.

@@ -2,13 +2,13 @@
 
 use std::collections::HashSet;
 
-use crate::books::OrderFile;
-use crate::checker::{Checker, History};
-use crate::event::OpId;
-use crate::evidence;
-use crate::tally::{Named, Tally};
-use crate::transitions::{Review, Stale};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::evidence;
+use crate::analysis::tally::{Named, Tally};
+use crate::history::books::OrderFile;
+use crate::history::event::OpId;
+use crate::history::verdict::{Finding, ViolationKind};
+use crate::workload::transitions::{Review, Stale};
 
 /// Follows each order from state to state: the first transition must leave state 0, each later one the state to which
 /// the one before had led.

@@ -1,11 +1,11 @@
 //! A2: the register took a write of a holder after it had answered a later one.
 
-use crate::by_key::by_key;
-use crate::checker::{Checker, History};
-use crate::event::{Event, Nanos, flags};
-use crate::hold::Hold;
-use crate::tally::{Named, Tally, ended, granted};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::by_key::by_key;
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::tally::{Named, Tally, ended, granted};
+use crate::history::event::{Event, Nanos, flags};
+use crate::history::hold::Hold;
+use crate::history::verdict::{Finding, ViolationKind};
 
 /// Counts the holders whose last write the witness applied after it had answered a later holder of the same key.
 ///

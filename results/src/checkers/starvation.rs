@@ -1,12 +1,12 @@
 //! A14: passed over too often.
 
-use crate::by_key::by_key;
-use crate::checker::{Checker, History, Wait};
-use crate::event::{Event, Nanos, OpId};
-use crate::hindrance::hindered;
-use crate::hold::Hold;
-use crate::tally::{Millis, Named, Tally, called, granted};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::by_key::by_key;
+use crate::analysis::checker::{Checker, History, Wait};
+use crate::analysis::hindrance::hindered;
+use crate::analysis::tally::{Millis, Named, Tally, called, granted};
+use crate::history::event::{Event, Nanos, OpId};
+use crate::history::hold::Hold;
+use crate::history::verdict::{Finding, ViolationKind};
 
 /// No waiter counts as passed over too often before so many later arrivals were served first.
 const BYPASSES_MIN: u64 = 100;

@@ -1,9 +1,9 @@
 //! A3: a later grant carries no higher token, or two grants carry the same.
 
-use crate::checker::{Checker, History, TokenGrant};
-use crate::event::{Event, EventKind, Nanos, OpId, StepOutcome};
-use crate::tally::{Named, Tally};
-use crate::verdict::{Finding, ViolationKind};
+use crate::analysis::checker::{Checker, History, TokenGrant};
+use crate::analysis::tally::{Named, Tally};
+use crate::history::event::{Event, EventKind, Nanos, OpId, StepOutcome};
+use crate::history::verdict::{Finding, ViolationKind};
 
 /// Counts the grants whose token is not higher than all that had been handed out for the same key before they were asked
 /// for, and those whose token another grant has as well.

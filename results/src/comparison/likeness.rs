@@ -139,7 +139,7 @@ mod tests {
     use serde_json::json;
 
     use super::differences;
-    use crate::sample::run;
+    use crate::run::sample::run;
 
     #[test]
     fn what_changes_from_minute_to_minute_is_no_difference() {

@@ -3,11 +3,11 @@
 use std::io;
 
 use crate::comparison::{CellChange, Change, Comparison, FIGURES, Outcome, Side};
-use crate::grid::grid;
-use crate::harmless::{markdown, plain};
-use crate::metric::Metric;
-use crate::quantity::quantity;
-use crate::wording::{DASH, NO_DATA};
+use crate::run::metric::Metric;
+use crate::run::wording::{DASH, NO_DATA};
+use crate::text::escape::{markdown, plain};
+use crate::text::grid::grid;
+use crate::text::quantity::quantity;
 
 /// Heads of the columns.
 const COLUMNS: [&str; 6] = ["figure", "base", "candidate", "change", "95 %", "shown"];

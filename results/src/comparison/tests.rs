@@ -1,7 +1,7 @@
 use crate::comparison::{Comparison, Outcome, compare, trials_needed};
+use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::RunResult;
-use crate::sample::{finding, run};
-use crate::verdict::{Verdict, ViolationKind};
+use crate::run::sample::{finding, run};
 
 const CALM: [f64; 5] = [100.0, 101.0, 99.0, 102.0, 98.0];
 

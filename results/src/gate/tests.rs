@@ -1,17 +1,17 @@
-use crate::metric::Metric;
+use crate::run::metric::Metric;
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;
 use serde_json::Value;
 
 use super::*;
-use crate::cell::CellHead;
-use crate::finding_summary::FindingSummary;
-use crate::injection::Injections;
-use crate::percentiles::Percentiles;
-use crate::rate::Rate;
+use crate::history::injection::Injections;
+use crate::history::verdict::{Verdict, ViolationKind};
+use crate::run::cell::CellHead;
+use crate::run::finding_summary::FindingSummary;
 use crate::run::{PerOutcome, Saturation, Spread};
-use crate::verdict::{Verdict, ViolationKind};
+use crate::stats::percentiles::Percentiles;
+use crate::stats::rate::Rate;
 
 fn cell(id: &str, fault: &str) -> CellResult {
     let head = CellHead {
@@ -71,7 +71,7 @@ fn outcome(rule: &str, cells: &[CellResult]) -> GateOutcome {
 }
 
 fn evaluated(rule: &str, cells: &[CellResult]) -> GateResult {
-    let run = RunResult { cells: cells.to_vec(), ..crate::sample::run() };
+    let run = RunResult { cells: cells.to_vec(), ..crate::run::sample::run() };
     Gate::parse(rule).unwrap().evaluate(&run, &Baselines::new())
 }
 

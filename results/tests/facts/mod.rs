@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use results::host::HostFacts;
-use results::trial::{AgentFacts, TrialFacts};
+use results::history::host::HostFacts;
+use results::history::trial::{AgentFacts, TrialFacts};
 
 /// A trial of one agent with the given histories; its cell is called like the first of them.
 pub(crate) fn of(histories: &[&str], workers: u32) -> TrialFacts {

@@ -5,9 +5,9 @@ use std::time::Duration;
 use crate::clock::Moment;
 use crate::lock::{Extension, Lease, LockError, Mode, Modes, Release};
 use crate::options;
-use crate::redis_line::Line;
-use crate::redis_polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire};
-use crate::redis_script::Script;
+use crate::redis::client::script::Script;
+use crate::redis::line::Line;
+use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire};
 use crate::strategy::{BackendKind, Claims, Entry, Role};
 
 /// The entry of the catalogue.

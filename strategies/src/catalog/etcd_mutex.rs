@@ -13,11 +13,11 @@ use serde_json::Value;
 use tokio::time::{sleep, timeout};
 
 use crate::clock::Moment;
-use crate::etcd_connection::connect;
-use crate::etcd_errors::is_lease_gone;
-use crate::etcd_options::{EtcdOptions, Owner};
-use crate::etcd_session::{EtcdSession, within};
-use crate::etcd_watches::EtcdWatches;
+use crate::etcd::connection::connect;
+use crate::etcd::errors::is_lease_gone;
+use crate::etcd::options::{EtcdOptions, Owner};
+use crate::etcd::session::{EtcdSession, within};
+use crate::etcd::watches::EtcdWatches;
 use crate::lock::{
     AcquireRequest, Acquisition, Certainty, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Modes, Release,

@@ -29,6 +29,7 @@ mod redlock;
 mod redlock_plain_del;
 mod redlock_sketch;
 mod redlock_wall_clock;
+pub mod roster;
 mod zookeeper_herd;
 mod zookeeper_mutex;
 mod zookeeper_read_write_lock;

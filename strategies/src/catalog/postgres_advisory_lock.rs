@@ -16,7 +16,7 @@ use crate::lock::{
     LockInstance, Modes, Release,
 };
 use crate::options;
-use crate::postgres_session::PostgresSession;
+use crate::postgres::session::PostgresSession;
 use crate::probe::Probe;
 use crate::strategy::{
     BackendKind, Claims, Entry, InstanceSetup, OptionError, Role, ServerAddress, Strategy,

@@ -8,11 +8,11 @@ use serde_json::Value;
 
 use crate::lock::{Extension, Lease, LockError, Release};
 use crate::options;
-use crate::redis_line::{Line, compare_and_delete, compare_and_expire, extend};
-use crate::redis_link::RedisLink;
-use crate::redis_links::Connections;
-use crate::redis_polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
-use crate::redis_script::Script;
+use crate::redis::client::link::RedisLink;
+use crate::redis::client::links::Connections;
+use crate::redis::client::script::Script;
+use crate::redis::line::{Line, compare_and_delete, compare_and_expire, extend};
+use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
 use crate::retry::Retry;
 use crate::strategy::{BackendKind, Entry, Role};
 use crate::units::Period;

@@ -5,9 +5,9 @@ use std::time::Duration;
 use crate::clock::Moment;
 use crate::lock::{Extension, Lease, LockError, Release};
 use crate::options;
-use crate::redis_line::{Line, compare_and_delete, compare_and_expire, extend, millis};
-use crate::redis_polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire};
-use crate::redis_script::Script;
+use crate::redis::client::script::Script;
+use crate::redis::line::{Line, compare_and_delete, compare_and_expire, extend, millis};
+use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire};
 use crate::strategy::{BackendKind, Claims, Entry, Role};
 
 /// The entry of the catalogue.

@@ -5,8 +5,8 @@ use std::time::Duration;
 use crate::lock::{Extension, Lease, LockError, Release};
 use crate::options;
 use crate::probe::Point;
-use crate::redis_line::Line;
-use crate::redis_polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
+use crate::redis::line::Line;
+use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
 use crate::strategy::{BackendKind, Entry, Role};
 
 /// The entry of the catalogue.

@@ -11,10 +11,10 @@ use serde_json::Value;
 use crate::lock::{LeasePolicy, LockError, LockInstance};
 use crate::options;
 use crate::probe::Probe;
-use crate::redis_link::Transport;
-use crate::redis_links::{Connections, LinkOptions};
-use crate::redis_polling::CLAIMS;
-use crate::redis_registry::{RegistryInstance, channel};
+use crate::redis::client::link::Transport;
+use crate::redis::client::links::{Connections, LinkOptions};
+use crate::redis::polling::CLAIMS;
+use crate::redis::spring::registry::{RegistryInstance, channel};
 use crate::strategy::{BackendKind, Entry, InstanceSetup, OptionError, Role, Strategy};
 use crate::units::Period;
 

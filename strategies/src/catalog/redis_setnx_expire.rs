@@ -6,8 +6,8 @@ use crate::clock::Moment;
 use crate::lock::{Extension, Lease, LockError, Release};
 use crate::options;
 use crate::probe::Point;
-use crate::redis_line::{Line, millis};
-use crate::redis_polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire};
+use crate::redis::line::{Line, millis};
+use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire};
 use crate::strategy::{BackendKind, Entry, Role};
 
 /// The entry of the catalogue.

@@ -7,16 +7,16 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::lock::{LockError, Release};
-use crate::redis_line::millis;
-use crate::redis_script::Script;
-use crate::redisson::call::Call;
-use crate::redisson::hash_lock::{
+use crate::redis::client::script::Script;
+use crate::redis::line::millis;
+use crate::redis::redisson::call::Call;
+use crate::redis::redisson::hash_lock::{
     Answer, Ask, GiveBack, PUBLISH, UNLOCKED, Waiting, Wire, given_back, taken,
 };
-use crate::redisson::names;
-use crate::redisson::own_options;
-use crate::redisson::strategy::{CLAIMS, RedissonStrategy};
-use crate::redisson::wall_clock;
+use crate::redis::redisson::names;
+use crate::redis::redisson::own_options;
+use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
+use crate::redis::redisson::wall_clock;
 use crate::strategy::{BackendKind, Claims, Entry, OptionError, Role, Strategy};
 use crate::units::Period;
 

@@ -2,14 +2,14 @@
 
 use crate::lock::{LockError, Release};
 use crate::options;
-use crate::redis_script::Script;
-use crate::redisson::call::Call;
-use crate::redisson::hash_lock::{
+use crate::redis::client::script::Script;
+use crate::redis::redisson::call::Call;
+use crate::redis::redisson::hash_lock::{
     Answer, Ask, COMMANDS, GiveBack, ToldRelease, Waiting, Wire, taken_for,
 };
-use crate::redisson::names;
-use crate::redisson::options::RedissonOptions;
-use crate::redisson::strategy::{CLAIMS, RedissonStrategy};
+use crate::redis::redisson::names;
+use crate::redis::redisson::options::RedissonOptions;
+use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
 use crate::strategy::{BackendKind, Claims, Entry, Role};
 
 /// The commands of `redisson-lock`, and the one that draws the token.

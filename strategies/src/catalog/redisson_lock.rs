@@ -2,10 +2,10 @@
 
 use crate::calibration::Calibration;
 use crate::options;
-use crate::redisson::hash_lock::COMMANDS;
-use crate::redisson::options::RedissonOptions;
-use crate::redisson::plain_lock::PlainLock;
-use crate::redisson::strategy::{CLAIMS, RedissonStrategy};
+use crate::redis::redisson::hash_lock::COMMANDS;
+use crate::redis::redisson::options::RedissonOptions;
+use crate::redis::redisson::plain_lock::PlainLock;
+use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
 use crate::strategy::{BackendKind, Entry, Role};
 
 /// The entry of the catalogue.

@@ -1,6 +1,6 @@
 //! `redisson-multi-lock`: the locks of several Redisson clients, held together.
 
-use crate::redisson::multi_lock::{Needed, build, entry};
+use crate::redis::redisson::multi_lock::{Needed, build, entry};
 use crate::strategy::Entry;
 
 /// The entry of the catalogue.

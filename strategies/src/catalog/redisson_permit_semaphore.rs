@@ -8,15 +8,15 @@ use rand::distr::Alphanumeric;
 
 use crate::lock::{LockError, Mode, Modes, Release};
 use crate::options;
-use crate::redis_line::millis;
-use crate::redis_script::Script;
-use crate::redisson::call::Call;
-use crate::redisson::channels::Tidings;
-use crate::redisson::hash_lock::{Answer, Ask, Ending, GiveBack, PUBLISH, Waiting, Wire};
-use crate::redisson::names;
-use crate::redisson::permits::{Permits, SemaphoreOptions, build, channel};
-use crate::redisson::strategy::CLAIMS;
-use crate::redisson::wall_clock;
+use crate::redis::client::script::Script;
+use crate::redis::line::millis;
+use crate::redis::redisson::call::Call;
+use crate::redis::redisson::channels::Tidings;
+use crate::redis::redisson::hash_lock::{Answer, Ask, Ending, GiveBack, PUBLISH, Waiting, Wire};
+use crate::redis::redisson::names;
+use crate::redis::redisson::permits::{Permits, SemaphoreOptions, build, channel};
+use crate::redis::redisson::strategy::CLAIMS;
+use crate::redis::redisson::wall_clock;
 use crate::strategy::{BackendKind, Entry, Role};
 
 /// The entry of the catalogue.

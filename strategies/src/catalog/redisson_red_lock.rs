@@ -1,6 +1,6 @@
 //! `redisson-red-lock`: the locks of several Redisson clients, of which more than half are enough.
 
-use crate::redisson::multi_lock::{Needed, build, entry};
+use crate::redis::redisson::multi_lock::{Needed, build, entry};
 use crate::strategy::Entry;
 
 /// The entry of the catalogue.

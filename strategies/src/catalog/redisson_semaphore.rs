@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use crate::lock::{LockError, Modes, Release};
 use crate::options;
-use crate::redis_script::Script;
-use crate::redisson::call::Call;
-use crate::redisson::channels::Tidings;
-use crate::redisson::hash_lock::{Answer, Ask, Ending, GiveBack, PUBLISH, Waiting, Wire};
-use crate::redisson::permits::{Permits, SemaphoreOptions, build, channel};
-use crate::redisson::strategy::CLAIMS;
+use crate::redis::client::script::Script;
+use crate::redis::redisson::call::Call;
+use crate::redis::redisson::channels::Tidings;
+use crate::redis::redisson::hash_lock::{Answer, Ask, Ending, GiveBack, PUBLISH, Waiting, Wire};
+use crate::redis::redisson::permits::{Permits, SemaphoreOptions, build, channel};
+use crate::redis::redisson::strategy::CLAIMS;
 use crate::strategy::{BackendKind, Claims, Entry, Role};
 
 /// The entry of the catalogue.

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use crate::lock::{LockError, Release};
 use crate::options;
-use crate::redis_script::Script;
-use crate::redisson::call::Call;
-use crate::redisson::hash_lock::{Answer, Ask, GiveBack, Waiting, Wire, given_back, taken};
-use crate::redisson::options::RedissonOptions;
-use crate::redisson::spin;
-use crate::redisson::strategy::{CLAIMS, RedissonStrategy};
+use crate::redis::client::script::Script;
+use crate::redis::redisson::call::Call;
+use crate::redis::redisson::hash_lock::{Answer, Ask, GiveBack, Waiting, Wire, given_back, taken};
+use crate::redis::redisson::options::RedissonOptions;
+use crate::redis::redisson::spin;
+use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
 use crate::strategy::{BackendKind, Entry, Role};
 
 /// The entry of the catalogue.

@@ -1,7 +1,7 @@
 //! `redlock`: one lock on several independent servers, held by who holds a majority of them in time.
 
-use crate::redlock::{build, entry};
-use crate::redlock_recipe::Recipe;
+use crate::redis::redlock::recipe::Recipe;
+use crate::redis::redlock::{build, entry};
 use crate::strategy::Entry;
 
 /// The entry of the catalogue.

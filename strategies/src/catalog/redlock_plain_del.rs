@@ -1,7 +1,7 @@
 //! `redlock-plain-del`: a Redlock that cleans up after others.
 
-use crate::redlock::{build, entry};
-use crate::redlock_recipe::{Recipe, TakingBack};
+use crate::redis::redlock::recipe::{Recipe, TakingBack};
+use crate::redis::redlock::{build, entry};
 use crate::strategy::Entry;
 
 /// The entry of the catalogue.

@@ -1,7 +1,7 @@
 //! `redlock-sketch`: the Redlock of an article that mixes up two times.
 
-use crate::redlock::{build, entry};
-use crate::redlock_recipe::{KeysLive, Recipe};
+use crate::redis::redlock::recipe::{KeysLive, Recipe};
+use crate::redis::redlock::{build, entry};
 use crate::strategy::Entry;
 
 /// The entry of the catalogue.

@@ -1,7 +1,7 @@
 //! `redlock-wall-clock`: a Redlock that times itself by the time of day.
 
-use crate::redlock::{build, entry};
-use crate::redlock_recipe::{Recipe, Watch};
+use crate::redis::redlock::recipe::{Recipe, Watch};
+use crate::redis::redlock::{build, entry};
 use crate::strategy::Entry;
 
 /// The entry of the catalogue.

@@ -5,10 +5,10 @@ use zookeeper_client::Error;
 use crate::lock::{Mode, Modes};
 use crate::options;
 use crate::strategy::{BackendKind, Entry, Role};
-use crate::zookeeper_locks::{CLAIMS, Recipe, ZooKeeperStrategy};
-use crate::zookeeper_node::Number;
-use crate::zookeeper_options::SessionOptions;
-use crate::zookeeper_turn::{Outcome, Turn};
+use crate::zookeeper::locks::{CLAIMS, Recipe, ZooKeeperStrategy};
+use crate::zookeeper::node::Number;
+use crate::zookeeper::options::SessionOptions;
+use crate::zookeeper::turn::{Outcome, Turn};
 
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {

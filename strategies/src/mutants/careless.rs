@@ -5,10 +5,10 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutant::{Mutant, build, pretender};
-use crate::redis_line::{Line, compare_and_delete};
-use crate::redis_polling::{Ask, Wire, set_nx};
-use crate::redis_script::Script;
+use crate::mutants::mutant::{Mutant, build, pretender};
+use crate::redis::client::script::Script;
+use crate::redis::line::{Line, compare_and_delete};
+use crate::redis::polling::{Ask, Wire, set_nx};
 use crate::strategy::BackendKind;
 
 pub(super) static PLAIN_DEL: Mutant = Mutant {

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use crate::clock::Moment;
 use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutant::{Mutant, build, pretender};
-use crate::redis_line::{Line, compare_and_delete, millis};
-use crate::redis_polling::{Ask, Wire};
-use crate::redis_script::Script;
+use crate::mutants::mutant::{Mutant, build, pretender};
+use crate::redis::client::script::Script;
+use crate::redis::line::{Line, compare_and_delete, millis};
+use crate::redis::polling::{Ask, Wire};
 use crate::strategy::BackendKind;
 
 pub(super) static NO_TTL: Mutant = Mutant {

@@ -9,13 +9,14 @@ mod crowded;
 mod fenced;
 mod forgetful;
 mod misreporting;
+pub mod mutant;
 mod panics;
 mod quorums;
 mod sketches;
 mod sleepy;
 mod watchdogs;
 
-use crate::mutant::Mutant;
+use crate::mutants::mutant::Mutant;
 
 /// The catalogue of mutants.
 pub static MUTANTS: &[&Mutant] = &[

@@ -1,8 +1,8 @@
 //! Locks on several servers that take too little for a grant.
 
-use crate::mutant::Mutant;
-use crate::redlock::{build, entry};
-use crate::redlock_recipe::{Enough, Late, Recipe};
+use crate::mutants::mutant::Mutant;
+use crate::redis::redlock::recipe::{Enough, Late, Recipe};
+use crate::redis::redlock::{build, entry};
 
 const PAGE: &str = "A lock that is broken on purpose, only for `lockbench selftest`.";
 

@@ -7,12 +7,12 @@ use async_trait::async_trait;
 use serde_json::Value;
 
 use crate::lock::{Extension, Lease, LeasePolicy, LockError, LockInstance, Release};
-use crate::mutant::{Mutant, pretender};
+use crate::mutants::mutant::{Mutant, pretender};
 use crate::options;
 use crate::probe::Probe;
-use crate::redis_line::{Line, compare_and_delete};
-use crate::redis_polling::{Ask, PollingOptions, PollingStrategy, Wire, set_nx};
-use crate::redis_script::Script;
+use crate::redis::client::script::Script;
+use crate::redis::line::{Line, compare_and_delete};
+use crate::redis::polling::{Ask, PollingOptions, PollingStrategy, Wire, set_nx};
 use crate::retry::Retry;
 use crate::strategy::{BackendKind, InstanceSetup, Strategy};
 use crate::units::Period;

@@ -1,14 +1,14 @@
 //! Locks that are renewed in vain.
 
 use crate::lock::{LockError, Release};
-use crate::mutant::Mutant;
+use crate::mutants::mutant::Mutant;
 use crate::options;
-use crate::redis_script::Script;
-use crate::redisson::call::Call;
-use crate::redisson::hash_lock::{Answer, Ask, COMMANDS, GiveBack, Waiting, Wire, taken};
-use crate::redisson::names;
-use crate::redisson::options::RedissonOptions;
-use crate::redisson::strategy::{CLAIMS, RedissonStrategy};
+use crate::redis::client::script::Script;
+use crate::redis::redisson::call::Call;
+use crate::redis::redisson::hash_lock::{Answer, Ask, COMMANDS, GiveBack, Waiting, Wire, taken};
+use crate::redis::redisson::names;
+use crate::redis::redisson::options::RedissonOptions;
+use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
 use crate::strategy::{BackendKind, Entry, Role};
 
 pub(super) static ASKS_FOR_A_STRANGER: Mutant = Mutant {

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use results::aftermath::Aftermath;
-use results::event::Outcome;
-use results::trial::Check;
+use results::history::aftermath::Aftermath;
+use results::history::event::Outcome;
+use results::history::trial::Check;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -13,9 +13,9 @@ use strategies::options;
 use strategies::strategy::OptionError;
 use strategies::units::Period;
 
-use crate::guard::Guard;
 use crate::op::Op;
 use crate::range::within;
+use crate::register::guard::Guard;
 use crate::register::{RegisterError, RegisterSetup};
 use crate::session::Session;
 use crate::workload::{Entry, Pick, Workload};

@@ -1,13 +1,13 @@
 //! What a caller does at its register: each access is an event, and under a fence each carries the token of its lock.
 
-use results::event::{EventKind, OpId, Outcome, StepOutcome, flags};
+use results::history::event::{EventKind, OpId, Outcome, StepOutcome, flags};
 use strategies::clock::Moment;
 use strategies::probe::Point;
 
 use super::{Held, Session};
-use crate::certainty::{ending, outcome};
-use crate::guard::Guard;
 use crate::op::Op;
+use crate::register::certainty::{ending, outcome};
+use crate::register::guard::Guard;
 use crate::register::{Answer, Fence, RegisterError, Step};
 
 impl Session {

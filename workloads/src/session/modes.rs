@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU32;
 
-use results::event::{Outcome, flags};
+use results::history::event::{Outcome, flags};
 use strategies::lock::Mode;
 
 use super::{Held, Session, Wish};

@@ -6,8 +6,8 @@ use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use results::event::{Event, EventKind, OpId, Outcome};
-use results::verdict::Verdict;
+use results::history::event::{Event, EventKind, OpId, Outcome};
+use results::history::verdict::Verdict;
 use serde_json::Value;
 use strategies::clock::Moment;
 use strategies::lock::{LeasePolicy, LockInstance};
@@ -15,14 +15,14 @@ use strategies::strategy::{Endpoints, InstanceSetup, RedisAddress};
 use test_servers::RedisServer;
 use tokio::task::{JoinSet, LocalSet};
 use workloads::caller::Caller;
-use workloads::guard::Guard;
 use workloads::keys::KeyPicker;
-use workloads::listener::Listener;
 use workloads::op::{Attempt, Op};
 use workloads::perform::{Cancel, perform};
-use workloads::recorder::{Recorder, Sink, Tally};
+use workloads::register::guard::Guard;
 use workloads::register::{Register, RegisterSetup};
 use workloads::session::Session;
+use workloads::session::listener::Listener;
+use workloads::session::recorder::{Recorder, Sink, Tally};
 use workloads::stop::Stop;
 use workloads::surroundings::{Surroundings, Terms};
 use workloads::timer::Timer;
@@ -188,7 +188,7 @@ async fn work(
                     return;
                 }
                 let now = Moment::now().0;
-                let id = results::event::OpId::new(slot, sequence);
+                let id = results::history::event::OpId::new(slot, sequence);
                 let key = keys.pick(id.0, slot);
                 let attempt = Attempt::First;
                 let (arrival, intended, released, taken) = (id.0, now, now, now);

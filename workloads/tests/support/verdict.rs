@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use results::aftermath::Aftermath;
-use results::assemble::assemble;
-use results::checker::History;
+use results::analysis::assemble::assemble;
+use results::analysis::checker::History;
 use results::checkers::all_findings;
+use results::history::aftermath::Aftermath;
+use results::history::host::HostFacts;
+use results::history::trial::{AgentFacts, Check, TrialFacts};
+use results::history::verdict::Finding;
+use results::history::writer::HistoryWriter;
 use results::history::{Header, Origin};
-use results::history_writer::HistoryWriter;
-use results::host::HostFacts;
-use results::trial::{AgentFacts, Check, TrialFacts};
-use results::verdict::Finding;
 
 use super::{Outcomes, runtime};
 

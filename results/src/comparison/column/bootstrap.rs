@@ -5,7 +5,7 @@
 use rand::{RngExt as _, SeedableRng};
 use rand_xoshiro::SplitMix64;
 
-use crate::median::median;
+use crate::stats::median::median;
 
 /// How often the samples are drawn again.
 const DRAWS: usize = 2000;

@@ -9,8 +9,8 @@ use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use redis::{Value, pipe};
-use results::books::{CacheEntry, Rebuild};
-use results::event::OpId;
+use results::history::books::{CacheEntry, Rebuild};
+use results::history::event::OpId;
 
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 

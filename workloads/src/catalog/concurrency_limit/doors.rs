@@ -4,7 +4,7 @@
 
 use std::sync::LazyLock;
 
-use crate::ledger;
+use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
 /// What callers do at the register. Arguments: `ARGV[1]` the operation, then resource and more.

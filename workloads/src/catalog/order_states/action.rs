@@ -1,6 +1,6 @@
 //! What callers may do to an order.
 
-use results::event::OpId;
+use results::history::event::OpId;
 
 use crate::chance::chance;
 

@@ -6,11 +6,11 @@
 
 use std::sync::LazyLock;
 
-use results::books::{OrderFile, Transition};
-use results::event::OpId;
+use results::history::books::{OrderFile, Transition};
+use results::history::event::OpId;
 
 use super::action::STATES;
-use crate::ledger;
+use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
 /// What callers do at the register. Arguments: `ARGV[1]` the operation, then file, order and more.

@@ -8,9 +8,9 @@
 use std::sync::LazyLock;
 
 use redis::{Value, pipe};
-use results::books::Algorithm;
-use results::books::{Admissions, Admitted};
-use results::event::OpId;
+use results::history::books::Algorithm;
+use results::history::books::{Admissions, Admitted};
+use results::history::event::OpId;
 
 use super::settings::{Mode, Options};
 use crate::register::{Register, RegisterError, RegisterSetup, Step};

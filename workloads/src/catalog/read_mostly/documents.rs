@@ -6,10 +6,10 @@
 
 use std::sync::LazyLock;
 
-use results::books::{Document, Revision};
-use results::event::OpId;
+use results::history::books::{Document, Revision};
+use results::history::event::OpId;
 
-use crate::ledger;
+use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
 /// What callers do at the register. Arguments: `ARGV[1]` the operation, then document and more.

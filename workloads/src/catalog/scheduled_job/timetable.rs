@@ -7,10 +7,10 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-use results::books::{Job, Run};
-use results::event::OpId;
+use results::history::books::{Job, Run};
+use results::history::event::OpId;
 
-use crate::ledger;
+use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
 /// What callers do at the register. Arguments: `ARGV[1]` the operation, then job, tick and more.

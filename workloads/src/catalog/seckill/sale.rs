@@ -10,8 +10,8 @@ use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use redis::{Pipeline, Value, pipe};
-use results::books::Pool;
-use results::event::OpId;
+use results::history::books::Pool;
+use results::history::event::OpId;
 
 use super::settings::Options;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};

@@ -6,10 +6,10 @@
 
 use std::sync::LazyLock;
 
-use results::books::{Account, Move};
-use results::event::OpId;
+use results::history::books::{Account, Move};
+use results::history::event::OpId;
 
-use crate::ledger;
+use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
 /// What callers do at the registers. Arguments: `ARGV[1]` the operation, then bank, account and more.

@@ -36,7 +36,7 @@ impl Order {
 
 #[cfg(test)]
 mod tests {
-    use results::event::OpId;
+    use results::history::event::OpId;
 
     use crate::op::Attempt;
 

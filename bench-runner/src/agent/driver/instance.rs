@@ -1,0 +1,388 @@
+//! One application instance: its connections, its workers, its history, on one thread.
+
+use std::cell::Cell;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow};
+use results::history::event::OpId;
+use results::history::session_timeout::SessionTimeout;
+use results::history::writer::HistoryWriter;
+use results::history::{Header, Origin};
+use strategies::clock::Moment;
+use strategies::connecting::together;
+use strategies::lock::LockInstance;
+use strategies::strategy::{Endpoints, InstanceSetup, RedisAddress, ServerAddress};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use workloads::caller::Caller;
+use workloads::keys::KeyPicker;
+use workloads::op::Op;
+use workloads::perform::cancelled;
+use workloads::register::guard::Guard;
+use workloads::register::{Register, RegisterSetup};
+use workloads::session::Session;
+use workloads::session::listener::Listener;
+use workloads::session::recorder::{Gauge, Recorder, Tally};
+use workloads::session::trap::Trap;
+use workloads::stop::Stop;
+use workloads::surroundings::{Surroundings, Terms};
+use workloads::timer::{Alarm, Timer};
+use workloads::workload::Workload;
+
+use crate::agent::driver::comebacks::Comebacks;
+use crate::agent::driver::pacer::pace;
+use crate::agent::driver::queue::{CAPACITY, Due, Queue};
+use crate::agent::driver::schedule::Schedule;
+use crate::agent::driver::schedule::thinking::Thinking;
+use crate::agent::driver::worker::{self, Shift, Worker};
+use crate::agent::protocol::Assignment;
+use crate::plan::load::Load;
+use crate::plan::session_length::granted;
+
+/// How long an instance may take to close its connections.
+const CLOSE: Duration = Duration::from_millis(500);
+
+/// What the agent's controller wants; only ever grows.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Wish {
+    /// When to begin, once known.
+    pub start: Option<Moment>,
+    /// When operations under way are cancelled, once it is to stop; nothing new begins from then on.
+    pub halt: Option<Moment>,
+}
+
+/// What an instance says when all has ended.
+#[derive(Debug, Clone, Default)]
+pub struct Ended {
+    /// Name of its history, within the directory.
+    pub history: String,
+    /// Its sums.
+    pub tally: Tally,
+    /// Why recording stopped early, if it did.
+    pub recording_stopped: Option<String>,
+    /// Operations of the schedule within the window; `None` for a closed load.
+    pub scheduled: Option<u64>,
+}
+
+/// One instance, connected and ready to begin.
+pub struct Instance {
+    number: u32,
+    history: String,
+    lock: Box<dyn LockInstance>,
+    sessions: Vec<Session>,
+    workload: Box<dyn Workload>,
+    recorder: Rc<Recorder>,
+    timer: Rc<Timer>,
+    session_timeout: Option<SessionTimeout>,
+}
+
+impl Instance {
+    /// Opens its history and connects it and all its workers.
+    ///
+    /// # Errors
+    ///
+    /// In words, without secrets: who cannot be reached, what cannot be written.
+    pub async fn open(assignment: &Assignment, number: u32, trap: Arc<Trap>) -> Result<Self> {
+        let history = format!("history-{number}.lbh");
+        let recorder = Rc::new(Recorder::new(Box::new(writer(assignment, number, &history)?)));
+        let probe = Rc::new(Listener::new(Rc::clone(&recorder), trap));
+        let workload = workload(assignment)?;
+        let timer = Timer::new().context("could not make a timer")?;
+        let entry = strategies::catalog::roster::find(&assignment.strategy)
+            .ok_or_else(|| anyhow!("no strategy is called `{}`", assignment.strategy))?;
+        let strategy = (entry.build)(&assignment.strategy_options)?;
+        let around = Surroundings {
+            terms: Rc::new(Terms { readers: strategy.modes().shared, ..terms(assignment)? }),
+            recorder: Rc::clone(&recorder),
+            register: register(assignment, &*workload).await?,
+            probe: Rc::clone(&probe) as _,
+            timer: Rc::clone(&timer),
+        };
+        let lock = strategy.open(&setup(assignment, number), probe).await?;
+        let session_timeout = granted(&*strategy, &*lock);
+        let workers = first(assignment, number)..first(assignment, number + 1);
+        let clients = together(workers, |worker| lock.client(worker)).await?.into_iter();
+        let sessions = clients.map(|client| Session::new(client, around.clone())).collect();
+        Ok(Self { number, history, lock, sessions, workload, recorder, timer, session_timeout })
+    }
+
+    /// The timeout of its sessions, for a lock that lives by them.
+    pub const fn session_timeout(&self) -> Option<SessionTimeout> {
+        self.session_timeout
+    }
+
+    /// Its sums, for other threads.
+    pub fn gauge(&self) -> Arc<Gauge> {
+        self.recorder.gauge()
+    }
+
+    /// Carries its part of the load and ends. Must run where tasks stay on their thread.
+    ///
+    /// # Errors
+    ///
+    /// When a timer cannot be made; a worker that panics is counted as an error of class `panic`.
+    pub async fn run(
+        self,
+        assignment: &Assignment,
+        mut wish: watch::Receiver<Wish>,
+    ) -> Result<Ended> {
+        let Self { number, history, lock, sessions, workload, recorder, timer, .. } = self;
+        let mut scheduled = assignment.load.arrivals().map(|_| 0);
+        if let Some(start) = begun(&mut wish).await {
+            let plan = Timetable::of(assignment, start);
+            let workers = assignment.clients.workers;
+            let shift = Rc::new(Shift {
+                keys: KeyPicker::new(
+                    workload.pick(),
+                    workload.keys(assignment.clients.total()),
+                    assignment.seed,
+                ),
+                workload,
+                // The last slot is the pacer's.
+                closing: Stop::new(workers + 1),
+                cancel: Stop::new(workers),
+                timer,
+                start,
+                window: plan.window,
+                end: plan.end,
+                seed: assignment.seed,
+                doubles: Queue::new(CAPACITY),
+                comebacks: Comebacks::default(),
+                unasked: Cell::new(0),
+            });
+            let crew = Crew { assignment, number, shift, recorder: Rc::clone(&recorder) };
+            let counted = crew.work(sessions, plan, wish).await?;
+            // What callers did on top of the schedule was to be carried out just as well.
+            let counted = counted + crew.shift.unasked.get();
+            scheduled = scheduled.map(|_: u64| counted);
+        }
+        // The lock's own leases end what a hung connection leaves behind.
+        if let Ok(Err(error)) = tokio::time::timeout(CLOSE, lock.close()).await {
+            recorder.error(error.class());
+            recorder.request_failed("close", &error);
+        }
+        let recording_stopped = recorder.finish();
+        Ok(Ended { history, tally: recorder.tally(), recording_stopped, scheduled })
+    }
+}
+
+/// Waits for the start; `None` if it is told to stop first.
+async fn begun(wish: &mut watch::Receiver<Wish>) -> Option<Moment> {
+    // The sender goes away only together with the agent.
+    let wish = wish.wait_for(|wish| wish.start.is_some() || wish.halt.is_some()).await.ok()?;
+    if wish.halt.is_some() { None } else { wish.start }
+}
+
+/// The moments of a trial.
+#[derive(Debug, Clone, Copy)]
+struct Timetable {
+    start: Moment,
+    /// The measured window begins.
+    window: Moment,
+    /// The measured window ends.
+    end: Moment,
+    /// What is still under way is cancelled.
+    drained: Moment,
+}
+
+impl Timetable {
+    fn of(assignment: &Assignment, start: Moment) -> Self {
+        let window = start + Duration::from_nanos(assignment.warmup_ns);
+        let end = window + Duration::from_nanos(assignment.measure_ns);
+        let drained = end + Duration::from_nanos(assignment.drain_ns);
+        Self { start, window, end, drained }
+    }
+}
+
+/// The workers of an instance while they work.
+struct Crew<'a> {
+    assignment: &'a Assignment,
+    number: u32,
+    shift: Rc<Shift>,
+    recorder: Rc<Recorder>,
+}
+
+impl Crew<'_> {
+    /// Works until everything has ended; how many operations were due within the window.
+    async fn work(
+        &self,
+        sessions: Vec<Session>,
+        plan: Timetable,
+        wish: watch::Receiver<Wish>,
+    ) -> Result<u64> {
+        let queue = Rc::new(Queue::new(CAPACITY));
+        let mut workers = self.hire(sessions, &queue);
+        let mut aside = JoinSet::new();
+        aside.spawn_local(tick(Rc::clone(&self.shift), Rc::clone(&self.recorder)));
+        aside.spawn_local(control(Rc::clone(&self.shift), plan.drained, wish));
+        let mut turned_away = self.turned_away();
+        let mut counted = 0;
+        if let Some(mut schedule) = Schedule::of(self.assignment, self.number) {
+            let mut count = |due| counted += u64::from(plan.start.0 + due >= plan.window.0);
+            let counting = schedule.by_ref().inspect(|arrival| count(arrival.due));
+            let alarm = Alarm::new()?;
+            aside.spawn_local(worker::readmit(Rc::clone(&self.shift), Rc::clone(&queue)));
+            let span = (plan.start, plan.end);
+            tokio::select! {
+                paced = pace(counting, span, &alarm, &queue, &mut turned_away) => paced?,
+                () = self.shift.closing.wait(self.assignment.clients.workers) => queue.close(),
+            }
+            // A pacer that fell behind is cut off with arrivals left. They were offered all the same.
+            let elapsed = Moment::now().0.saturating_sub(plan.start.0);
+            schedule.map(|arrival| arrival.due).take_while(|due| *due <= elapsed).for_each(count);
+        }
+        while let Some(worker) = workers.join_next().await {
+            if worker.is_err_and(|error| error.is_panic()) {
+                self.recorder.error("panic");
+            }
+        }
+        while let Some(due) = queue.pop().or_else(|| self.shift.doubles.pop()) {
+            turned_away(due);
+        }
+        drop(aside);
+        Ok(counted)
+    }
+
+    fn hire(&self, sessions: Vec<Session>, queue: &Rc<Queue>) -> JoinSet<()> {
+        let mut workers = JoinSet::new();
+        let first = first(self.assignment, self.number);
+        for (slot, session) in (0..).zip(sessions) {
+            let worker = Worker { number: first + slot, slot, session, begun: 0 };
+            let shift = Rc::clone(&self.shift);
+            match self.assignment.load {
+                Load::Closed { think, spread } => {
+                    let whose = (self.assignment.seed, worker.number);
+                    let thinking = Thinking::new(think, spread, whose);
+                    workers.spawn_local(worker::closed(worker, shift, thinking))
+                }
+                _ => workers.spawn_local(worker::open(worker, shift, Rc::clone(queue))),
+            };
+        }
+        workers
+    }
+
+    /// Records operations that no worker takes. They stand under a number of the instance's own after those of all
+    /// workers, because a worker's own number may be busy with another operation.
+    fn turned_away(&self) -> impl FnMut(Due) + '_ {
+        let nobody = self.assignment.clients.total() + self.number;
+        let mut sequence = 0;
+        move |due| {
+            let op = Op {
+                id: OpId::new(nobody, sequence),
+                arrival: due.arrival,
+                attempt: due.attempt,
+                key: self.shift.keys.pick(due.arrival, nobody),
+                intended: due.intended,
+                released: due.released,
+                taken: Moment::now().0,
+            };
+            sequence += 1;
+            cancelled(&op, &self.recorder);
+        }
+    }
+}
+
+/// Drives the timer. Without it nobody would wake any more, so everything ends if it fails.
+async fn tick(shift: Rc<Shift>, recorder: Rc<Recorder>) {
+    if Rc::clone(&shift.timer).drive().await.is_err() {
+        recorder.error("timer");
+        shift.closing.raise();
+        shift.cancel.raise();
+    }
+}
+
+/// Cancels what is under way when the time is up, or earlier when the controller says so.
+async fn control(shift: Rc<Shift>, drained: Moment, mut wish: watch::Receiver<Wish>) {
+    let halted = tokio::select! {
+        () = shift.timer.sleep_until(drained) => None,
+        wish = wish.wait_for(|wish| wish.halt.is_some()) => wish.ok().and_then(|wish| wish.halt),
+    };
+    shift.closing.raise();
+    let mut deadline = halted.unwrap_or(drained);
+    // A later wish may be more impatient.
+    while Moment::now() < deadline {
+        tokio::select! {
+            () = shift.timer.sleep_until(deadline) => {}
+            changed = wish.changed() => match changed {
+                Ok(()) => deadline = wish.borrow().halt.map_or(deadline, |halt| halt.min(deadline)),
+                Err(_) => break,
+            },
+        }
+    }
+    shift.cancel.raise();
+}
+
+/// Number of the first worker of an instance.
+const fn first(assignment: &Assignment, instance: u32) -> u32 {
+    instance * assignment.clients.workers
+}
+
+fn writer(assignment: &Assignment, instance: u32, name: &str) -> Result<HistoryWriter> {
+    let header = Header::of_this_process(&Origin {
+        run: &assignment.run,
+        cell: &assignment.cell,
+        trial: assignment.trial,
+        agent: assignment.agent,
+        instance,
+        strategy: &assignment.strategy,
+    })?;
+    Ok(HistoryWriter::create(&assignment.directory.join(name), &header)?)
+}
+
+fn workload(assignment: &Assignment) -> Result<Box<dyn Workload>> {
+    let entry = workloads::catalog::find(&assignment.workload)
+        .ok_or_else(|| anyhow!("no workload is called `{}`", assignment.workload))?;
+    Ok((entry.build)(&assignment.workload_options)?)
+}
+
+fn terms(assignment: &Assignment) -> Result<Terms> {
+    let caller = Caller::ALL.into_iter().find(|caller| caller.name() == assignment.caller);
+    let guard = Guard::ALL.into_iter().find(|guard| guard.name() == assignment.guard);
+    let lock = assignment.lock;
+    Ok(Terms {
+        caller: caller.ok_or_else(|| anyhow!("no caller is called `{}`", assignment.caller))?,
+        guard: guard.ok_or_else(|| anyhow!("no guard is called `{}`", assignment.guard))?,
+        patience: lock.patience,
+        lease: lock.policy(),
+        readers: false,
+        locks: assignment.lock_prefix.as_str().into(),
+    })
+}
+
+async fn register(assignment: &Assignment, workload: &dyn Workload) -> Result<Option<Register>> {
+    if !workload.register() {
+        return Ok(None);
+    }
+    let witness = assignment
+        .witness
+        .as_deref()
+        .with_context(|| format!("{} needs a witness, and none is given", assignment.workload))?;
+    let prefix = assignment.register_prefix.clone();
+    let setup = RegisterSetup { witness: RedisAddress::new(witness), prefix };
+    Ok(Some(Register::connect(&setup).await?))
+}
+
+fn setup(assignment: &Assignment, instance: u32) -> InstanceSetup {
+    let mut hasher = DefaultHasher::new();
+    (&assignment.run, &assignment.cell, assignment.trial, instance).hash(&mut hasher);
+    let unique = hasher.finish();
+    InstanceSetup {
+        endpoints: Endpoints {
+            redis: assignment.redis.as_deref().map(RedisAddress::new),
+            redis_quorum: assignment.redis_quorum.iter().map(RedisAddress::new).collect(),
+            witness: assignment.witness.as_deref().map(RedisAddress::new),
+            folder: Some(assignment.folder.clone()),
+            services: assignment
+                .services
+                .iter()
+                .map(|(kind, address)| (*kind, ServerAddress::new(address)))
+                .collect(),
+        },
+        identity: format!("{unique:016x}-{:x}-{instance}", std::process::id()).into(),
+        workers: assignment.clients.workers,
+        seed: assignment.seed ^ unique,
+    }
+}

@@ -1,0 +1,97 @@
+//! How long a worker of a closed load thinks between two operations.
+
+use std::time::Duration;
+
+use rand::{RngExt, SeedableRng};
+use rand_distr::{Distribution, Exp1};
+use rand_xoshiro::Xoshiro256PlusPlus;
+
+use crate::plan::load::Spread;
+
+/// The longest time in units of the average; an exponential draw beyond it is one in five hundred million.
+const LONGEST: f64 = 20.0;
+
+/// The times of one worker, one after the other.
+#[derive(Debug, Clone)]
+pub struct Thinking {
+    average: Duration,
+    spread: Spread,
+    random: Box<Xoshiro256PlusPlus>,
+}
+
+impl Thinking {
+    /// Those of the worker with this number; the same seed and worker give the same times.
+    pub fn new(average: Duration, spread: Spread, (seed, worker): (u64, u32)) -> Self {
+        let seed = seed ^ (u64::from(worker) + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        let random = Box::new(Xoshiro256PlusPlus::seed_from_u64(seed));
+        Self { average, spread, random }
+    }
+
+    /// The next time.
+    pub fn time(&mut self) -> Duration {
+        let factor = match self.spread {
+            Spread::None => return self.average,
+            Spread::Jitter => self.random.random_range(0.5..=1.5),
+            Spread::Exponential => {
+                let draw: f64 = Exp1.sample(&mut self.random);
+                draw.min(LONGEST)
+            }
+        };
+        self.average.mul_f64(factor)
+    }
+
+    /// Whether it ever takes time.
+    pub fn is_none(&self) -> bool {
+        self.average.is_zero()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const AVERAGE: Duration = Duration::from_millis(10);
+
+    fn draws(spread: Spread, worker: u32) -> Vec<f64> {
+        let mut thinking = Thinking::new(AVERAGE, spread, (42, worker));
+        (0..100_000).map(|_| thinking.time().as_secs_f64() * 1e3).collect()
+    }
+
+    fn mean(values: &[f64]) -> f64 {
+        values.iter().sum::<f64>() / values.len() as f64
+    }
+
+    #[test]
+    fn without_a_spread_every_time_is_the_same() {
+        let mut thinking = Thinking::new(AVERAGE, Spread::None, (1, 1));
+        assert!((0..10).all(|_| thinking.time() == AVERAGE));
+        assert!(Thinking::new(Duration::ZERO, Spread::Exponential, (1, 1)).is_none());
+    }
+
+    #[test]
+    fn every_spread_keeps_the_average() {
+        for spread in [Spread::Jitter, Spread::Exponential] {
+            let mean = mean(&draws(spread, 3));
+            assert!((mean - 10.0).abs() < 0.2, "{spread:?}: {mean} ms");
+        }
+    }
+
+    #[test]
+    fn jitter_keeps_within_half_and_one_and_a_half() {
+        assert!(draws(Spread::Jitter, 0).iter().all(|draw| (5.0..=15.0).contains(draw)));
+    }
+
+    #[test]
+    fn exponential_times_spread_as_much_as_they_are_long() {
+        let draws = draws(Spread::Exponential, 0);
+        let mean = mean(&draws);
+        let squares: Vec<f64> = draws.iter().map(|draw| (draw - mean).powi(2)).collect();
+        assert!((self::mean(&squares).sqrt() / mean - 1.0).abs() < 0.03);
+    }
+
+    #[test]
+    fn each_worker_has_its_own_times_and_always_the_same() {
+        assert_eq!(draws(Spread::Exponential, 7), draws(Spread::Exponential, 7));
+        assert_ne!(draws(Spread::Exponential, 7), draws(Spread::Exponential, 8));
+    }
+}

@@ -1,0 +1,261 @@
+//! The agent processes of one trial: started, kept in step, stopped, and asked how it went.
+
+use std::fs::File;
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow};
+use clock_shim::Shim;
+use rand::Rng;
+use rand::seq::IteratorRandom;
+use strategies::clock::Moment;
+use tokio::io::{AsyncBufReadExt, BufReader};
+use tokio::process::ChildStdout;
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+use workloads::session::trap::Snap;
+
+use crate::agent::process::{AgentEnd, AgentProcess};
+use crate::agent::protocol::{Assignment, Order, Progress, Report};
+use crate::os::process::Process;
+use crate::os::wall_clock::WallClock;
+use crate::supervisor::in_words;
+
+/// The agents of one trial. Dropping them kills those that still run.
+#[derive(Debug)]
+pub struct Agents {
+    all: Vec<AgentProcess>,
+    news: UnboundedReceiver<News>,
+    _readers: JoinSet<()>,
+}
+
+/// Something that an agent said or did.
+#[derive(Debug)]
+pub struct News {
+    agent: usize,
+    what: What,
+}
+
+#[derive(Debug)]
+enum What {
+    Said(Report),
+    Nonsense(String),
+    HungUp,
+}
+
+impl Agents {
+    /// Starts one process per assignment: `program` is the binary `lockbench`; logs go to `directory`. With `shim` each has a
+    /// wall clock of its own.
+    pub async fn spawn(
+        program: &Path,
+        assignments: &[Assignment],
+        directory: &Path,
+        shim: Option<&Shim>,
+    ) -> Result<Self> {
+        let (sender, news) = unbounded_channel();
+        let mut readers = JoinSet::new();
+        let mut all = Vec::with_capacity(assignments.len());
+        for (number, assignment) in assignments.iter().enumerate() {
+            let log = File::create(directory.join(format!("agent-{number}.log")))
+                .context("could not create the log of an agent")?;
+            let clock = shim.map(|shim| WallClock::new(shim, &format!("agent-{number}")));
+            let clock = clock.transpose().context("an agent has no clock of its own")?;
+            let (mut agent, output) = AgentProcess::spawn(program, assignment, (log, clock))?;
+            readers.spawn(read(number, output, sender.clone()));
+            // An agent that is gone already is noticed at the barrier.
+            let _ = agent.tell(assignment).await;
+            all.push(agent);
+        }
+        Ok(Self { all, news, _readers: readers })
+    }
+
+    /// Process ids of those that run.
+    pub fn pids(&self) -> Vec<u32> {
+        self.all.iter().filter_map(|agent| agent.child.id()).collect()
+    }
+
+    /// Waits until all are ready; the error says in words who is not.
+    pub async fn ready(&mut self, within: Duration) -> Result<()> {
+        let give_up = Moment::now() + within;
+        while let Some(late) = self.all.iter().position(|agent| !agent.ready) {
+            if let Some((number, agent)) =
+                self.all.iter().enumerate().find(|(_, agent)| agent.is_lost())
+            {
+                return Err(anyhow!("agent {number} is not ready: {}", agent.lost_in_words()));
+            }
+            match self.news_until(give_up).await {
+                Some(news) => self.note(news).await,
+                None => {
+                    return Err(anyhow!("agent {late} is not ready after {} s", within.as_secs()));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Tells all to begin at `at`.
+    pub async fn start(&mut self, at: Moment) {
+        self.tell_all(Order::Start(at.0)).await;
+    }
+
+    /// Tells all to come to an end.
+    pub async fn stop(&mut self) {
+        self.tell_all(Order::Stop).await;
+    }
+
+    async fn tell_all(&mut self, order: Order) {
+        for agent in &mut self.all {
+            // One that is gone cannot be told, and is reported as lost.
+            let _ = agent.tell(&order).await;
+        }
+    }
+
+    /// The next thing that an agent says, or `None` at `deadline`. Nothing is lost when this is cancelled.
+    pub async fn news_until(&mut self, deadline: Moment) -> Option<News> {
+        // All readers are gone only when all agents have hung up.
+        timeout(deadline.since(Moment::now()), self.news.recv()).await.ok().flatten()
+    }
+
+    /// Takes note of what an agent said.
+    pub async fn note(&mut self, news: News) {
+        let agent = &mut self.all[news.agent];
+        match news.what {
+            What::Said(Report::Ready) => agent.ready = true,
+            What::Said(Report::Progress(progress)) => agent.progress = progress,
+            What::Said(Report::Time(ahead)) => agent.times.push(ahead),
+            What::Said(Report::Done(done)) => agent.done = Some(done),
+            What::Said(Report::Failed(reason)) => agent.failed = Some(reason),
+            What::Nonsense(line) => agent.failed = Some(format!("said `{line}`")),
+            What::HungUp => agent.wait().await,
+        }
+    }
+
+    /// How many there are, those that have ended included.
+    pub const fn count(&self) -> usize {
+        self.all.len()
+    }
+
+    /// One of those that live and are not to be killed, by chance: its number and its process.
+    ///
+    /// # Errors
+    ///
+    /// When none is left.
+    pub fn one_of_them(&self, random: &mut impl Rng) -> Result<(usize, Process)> {
+        let living = self.all.iter().enumerate().filter(|(_, agent)| !agent.doomed);
+        let living = living.filter_map(|(number, agent)| Some((number, agent.process()?)));
+        living.choose(random).context("no agent is left")
+    }
+
+    /// First and last worker of each instance of agent `number`.
+    pub fn workers(&self, number: usize) -> Vec<(u32, u32)> {
+        self.all[number].workers.clone()
+    }
+
+    /// Sets a trap for the callers of agent `number` at `point`.
+    ///
+    /// # Errors
+    ///
+    /// When it cannot be told.
+    pub async fn set_trap(&mut self, number: usize, point: &str, snap: Snap) -> Result<()> {
+        let order = Order::SetTrap { point: point.to_owned(), snap };
+        self.all[number].tell(&order).await
+    }
+
+    /// Takes the trap away again.
+    pub async fn remove_trap(&mut self, number: usize) {
+        // One that is gone has no trap.
+        let _ = self.all[number].tell(&Order::RemoveTrap).await;
+    }
+
+    /// The wall clock of agent `number`.
+    ///
+    /// # Errors
+    ///
+    /// When it has the host's.
+    pub fn clock(&mut self, number: usize) -> Result<&mut WallClock> {
+        self.all[number].clock.as_mut().context("the agent has the clock of the host")
+    }
+
+    /// Asks agent `number` for its time; the answers come in with its news.
+    ///
+    /// # Errors
+    ///
+    /// When it cannot be told.
+    pub async fn ask_for_time(&mut self, number: usize) -> Result<()> {
+        self.all[number].tell(&Order::TellTime).await
+    }
+
+    /// What the wall clock of agent `number` was ahead of `CLOCK_MONOTONIC`, nanoseconds, each time it was asked.
+    pub fn times(&self, number: usize) -> &[i64] {
+        &self.all[number].times
+    }
+
+    /// Agent `number` is to be killed: its death will not be a loss.
+    pub fn doom(&mut self, number: usize) {
+        self.all[number].doomed = true;
+    }
+
+    /// It is not to be killed after all.
+    pub fn pardon(&mut self, number: usize) {
+        self.all[number].doomed = false;
+    }
+
+    /// Kills agent `number`; [`Agents::obituary`] tells when it is gone.
+    ///
+    /// # Errors
+    ///
+    /// When it is gone already.
+    pub fn kill(&mut self, number: usize) -> Result<()> {
+        Ok(self.all[number].child.start_kill()?)
+    }
+
+    /// How agent `number` ended, in words; `None` while it lives.
+    ///
+    /// # Errors
+    ///
+    /// When the system does not tell.
+    pub fn obituary(&mut self, number: usize) -> Result<Option<String>> {
+        Ok(self.all[number].child.try_wait()?.map(in_words))
+    }
+
+    /// Whether all have ended.
+    pub fn ended(&self) -> bool {
+        self.all.iter().all(|agent| agent.ended.is_some())
+    }
+
+    /// Sums over all agents so far.
+    pub fn progress(&self) -> Progress {
+        self.all.iter().fold(Progress::default(), |sum, agent| Progress {
+            granted: sum.granted + agent.progress.granted,
+            finished: sum.finished + agent.progress.finished,
+            cpu_us: sum.cpu_us + agent.progress.cpu_us,
+            session_timeout: sum.session_timeout.max(agent.progress.session_timeout),
+        })
+    }
+
+    /// Kills those that still run and tells how each ended.
+    pub async fn finish(mut self) -> Vec<AgentEnd> {
+        for agent in &mut self.all {
+            if agent.ended.is_none() {
+                agent.kill().await;
+            }
+        }
+        // What they said before they ended may still be on its way.
+        while let Ok(Some(news)) = timeout(Duration::from_millis(200), self.news.recv()).await {
+            self.note(news).await;
+        }
+        (0..).zip(self.all).map(|(number, agent)| agent.end(number)).collect()
+    }
+}
+
+async fn read(agent: usize, output: ChildStdout, news: UnboundedSender<News>) {
+    let mut lines = BufReader::new(output).lines();
+    while let Ok(Some(line)) = lines.next_line().await {
+        let what = serde_json::from_str(&line)
+            .map_or_else(|_| What::Nonsense(line.chars().take(80).collect()), What::Said);
+        // Nobody listens any more only when the trial is over.
+        let _ = news.send(News { agent, what });
+    }
+    let _ = news.send(News { agent, what: What::HungUp });
+}

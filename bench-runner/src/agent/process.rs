@@ -1,0 +1,169 @@
+//! One agent process: started, told, waited for, and how it ended.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::path::Path;
+use std::process::Stdio;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use nix::sys::signal::Signal;
+use results::history::trial::AgentFacts;
+use tokio::io::AsyncWriteExt;
+use tokio::process::{Child, ChildStdin, ChildStdout, Command};
+use tokio::time::timeout;
+
+use crate::agent::driver::schedule::due_in_window;
+use crate::agent::protocol::{Assignment, Done, Progress};
+use crate::os::process::Process;
+use crate::os::tether::tie;
+use crate::os::wall_clock::WallClock;
+use crate::supervisor::in_words;
+
+/// How long a process may take to be gone after it said its last word, or after SIGKILL.
+const GONE_WITHIN: Duration = Duration::from_secs(2);
+
+/// One agent process: what it was given, what it has said, and how it ended.
+#[derive(Debug)]
+pub(crate) struct AgentProcess {
+    /// What it was told to do.
+    pub(crate) assignment: Assignment,
+    /// Histories that it was to write.
+    pub(crate) histories: Vec<String>,
+    /// First and last worker of each of its instances.
+    pub(crate) workers: Vec<(u32, u32)>,
+    /// It is to be killed on purpose.
+    pub(crate) doomed: bool,
+    pub(crate) child: Child,
+    pub(crate) input: ChildStdin,
+    pub(crate) ready: bool,
+    pub(crate) progress: Progress,
+    /// Its wall clock, if a fault may set it.
+    pub(crate) clock: Option<WallClock>,
+    /// What its wall clock is ahead of `CLOCK_MONOTONIC`, each time it was asked.
+    pub(crate) times: Vec<i64>,
+    pub(crate) done: Option<Done>,
+    pub(crate) failed: Option<String>,
+    /// How it ended, once it has.
+    pub(crate) ended: Option<String>,
+}
+
+/// How one agent ended.
+#[derive(Debug, Clone, PartialEq)]
+pub struct AgentEnd {
+    /// What the judge needs to know about it.
+    pub facts: AgentFacts,
+    /// Operations of the schedule that fell to it, or would have if it had lived; `None` for a closed load.
+    pub scheduled: Option<u64>,
+    /// Why it stopped recording, if it did.
+    pub recording_stopped: Option<String>,
+}
+
+impl AgentProcess {
+    pub(crate) fn spawn(
+        program: &Path,
+        assignment: &Assignment,
+        (log, clock): (File, Option<WallClock>),
+    ) -> Result<(Self, ChildStdout)> {
+        let mut command = Command::new(program);
+        command.arg("agent").process_group(0).kill_on_drop(true);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log);
+        command.envs(clock.iter().flat_map(WallClock::environment));
+        tie(command.as_std_mut(), Signal::SIGKILL);
+        let mut child = command.spawn().context("could not start an agent")?;
+        let input = child.stdin.take().context("an agent has no standard input")?;
+        let output = child.stdout.take().context("an agent has no standard output")?;
+        let histories = assignment.instances.iter();
+        let per_instance = assignment.clients.workers;
+        let workers = |number: &u32| (number * per_instance, (number + 1) * per_instance - 1);
+        let agent = Self {
+            assignment: assignment.clone(),
+            histories: histories.map(|number| format!("history-{number}.lbh")).collect(),
+            workers: assignment.instances.iter().map(workers).collect(),
+            doomed: false,
+            child,
+            input,
+            ready: false,
+            progress: Progress::default(),
+            clock,
+            times: Vec::new(),
+            done: None,
+            failed: None,
+            ended: None,
+        };
+        Ok((agent, output))
+    }
+
+    pub(crate) async fn tell<T: serde::Serialize>(&mut self, line: &T) -> Result<()> {
+        let mut line = serde_json::to_vec(line)?;
+        line.push(b'\n');
+        // A stopped agent does not read; its pipe holds every line we send but a huge assignment.
+        timeout(GONE_WITHIN, self.input.write_all(&line)).await??;
+        Ok(())
+    }
+
+    /// It closed its standard output: it is about to end, or it never will.
+    pub(crate) async fn wait(&mut self) {
+        match timeout(GONE_WITHIN, self.child.wait()).await {
+            Ok(Ok(status)) => self.ended = Some(in_words(status)),
+            Ok(Err(error)) => self.ended = Some(format!("cannot be waited for: {error}")),
+            Err(_) => self.kill().await,
+        }
+    }
+
+    pub(crate) async fn kill(&mut self) {
+        // Fails only for one that has ended by itself; the wait below tells.
+        let _ = self.child.start_kill();
+        let words = match timeout(GONE_WITHIN, self.child.wait()).await {
+            Ok(Ok(_)) if self.done.is_some() => "had to be killed after its report".to_owned(),
+            Ok(Ok(_)) => "did not end in time and was killed".to_owned(),
+            Ok(Err(error)) => format!("cannot be waited for: {error}"),
+            Err(_) => "does not end although it was killed".to_owned(),
+        };
+        self.ended = Some(words);
+    }
+
+    pub(crate) fn process(&self) -> Option<Process> {
+        Process::now(self.child.id()?)
+    }
+
+    pub(crate) const fn is_lost(&self) -> bool {
+        if self.doomed {
+            return false;
+        }
+        self.failed.is_some() || (self.ended.is_some() && self.done.is_none())
+    }
+
+    pub(crate) fn lost_in_words(&self) -> String {
+        match (&self.failed, &self.ended) {
+            (Some(reason), _) => reason.clone(),
+            (None, Some(ended)) => ended.clone(),
+            (None, None) => "it is silent".to_owned(),
+        }
+    }
+
+    pub(crate) fn end(self, number: u32) -> AgentEnd {
+        let lost = self.is_lost().then(|| self.lost_in_words());
+        let obituary = self.ended.clone().filter(|_| self.doomed);
+        let alive = lost.is_none() && obituary.is_none();
+        let done = self.done.unwrap_or_default();
+        AgentEnd {
+            facts: AgentFacts {
+                agent: number,
+                histories: if alive { done.histories } else { self.histories },
+                lost,
+                obituary,
+                cpu_us: alive.then_some(done.cpu_us),
+                cpu_per_second_us: done.cpu_per_second_us,
+                finished: alive.then(|| done.outcomes.values().sum()),
+                errors: if alive { done.errors } else { BTreeMap::new() },
+                request_errors: done.request_errors,
+                scripts_reloaded: done.scripts_reloaded,
+                wake_ups: alive.then_some(done.wake_ups),
+                session_timeout: self.progress.session_timeout,
+            },
+            scheduled: if alive { done.scheduled } else { due_in_window(&self.assignment) },
+            recording_stopped: done.recording_stopped,
+        }
+    }
+}

@@ -1,0 +1,274 @@
+//! A cluster of etcd of a run, ours or somebody's: what is read from it and what is cleared on it.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow};
+use async_trait::async_trait;
+use etcd_client::{
+    Client, CompactionOptions, DeleteOptions, Error, GetOptions, GetResponse, ResponseHeader,
+    StatusResponse,
+};
+use results::history::aftermath::Leftover;
+use strategies::clock::Moment;
+use strategies::etcd::connection::{answer, members, options};
+use strategies::etcd::errors::words;
+use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
+use tokio::time::{sleep, timeout};
+
+use crate::backends::backend::{Backend, Counters, Snapshot};
+use crate::backends::etcd::managed::ManagedMember;
+use crate::backends::etcd::metrics::{fetch, sum};
+use crate::backends::lock_objects::LockObjects;
+use crate::backends::own_server::OwnServer;
+use crate::backends::server_info::ServerInfo;
+use crate::network::links::AgentLinks;
+use crate::os::process::cpu_us;
+
+/// The longest time to wait for an answer.
+pub const PATIENCE: Duration = Duration::from_secs(5);
+
+/// How often keys that go with their leases are looked at again.
+const LOOK_AGAIN: Duration = Duration::from_millis(50);
+
+/// One member of a cluster.
+#[derive(Debug)]
+pub struct EtcdMember {
+    /// `etcd-1`.
+    pub name: String,
+    /// Its place (from 0) in the address of the cluster, where there may be others that are dead.
+    pub place: usize,
+    /// Host and port for clients.
+    pub address: String,
+    /// Its process, if it is ours.
+    pub process: Option<ManagedMember>,
+    /// What it said about itself.
+    pub info: ServerInfo,
+}
+
+/// A cluster that passed the preflight.
+pub struct EtcdCluster {
+    address: ServerAddress,
+    members: Vec<EtcdMember>,
+    client: Client,
+}
+
+impl std::fmt::Debug for EtcdCluster {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("EtcdCluster").field("members", &self.members).finish_non_exhaustive()
+    }
+}
+
+/// The answer to a request that any member can answer, within [`PATIENCE`]: others are asked where one is dead.
+///
+/// # Errors
+///
+/// What the cluster said, or that it said nothing.
+pub async fn answered_by_any<T>(request: impl AsyncFnMut() -> Result<T, Error>) -> Result<T> {
+    in_words(answer(PATIENCE, request).await)
+}
+
+fn in_words<T>(answer: Option<Result<T, Error>>) -> Result<T> {
+    let silent = || anyhow!("no answer within {} s", PATIENCE.as_secs());
+    answer.ok_or_else(silent)?.map_err(|error| anyhow!(words(&error)))
+}
+
+/// What member `place` (from 0) of those in `address` says about itself; anybody may ask for that.
+pub async fn status(address: &ServerAddress, place: usize) -> Result<StatusResponse> {
+    let url = members(address).swap_remove(place);
+    let asking = async {
+        let mut client = Client::connect([url], Some(options(address, PATIENCE))).await?;
+        client.status().await
+    };
+    in_words(timeout(PATIENCE, asking).await.ok())
+}
+
+/// `leader` or `follower`; `None` for a member that knows no leader.
+pub fn role(status: &StatusResponse) -> Option<String> {
+    let own = status.header().map_or(0, ResponseHeader::member_id);
+    match status.leader() {
+        0 => None,
+        leader if leader == own => Some("leader".to_owned()),
+        _ => Some("follower".to_owned()),
+    }
+}
+
+impl EtcdCluster {
+    /// The cluster at `address`, with a client that is connected to it.
+    pub const fn new(address: ServerAddress, members: Vec<EtcdMember>, client: Client) -> Self {
+        Self { address, members, client }
+    }
+
+    fn is_managed(&self) -> bool {
+        self.members.iter().all(|member| member.info.managed)
+    }
+
+    async fn ask<T>(
+        &mut self,
+        mut request: impl AsyncFnMut(&mut Client) -> Result<T, Error>,
+    ) -> Result<T> {
+        let answer = answered_by_any(async || request(&mut self.client).await).await;
+        answer.with_context(|| format!("{} failed", self.place()))
+    }
+
+    /// The keys of the locks of a trial, and no others: its prefix is its own.
+    async fn keys(&mut self, objects: LockObjects<'_>) -> Result<GetResponse> {
+        let options = GetOptions::new().with_prefix().with_keys_only();
+        let prefix = format!("{}:", objects.prefix);
+        self.ask(async |client| client.get(prefix.as_str(), Some(options.clone())).await).await
+    }
+
+    /// What of them is left now, and for how long.
+    async fn look(&mut self, objects: LockObjects<'_>) -> Result<Vec<Leftover>> {
+        let mut leases: BTreeMap<i64, Option<u64>> = BTreeMap::new();
+        let mut found = Vec::new();
+        for key in self.keys(objects).await?.kvs() {
+            let lease = key.lease();
+            if lease != 0 && !leases.contains_key(&lease) {
+                let answer = self.ask(async |client| client.lease_time_to_live(lease, None).await);
+                let seconds = u64::try_from(answer.await?.ttl()).unwrap_or_default();
+                leases.insert(lease, Some(seconds * 1000));
+            }
+            let name = String::from_utf8_lossy(key.key()).into_owned();
+            let name = name.strip_prefix(objects.prefix).unwrap_or(&name);
+            found.push(Leftover {
+                name: name.trim_start_matches(':').to_owned(),
+                expires_in_ms: leases.get(&lease).copied().flatten(),
+            });
+        }
+        Ok(found)
+    }
+}
+
+impl EtcdMember {
+    /// `None` for somebody's, because others use it too.
+    async fn look_at_counters(&self) -> Option<Counters> {
+        let pid = self.process.as_ref()?.pid;
+        let page = fetch(&self.address, "/metrics").await.ok()?;
+        let count = |name| sum(&page, name).map(whole);
+        let received = count("etcd_network_client_grpc_received_bytes_total");
+        let sent = count("etcd_network_client_grpc_sent_bytes_total");
+        Some(Counters {
+            process: pid,
+            commands: count("grpc_server_msg_received_total")?,
+            bytes: received.zip(sent).map(|(received, sent)| received + sent),
+            cpu_us: cpu_us(pid),
+            syncs: count("etcd_disk_wal_fsync_duration_seconds_count"),
+            sync_us: sum(&page, "etcd_disk_wal_fsync_duration_seconds_sum")
+                .map(|seconds| whole(seconds * 1e6)),
+            watches: count("etcd_debugging_mvcc_events_total"),
+        })
+    }
+}
+
+/// A count that came as a decimal number.
+#[allow(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "counters are whole and not negative"
+)]
+const fn whole(figure: f64) -> u64 {
+    figure as u64
+}
+
+#[async_trait(?Send)]
+impl Backend for EtcdCluster {
+    fn kind(&self) -> BackendKind {
+        BackendKind::Etcd
+    }
+
+    fn infos(&self) -> BTreeMap<String, ServerInfo> {
+        self.members.iter().map(|member| (member.name.clone(), member.info.clone())).collect()
+    }
+
+    fn enter(&self, endpoints: &mut Endpoints, _links: Option<AgentLinks<'_>>) {
+        endpoints.services.insert(BackendKind::Etcd, self.address.clone());
+    }
+
+    async fn company(&mut self) -> Vec<String> {
+        if self.is_managed() {
+            return Vec::new();
+        }
+        vec!["etcd: whether others used it meanwhile is not known".to_owned()]
+    }
+
+    /// Deletes all keys, and what is remembered of them: a history that grows makes later trials slower.
+    async fn refresh(&mut self) -> Result<()> {
+        if !self.is_managed() {
+            return Ok(());
+        }
+        let all = DeleteOptions::new().with_all_keys();
+        let deleted = self.ask(async |client| client.delete("", Some(all.clone())).await).await?;
+        let now = deleted.header().map_or(0, ResponseHeader::revision);
+        let compacted = async |client: &mut Client| {
+            match client.compact(now, Some(CompactionOptions::new().with_physical())).await {
+                // Nothing happened since the last time.
+                Err(Error::GRpcStatus(status)) if status.message().contains("compacted") => Ok(()),
+                done => done.map(|_| ()),
+            }
+        };
+        self.ask(compacted).await
+    }
+
+    async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        Ok(self.keys(objects).await?.kvs().len() as u64)
+    }
+
+    async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        let prefix = format!("{}:", objects.prefix);
+        let options = DeleteOptions::new().with_prefix();
+        let deleting =
+            async |client: &mut Client| client.delete(prefix.as_str(), Some(options.clone())).await;
+        let deleted = self.ask(deleting).await?;
+        Ok(u64::try_from(deleted.deleted()).unwrap_or_default())
+    }
+
+    async fn leftovers(
+        &mut self,
+        objects: LockObjects<'_>,
+        patience: Duration,
+    ) -> Result<Vec<Leftover>> {
+        let give_up = Moment::now() + patience;
+        loop {
+            let found = self.look(objects).await?;
+            let going = found.iter().any(|key| key.expires_in_ms.is_some());
+            if !going || Moment::now() >= give_up {
+                return Ok(found);
+            }
+            sleep(LOOK_AGAIN).await;
+        }
+    }
+
+    async fn counters(&mut self) -> Snapshot {
+        let mut counters = Snapshot::new();
+        for member in &self.members {
+            counters.insert(member.name.clone(), member.look_at_counters().await);
+        }
+        counters
+    }
+
+    async fn silent(&mut self) -> Vec<String> {
+        let mut silent = Vec::new();
+        for member in &self.members {
+            if status(&self.address, member.place).await.is_err() {
+                silent.push(member.name.clone());
+            }
+        }
+        silent
+    }
+
+    fn place(&self) -> String {
+        format!("etcd at {}", self.address.servers())
+    }
+
+    fn own_server(&mut self, name: &str) -> Option<&mut dyn OwnServer> {
+        let member = self.members.iter_mut().find(|member| member.name == name)?;
+        member.process.as_mut().map(|process| process as &mut dyn OwnServer)
+    }
+
+    /// A member that knows no leader serves nobody.
+    async fn role(&self, name: &str) -> Option<String> {
+        let member = self.members.iter().find(|member| member.name == name)?;
+        role(&status(&self.address, member.place).await.ok()?)
+    }
+}

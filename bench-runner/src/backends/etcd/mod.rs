@@ -1,0 +1,58 @@
+//! `etcd`: a cluster of etcd.
+
+pub mod cluster;
+pub mod managed;
+pub mod metrics;
+pub mod preflight;
+
+use async_trait::async_trait;
+use strategies::clock::Moment;
+use strategies::strategy::{BackendKind, ServerAddress};
+
+use crate::backends::backend::Backend;
+use crate::backends::server_info::millis_since;
+use crate::backends::service::{Entry, Order, Service, Started};
+use crate::failure::Failure;
+use crate::plan::server_name;
+
+/// The entry of the catalogue.
+pub(crate) const ENTRY: Entry = Entry {
+    kind: BackendKind::Etcd,
+    key: "backends.etcd",
+    meaning: "a cluster of etcd: `managed: { nodes: 3 }` starts 1 or 3 members that sync every write and grant sessions from 1s, in whole seconds; `etcd://user:password@host:2379,host:2380` is somebody's, `etcds://` with TLS (certificates that this host trusts)",
+    sizes: &[1, 3],
+    size: 3,
+    schemes: &["etcd", "etcds"],
+    example: "etcd://127.0.0.1:2379",
+    program: managed::find,
+    rights: |_, prefix| {
+        format!(
+            "etcdctl user add lockbench:PASSWORD\netcdctl role add lockbench\netcdctl role grant-permission lockbench --prefix=true readwrite {prefix}:\netcdctl user grant-role lockbench lockbench"
+        )
+    },
+    service: &Etcd,
+};
+
+#[derive(Debug)]
+struct Etcd;
+
+#[async_trait(?Send)]
+impl Service for Etcd {
+    async fn start(&self, order: Order<'_>) -> Result<Started, Failure> {
+        let began = Moment::now();
+        let members = managed::start(order).await?;
+        let ready_ms = millis_since(began);
+        let names = (1..).map(|number| server_name(BackendKind::Etcd, number));
+        let pids = names.zip(members.iter().map(|member| member.pid)).collect();
+        let cluster = preflight::check_ours(members, ready_ms).await?;
+        Ok(Started { pids, backend: Box::new(cluster) })
+    }
+
+    async fn look_at(
+        &self,
+        address: &ServerAddress,
+        probe: &str,
+    ) -> Result<Box<dyn Backend>, Failure> {
+        Ok(Box::new(preflight::check(address.clone(), probe).await?))
+    }
+}

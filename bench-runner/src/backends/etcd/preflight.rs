@@ -1,0 +1,144 @@
+//! Looks at a cluster of etcd before anything is measured on it: can we reach it, may we use it, is it one?
+
+use anyhow::{Error, Result, anyhow};
+use etcd_client::Client;
+use strategies::etcd::connection::{connect, members};
+use strategies::strategy::ServerAddress;
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+
+use crate::backends::etcd::cluster::{
+    EtcdCluster, EtcdMember, PATIENCE, answered_by_any, role, status,
+};
+use crate::backends::etcd::managed::{ManagedMember, settings};
+use crate::backends::server_info::ServerInfo;
+use crate::failure::Failure;
+
+/// Looks at the cluster of ours that `started` is, whose members all served `ready_ms` after their start.
+pub async fn check_ours(
+    started: Vec<ManagedMember>,
+    ready_ms: Option<u64>,
+) -> Result<EtcdCluster, Failure> {
+    let places: Vec<&str> = started.iter().map(|member| member.address.as_str()).collect();
+    let address = ServerAddress::new(format!("etcd://{}", places.join(",")));
+    let mut looked_at = Vec::new();
+    for (place, member) in started.into_iter().enumerate() {
+        let mut found = look_at(&address, place).await?;
+        found.process = Some(member);
+        found.info.managed = true;
+        found.info.same_host = true;
+        found.info.settings = settings();
+        found.info.ready_ms = ready_ms;
+        looked_at.push(found);
+    }
+    let connected = answered_by_any(async || connect(&address, PATIENCE).await).await;
+    let client = connected.map_err(Failure::environment)?;
+    Ok(EtcdCluster::new(address, looked_at, client))
+}
+
+/// Looks at somebody's cluster at `address`; a key called `probe` is written there and deleted again.
+pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, Failure> {
+    let mut found = Vec::new();
+    let mut refusals = Vec::new();
+    for place in 0..address.hosts().count() {
+        match look_at(&address, place).await {
+            Ok(mut member) => {
+                member.info.address = Some(member.address.clone());
+                found.push(member);
+            }
+            Err(refusal) => refusals.push(refusal),
+        }
+    }
+    // Some of a cluster may be down, not all.
+    let Some(first) = found.first_mut() else { return Err(refusals.remove(0)) };
+    first.info.warnings.push(SYNCS.to_owned());
+    first.info.warnings.extend(refusals.iter().map(|why| format!("could not check {why}")));
+    let leaderless = found.iter().all(|member| member.info.role.is_none());
+    if leaderless || found.len() <= refusals.len() {
+        let what = "too few of its members answer: there is no quorum; start more of them";
+        return Err(refuse(&address, what));
+    }
+    let connected = answered_by_any(async || connect(&address, PATIENCE).await).await;
+    let mut client = connected.map_err(|error| refuse(&address, &in_words(&error)))?;
+    try_out(&mut client, probe).await.map_err(|error| refuse(&address, &in_words(&error)))?;
+    Ok(EtcdCluster::new(address, found, client))
+}
+
+const SYNCS: &str =
+    "etcd: whether its members sync each change to disk before they answer is not known";
+
+/// Member `place` (from 0) of those in `address`.
+async fn look_at(address: &ServerAddress, place: usize) -> Result<EtcdMember, Failure> {
+    let name = format!("etcd-{}", place + 1);
+    let url = members(address).swap_remove(place);
+    let host = url.split_once("://").map_or(url.as_str(), |(_, host)| host).to_owned();
+    let fail = |what: &str| Failure::environment(anyhow!("{name} at {host}: {what}"));
+    match timeout(PATIENCE, TcpStream::connect(&host)).await {
+        Ok(Ok(_)) => {}
+        Ok(Err(error)) if error.kind() == std::io::ErrorKind::ConnectionRefused => {
+            return Err(fail("connection refused; start the server, or correct its address"));
+        }
+        Ok(Err(error)) => {
+            return Err(fail(&format!("cannot connect: {error}; correct its address")));
+        }
+        Err(_) => return Err(fail(SILENT)),
+    }
+    let status = match status(address, place).await {
+        Ok(status) => status,
+        Err(error) if error.to_string().starts_with("no answer") => return Err(fail(SILENT)),
+        Err(_) => return Err(fail(NO_ETCD)),
+    };
+    let info = ServerInfo {
+        product: Some("etcd".to_owned()),
+        version: Some(status.version().to_owned()),
+        role: role(&status),
+        ..ServerInfo::default()
+    };
+    Ok(EtcdMember { name, place, address: host, process: None, info })
+}
+
+const SILENT: &str =
+    "no answer within 5 s; is an etcd server listening there, and does a firewall let us through?";
+
+const NO_ETCD: &str = "what answers there does not speak the protocol of etcd; correct the address (and use etcds:// only for TLS)";
+
+fn refuse(address: &ServerAddress, what: &str) -> Failure {
+    Failure::environment(anyhow!("etcd at {}: {what}", address.servers()))
+}
+
+/// Writes and deletes a key.
+async fn try_out(client: &mut Client, probe: &str) -> Result<()> {
+    answered_by_any(async || client.put(probe, "", None).await).await?;
+    answered_by_any(async || client.delete(probe, None).await).await.map(|_| ())
+}
+
+/// What a cluster refused with: cause and remedy.
+fn in_words(error: &Error) -> String {
+    let said = format!("{error:#}");
+    let known = [
+        (
+            "user name is empty",
+            "it wants a user; put one into the address: etcd://user:${PASSWORD}@host:2379",
+        ),
+        ("authentication failed", "user or password are wrong; correct them in the address"),
+        (
+            "authentication is not enabled",
+            "it knows no users; leave user and password out of the address",
+        ),
+        (
+            "permission denied",
+            "the user may not write there; `lockbench plan --acl` prints what it needs",
+        ),
+        (
+            "space exceeded",
+            "it takes no writes now: its database is full; compact and defragment it, and disarm its alarm",
+        ),
+        ("learner", "it is a learner, which serves nobody; give the addresses of voting members"),
+        ("no answer within", "it does not answer to a write; has it a quorum?"),
+    ];
+    let known = known.iter().find(|(sign, _)| said.contains(sign));
+    known.map_or_else(
+        || format!("a key could not be written and deleted: {said}"),
+        |(_, words)| (*words).to_owned(),
+    )
+}

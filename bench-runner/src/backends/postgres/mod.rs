@@ -1,0 +1,57 @@
+//! `postgres`: a PostgreSQL server.
+
+pub mod managed;
+pub mod preflight;
+pub mod server;
+
+use async_trait::async_trait;
+use strategies::clock::Moment;
+use strategies::strategy::{BackendKind, ServerAddress};
+
+use crate::backends::backend::Backend;
+use crate::backends::server_info::millis_since;
+use crate::backends::service::{Entry, Order, Service, Started};
+use crate::failure::Failure;
+
+/// The entry of the catalogue.
+pub(crate) const ENTRY: Entry = Entry {
+    kind: BackendKind::Postgres,
+    key: "backends.postgres",
+    meaning: "a PostgreSQL server: `managed` starts one with `fsync` and `synchronous_commit` on, as an ordinary user; `postgres://user:password@host:5432/database` is somebody's, with `?sslmode=require` over TLS (certificates that this host trusts)",
+    sizes: &[1],
+    size: 1,
+    schemes: &["postgres", "postgresql"],
+    example: "postgres://user@127.0.0.1:5432/database",
+    program: managed::find,
+    rights: |address, _| {
+        let database = address.servers().split_once('/').map_or("postgres", |(_, name)| name);
+        format!(
+            "CREATE ROLE lockbench LOGIN PASSWORD 'PASSWORD';\nGRANT CONNECT ON DATABASE \"{database}\" TO lockbench;"
+        )
+    },
+    service: &Postgres,
+};
+
+#[derive(Debug)]
+struct Postgres;
+
+#[async_trait(?Send)]
+impl Service for Postgres {
+    async fn start(&self, order: Order<'_>) -> Result<Started, Failure> {
+        let began = Moment::now();
+        let server = managed::start(order).await?;
+        let ready_ms = millis_since(began);
+        let pids = [("postgres".to_owned(), server.pid)].into();
+        let mut server = preflight::check_ours(server).await?;
+        server.info.ready_ms = ready_ms;
+        Ok(Started { pids, backend: Box::new(server) })
+    }
+
+    async fn look_at(
+        &self,
+        address: &ServerAddress,
+        probe: &str,
+    ) -> Result<Box<dyn Backend>, Failure> {
+        Ok(Box::new(preflight::check(address, probe).await?))
+    }
+}

@@ -1,0 +1,130 @@
+//! Looks at a PostgreSQL server before anything is measured on it: can we reach it, may we use it, is it the right one?
+
+use anyhow::anyhow;
+use strategies::strategy::ServerAddress;
+use tokio::time::timeout;
+use tokio_postgres::Error;
+use tokio_postgres::error::SqlState;
+
+use crate::backends::postgres::managed::ManagedServer;
+use crate::backends::postgres::server::{PATIENCE, PostgresConnection, PostgresServer};
+use crate::backends::server_info::ServerInfo;
+use crate::failure::Failure;
+use crate::os::process::Family;
+
+/// What is asked of every server: is it a copy, which version is it, and does it sync what it writes?
+const ABOUT: &str = "SELECT pg_is_in_recovery(), current_setting('server_version'),
+    current_setting('fsync'), current_setting('synchronous_commit')";
+
+/// Takes and frees a lock of ours.
+const TRY_OUT: &str = "SELECT pg_try_advisory_lock(hashtextextended($1, 0)), pg_advisory_unlock(hashtextextended($1, 0))";
+
+/// Looks at the server of ours that `started` is.
+pub async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failure> {
+    let ManagedServer { pid, address, settings } = started;
+    let mut server = look_at(&address).await?;
+    match server.connection.ask("CREATE EXTENSION pg_stat_statements", &[]).await {
+        Ok(_) => server.counts = true,
+        Err(error) => server
+            .info
+            .warnings
+            .push(format!("postgres: no cost metrics without pg_stat_statements: {error:#}")),
+    }
+    server.processes = Some(Family::of(pid));
+    server.info.managed = true;
+    server.info.same_host = true;
+    server.info.settings = settings;
+    Ok(server)
+}
+
+/// Looks at somebody's server at `address`; a lock called `probe` is taken there and freed again.
+pub async fn check(address: &ServerAddress, probe: &str) -> Result<PostgresServer, Failure> {
+    let mut server = look_at(address).await?;
+    let tried = server.connection.ask(TRY_OUT, &[&probe]).await;
+    tried.map_err(|error| {
+        refuse(address, &format!("a lock could not be taken and freed: {error:#}"))
+    })?;
+    server.info.address = Some(address.to_string());
+    Ok(server)
+}
+
+async fn look_at(address: &ServerAddress) -> Result<PostgresServer, Failure> {
+    let connection = match timeout(PATIENCE, PostgresConnection::open(address)).await {
+        Ok(Ok(connection)) => connection,
+        Ok(Err(error)) => return Err(refuse(address, &no_connection(&error))),
+        Err(_) => return Err(refuse(address, SILENT)),
+    };
+    let about =
+        connection.ask(ABOUT, &[]).await.map_err(|error| refuse(address, &format!("{error:#}")))?;
+    let [row] = about.as_slice() else { return Err(refuse(address, NO_POSTGRES)) };
+    if row.get(0) {
+        return Err(refuse(
+            address,
+            "it is a standby: what is locked there is not locked on its primary; give the address of the primary",
+        ));
+    }
+    let setting = |place: usize, name: &str| format!("{name}={}", row.get::<_, &str>(place));
+    let info = ServerInfo {
+        product: Some("postgresql".to_owned()),
+        version: row.get::<_, &str>(1).split(' ').next().map(str::to_owned),
+        role: Some("primary".to_owned()),
+        settings: vec![setting(2, "fsync"), setting(3, "synchronous_commit")],
+        ..ServerInfo::default()
+    };
+    Ok(PostgresServer {
+        address: address.clone(),
+        processes: None,
+        info,
+        counts: false,
+        connection,
+    })
+}
+
+const SILENT: &str = "no answer within 5 s; is a PostgreSQL server listening there, and does a firewall let us through?";
+
+const NO_POSTGRES: &str =
+    "what answers there does not speak the protocol of PostgreSQL; correct the address";
+
+fn refuse(address: &ServerAddress, what: &str) -> Failure {
+    Failure::environment(anyhow!("postgres at {}: {what}", address.servers()))
+}
+
+/// Why there is no connection: cause and remedy.
+fn no_connection(error: &Error) -> String {
+    let Some(said) = error.as_db_error() else { return no_answer(error) };
+    let (code, words) = (said.code(), said.message());
+    let known = [
+        (SqlState::INVALID_PASSWORD, "user or password are wrong; correct them in the address"),
+        (
+            SqlState::INVALID_AUTHORIZATION_SPECIFICATION,
+            "it does not let us in; correct the user, add ?sslmode=require if it wants TLS, or have its pg_hba.conf changed",
+        ),
+        (SqlState::INVALID_CATALOG_NAME, "put a database that exists at the end of the address"),
+        (SqlState::INSUFFICIENT_PRIVILEGE, "`lockbench plan --acl` prints what the user needs"),
+        (SqlState::TOO_MANY_CONNECTIONS, "raise its max_connections, or lower clients"),
+        (SqlState::CANNOT_CONNECT_NOW, "wait until it serves, and run again"),
+    ];
+    let remedy = known.iter().find(|(known, _)| known == code);
+    remedy
+        .map_or_else(|| format!("it refused: {words}"), |(_, remedy)| format!("{remedy} ({words})"))
+}
+
+/// Why there is not even a refusal.
+fn no_answer(error: &Error) -> String {
+    let cause = std::error::Error::source(error);
+    let words = cause.map(ToString::to_string).unwrap_or_default();
+    let io = cause.and_then(|cause| cause.downcast_ref::<std::io::Error>());
+    match io.map(std::io::Error::kind) {
+        Some(std::io::ErrorKind::ConnectionRefused) => {
+            "connection refused; start the server, or correct its address".to_owned()
+        }
+        Some(std::io::ErrorKind::TimedOut) => SILENT.to_owned(),
+        _ if words == "password missing" => {
+            "it wants a password; put one into the address: postgres://user:${PASSWORD}@host:5432/database".to_owned()
+        }
+        _ if error.to_string().contains("error connecting") => {
+            format!("cannot connect: {words}; correct its address")
+        }
+        _ => NO_POSTGRES.to_owned(),
+    }
+}

@@ -1,0 +1,216 @@
+//! A PostgreSQL server of a run, ours or somebody's: what is read from it and what is cleared on it.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow};
+use async_trait::async_trait;
+use results::history::aftermath::Leftover;
+use strategies::clock::Moment;
+use strategies::postgres::connection::connect;
+use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+use tokio_postgres::types::ToSql;
+use tokio_postgres::{Client, Error, Row};
+
+use crate::backends::backend::{Backend, Counters, Snapshot};
+use crate::backends::lock_objects::LockObjects;
+use crate::backends::server_info::ServerInfo;
+use crate::network::links::AgentLinks;
+use crate::os::local_ports;
+use crate::os::process::{Family, Process};
+
+/// The longest time to wait for an answer.
+pub const PATIENCE: Duration = Duration::from_secs(5);
+
+/// How often locks that go with their sessions are looked at again.
+const LOOK_AGAIN: Duration = Duration::from_millis(50);
+
+/// The numbers that are locked in our database, and by whom.
+const LOCKED: &str = "SELECT (classid::bigint << 32) | objid::bigint, pid FROM pg_locks
+    WHERE locktype = 'advisory' AND objsubid = 1 AND granted
+    AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
+
+/// Ends sessions that a trial left behind, so that the next one begins alone.
+const END_OTHERS: &str = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+    WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()";
+
+/// Ends the sessions whose callers have these ports, and tells of each that is gone within a second.
+const END_FROM: &str = "SELECT pid FROM pg_stat_activity
+    WHERE client_port = ANY($1) AND pg_terminate_backend(pid, 1000)";
+
+/// Statements so far, looks at them not counted.
+const STATEMENTS: &str = "SELECT coalesce(sum(calls), 0)::bigint FROM pg_stat_statements
+    WHERE query NOT LIKE '%pg_stat_%'";
+
+/// How often its log was put on the disk so far, and in how many microseconds if it takes the time. Some versions do not
+/// tell, and all are up to a second late.
+const SYNCS: &str = "SELECT wal_sync, CASE WHEN current_setting('track_wal_io_timing')::boolean
+    THEN (wal_sync_time * 1000)::bigint END FROM pg_stat_wal";
+
+/// A connection that is open for as long as this lives.
+#[derive(Debug)]
+pub struct PostgresConnection {
+    client: Client,
+    _carrier: JoinSet<()>,
+}
+
+impl PostgresConnection {
+    /// Connects to the server at `address`, as its user.
+    pub async fn open(address: &ServerAddress) -> Result<Self, Error> {
+        let (client, connection) = connect(address, PATIENCE).await?;
+        let mut carrier = JoinSet::new();
+        // Whoever asks next hears why it ended.
+        carrier.spawn(async move { drop(connection.await) });
+        Ok(Self { client, _carrier: carrier })
+    }
+
+    /// The rows that answer `query`.
+    pub async fn ask(&self, query: &str, values: &[&(dyn ToSql + Sync)]) -> Result<Vec<Row>> {
+        match timeout(PATIENCE, self.client.query(query, values)).await {
+            Ok(answer) => answer.map_err(Into::into),
+            Err(_) => Err(anyhow!("no answer within {} s", PATIENCE.as_secs())),
+        }
+    }
+}
+
+/// A server that passed the preflight.
+#[derive(Debug)]
+pub struct PostgresServer {
+    /// Where it is.
+    pub address: ServerAddress,
+    /// Its processes, if it is ours.
+    pub processes: Option<Family>,
+    /// What it said about itself.
+    pub info: ServerInfo,
+    /// Whether it counts statements for us.
+    pub counts: bool,
+    /// Our own connection.
+    pub connection: PostgresConnection,
+}
+
+impl PostgresServer {
+    async fn ask(&mut self, query: &str, values: &[&(dyn ToSql + Sync)]) -> Result<Vec<Row>> {
+        if self.connection.client.is_closed() {
+            let opened = PostgresConnection::open(&self.address).await;
+            self.connection = opened.with_context(|| self.place())?;
+        }
+        let answer = self.connection.ask(query, values).await;
+        answer.with_context(|| format!("{} failed", self.place()))
+    }
+
+    /// How often its log was put on the disk, and how many microseconds that took, as far as it tells.
+    async fn syncs(&mut self) -> (Option<u64>, Option<u64>) {
+        let rows = self.ask(SYNCS, &[]).await.unwrap_or_default();
+        let figure = |place| rows.first()?.get::<_, Option<i64>>(place).map(i64::unsigned_abs);
+        (figure(0), figure(1))
+    }
+
+    /// The locks of a trial that are held, and the sessions that hold them.
+    async fn held(&mut self, objects: LockObjects<'_>) -> Result<BTreeMap<String, i32>> {
+        let rows = self.ask(LOCKED, &[]).await?;
+        let all: BTreeMap<String, i32> =
+            rows.iter().map(|row| (row.get::<_, i64>(0).to_string(), row.get(1))).collect();
+        if all.is_empty() {
+            return Ok(all);
+        }
+        let ours = objects.batches().flatten();
+        Ok(ours.filter_map(|name| all.get_key_value(&name)).map(|(n, p)| (n.clone(), *p)).collect())
+    }
+}
+
+#[async_trait(?Send)]
+impl Backend for PostgresServer {
+    fn kind(&self) -> BackendKind {
+        BackendKind::Postgres
+    }
+
+    fn infos(&self) -> BTreeMap<String, ServerInfo> {
+        [("postgres".to_owned(), self.info.clone())].into()
+    }
+
+    fn enter(&self, endpoints: &mut Endpoints, _links: Option<AgentLinks<'_>>) {
+        endpoints.services.insert(BackendKind::Postgres, self.address.clone());
+    }
+
+    async fn company(&mut self) -> Vec<String> {
+        if self.info.managed {
+            return Vec::new();
+        }
+        vec!["postgres: whether others used it meanwhile is not known".to_owned()]
+    }
+
+    async fn refresh(&mut self) -> Result<()> {
+        if self.info.managed {
+            self.ask(END_OTHERS, &[]).await?;
+        }
+        Ok(())
+    }
+
+    async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        Ok(self.held(objects).await?.len() as u64)
+    }
+
+    /// A lock cannot be taken from a session; but one that holds a lock of ours is ours, and can be ended.
+    async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        let held = self.held(objects).await?;
+        for session in held.values() {
+            self.ask("SELECT pg_terminate_backend($1)", &[session]).await?;
+        }
+        Ok(held.len() as u64)
+    }
+
+    async fn leftovers(
+        &mut self,
+        objects: LockObjects<'_>,
+        patience: Duration,
+    ) -> Result<Vec<Leftover>> {
+        let give_up = Moment::now() + patience;
+        loop {
+            let held = self.held(objects).await?;
+            if held.is_empty() || Moment::now() >= give_up {
+                let left = held.into_keys();
+                return Ok(left.map(|name| Leftover { name, expires_in_ms: None }).collect());
+            }
+            sleep(LOOK_AGAIN).await;
+        }
+    }
+
+    async fn counters(&mut self) -> Snapshot {
+        let mut counters = None;
+        if self.counts
+            && let Ok(rows) = self.ask(STATEMENTS, &[]).await
+        {
+            let commands = rows.first().map_or(0, |row| row.get::<_, i64>(0)).unsigned_abs();
+            let (syncs, sync_us) = self.syncs().await;
+            let cpu_us = self.processes.as_mut().and_then(Family::cpu_us);
+            counters = Some(Counters { commands, cpu_us, syncs, sync_us, ..Counters::default() });
+        }
+        [("postgres".to_owned(), counters)].into()
+    }
+
+    async fn silent(&mut self) -> Vec<String> {
+        let answer = timeout(PATIENCE, PostgresConnection::open(&self.address)).await;
+        // One that refuses has answered.
+        let answered = answer.is_ok_and(|opened| match opened {
+            Ok(_) => true,
+            Err(error) => error.as_db_error().is_some(),
+        });
+        if answered { Vec::new() } else { vec!["postgres".to_owned()] }
+    }
+
+    fn place(&self) -> String {
+        format!("postgres at {}", self.address.servers())
+    }
+
+    async fn end_sessions(&self, of: Process) -> Result<usize> {
+        if self.processes.is_none() {
+            return Ok(0);
+        }
+        let port = self.address.hosts().find_map(|host| host.rsplit_once(':')?.1.parse().ok());
+        let port = port.with_context(|| format!("{} has no port", self.place()))?;
+        let callers: Vec<i32> = local_ports::to(port, of)?.into_iter().map(i32::from).collect();
+        Ok(self.connection.ask(END_FROM, &[&callers]).await?.len())
+    }
+}

@@ -1,0 +1,75 @@
+//! The channels on which locks tell of their release, after all who listened should be gone.
+
+use std::time::Duration;
+
+use redis::aio::MultiplexedConnection;
+use results::history::aftermath::Leftover;
+use strategies::clock::Moment;
+use tokio::time::sleep;
+
+use crate::backends::redis::permissions::pattern;
+use crate::network::redis_connection::ask;
+
+/// How long a server may take to notice that a connection was closed.
+const NOTICED_WITHIN: Duration = Duration::from_secs(2);
+
+/// How often it is asked meanwhile.
+const LOOK_AGAIN: Duration = Duration::from_millis(50);
+
+/// The channels with `prefix` in their names to which somebody still listens, although nobody should. Where the server does
+/// not tell, none is known.
+pub async fn channels_left(connection: &mut MultiplexedConnection, prefix: &str) -> Vec<Leftover> {
+    let give_up = Moment::now() + NOTICED_WITHIN;
+    let (pattern, ours) = (format!("*{}*", pattern(prefix)), format!("{prefix}:"));
+    loop {
+        let asked = ask(connection, &["PUBSUB", "CHANNELS", &pattern]).await;
+        let open: Vec<String> = asked.unwrap_or_default();
+        if open.is_empty() || Moment::now() >= give_up {
+            return open.iter().map(|name| Leftover::channel(&name.replace(&ours, ""))).collect();
+        }
+        sleep(LOOK_AGAIN).await;
+    }
+}
+
+/// Whether the server tells its channels to who is connected here.
+pub async fn tells_channels(connection: &mut MultiplexedConnection) -> bool {
+    ask::<Vec<String>>(connection, &["PUBSUB", "CHANNELS", ""]).await.is_ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use redis::Client;
+    use strategies::strategy::RedisAddress;
+    use test_servers::RedisServer;
+
+    use super::*;
+    use crate::network::redis_connection::connect;
+
+    #[tokio::test]
+    async fn a_channel_is_left_for_as_long_as_somebody_listens() {
+        let server = RedisServer::start(&[]);
+        let mut controller = connect(&RedisAddress::new(server.url())).await.unwrap();
+        let mut connection = Client::open(server.url()).unwrap().get_connection().unwrap();
+        let mut listener = connection.as_pubsub();
+        for channel in ["redisson_lock__channel:{run:lock:0}", "somebody:else"] {
+            listener.subscribe(channel).unwrap();
+        }
+        let expected = [Leftover::channel("redisson_lock__channel:{0}")];
+        assert_eq!(channels_left(&mut controller, "run:lock").await, expected);
+        drop(listener);
+        drop(connection);
+        assert_eq!(channels_left(&mut controller, "run:lock").await, []);
+        assert!(tells_channels(&mut controller).await);
+    }
+
+    #[tokio::test]
+    async fn where_channels_are_not_told_none_is_known() {
+        let server = RedisServer::start(&[]);
+        let rights = ["ACL", "SETUSER", "poor", "on", ">word", "~*", "+@all", "-pubsub"];
+        server.ask::<()>(&rights);
+        let address = RedisAddress::new(server.url_as("poor:word"));
+        let mut controller = connect(&address).await.unwrap();
+        assert_eq!(channels_left(&mut controller, "run:lock").await, []);
+        assert!(!tells_channels(&mut controller).await);
+    }
+}

@@ -1,0 +1,234 @@
+//! A Redis Cluster of ours: masters among whom the slots are dealt out, each with a replica.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Result, bail};
+use async_trait::async_trait;
+use results::history::aftermath::Leftover;
+use results::history::trial::ServerFacts;
+use strategies::clock::Moment;
+use strategies::redis::client::slot::SLOTS;
+use strategies::strategy::{BackendKind, CLUSTER, Endpoints, RedisAddress};
+use tokio::time::sleep;
+
+use crate::backends::backend::{Backend, Snapshot};
+use crate::backends::lock_objects::LockObjects;
+use crate::backends::redis::replica::Replica;
+use crate::backends::redis::replicated::{
+    LOOK_AGAIN, RedisReplicated, SETTLED_WITHIN, Successors, settled,
+};
+use crate::backends::server_info::{Info, ServerInfo};
+use crate::backends::several;
+use crate::network::links::AgentLinks;
+use crate::plan::Promotion;
+
+/// All masters with their replicas.
+#[derive(Debug)]
+pub struct RedisCluster {
+    parts: Vec<RedisReplicated>,
+    /// The place of the one that faults hit.
+    struck: usize,
+}
+
+impl RedisCluster {
+    /// Makes a Cluster of `nodes` that know nothing of each other: the slots are dealt out to the first half of them, and
+    /// each of the others follows one of these. Waits until all agree.
+    ///
+    /// # Errors
+    ///
+    /// When they do not come together.
+    pub async fn form(mut nodes: Vec<Replica>, promotion: Promotion) -> Result<Self> {
+        introduce(&mut nodes).await?;
+        let mut replicas = nodes.split_off(nodes.len() / 2);
+        // All at once, because each takes a while to get its data.
+        for (master, replica) in nodes.iter_mut().zip(&mut replicas) {
+            master.hurry().await?;
+            assign(replica, master.port()?).await?;
+        }
+        let mut parts = Vec::new();
+        for (master, replica) in nodes.into_iter().zip(replicas) {
+            let successors = match promotion {
+                Promotion::Automatic => Successors::ByVote,
+                Promotion::Operator => Successors::ByOperator,
+            };
+            parts.push(RedisReplicated::new(vec![master, replica], successors).await?);
+        }
+        let mut cluster = Self { parts, struck: 0 };
+        cluster.settle().await?;
+        Ok(cluster)
+    }
+
+    /// Each master with its replica.
+    pub fn parts(&mut self) -> &mut [RedisReplicated] {
+        &mut self.parts
+    }
+
+    /// The part that faults hit.
+    pub fn struck(&mut self) -> &mut RedisReplicated {
+        &mut self.parts[self.struck]
+    }
+
+    /// A key that exists now, and the place of its master; while callers work, it is that of a lock.
+    ///
+    /// # Errors
+    ///
+    /// When a master does not answer.
+    pub async fn some_key(&mut self) -> Result<Option<(usize, String)>> {
+        for (place, part) in self.parts.iter_mut().enumerate() {
+            let key: Option<String> = part.master().server.ask(&["RANDOMKEY"]).await?;
+            if let Some(key) = key {
+                return Ok(Some((place, key)));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Has faults hit the master of a lock that is held now; whether one is.
+    ///
+    /// # Errors
+    ///
+    /// When a master does not answer.
+    pub async fn aim(&mut self) -> Result<bool> {
+        let found = self.some_key().await?;
+        if let Some((place, _)) = &found {
+            self.struck = *place;
+        }
+        Ok(found.is_some())
+    }
+
+    /// Waits until all replicas follow their masters, and every node finds the Cluster whole.
+    ///
+    /// # Errors
+    ///
+    /// What is not as it should be after a long while.
+    async fn settle(&mut self) -> Result<()> {
+        for part in &mut self.parts {
+            part.settle().await?;
+        }
+        settled(async || self.unsettled().await).await
+    }
+
+    async fn unsettled(&mut self) -> Result<Option<String>> {
+        for node in self.parts.iter_mut().flat_map(RedisReplicated::members) {
+            let info = Info::parse(&node.server.ask::<String>(&["CLUSTER", "INFO"]).await?);
+            if info.text("cluster_state") != Some("ok") {
+                return Ok(Some(format!("{} finds the Cluster down", node.server.name)));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Where clients find all nodes.
+    fn address(&self) -> RedisAddress {
+        let hosts: Vec<String> = self.parts.iter().flat_map(RedisReplicated::hosts).collect();
+        RedisAddress::new(format!("{CLUSTER}{}", hosts.join(",")))
+    }
+}
+
+/// Deals out the slots to the first half of `nodes`, and tells each of all others.
+async fn introduce(nodes: &mut [Replica]) -> Result<()> {
+    let masters = nodes.len() / 2;
+    let ports = nodes.iter().map(Replica::port).collect::<Result<Vec<u16>>>()?;
+    for (place, node) in nodes.iter_mut().enumerate() {
+        // They would have to settle first whose word counts more.
+        let epoch = (place + 1).to_string();
+        node.server.ask::<()>(&["CLUSTER", "SET-CONFIG-EPOCH", &epoch]).await?;
+        if place < masters {
+            let first = |place: usize| usize::from(SLOTS) * place / masters;
+            let slots: Vec<String> =
+                (first(place)..first(place + 1)).map(|slot| slot.to_string()).collect();
+            let mut command = vec!["CLUSTER", "ADDSLOTS"];
+            command.extend(slots.iter().map(String::as_str));
+            node.server.ask::<()>(&command).await?;
+        }
+    }
+    for (place, node) in nodes.iter_mut().enumerate() {
+        for (_, port) in ports.iter().enumerate().filter(|(other, _)| *other != place) {
+            let port = port.to_string();
+            node.server.ask::<()>(&["CLUSTER", "MEET", "127.0.0.1", &port]).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Has `replica` follow the master at `port` as soon as it knows that one.
+async fn assign(replica: &mut Replica, port: u16) -> Result<()> {
+    let give_up = Moment::now() + SETTLED_WITHIN;
+    while replica.replication().await?.follows != Some(port) {
+        if Moment::now() > give_up {
+            bail!("{} does not know its master", replica.server.name);
+        }
+        replica.follow(Some(port)).await?;
+        sleep(LOOK_AGAIN).await;
+    }
+    Ok(())
+}
+
+#[async_trait(?Send)]
+impl Backend for RedisCluster {
+    fn kind(&self) -> BackendKind {
+        BackendKind::RedisCluster
+    }
+
+    fn infos(&self) -> BTreeMap<String, ServerInfo> {
+        self.parts.iter().flat_map(Backend::infos).collect()
+    }
+
+    fn enter(&self, endpoints: &mut Endpoints, _links: Option<AgentLinks<'_>>) {
+        endpoints.redis = Some(self.address());
+    }
+
+    async fn company(&mut self) -> Vec<String> {
+        Vec::new()
+    }
+
+    async fn refresh(&mut self) -> Result<()> {
+        self.settle().await?;
+        for part in &mut self.parts {
+            part.refresh().await?;
+        }
+        Ok(())
+    }
+
+    async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        several::count(&mut self.parts, objects).await
+    }
+
+    async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        several::delete(&mut self.parts, objects).await
+    }
+
+    async fn leftovers(
+        &mut self,
+        objects: LockObjects<'_>,
+        patience: Duration,
+    ) -> Result<Vec<Leftover>> {
+        let give_up = Moment::now() + patience;
+        let mut left = Vec::new();
+        for part in &mut self.parts {
+            left.extend(part.leftovers(objects, give_up.since(Moment::now())).await?);
+        }
+        Ok(left)
+    }
+
+    async fn counters(&mut self) -> Snapshot {
+        several::counters(&mut self.parts).await
+    }
+
+    async fn facts(
+        &mut self,
+        before: &Snapshot,
+        after: &Snapshot,
+    ) -> BTreeMap<String, ServerFacts> {
+        several::facts(&mut self.parts, (before, after)).await
+    }
+
+    async fn silent(&mut self) -> Vec<String> {
+        several::silent(&mut self.parts).await
+    }
+
+    fn place(&self) -> String {
+        format!("redis-cluster at {}", self.address())
+    }
+}

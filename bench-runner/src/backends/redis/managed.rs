@@ -1,0 +1,226 @@
+//! Redis (or Valkey) servers of our own: found, configured without anything implicit, started, waited for.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::net::TcpListener;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Result, anyhow, bail};
+use async_trait::async_trait;
+use strategies::clock::Moment;
+use strategies::strategy::RedisAddress;
+use tokio::time::sleep;
+
+use crate::backends::own_server::OwnServer;
+use crate::backends::server_info::Info;
+use crate::failure::Failure;
+use crate::network::redis_connection::{ask, connect};
+use crate::os::port::free_port;
+use crate::os::program;
+use crate::os::wall_clock::WallClock;
+use crate::plan::{Persistence, Promotion};
+use crate::supervisor::client::SupervisorLink;
+use crate::supervisor::protocol::ServerCommand;
+
+/// How long a server may take to answer its first PING.
+const READY_WITHIN: Duration = Duration::from_secs(10);
+
+/// How often another port is tried when somebody was faster.
+const ATTEMPTS: u32 = 5;
+
+/// Programs that are a Redis server, in order of preference.
+pub const PROGRAMS: [&str; 2] = ["redis-server", "valkey-server"];
+
+/// What to type where none is there.
+pub const REMEDY: &str = "install one: `apt-get install redis-server` (Debian, Ubuntu), `dnf install valkey` (Fedora), or `brew install redis` (macOS)";
+
+/// A server to start.
+#[derive(Debug, Clone, Copy)]
+pub struct Order<'a> {
+    /// Its name in the scenario: `redis` or `witness`.
+    pub name: &'a str,
+    /// Whether it keeps its data.
+    pub persistence: Persistence,
+    /// Connections that it must take.
+    pub clients: u64,
+    /// Where its log goes.
+    pub log: &'a Path,
+    /// Its wall clock, if not that of the host.
+    pub clock: Option<&'a WallClock>,
+    /// If it is to be a node of a Cluster: who replaces masters there.
+    pub cluster: Option<Promotion>,
+}
+
+/// A server that answers.
+#[derive(Debug, Clone)]
+pub struct ManagedRedis {
+    /// Its process.
+    pub pid: u32,
+    /// Where it is.
+    pub address: RedisAddress,
+    /// How it was started.
+    command: ServerCommand,
+}
+
+/// The first Redis server on PATH.
+pub fn find() -> Result<PathBuf, Failure> {
+    program::find(&PROGRAMS).ok_or_else(|| {
+        Failure::environment(anyhow!("neither redis-server nor valkey-server is on PATH; {REMEDY}"))
+    })
+}
+
+/// How far the port on which a node of a Redis Cluster hears the others is above that for its clients.
+const TO_OTHERS: u16 = 10_000;
+
+/// A free port for a node of a Redis Cluster, which takes another one with it.
+fn free_port_of_node() -> io::Result<u16> {
+    loop {
+        let port = free_port()?;
+        if TcpListener::bind(("127.0.0.1", port + TO_OTHERS)).is_ok() {
+            return Ok(port);
+        }
+    }
+}
+
+/// Starts a server on a free loopback port and waits until it answers.
+pub async fn start(link: &mut SupervisorLink, order: Order<'_>) -> Result<ManagedRedis, Failure> {
+    let program = find()?;
+    for attempt in 1..=ATTEMPTS {
+        let port = if order.cluster.is_some() { free_port_of_node() } else { free_port() };
+        let port = port.map_err(Failure::environment)?;
+        let command = ServerCommand {
+            folder: format!("{}-{attempt}", order.name),
+            program: program.clone(),
+            arguments: arguments(order, port),
+            environment: environment(order.clock),
+            log: order.log.to_owned(),
+        };
+        let pid = link.start_server(command.clone()).await.map_err(Failure::environment)?;
+        let address = RedisAddress::new(format!("redis://127.0.0.1:{port}"));
+        if wait_until_ready(link, pid, &address).await.map_err(Failure::environment)? {
+            return Ok(ManagedRedis { pid, address, command });
+        }
+    }
+    Err(Failure::environment(anyhow!(
+        "could not start {} {ATTEMPTS} times in a row; its log is {}",
+        program.display(),
+        order.log.display()
+    )))
+}
+
+impl ManagedRedis {
+    /// What its wall clock is ahead of the monotonic clock of this host, nanoseconds, give or take the way there and back.
+    pub async fn clock_ahead(&self) -> Result<i64> {
+        let connecting = connect(&self.address).await;
+        let mut connection = connecting.map_err(|error| anyhow!("{error}"))?;
+        let (seconds, micros): (i64, i64) = ask(&mut connection, &["TIME"]).await?;
+        let shown = seconds * 1_000_000_000 + micros * 1_000;
+        Ok(shown - i64::try_from(Moment::now().0)?)
+    }
+
+    /// Has it be a replica of the server at `port` from its first moment when it is started again.
+    pub fn will_follow(&mut self, port: u16) {
+        let arguments = &mut self.command.arguments;
+        let told = arguments.iter().position(|word| word == "--replicaof");
+        arguments.truncate(told.unwrap_or(arguments.len()));
+        arguments.extend(["--replicaof", "127.0.0.1", &port.to_string()].map(str::to_owned));
+    }
+}
+
+#[async_trait(?Send)]
+impl OwnServer for ManagedRedis {
+    fn pid(&self) -> u32 {
+        self.pid
+    }
+
+    async fn launch(&mut self, link: &mut SupervisorLink) -> Result<()> {
+        self.pid = link.start_server(self.command.clone()).await?;
+        Ok(())
+    }
+
+    async fn serves(&self) -> bool {
+        answering_process(&self.address).await == Some(u64::from(self.pid))
+    }
+}
+
+fn environment(clock: Option<&WallClock>) -> BTreeMap<String, PathBuf> {
+    let pairs = clock.into_iter().flat_map(WallClock::environment);
+    pairs.map(|(name, value)| (name.to_owned(), value.into())).collect()
+}
+
+fn arguments(order: Order<'_>, port: u16) -> Vec<String> {
+    let (append_only, sync) = match order.persistence {
+        Persistence::None => ("no", "everysec"),
+        Persistence::AofEverysec => ("yes", "everysec"),
+        Persistence::AofAlways => ("yes", "always"),
+    };
+    let port = port.to_string();
+    let clients = order.clients.max(1_000).to_string();
+    let pairs: [(&str, &str); 16] = [
+        ("--port", &port),
+        ("--bind", "127.0.0.1"),
+        ("--protected-mode", "yes"),
+        ("--daemonize", "no"),
+        ("--dir", "."),
+        ("--save", ""),
+        ("--appendonly", append_only),
+        ("--appendfsync", sync),
+        ("--maxmemory", "0"),
+        ("--maxmemory-policy", "noeviction"),
+        ("--maxclients", &clients),
+        ("--tcp-backlog", "511"),
+        ("--timeout", "0"),
+        ("--loglevel", "notice"),
+        ("--slowlog-log-slower-than", "10000"),
+        ("--slowlog-max-len", "128"),
+    ];
+    let of_node = order.cluster.map(node_settings).into_iter().flatten();
+    let all = pairs.into_iter().chain(of_node);
+    all.flat_map(|(name, value)| [name.to_owned(), value.to_owned()]).collect()
+}
+
+/// What makes a server a node of a Cluster.
+fn node_settings(promotion: Promotion) -> [(&'static str, &'static str); 5] {
+    let (silent, waits_for_operator) = match promotion {
+        // Less would end masters that live, where a machine is busy.
+        Promotion::Automatic => ("2000", "no"),
+        Promotion::Operator => ("15000", "yes"),
+    };
+    [
+        ("--cluster-enabled", "yes"),
+        ("--cluster-announce-ip", "127.0.0.1"),
+        ("--cluster-node-timeout", silent),
+        ("--cluster-replica-no-failover", waits_for_operator),
+        // A replica may take over however long it has heard nothing.
+        ("--cluster-replica-validity-factor", "0"),
+    ]
+}
+
+/// `false` when the server ended by itself: somebody took its port first.
+async fn wait_until_ready(
+    link: &mut SupervisorLink,
+    pid: u32,
+    address: &RedisAddress,
+) -> Result<bool> {
+    let give_up = Moment::now() + READY_WITHIN;
+    loop {
+        if link.status(pid).await?.is_some() {
+            return Ok(false);
+        }
+        if answering_process(address).await == Some(u64::from(pid)) {
+            return Ok(true);
+        }
+        if Moment::now() > give_up {
+            bail!("the server at {address} does not answer within {} s", READY_WITHIN.as_secs());
+        }
+        sleep(Duration::from_millis(10)).await;
+    }
+}
+
+/// Whoever answers must be ours, and not the one who was faster.
+async fn answering_process(address: &RedisAddress) -> Option<u64> {
+    let mut connection = connect(address).await.ok()?;
+    let info: String = ask(&mut connection, &["INFO", "server"]).await.ok()?;
+    Info::parse(&info).count("process_id")
+}

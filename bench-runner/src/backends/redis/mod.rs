@@ -1,0 +1,17 @@
+//! Redis: standalone, quorum, replicated and Cluster.
+
+pub mod channels;
+pub mod cluster;
+pub mod managed;
+pub mod memory;
+pub mod permissions;
+pub mod preflight;
+pub(crate) mod preflight_names;
+pub mod quorum;
+pub mod replica;
+pub mod replicated;
+pub mod replicated_setup;
+pub mod sentinel;
+pub mod server;
+pub mod slot_migration;
+pub(crate) mod statistics;

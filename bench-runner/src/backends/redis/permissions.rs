@@ -1,0 +1,131 @@
+//! What a run does on a server and no more: for the preflight, and for the ACL that `lockbench plan --acl` prints.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use serde_json::Value;
+use strategies::strategy::{BackendKind, Strategy};
+use workloads::register::guard::Guard;
+use workloads::register::{BOOK_COMMANDS, COMMANDS, FENCE_COMMANDS};
+
+use crate::plan::{Cell, Plan};
+
+/// What the controller itself sends to any server: is it there, away with what is ours.
+const CONTROLLER: &[&str] = &["PING", "DEL"];
+
+/// What it sends besides where locks are: are their names free, is one of them left.
+const LOOK_AT_LOCKS: &[&str] = &["EXISTS", "PTTL"];
+
+/// What the controller would like to know; a run goes on without it, and says what is not known.
+pub const WELCOME: &[&str] = &["INFO", "CONFIG|GET", "CLIENT|ID", "CLIENT|LIST", "PUBSUB|CHANNELS"];
+
+/// What a run needs on one server.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Permissions {
+    /// Commands in upper case, each once; `SCRIPT|LOAD` is a command with its subcommand.
+    pub commands: Vec<&'static str>,
+    /// Patterns of every key.
+    keys: Vec<String>,
+    /// Patterns of every channel.
+    channels: Vec<String>,
+}
+
+impl Permissions {
+    /// What `plan` needs on the servers of this kind on which locks live.
+    pub fn on_locks(plan: &Plan, kind: BackendKind) -> Self {
+        let faults = cells(plan).flat_map(|cell| &cell.faults).flat_map(|fault| fault.commands);
+        let faults = faults.copied().filter(|_| kind == BackendKind::Redis);
+        let mut permissions = Self::new(plan, lock_commands(plan, kind).chain(faults));
+        let all = format!("{}:*", pattern(&plan.prefix));
+        for lock in locks_on(plan, kind) {
+            // A name below the prefix is one of them; what else a lock needs is named after its key.
+            let names = lock.objects(&all).into_iter().chain(lock.passing(&all));
+            permissions.keys.extend(names.filter(|name| !name.starts_with(&all)));
+            // Redisson names a channel among the keys of its scripts too, where the server takes it for one.
+            permissions.keys.extend(lock.channels(&all));
+            permissions.channels.extend(lock.channels(&all));
+        }
+        for patterns in [&mut permissions.keys, &mut permissions.channels] {
+            let mut seen = BTreeSet::new();
+            patterns.retain(|pattern| seen.insert(pattern.clone()));
+        }
+        permissions
+    }
+
+    /// What `plan` needs on the witness.
+    pub fn on_witness(plan: &Plan) -> Self {
+        let registers = cells(plan).flat_map(register_commands);
+        Self::new(plan, lock_commands(plan, BackendKind::Witness).chain(registers))
+    }
+
+    fn new(plan: &Plan, commands: impl Iterator<Item = &'static str>) -> Self {
+        let mut all = Vec::new();
+        for command in commands.chain(CONTROLLER.iter().copied()) {
+            if !all.contains(&command) {
+                all.push(command);
+            }
+        }
+        let keys = vec![format!("{}:*", pattern(&plan.prefix))];
+        Self { commands: all, keys, channels: Vec::new() }
+    }
+
+    /// The command that gives `user` these permissions and no others; its owner puts a password in.
+    pub fn acl(&self, user: &str) -> impl fmt::Display {
+        let commands: Vec<String> =
+            self.commands.iter().map(|command| format!("+{}", command.to_lowercase())).collect();
+        let keys: Vec<String> = self.keys.iter().map(|keys| format!("~{keys}")).collect();
+        let channels = self.channels.iter().map(|channels| format!("&{channels}"));
+        let channels: Vec<String> =
+            std::iter::once("resetchannels".to_owned()).chain(channels).collect();
+        format!(
+            "ACL SETUSER {user} reset on >PASSWORD {} {} -@all {}",
+            keys.join(" "),
+            channels.join(" "),
+            commands.join(" ")
+        )
+    }
+}
+
+/// The commands of all locks that `plan` runs on this kind of server, and of those who look at them.
+fn lock_commands(plan: &Plan, on: BackendKind) -> impl Iterator<Item = &'static str> {
+    cells(plan).flat_map(move |cell| {
+        let entry = strategies::catalog::roster::find(&cell.strategy.name);
+        let here = entry.filter(|_| cell.needs.contains(&on));
+        let options: &Value = &cell.strategy.options;
+        here.into_iter().flat_map(|entry| [(entry.commands)(options), LOOK_AT_LOCKS].concat())
+    })
+}
+
+/// What the callers of `cell` send to the register; nothing for a workload without one.
+pub fn register_commands(cell: &Cell) -> Vec<&'static str> {
+    let entry = workloads::catalog::find(&cell.workload.name);
+    let built = entry.and_then(|entry| (entry.build)(&cell.workload.options).ok());
+    let Some(workload) = built.filter(|workload| workload.register()) else { return Vec::new() };
+    let fence = if cell.guard == Guard::Fence.name() { FENCE_COMMANDS } else { &[] };
+    let books = if workload.books() { BOOK_COMMANDS } else { &[] };
+    [COMMANDS, books, workload.commands(), fence].concat()
+}
+
+/// The locks that `plan` runs on this kind of server.
+pub(crate) fn locks_on(plan: &Plan, on: BackendKind) -> impl Iterator<Item = Box<dyn Strategy>> {
+    cells(plan).filter_map(move |cell| {
+        let entry = strategies::catalog::roster::find(&cell.strategy.name)?;
+        cell.needs.contains(&on).then(|| (entry.build)(&cell.strategy.options).ok())?
+    })
+}
+
+fn cells(plan: &Plan) -> impl Iterator<Item = &Cell> {
+    let applicable = plan.cells.iter().filter(|cell| cell.head.applicable);
+    applicable.chain(plan.controls.iter().map(|control| &control.cell))
+}
+
+/// A text as a pattern that matches itself alone.
+pub fn pattern(text: &str) -> String {
+    text.chars().fold(String::new(), |mut escaped, letter| {
+        if matches!(letter, '*' | '?' | '[' | ']' | '\\') {
+            escaped.push('\\');
+        }
+        escaped.push(letter);
+        escaped
+    })
+}

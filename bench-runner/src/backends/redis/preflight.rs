@@ -1,0 +1,326 @@
+//! Looks at a server before anything is measured on it: can we reach it, may we use it, is it the right one?
+//!
+//! Whatever is wrong ends the run here, with the server named, the cause and the remedy, before any load.
+
+use anyhow::anyhow;
+use redis::aio::MultiplexedConnection;
+use redis::{Client, ErrorKind, RedisError, ServerErrorKind, Value};
+use strategies::strategy::{BackendKind, RedisAddress};
+
+use crate::backends::server_info::{Info, ServerInfo};
+use crate::failure::Failure;
+use crate::network::redis_connection::{ConnectError, PATIENCE, ask, connect};
+
+/// `SET key value NX PX milliseconds`, without which no lock of ours works, came with this version of Redis.
+const OLDEST: (u64, u64, u64) = (2, 6, 12);
+
+/// Takes the probe away again.
+const REMOVE: &str = "DEL";
+
+/// First what only reads, which tells whether a replica has lost its master; then [`REMOVE`], so that nothing is
+/// written before it is known that it can be taken away again.
+fn turn(command: &str) -> u8 {
+    match command {
+        "GET" => 0,
+        REMOVE => 1,
+        _ => 2,
+    }
+}
+
+/// A server, and what the run means to do on it.
+#[derive(Debug, Clone, Copy)]
+pub struct Candidate<'a> {
+    /// Its name in the scenario: `redis` or `witness`.
+    pub name: &'a str,
+    /// Where it is.
+    pub address: &'a RedisAddress,
+    /// A key that nobody else uses; it is gone afterwards.
+    pub probe_key: &'a str,
+    /// Commands that the run needs there, in upper case.
+    pub commands: &'a [&'static str],
+}
+
+/// Connects to the server and makes sure that the run can use it.
+pub async fn check(
+    candidate: Candidate<'_>,
+) -> Result<(MultiplexedConnection, ServerInfo), Failure> {
+    let mut connection = connect(candidate.address)
+        .await
+        .map_err(|error| candidate.refuse(&candidate.no_connection(&error)))?;
+    let (info, save) = candidate.info(&mut connection).await?;
+    if let Some(info) = &info {
+        candidate.look_at(info)?;
+    }
+    candidate.try_commands(&mut connection).await?;
+    let mut server =
+        info.map(|info| ServerInfo::from_info(&info, save.as_deref())).unwrap_or_default();
+    server.warnings = server.precondition_warnings(candidate.name);
+    if server.version.is_none() {
+        server.warnings.push(format!(
+            "{}: INFO is not allowed there: its version, role and persistence are not known",
+            candidate.name
+        ));
+    } else if save.is_none() {
+        server.warnings.push(format!(
+            "{}: CONFIG is not allowed there: whether it keeps its data is not known",
+            candidate.name
+        ));
+    }
+    let unchecked = [
+        (&server.run_id, "that it is distinct from the other servers", "run_id"),
+        (&server.maxmemory_policy, "whether it may evict locks", "maxmemory_policy"),
+    ];
+    for (_, what, field) in unchecked.into_iter().filter(|(value, ..)| value.is_none()) {
+        server
+            .warnings
+            .push(format!("{}: could not check {what}: {field} is not reported", candidate.name));
+    }
+    Ok((connection, server))
+}
+
+impl Candidate<'_> {
+    fn refuse(&self, what: &str) -> Failure {
+        Failure::environment(anyhow!("{} at {}: {what}", self.name, self.address))
+    }
+
+    fn no_connection(&self, error: &ConnectError) -> String {
+        let error = match error {
+            ConnectError::Refused(error) => error,
+            ConnectError::Silent => {
+                return format!(
+                    "no answer within {} s; is a Redis server listening there, and does a firewall let us through?",
+                    PATIENCE.as_secs()
+                );
+            }
+        };
+        if error.is_connection_refusal() {
+            return "connection refused; start the server, or correct its address".to_owned();
+        }
+        match error.kind() {
+            ErrorKind::InvalidClientConfig => {
+                "not an address that lockbench understands; write redis://host:port or rediss://host:port".to_owned()
+            }
+            ErrorKind::Io if !error.is_connection_dropped() => format!(
+                "cannot connect: {}; correct its address",
+                self.without_secrets(&error.to_string())
+            ),
+            _ => self.answer(error),
+        }
+    }
+
+    /// An error answer in words: cause and remedy.
+    fn answer(&self, error: &RedisError) -> String {
+        match error.code() {
+            Some("NOAUTH") => "it wants a password (NOAUTH); put one into the address: redis://user:${PASSWORD}@host:port".to_owned(),
+            Some("WRONGPASS") => "user or password are wrong (WRONGPASS); correct them in the address".to_owned(),
+            Some("NOPERM") => format!("the user may not do this (NOPERM): {}; `lockbench plan --acl` prints what it needs", self.details(error)),
+            Some("READONLY") => REPLICA.to_owned(),
+            Some("MASTERDOWN") => "it is a replica that has lost its master (MASTERDOWN); give the address of a running master".to_owned(),
+            Some("LOADING") => "it is still loading its data (LOADING); wait until it has, and run again".to_owned(),
+            Some("CLUSTERDOWN" | "MOVED" | "ASK" | "CROSSSLOT") => CLUSTER.to_owned(),
+            Some("DENIED") => "it is in protected mode and serves only its own host (DENIED); set a password there".to_owned(),
+            Some(code @ ("OOM" | "MISCONF" | "NOREPLICAS")) => format!("it takes no writes now ({code}): {}; repair it first", self.details(error)),
+            _ => self.unusual(error),
+        }
+    }
+
+    fn unusual(&self, error: &RedisError) -> String {
+        if error.is_timeout() {
+            return self.no_connection(&ConnectError::Silent);
+        }
+        match error.kind() {
+            ErrorKind::AuthenticationFailed => {
+                "user or password are wrong; correct them in the address".to_owned()
+            }
+            ErrorKind::Server(ServerErrorKind::ResponseError) => {
+                format!("it answered: {}; is it a Redis server that we may use?", self.details(error))
+            }
+            _ => "it does not speak the Redis protocol; correct the address (and use rediss:// only for TLS)".to_owned(),
+        }
+    }
+
+    fn details(&self, error: &RedisError) -> String {
+        self.without_secrets(error.detail().unwrap_or("no details"))
+    }
+
+    /// What a server says may echo what we sent.
+    fn without_secrets(&self, text: &str) -> String {
+        let Ok(client) = Client::open(self.address.reveal()) else {
+            return "(not shown)".to_owned();
+        };
+        let settings = client.get_connection_info().redis_settings();
+        [settings.password(), settings.username()]
+            .into_iter()
+            .flatten()
+            .filter(|secret| !secret.is_empty())
+            .fold(text.to_owned(), |text, secret| text.replace(secret, "***"))
+    }
+
+    /// INFO and the save points, each only where it is allowed.
+    async fn info(
+        &self,
+        connection: &mut MultiplexedConnection,
+    ) -> Result<(Option<Info>, Option<String>), Failure> {
+        let info = match ask::<String>(connection, &["INFO"]).await {
+            Ok(text) => Some(Info::parse(&text)),
+            Err(error) if is_withheld(&error) => None,
+            Err(error) => return Err(self.refuse(&self.answer(&error))),
+        };
+        // Not allowed on many servers: then it is not known whether the server saves.
+        let save = ask::<Vec<String>>(connection, &["CONFIG", "GET", "save"]).await.ok();
+        Ok((info, save.and_then(|pair| pair.into_iter().nth(1))))
+    }
+
+    fn look_at(&self, info: &Info) -> Result<(), Failure> {
+        if info.flag("loading") {
+            return Err(self.refuse(
+                "it is still loading its data (LOADING); wait until it has, and run again",
+            ));
+        }
+        if info.text("role") == Some("slave") {
+            return Err(self.refuse(REPLICA));
+        }
+        // Those of ours are asked before they are together.
+        let ours = self.name.starts_with(BackendKind::RedisCluster.name());
+        if info.flag("cluster_enabled") && !ours {
+            let of_quorum = self.name.starts_with(BackendKind::RedisQuorum.name());
+            return Err(self.refuse(if of_quorum { ONE_CLUSTER } else { CLUSTER }));
+        }
+        if info.text("redis_mode") == Some("sentinel") {
+            return Err(
+                self.refuse("it is a sentinel and holds no data; give the address of a master")
+            );
+        }
+        let version = info.text("redis_version").unwrap_or_default();
+        if version_of(version).is_some_and(|version| version < OLDEST) {
+            return Err(self.refuse(&format!(
+                "its version {version} is too old: locks need Redis 2.6.12 or newer"
+            )));
+        }
+        Ok(())
+    }
+
+    /// Tries every command once on a key of our own; names all that are missing.
+    async fn try_commands(&self, connection: &mut MultiplexedConnection) -> Result<(), Failure> {
+        let (mut missing, mut unknown) = (Vec::new(), Vec::new());
+        let mut keys = false;
+        let mut commands = self.commands.to_vec();
+        commands.sort_by_key(|command| turn(command));
+        for command in commands {
+            if missing.contains(&REMOVE) || unknown.contains(&REMOVE) || keys {
+                break;
+            }
+            let words = sample(command, self.probe_key);
+            let Err(error) = ask::<Value>(connection, &words).await else { continue };
+            match error.code() {
+                Some("NOPERM") if self.details(&error).contains("key") => keys = true,
+                // The command is allowed: it is the channel of this probe that is nobody's.
+                Some("NOPERM") if self.details(&error).contains("channel") => {}
+                Some("NOPERM") => missing.push(command),
+                // An unknown script, a wrong type: the command was understood and allowed.
+                Some("NOSCRIPT" | "WRONGTYPE") => {}
+                Some("ERR") if is_misuse(&self.details(&error)) => {}
+                Some("ERR") if self.details(&error).contains("unknown command") => {
+                    unknown.push(command);
+                }
+                _ => return Err(self.refuse(&self.answer(&error))),
+            }
+        }
+        let _ = ask::<Value>(connection, &[REMOVE, self.probe_key]).await;
+        if !unknown.is_empty() {
+            return Err(self.refuse(&format!(
+                "the server does not know {}, which this run needs: it is too old for it, or its owner has taken it away",
+                unknown.join(", ")
+            )));
+        }
+        if !missing.is_empty() {
+            return Err(self.refuse(&format!(
+                "the user may not run {}, which this run needs (NOPERM); `lockbench plan --acl` prints the smallest ACL",
+                missing.join(", ")
+            )));
+        }
+        if keys {
+            return Err(self.refuse(&format!(
+                "the user may not touch the keys of this run, such as {} (NOPERM); `lockbench plan --acl` prints the smallest ACL",
+                self.probe_key
+            )));
+        }
+        Ok(())
+    }
+}
+
+const REPLICA: &str =
+    "it is a replica and takes no writes (READONLY, role slave); give the address of its master";
+
+const CLUSTER: &str = "it runs in cluster mode (cluster-enabled yes); a lock there needs all its names in one slot, by a hash tag such as {order-7}, and finds its master by itself. Leave the address out and write `backend: redis-cluster` behind the lock, and the run starts a Cluster of its own; or give the address of a server without cluster mode";
+
+const ONE_CLUSTER: &str = "it is a node of a Redis Cluster, where a key is one slot on one master: a lock that a majority grants needs servers that know nothing of each other";
+
+/// Whether a command is denied, or was renamed or taken away as managed clouds do.
+fn is_withheld(error: &RedisError) -> bool {
+    error.code() == Some("NOPERM")
+        || error.detail().is_some_and(|detail| detail.contains("unknown command"))
+}
+
+/// Whether a command was allowed, and then not carried out because of what stood behind it.
+fn is_misuse(details: &str) -> bool {
+    ["not an integer", "syntax error", "only support SYNC|ASYNC", "wrong number of arguments"]
+        .iter()
+        .any(|words| details.contains(words))
+}
+
+/// A harmless use of `command` on `key`.
+fn sample<'a>(command: &'static str, key: &'a str) -> Vec<&'a str> {
+    match command {
+        // Whoever subscribes can do nothing else on that connection: without a channel, which tells whether it is known.
+        "PING" | "TIME" | "DBSIZE" | "SUBSCRIBE" | "PSUBSCRIBE" => vec![command],
+        // Allowed or not, but with an option that nobody knows nothing is deleted.
+        "FLUSHALL" => vec![command, "probe"],
+        "SCRIPT|FLUSH" => vec!["SCRIPT", "FLUSH", "probe"],
+        "SCRIPT|LOAD" => vec!["SCRIPT", "LOAD", "return 1"],
+        "COMMAND|INFO" => vec!["COMMAND", "INFO", "GET"],
+        "SET" => vec!["SET", key, "probe", "PX", "1000"],
+        "EVAL" => vec!["EVAL", "return 1", "1", key],
+        "EVALSHA" => vec!["EVALSHA", "0000000000000000000000000000000000000000", "1", key],
+        "EXPIRE" | "PEXPIRE" | "INCRBY" | "DECRBY" => vec![command, key, "1"],
+        "LRANGE" | "LREM" | "LTRIM" | "ZCOUNT" | "ZRANGE" | "ZRANGEBYSCORE"
+        | "ZREMRANGEBYSCORE" => {
+            vec![command, key, "0", "0"]
+        }
+        "HSET" | "HSETNX" => vec![command, key, "field", "probe"],
+        "HINCRBY" => vec![command, key, "field", "1"],
+        "LINDEX" => vec![command, key, "0"],
+        "ZADD" | "ZINCRBY" => vec![command, key, "1", "probe"],
+        "SETNX" | "RPUSH" | "LPUSH" | "SADD" | "SREM" | "SISMEMBER" | "HGET" | "HEXISTS"
+        | "HDEL" | "HMGET" | "ZREM" | "ZSCORE" | "PUBLISH" | "DELIFEQ" => {
+            vec![command, key, "probe"]
+        }
+        single_key => vec![single_key, key],
+    }
+}
+
+fn version_of(text: &str) -> Option<(u64, u64, u64)> {
+    let mut parts = text.split('.').map(str::parse);
+    Some((parts.next()?.ok()?, parts.next()?.ok()?, parts.next()?.ok()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn versions_compare_by_number_and_not_by_letter() {
+        assert!(version_of("2.6.9") < Some(OLDEST));
+        assert!(version_of("10.0.0") > Some(OLDEST));
+        assert_eq!(version_of("next"), None);
+    }
+
+    #[test]
+    fn what_a_server_echoes_is_printed_without_secrets() {
+        let address = RedisAddress::new("redis://alice:canary@127.0.0.1:1");
+        let candidate =
+            Candidate { name: "redis", address: &address, probe_key: "k", commands: &[] };
+        assert_eq!(candidate.without_secrets("no user alice with canary"), "no user *** with ***");
+        assert!(!candidate.refuse("gone").to_string().contains("canary"));
+    }
+}

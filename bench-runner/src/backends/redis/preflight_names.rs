@@ -1,0 +1,51 @@
+//! Checks access to the keys and channels that locks use outside the run's prefix.
+
+use std::collections::BTreeSet;
+
+use anyhow::anyhow;
+use redis::Value;
+
+use crate::backends::redis::permissions::locks_on;
+use crate::backends::redis::server::RedisServer;
+use crate::failure::Failure;
+use crate::plan::Plan;
+
+/// No script has this hash, and the server checks the ACL for its keys first.
+const NO_SCRIPT: &str = "0000000000000000000000000000000000000000";
+
+/// Tries the names that the locks of `plan` derive from `key`. A check that cannot be made becomes a warning.
+pub(crate) async fn check(server: &mut RedisServer, plan: &Plan, key: &str) -> Result<(), Failure> {
+    let (mut keys, mut channels) = (BTreeSet::new(), BTreeSet::new());
+    for lock in locks_on(plan, server.kind) {
+        keys.extend(lock.objects(key).into_iter().chain(lock.passing(key)));
+        channels.extend(lock.channels(key));
+    }
+    // Redisson also passes its channels to scripts as keys.
+    keys.extend(channels.iter().filter(|channel| channel.contains('{')).cloned());
+    let keys = keys.iter().filter(|name| !name.starts_with(key)).map(|name| ("key", name));
+    for (kind, name) in keys.chain(channels.iter().map(|name| ("channel", name))) {
+        let name = name.replace('*', key);
+        let command: &[&str] = if kind == "key" {
+            &["EVALSHA", NO_SCRIPT, "1", &name]
+        } else {
+            &["PUBLISH", &name, "0"]
+        };
+        let Err(error) = server.try_ask::<Value>(command).await else { continue };
+        match error.code() {
+            Some("NOSCRIPT") => {}
+            Some("NOPERM") => {
+                return Err(Failure::environment(anyhow!(
+                    "{} at {}: the user has no access to the {kind} {name} (NOPERM); `lockbench plan --acl` prints the smallest ACL",
+                    server.name,
+                    server.address
+                )));
+            }
+            code => server.info.warnings.push(format!(
+                "{}: could not check access to the {kind} {name} ({})",
+                server.name,
+                code.unwrap_or("no reply")
+            )),
+        }
+    }
+    Ok(())
+}

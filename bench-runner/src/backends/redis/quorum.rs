@@ -1,0 +1,122 @@
+//! Several Redis servers that know nothing of each other: what concerns all of them together.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Result, anyhow};
+use async_trait::async_trait;
+use results::history::aftermath::Leftover;
+use results::history::trial::ServerFacts;
+use strategies::strategy::{BackendKind, Endpoints};
+
+use crate::backends::backend::{Backend, Snapshot};
+use crate::backends::lock_objects::LockObjects;
+use crate::backends::redis::server::RedisServer;
+use crate::backends::server_info::ServerInfo;
+use crate::backends::several;
+use crate::failure::Failure;
+use crate::network::links::AgentLinks;
+
+/// Servers of which a majority decides.
+#[derive(Debug)]
+pub struct RedisQuorum {
+    nodes: Vec<RedisServer>,
+}
+
+impl RedisQuorum {
+    /// The quorum of `nodes`, each of which passed the preflight.
+    ///
+    /// # Errors
+    ///
+    /// A [`Failure`] if two of them are the same server: that would fake a majority.
+    pub fn new(nodes: Vec<RedisServer>) -> Result<Self, Failure> {
+        for (place, node) in nodes.iter().enumerate() {
+            let same = |other: &&RedisServer| node.info.is_same(&other.info);
+            if let Some(other) = nodes[..place].iter().find(same) {
+                return Err(Failure::environment(anyhow!(
+                    "{} and {} are the same server: two votes of one server are no majority; give each node a server of its own",
+                    other.place(),
+                    node.place()
+                )));
+            }
+        }
+        Ok(Self { nodes })
+    }
+}
+
+#[async_trait(?Send)]
+impl Backend for RedisQuorum {
+    fn kind(&self) -> BackendKind {
+        BackendKind::RedisQuorum
+    }
+
+    fn infos(&self) -> BTreeMap<String, ServerInfo> {
+        self.nodes.iter().flat_map(Backend::infos).collect()
+    }
+
+    fn enter(&self, endpoints: &mut Endpoints, links: Option<AgentLinks<'_>>) {
+        let seen = self.nodes.iter().map(|node| node.as_seen_through(links));
+        endpoints.redis_quorum = seen.collect();
+    }
+
+    async fn company(&mut self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        for node in &mut self.nodes {
+            warnings.extend(node.company().await);
+        }
+        warnings
+    }
+
+    async fn refresh(&mut self) -> Result<()> {
+        for node in &mut self.nodes {
+            node.refresh().await?;
+        }
+        Ok(())
+    }
+
+    async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        several::count(&mut self.nodes, objects).await
+    }
+
+    async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        several::delete(&mut self.nodes, objects).await
+    }
+
+    /// What is left on several nodes is left once, for as long as the last of them keeps it.
+    async fn leftovers(
+        &mut self,
+        objects: LockObjects<'_>,
+        patience: Duration,
+    ) -> Result<Vec<Leftover>> {
+        let mut found: BTreeMap<String, Option<u64>> = BTreeMap::new();
+        for node in &mut self.nodes {
+            for left in node.leftovers(objects, patience).await? {
+                let known = found.entry(left.name).or_insert(Some(0));
+                *known = known.zip(left.expires_in_ms).map(|(known, more)| known.max(more));
+            }
+        }
+        let left = found.into_iter();
+        Ok(left.map(|(name, expires_in_ms)| Leftover { name, expires_in_ms }).collect())
+    }
+
+    async fn counters(&mut self) -> Snapshot {
+        several::counters(&mut self.nodes).await
+    }
+
+    async fn facts(
+        &mut self,
+        before: &Snapshot,
+        after: &Snapshot,
+    ) -> BTreeMap<String, ServerFacts> {
+        several::facts(&mut self.nodes, (before, after)).await
+    }
+
+    async fn silent(&mut self) -> Vec<String> {
+        several::silent(&mut self.nodes).await
+    }
+
+    fn place(&self) -> String {
+        let places: Vec<String> = self.nodes.iter().map(Backend::place).collect();
+        places.join(", ")
+    }
+}

@@ -1,0 +1,191 @@
+//! One server of a replicated Redis, or of a Cluster: what it says about master and replicas, and whom it follows.
+
+use anyhow::{Context, Result};
+
+use crate::backends::own_server::OwnServer;
+use crate::backends::redis::managed::ManagedRedis;
+use crate::backends::redis::server::RedisServer;
+use crate::backends::server_info::Info;
+use crate::supervisor::client::SupervisorLink;
+
+/// A server that is master or replica, and may change from one to the other.
+#[derive(Debug)]
+pub struct Replica {
+    /// What is asked of it.
+    pub server: RedisServer,
+    /// Its process.
+    pub process: ManagedRedis,
+}
+
+/// What a server says about replication.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Replication {
+    /// The port of whom it follows; `None` for a master.
+    pub follows: Option<u16>,
+    /// Whether it hears of its master; of a master whether it is one.
+    pub connected: bool,
+    /// How far it is in the stream of writes.
+    pub offset: u64,
+    /// How many follow it, and have all that it had when they came.
+    pub followers: u64,
+}
+
+impl Replica {
+    /// A server of ours.
+    pub const fn new(server: RedisServer, process: ManagedRedis) -> Self {
+        Self { server, process }
+    }
+
+    /// Where it listens on loopback.
+    ///
+    /// # Errors
+    ///
+    /// When its address has no port, which those of ours have.
+    pub fn port(&self) -> Result<u16> {
+        let address = self.server.address.to_string();
+        let port = address.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
+        port.with_context(|| format!("{} has no port", self.server.name))
+    }
+
+    /// What it says about it now.
+    ///
+    /// # Errors
+    ///
+    /// When it does not answer.
+    pub async fn replication(&mut self) -> Result<Replication> {
+        let info = Info::parse(&self.server.ask::<String>(&["INFO", "replication"]).await?);
+        Ok(Replication::of(&info))
+    }
+
+    /// Has it follow the server at `port`, or nobody: then it is a master, in a Cluster with the slots of the one that it
+    /// followed.
+    ///
+    /// # Errors
+    ///
+    /// When it does not answer.
+    pub async fn follow(&mut self, port: Option<u16>) -> Result<()> {
+        let node = self.server.info.is_node();
+        match port {
+            Some(port) if node => self.join(port).await,
+            None if node => self.server.ask(&["CLUSTER", "FAILOVER", "TAKEOVER"]).await,
+            Some(port) => self.server.ask(&["REPLICAOF", "127.0.0.1", &port.to_string()]).await,
+            None => self.server.ask(&["REPLICAOF", "NO", "ONE"]).await,
+        }
+    }
+
+    /// Has a node of a Cluster follow the one at `port`, if it knows that one already and has no slots of its own any more:
+    /// who wants to be sure looks whether it does, and asks again.
+    async fn join(&mut self, port: u16) -> Result<()> {
+        // Told a second time it would begin anew.
+        if self.replication().await?.follows == Some(port) {
+            return Ok(());
+        }
+        let nodes: String = self.server.ask(&["CLUSTER", "NODES"]).await?;
+        let Some(master) = node_at(&nodes, port) else { return Ok(()) };
+        match self.server.try_ask::<()>(&["CLUSTER", "REPLICATE", master]).await {
+            Err(error) if error.code().is_none() => Err(error.into()),
+            _ => Ok(()),
+        }
+    }
+
+    /// Starts it again after its end as a follower of the server at `port`, and does not wait for it.
+    ///
+    /// # Errors
+    ///
+    /// When it cannot be started.
+    pub async fn raise(&mut self, port: u16, supervisor: &mut SupervisorLink) -> Result<()> {
+        // A node of a Cluster hears from the others whom it has to follow.
+        if !self.server.info.is_node() {
+            self.process.will_follow(port);
+        }
+        self.process.launch(supervisor).await
+    }
+
+    /// Has it turn away all who follow it, until [`Replica::admit`].
+    ///
+    /// # Errors
+    ///
+    /// When it does not answer.
+    pub async fn turn_away(&mut self) -> Result<()> {
+        self.server.ask::<()>(&["ACL", "SETUSER", "default", "-psync", "-sync"]).await?;
+        self.server.ask::<u64>(&["CLIENT", "KILL", "TYPE", "replica"]).await?;
+        Ok(())
+    }
+
+    /// Has it take followers again; harmless if it does.
+    ///
+    /// # Errors
+    ///
+    /// When it does not answer.
+    pub async fn admit(&mut self) -> Result<()> {
+        self.server.ask(&["ACL", "SETUSER", "default", "+psync", "+sync"]).await
+    }
+
+    /// Has it send its data at once to whoever begins to follow it; it would wait for others else.
+    ///
+    /// # Errors
+    ///
+    /// When it does not answer.
+    pub async fn hurry(&mut self) -> Result<()> {
+        self.server.ask::<()>(&["CONFIG", "SET", "repl-diskless-sync-delay", "0"]).await
+    }
+}
+
+impl Replication {
+    fn of(info: &Info) -> Self {
+        let replica = info.text("role") == Some("slave");
+        let online = |place: &u64| {
+            let follower = info.text(&format!("slave{place}"));
+            follower.is_some_and(|follower| follower.contains("state=online"))
+        };
+        let known = info.count("connected_slaves").unwrap_or_default();
+        let offset = if replica { "slave_repl_offset" } else { "master_repl_offset" };
+        Self {
+            follows: info.text("master_port").filter(|_| replica).and_then(|it| it.parse().ok()),
+            connected: !replica || info.text("master_link_status") == Some("up"),
+            offset: info.count(offset).unwrap_or_default(),
+            followers: (0..known).filter(online).count() as u64,
+        }
+    }
+}
+
+/// What the node at `port` is called in the answer to `CLUSTER NODES`, once it is known for certain.
+fn node_at(nodes: &str, port: u16) -> Option<&str> {
+    let at = format!("127.0.0.1:{port}@");
+    let line = nodes.lines().find(|line| line.contains(&at) && !line.contains("handshake"))?;
+    line.split(' ').next()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_master_counts_who_is_up_to_date() {
+        let text = "role:master\r\nconnected_slaves:2\r\nmaster_repl_offset:70\r\n\
+            slave0:ip=127.0.0.1,port=1,state=online,offset=70,lag=0\r\n\
+            slave1:ip=127.0.0.1,port=2,state=wait_bgsave,offset=0,lag=0\r\n";
+        let replication = Replication::of(&Info::parse(text));
+        let expected = Replication { follows: None, connected: true, offset: 70, followers: 1 };
+        assert_eq!(replication, expected);
+    }
+
+    #[test]
+    fn a_replica_says_whom_it_follows() {
+        let text = "role:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:7001\r\n\
+            master_link_status:down\r\nslave_repl_offset:14\r\nconnected_slaves:0\r\n";
+        let replication = Replication::of(&Info::parse(text));
+        let expected =
+            Replication { follows: Some(7001), connected: false, offset: 14, followers: 0 };
+        assert_eq!(replication, expected);
+    }
+
+    #[test]
+    fn a_node_has_a_name_once_it_has_shaken_hands() {
+        let nodes = "a1 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 0-5460\n\
+            b2 127.0.0.1:7002@17002 handshake - 0 0 0 connected\n";
+        assert_eq!(node_at(nodes, 7001), Some("a1"));
+        assert_eq!(node_at(nodes, 7002), None);
+        assert_eq!(node_at(nodes, 17001), None);
+    }
+}

@@ -1,0 +1,83 @@
+//! How the servers of a replicated Redis or of a Redis Cluster come to be there, and sentinels.
+
+use anyhow::{Context, Result};
+use strategies::clock::Moment;
+use strategies::strategy::BackendKind;
+
+use crate::backends::redis::cluster::RedisCluster;
+use crate::backends::redis::replica::Replica;
+use crate::backends::redis::replicated::{RedisReplicated, Successors};
+use crate::backends::redis::sentinel;
+use crate::backends::server_info::millis_since;
+use crate::backends::setup::{Needs, Setup};
+use crate::failure::Failure;
+use crate::plan::{ClusterBackend, RedisBackend, ReplicatedBackend, server_name};
+use crate::supervisor::client::SupervisorLink;
+
+/// Starts the replicated Redis of the plan, if it has one, and waits until it is whole.
+pub async fn start(
+    setup: &Setup<'_>,
+    link: &mut SupervisorLink,
+) -> Result<Option<RedisReplicated>, Failure> {
+    let Some(backend) = setup.plan.backends.redis_replicated else { return Ok(None) };
+    let ReplicatedBackend::Managed { replicas, sentinels, persistence } = backend;
+    let began = Moment::now();
+    let mut members = Vec::new();
+    for number in 1..=replicas + 1 {
+        let name = server_name(BackendKind::RedisReplicated, number);
+        let needs = Needs::of_locks(setup.plan, BackendKind::RedisReplicated, name);
+        let managed = RedisBackend::Managed { persistence };
+        let (mut server, process) = setup.server(link, &managed, needs, None).await?;
+        server.info.settings.push(format!("sentinels={sentinels}"));
+        members.push(Replica::new(server, process.context("a server of ours has a process")?));
+    }
+    let mut watching = Vec::new();
+    for number in 1..=sentinels {
+        let port = members[0].port()?;
+        let started = sentinel::start(link, (number, sentinels), port, setup.logs).await;
+        watching.push(started.map_err(Failure::environment)?);
+    }
+    let successors = match watching.as_slice() {
+        [] => Successors::ByOperator,
+        _ => Successors::BySentinels(watching),
+    };
+    let together = RedisReplicated::new(members, successors).await;
+    let mut together = together.context("redis-replicated").map_err(Failure::environment)?;
+    served_together(together.members(), began);
+    Ok(Some(together))
+}
+
+/// How many masters a Cluster has: fewer could not vote.
+const MASTERS: usize = 3;
+
+/// How many nodes that makes, each master having a replica.
+pub const NODES: usize = MASTERS * 2;
+
+/// Starts the Redis Cluster of the plan, if it has one, and waits until it is whole.
+pub async fn start_cluster(
+    setup: &Setup<'_>,
+    link: &mut SupervisorLink,
+) -> Result<Option<RedisCluster>, Failure> {
+    let Some(backend) = setup.plan.backends.redis_cluster else { return Ok(None) };
+    let ClusterBackend::Managed { promotion, persistence } = backend;
+    let began = Moment::now();
+    let mut nodes = Vec::new();
+    for number in 1..=NODES {
+        let name = server_name(BackendKind::RedisCluster, number);
+        let managed = RedisBackend::Managed { persistence };
+        let needs = Needs::of_node(name, promotion);
+        let (mut server, process) = setup.server(link, &managed, needs, None).await?;
+        server.info.settings.push(format!("promotion={}", promotion.name()));
+        nodes.push(Replica::new(server, process.context("a server of ours has a process")?));
+    }
+    let together = RedisCluster::form(nodes, promotion).await;
+    let mut together = together.context("redis-cluster").map_err(Failure::environment)?;
+    served_together(together.parts().iter_mut().flat_map(RedisReplicated::members), began);
+    Ok(Some(together))
+}
+
+/// Notes that servers which were started at `began` are together now.
+fn served_together<'a>(members: impl Iterator<Item = &'a mut Replica>, began: Moment) {
+    let ready_ms = millis_since(began);
+    members.for_each(|member| member.server.info.ready_ms = ready_ms);
+}

@@ -1,0 +1,148 @@
+//! Sentinels of a run: three processes that watch a master and put a replica in its place.
+
+use std::collections::HashMap;
+use std::fmt::Write as _;
+use std::fs::{self, DirBuilder};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow, bail};
+use strategies::clock::Moment;
+use strategies::strategy::RedisAddress;
+use tokio::time::sleep;
+
+use crate::backends::redis::managed;
+use crate::network::redis_connection::{ask, connect};
+use crate::os::port::free_port;
+use crate::supervisor::client::SupervisorLink;
+use crate::supervisor::protocol::ServerCommand;
+
+/// What they call the master.
+pub const MASTER: &str = "lockbench";
+
+/// How long a master may be silent until a sentinel takes it for dead. Less would end masters that live, where a machine is busy.
+pub const DOWN_AFTER: Duration = Duration::from_millis(500);
+
+/// How long a sentinel leaves a replica alone that follows something else than the master, and half of how long it waits
+/// until it tries again to replace one.
+const FAILOVER_TIMEOUT: Duration = Duration::from_secs(6);
+
+/// How long it may take to answer its first PING.
+const READY_WITHIN: Duration = Duration::from_secs(10);
+
+/// How often another port is tried when somebody was faster.
+const ATTEMPTS: u32 = 5;
+
+/// A sentinel that answers.
+#[derive(Debug)]
+pub struct Sentinel {
+    /// Host and port.
+    pub at: String,
+    address: RedisAddress,
+}
+
+/// What a sentinel thinks.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Opinion {
+    /// Where the master is.
+    pub master: Option<u16>,
+    /// Whether the master lives, and so many replicas that it could put in its place.
+    pub replicas: Option<usize>,
+    /// How many other sentinels it knows.
+    pub others: usize,
+}
+
+/// Starts sentinel `number` of so many that watch the master at `port`.
+///
+/// # Errors
+///
+/// When it does not come up.
+pub async fn start(
+    link: &mut SupervisorLink,
+    (number, of): (usize, usize),
+    port: u16,
+    logs: &Path,
+) -> Result<Sentinel> {
+    let program = managed::find().map_err(|failure| failure.error)?;
+    for attempt in 1..=ATTEMPTS {
+        let own = free_port()?;
+        let folder = format!("sentinel-{number}-{attempt}");
+        write_settings(&link.folder().join(&folder), (own, port), of / 2 + 1)?;
+        let command = ServerCommand {
+            folder,
+            program: program.clone(),
+            arguments: vec!["sentinel.conf".to_owned(), "--sentinel".to_owned()],
+            environment: std::collections::BTreeMap::default(),
+            log: logs.join(format!("sentinel-{number}.log")),
+        };
+        let pid = link.start_server(command).await?;
+        let address = RedisAddress::new(format!("redis://127.0.0.1:{own}"));
+        if answers(link, pid, &address).await? {
+            return Ok(Sentinel { at: format!("127.0.0.1:{own}"), address });
+        }
+    }
+    bail!("could not start sentinel {number} {ATTEMPTS} times in a row")
+}
+
+/// A sentinel writes what it learns into its settings, so they need a file of their own.
+fn write_settings(folder: &Path, (own, master): (u16, u16), quorum: usize) -> Result<()> {
+    let mut text = format!("port {own}\nbind 127.0.0.1\nprotected-mode no\n");
+    let (down, timeout) = (DOWN_AFTER.as_millis(), FAILOVER_TIMEOUT.as_millis());
+    let lines = [
+        format!("monitor {MASTER} 127.0.0.1 {master} {quorum}"),
+        format!("down-after-milliseconds {MASTER} {down}"),
+        format!("failover-timeout {MASTER} {timeout}"),
+    ];
+    for line in lines {
+        writeln!(text, "sentinel {line}")?;
+    }
+    DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+    fs::write(folder.join("sentinel.conf"), text).with_context(|| {
+        format!("could not write the settings of a sentinel in {}", folder.display())
+    })
+}
+
+/// `false` when it ended by itself: somebody took its port first.
+async fn answers(link: &mut SupervisorLink, pid: u32, address: &RedisAddress) -> Result<bool> {
+    let give_up = Moment::now() + READY_WITHIN;
+    loop {
+        if link.status(pid).await?.is_some() {
+            return Ok(false);
+        }
+        if let Ok(mut connection) = connect(address).await
+            && ask::<String>(&mut connection, &["PING"]).await.is_ok()
+        {
+            return Ok(true);
+        }
+        if Moment::now() > give_up {
+            bail!("the sentinel at {address} does not answer");
+        }
+        sleep(Duration::from_millis(10)).await;
+    }
+}
+
+impl Sentinel {
+    /// What it thinks now.
+    ///
+    /// # Errors
+    ///
+    /// When it does not answer.
+    pub async fn opinion(&self) -> Result<Opinion> {
+        let mut connection = connect(&self.address).await.map_err(|error| anyhow!("{error}"))?;
+        let master: HashMap<String, String> =
+            ask(&mut connection, &["SENTINEL", "MASTER", MASTER]).await?;
+        let replicas: Vec<HashMap<String, String>> =
+            ask(&mut connection, &["SENTINEL", "REPLICAS", MASTER]).await?;
+        let field = |name: &str| master.get(name).map(String::as_str).unwrap_or_default();
+        let fit = |replica: &&HashMap<String, String>| {
+            let is = |name: &str, word: &str| replica.get(name).is_some_and(|it| it == word);
+            is("flags", "slave") && is("master-link-status", "ok")
+        };
+        Ok(Opinion {
+            master: field("port").parse().ok(),
+            replicas: (field("flags") == "master").then(|| replicas.iter().filter(fit).count()),
+            others: field("num-other-sentinels").parse().unwrap_or_default(),
+        })
+    }
+}

@@ -1,0 +1,412 @@
+//! One Redis server of a run, ours or somebody's: what is read from it and what is cleared on it.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use async_trait::async_trait;
+use redis::aio::MultiplexedConnection;
+use redis::{Cmd, FromRedisValue, Pipeline, RedisError, RedisResult, Value};
+use results::history::aftermath::Leftover;
+use results::history::trial::{ServerFacts, SlowCommand};
+use strategies::clock::Moment;
+use strategies::strategy::{BackendKind, Endpoints, RedisAddress};
+use tokio::time::{sleep, timeout};
+
+use crate::backends::backend::{Backend, Counters, Readings, Snapshot};
+use crate::backends::lock_objects::{BATCH, LockObjects};
+use crate::backends::redis::channels::{channels_left, tells_channels};
+use crate::backends::redis::permissions::pattern;
+use crate::backends::redis::statistics::{counters, slow_command};
+use crate::backends::server_info::{Info, ServerInfo};
+use crate::network::links::AgentLinks;
+use crate::network::redis_connection::{ask, connect};
+
+/// How long a server that was silent the last time has for its next answer: a run asks many things of each.
+const SHORT_PATIENCE: Duration = Duration::from_millis(500);
+
+/// How often expiring objects are looked at again.
+const LOOK_AGAIN: Duration = Duration::from_millis(50);
+
+/// How often clients are looked at until none but us is seen.
+const LOOKS: u32 = 4;
+
+/// A server that answers.
+#[derive(Debug)]
+pub struct RedisServer {
+    /// As what it serves the run.
+    pub kind: BackendKind,
+    /// `redis`, `redis-quorum-1`, `witness`.
+    pub name: String,
+    /// Where it is.
+    pub address: RedisAddress,
+    /// What it said about itself.
+    pub info: ServerInfo,
+    connection: MultiplexedConnection,
+    /// Whether the last question got no answer in time.
+    silent: bool,
+    readings: Readings,
+}
+
+impl RedisServer {
+    /// A server that passed the preflight.
+    pub fn new(
+        (kind, name): (BackendKind, String),
+        address: RedisAddress,
+        info: ServerInfo,
+        connection: MultiplexedConnection,
+    ) -> Self {
+        Self { kind, name, address, info, connection, silent: false, readings: Readings::NONE }
+    }
+
+    /// Where callers find it.
+    pub fn as_seen_through(&self, links: Option<AgentLinks<'_>>) -> RedisAddress {
+        links.map_or_else(|| self.address.clone(), |links| links.address(&self.name, &self.address))
+    }
+
+    pub(crate) async fn ask<T: FromRedisValue>(&mut self, command: &[&str]) -> Result<T> {
+        let answer = self.try_ask(command).await;
+        answer.with_context(|| format!("{} at {} failed", self.name, self.address))
+    }
+
+    /// The answer, waited for only briefly if there was none the last time.
+    pub(crate) async fn try_ask<T: FromRedisValue>(&mut self, command: &[&str]) -> RedisResult<T> {
+        let patience = if self.silent { SHORT_PATIENCE } else { Duration::MAX };
+        let answer = timeout(patience, self.ask_twice(command)).await;
+        let answer =
+            answer.unwrap_or_else(|_| Err(io::Error::from(io::ErrorKind::TimedOut).into()));
+        self.silent = answer.as_ref().is_err_and(RedisError::is_timeout);
+        answer
+    }
+
+    /// Once more over a new connection if the one we have is broken.
+    async fn ask_twice<T: FromRedisValue>(&mut self, command: &[&str]) -> RedisResult<T> {
+        match ask(&mut self.connection, command).await {
+            Err(error) if error.is_unrecoverable_error() => {
+                if let Ok(connection) = connect(&self.address).await {
+                    self.connection = connection;
+                }
+                ask(&mut self.connection, command).await
+            }
+            other => other,
+        }
+    }
+
+    /// Commands that it carries out one right after the other, in one piece on the wire; all their answers.
+    pub(crate) async fn ask_together<T: FromRedisValue>(
+        &mut self,
+        commands: &[&[&str]],
+    ) -> Result<T> {
+        let mut piece = Pipeline::new();
+        for words in commands {
+            let mut command = Cmd::new();
+            for word in *words {
+                command.arg(*word);
+            }
+            piece.add_command(command);
+        }
+        let answer = piece.query_async(&mut self.connection).await;
+        answer.with_context(|| format!("{} at {} failed", self.name, self.address))
+    }
+
+    /// Whether it answers. One that refuses, because it cannot save or loads its data, has answered.
+    pub async fn answers(&mut self) -> bool {
+        match self.try_ask::<Value>(&["PING"]).await {
+            Ok(_) => true,
+            Err(error) => error.code().is_some(),
+        }
+    }
+
+    /// How many keys are on it.
+    pub async fn keys(&mut self) -> Result<u64> {
+        self.ask(&["DBSIZE"]).await
+    }
+
+    /// Deletes everything on it; how many keys that were.
+    pub async fn flush(&mut self) -> Result<u64> {
+        let (keys, ()) = self.ask_together(&[&["DBSIZE"], &["FLUSHALL"]]).await?;
+        Ok(keys)
+    }
+
+    /// Has it forget its scripts.
+    pub async fn forget_scripts(&mut self) -> Result<()> {
+        self.ask(&["SCRIPT", "FLUSH"]).await
+    }
+
+    /// Breaks every `nth` connection of its clients, ours and those of sentinels left out; how many that were.
+    pub async fn break_connections(&mut self, nth: usize) -> Result<usize> {
+        let me: u64 = self.ask(&["CLIENT", "ID"]).await?;
+        let clients: String = self.ask(&["CLIENT", "LIST", "TYPE", "normal"]).await?;
+        let theirs = |client: &&str| is_other(client, me) && !client.contains("name=sentinel-");
+        let id = |client: &str| {
+            client.split(' ').find_map(|it| it.strip_prefix("id=")).map(str::to_owned)
+        };
+        let chosen: Vec<String> =
+            clients.lines().filter(theirs).filter_map(id).step_by(nth).collect();
+        for client in &chosen {
+            self.ask::<u64>(&["CLIENT", "KILL", "ID", client]).await?;
+        }
+        Ok(chosen.len())
+    }
+
+    /// How many clients besides us it has now, while none of our agents runs; `None` if it does not tell.
+    async fn others(&mut self) -> Option<usize> {
+        let me: u64 = self.ask(&["CLIENT", "ID"]).await.ok()?;
+        let mut seen = 0;
+        // Our agents and the register of the last trial are just gone, perhaps not yet everywhere.
+        for _ in 0..LOOKS {
+            let clients: String = self.ask(&["CLIENT", "LIST"]).await.ok()?;
+            seen = clients.lines().filter(|client| is_other(client, me)).count();
+            if seen == 0 {
+                break;
+            }
+            sleep(LOOK_AGAIN).await;
+        }
+        Some(seen)
+    }
+
+    async fn over(&mut self, verb: &str, names: &[String]) -> Result<u64> {
+        let mut command = vec![verb];
+        command.extend(names.iter().map(String::as_str));
+        let reply = self.ask(&command).await;
+        let code =
+            reply.as_ref().err().and_then(|error| error.downcast_ref::<RedisError>()?.code());
+        if code != Some("CROSSSLOT") {
+            return reply;
+        }
+        // A sharding proxy takes the keys of one slot only.
+        let mut sum = 0;
+        for name in names {
+            sum += self.ask::<u64>(&[verb, name]).await?;
+        }
+        Ok(sum)
+    }
+
+    /// `None` for somebody's, because others use it too.
+    async fn look_at_counters(&mut self) -> Option<Counters> {
+        if !self.info.managed {
+            return None;
+        }
+        let reply: String = self.ask(&["INFO", "everything"]).await.ok()?;
+        Some(self.readings.deduct(counters(&Info::parse(&reply))?, reply.len() as u64))
+    }
+
+    /// What it did between two looks, and its slow log.
+    async fn between(&mut self, before: Option<Counters>, after: Option<Counters>) -> ServerFacts {
+        let slowlog = if self.info.managed { self.slow_log().await.ok() } else { None };
+        let Some((before, after)) = before.zip(after) else {
+            return ServerFacts { slowlog, ..ServerFacts::default() };
+        };
+        ServerFacts { slowlog, ..after.since(before) }
+    }
+
+    async fn slow_log(&mut self) -> Result<Vec<SlowCommand>> {
+        let entries: Vec<Vec<Value>> = self.ask(&["SLOWLOG", "GET", "128"]).await?;
+        Ok(entries.into_iter().filter_map(slow_command).collect())
+    }
+
+    /// Names of the objects that may be there now: of somebody's server, those of the pieces in which any is.
+    async fn there(&mut self, objects: LockObjects<'_>) -> Result<Vec<String>> {
+        if self.info.managed {
+            return self.scan(objects.prefix).await;
+        }
+        let mut names = Vec::new();
+        for mut batch in objects.batches() {
+            if self.over("EXISTS", &batch).await? > 0 {
+                names.append(&mut batch);
+            }
+        }
+        Ok(names)
+    }
+
+    /// Which of `names` are there, and how long; forgets the others, because nobody makes them any more.
+    async fn look(&mut self, prefix: &str, names: &mut Vec<String>) -> Result<Vec<Leftover>> {
+        let (mut found, mut left) = (Vec::new(), Vec::new());
+        let ours = format!("{prefix}:");
+        for name in names.drain(..) {
+            let remaining: i64 = self.ask(&["PTTL", &name]).await?;
+            // -2: not there (any more); -1: there for ever.
+            if remaining >= -1 {
+                found.push(Leftover {
+                    name: name.replace(&ours, ""),
+                    expires_in_ms: u64::try_from(remaining).ok(),
+                });
+                left.push(name);
+            }
+        }
+        *names = left;
+        Ok(found)
+    }
+
+    /// Names with `prefix` in them: some locks put words of their own before it.
+    async fn scan(&mut self, prefix: &str) -> Result<Vec<String>> {
+        let pattern = format!("*{}*", pattern(prefix));
+        let mut names = Vec::new();
+        let mut cursor = "0".to_owned();
+        loop {
+            let command = ["SCAN", &cursor, "MATCH", &pattern, "COUNT", "1000"];
+            let (next, mut page): (String, Vec<String>) = self.ask(&command).await?;
+            names.append(&mut page);
+            cursor = next;
+            if cursor == "0" {
+                names.sort_unstable();
+                names.dedup();
+                return Ok(names);
+            }
+        }
+    }
+}
+
+#[async_trait(?Send)]
+impl Backend for RedisServer {
+    fn kind(&self) -> BackendKind {
+        self.kind
+    }
+
+    fn infos(&self) -> BTreeMap<String, ServerInfo> {
+        [(self.name.clone(), self.info.clone())].into()
+    }
+
+    fn enter(&self, endpoints: &mut Endpoints, links: Option<AgentLinks<'_>>) {
+        let address = self.as_seen_through(links);
+        match self.kind {
+            BackendKind::Witness => endpoints.witness = Some(address),
+            _ => endpoints.redis = Some(address),
+        }
+    }
+
+    async fn company(&mut self) -> Vec<String> {
+        if self.info.managed {
+            return Vec::new();
+        }
+        let others = match self.others().await {
+            Some(0) => None,
+            Some(_) => Some(
+                "others were connected to it during the run: the figures are shared with what they did",
+            ),
+            None => Some(
+                "CLIENT LIST is not allowed there: whether others used it meanwhile is not known",
+            ),
+        };
+        let silent =
+            self.kind != BackendKind::Witness && !tells_channels(&mut self.connection).await;
+        let channels = silent.then_some(
+            "PUBSUB is not allowed there: whether locks left channels behind is not known",
+        );
+        let warnings = others.into_iter().chain(channels);
+        warnings.map(|warning| format!("{}: {warning}", self.name)).collect()
+    }
+
+    async fn refresh(&mut self) -> Result<()> {
+        if self.info.managed {
+            self.ask::<()>(&["FLUSHALL"]).await?;
+            self.ask::<()>(&["SLOWLOG", "RESET"]).await?;
+        }
+        Ok(())
+    }
+
+    async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        if self.info.managed {
+            return Ok(self.scan(objects.prefix).await?.len() as u64);
+        }
+        let mut sum = 0;
+        for batch in objects.batches() {
+            sum += self.over("EXISTS", &batch).await?;
+        }
+        Ok(sum)
+    }
+
+    async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        let mut sum = 0;
+        if self.info.managed {
+            // In a Cluster one command reaches the keys of one slot.
+            let most = if self.info.is_node() { 1 } else { BATCH };
+            for batch in self.scan(objects.prefix).await?.chunks(most) {
+                sum += self.over("DEL", batch).await?;
+            }
+            return Ok(sum);
+        }
+        for batch in objects.batches() {
+            sum += self.over("DEL", &batch).await?;
+        }
+        Ok(sum)
+    }
+
+    async fn leftovers(
+        &mut self,
+        objects: LockObjects<'_>,
+        patience: Duration,
+    ) -> Result<Vec<Leftover>> {
+        let give_up = Moment::now() + patience;
+        let mut names = self.there(objects).await?;
+        let kept = objects.kept();
+        names.retain(|name| !kept.contains(name));
+        let mut found = loop {
+            let found = self.look(objects.prefix, &mut names).await?;
+            let expiring = found.iter().any(|object| object.expires_in_ms.is_some());
+            if !expiring || Moment::now() >= give_up {
+                break found;
+            }
+            sleep(LOOK_AGAIN).await;
+        };
+        found.extend(channels_left(&mut self.connection, objects.prefix).await);
+        Ok(found)
+    }
+
+    async fn counters(&mut self) -> Snapshot {
+        [(self.name.clone(), self.look_at_counters().await)].into()
+    }
+
+    async fn facts(
+        &mut self,
+        before: &Snapshot,
+        after: &Snapshot,
+    ) -> BTreeMap<String, ServerFacts> {
+        let look = |snapshot: &Snapshot| snapshot.get(&self.name).copied().flatten();
+        let (before, after) = (look(before), look(after));
+        [(self.name.clone(), self.between(before, after).await)].into()
+    }
+
+    async fn silent(&mut self) -> Vec<String> {
+        if self.answers().await { Vec::new() } else { vec![self.name.clone()] }
+    }
+
+    fn place(&self) -> String {
+        format!("{} at {}", self.name, self.address)
+    }
+}
+
+/// Whether a line of CLIENT LIST is neither us nor a replica.
+fn is_other(client: &str, me: u64) -> bool {
+    let field = |name: &str| client.split(' ').find_map(|field| field.strip_prefix(name));
+    let replica = field("flags=").is_some_and(|flags| flags.contains(['S', 'M']));
+    !replica && field("id=").and_then(|id| id.parse().ok()) != Some(me)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn what_locks_left_is_found_wherever_their_names_have_the_prefix() {
+        let server = test_servers::RedisServer::start(&[]);
+        let token = |key: &str| vec![format!("redisson_lock_token:{{{key}}}")];
+        let names = ["run:lock:0", "redisson_lock_queue:{run:lock:0}", "run:register"];
+        for name in names.iter().copied().chain([&*token("run:lock:0")[0]]) {
+            server.ask::<()>(&["SET", name, "1"]);
+        }
+        let address = RedisAddress::new(server.url());
+        let connection = connect(&address).await.unwrap();
+        let info = ServerInfo { managed: true, ..ServerInfo::default() };
+        let name = (BackendKind::Redis, "redis".to_owned());
+        let mut ours = RedisServer::new(name, address, info, connection);
+        let of = |key: &str| vec![key.to_owned()];
+        let objects = LockObjects { prefix: "run:lock", keys: 1, of: &of, kept: &token };
+        let left = ours.leftovers(objects, Duration::ZERO).await.unwrap();
+        let left: Vec<&str> = left.iter().map(|object| object.name.as_str()).collect();
+        assert_eq!(left, ["redisson_lock_queue:{0}", "0"]);
+        assert_eq!(ours.delete(objects).await.unwrap(), 3);
+        assert_eq!(server.keys(), ["run:register"]);
+    }
+}

@@ -1,0 +1,30 @@
+//! Counters and slow-log entries from the replies of a Redis server.
+
+use redis::{FromRedisValue, Value};
+use results::history::trial::SlowCommand;
+
+use crate::backends::backend::Counters;
+use crate::backends::server_info::Info;
+
+/// Characters of a slow command that are kept.
+const SLOW_COMMAND_CHARS: usize = 120;
+
+pub(crate) fn counters(info: &Info) -> Option<Counters> {
+    let cpu = info.micros("used_cpu_sys").zip(info.micros("used_cpu_user"));
+    let bytes = info.count("total_net_input_bytes").zip(info.count("total_net_output_bytes"));
+    Some(Counters {
+        process: u32::try_from(info.count("process_id")?).ok()?,
+        commands: info.count("total_commands_processed")?,
+        bytes: bytes.map(|(input, output)| input + output),
+        cpu_us: cpu.map(|(system, user)| system + user),
+        ..Counters::default()
+    })
+}
+
+pub(crate) fn slow_command(entry: Vec<Value>) -> Option<SlowCommand> {
+    let mut fields = entry.into_iter().skip(2);
+    let micros = u64::from_redis_value(fields.next()?).ok()?;
+    let words = Vec::<String>::from_redis_value(fields.next()?).ok()?;
+    let command = words.join(" ").chars().take(SLOW_COMMAND_CHARS).collect();
+    Some(SlowCommand { micros, command })
+}

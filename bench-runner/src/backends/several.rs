@@ -1,0 +1,75 @@
+//! Several backends asked one after the other, as if they were one.
+
+use std::collections::BTreeMap;
+
+use anyhow::Result;
+use results::history::trial::ServerFacts;
+
+use crate::backends::backend::{Backend, Snapshot};
+use crate::backends::lock_objects::LockObjects;
+
+/// The sum of [`Backend::count`].
+///
+/// # Errors
+///
+/// The first of any.
+pub async fn count<'b, B: Backend + ?Sized + 'b>(
+    all: impl IntoIterator<Item = &'b mut B>,
+    objects: LockObjects<'_>,
+) -> Result<u64> {
+    let mut sum = 0;
+    for one in all {
+        sum += one.count(objects).await?;
+    }
+    Ok(sum)
+}
+
+/// The sum of [`Backend::delete`].
+///
+/// # Errors
+///
+/// The first of any.
+pub async fn delete<'b, B: Backend + ?Sized + 'b>(
+    all: impl IntoIterator<Item = &'b mut B>,
+    objects: LockObjects<'_>,
+) -> Result<u64> {
+    let mut sum = 0;
+    for one in all {
+        sum += one.delete(objects).await?;
+    }
+    Ok(sum)
+}
+
+/// All [`Backend::counters`].
+pub async fn counters<'b, B: Backend + ?Sized + 'b>(
+    all: impl IntoIterator<Item = &'b mut B>,
+) -> Snapshot {
+    let mut counters = Snapshot::new();
+    for one in all {
+        counters.extend(one.counters().await);
+    }
+    counters
+}
+
+/// All [`Backend::facts`].
+pub async fn facts<'b, B: Backend + ?Sized + 'b>(
+    all: impl IntoIterator<Item = &'b mut B>,
+    (before, after): (&Snapshot, &Snapshot),
+) -> BTreeMap<String, ServerFacts> {
+    let mut facts = BTreeMap::new();
+    for one in all {
+        facts.extend(one.facts(before, after).await);
+    }
+    facts
+}
+
+/// All that [`Backend::silent`] names.
+pub async fn silent<'b, B: Backend + ?Sized + 'b>(
+    all: impl IntoIterator<Item = &'b mut B>,
+) -> Vec<String> {
+    let mut silent = Vec::new();
+    for one in all {
+        silent.extend(one.silent().await);
+    }
+    silent
+}

@@ -1,0 +1,312 @@
+//! A ZooKeeper ensemble of a run, ours or somebody's: what is read from it and what is cleared on it.
+
+use std::collections::{BTreeMap, HashSet};
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow};
+use async_trait::async_trait;
+use results::history::aftermath::Leftover;
+use strategies::clock::Moment;
+use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
+use strategies::zookeeper::connection::{self as zookeeper_connection, is_encrypted};
+use tokio::time::{sleep, timeout};
+use zookeeper_client::{Client, Error, SessionState};
+
+use crate::backends::backend::{Backend, Counters, Readings, Snapshot};
+use crate::backends::lock_objects::LockObjects;
+use crate::backends::own_server::OwnServer;
+use crate::backends::server_info::ServerInfo;
+use crate::backends::zookeeper::eviction::{evict, sessions};
+use crate::backends::zookeeper::four_letter_words::{PATIENCE, ask, figure, reach, role};
+use crate::backends::zookeeper::managed::ManagedServer;
+use crate::network::links::AgentLinks;
+use crate::os::local_ports;
+use crate::os::process::{Process, cpu_us};
+
+/// How often nodes that go with their sessions are looked at again.
+const LOOK_AGAIN: Duration = Duration::from_millis(50);
+
+/// The longest session that is known of, in milliseconds: a node of one goes no later.
+const LONGEST_SESSION_MS: u64 = 60_000;
+
+/// What the servers themselves keep.
+const THEIR_OWN: &str = "zookeeper";
+
+/// One server of an ensemble.
+#[derive(Debug)]
+pub struct ZooKeeperServer {
+    /// `zookeeper-1`.
+    pub name: String,
+    /// Host and port for clients.
+    pub address: String,
+    /// Its process, if it is ours.
+    pub process: Option<ManagedServer>,
+    /// What it said about itself.
+    pub info: ServerInfo,
+}
+
+/// An ensemble that passed the preflight.
+#[derive(Debug)]
+pub struct ZooKeeperEnsemble {
+    address: ServerAddress,
+    servers: Vec<ZooKeeperServer>,
+    client: Client,
+    readings: Readings,
+}
+
+/// Connects to `address` with a session of our own.
+///
+/// # Errors
+///
+/// When no server grants one in [`PATIENCE`].
+pub async fn connect(address: &ServerAddress) -> Result<Client> {
+    match timeout(PATIENCE, zookeeper_connection::connect(address, Client::connector())).await {
+        Ok(connected) => Ok(connected?),
+        Err(_) => Err(anyhow!("no session within {} s", PATIENCE.as_secs())),
+    }
+}
+
+impl ZooKeeperEnsemble {
+    /// The ensemble at `address`, with a session that is open.
+    pub const fn new(
+        address: ServerAddress,
+        servers: Vec<ZooKeeperServer>,
+        client: Client,
+    ) -> Self {
+        Self { address, servers, client, readings: Readings::NONE }
+    }
+
+    fn is_managed(&self) -> bool {
+        self.servers.iter().all(|server| server.info.managed)
+    }
+
+    /// The answer to a request; once more over a new session if the one we have has ended or does not get through.
+    async fn ask<T>(&mut self, request: impl AsyncFn(&Client) -> Result<T, Error>) -> Result<T> {
+        let once = async |client: &Client| {
+            let answer = timeout(PATIENCE, request(client)).await;
+            answer.unwrap_or(Err(Error::Timeout))
+        };
+        let connected = self.client.state() == SessionState::SyncConnected;
+        let answer = if connected { once(&self.client).await } else { Err(Error::ConnectionLoss) };
+        let answer = match answer {
+            Err(
+                Error::ConnectionLoss | Error::Timeout | Error::SessionExpired | Error::Custom(_),
+            ) => {
+                self.client = connect(&self.address).await.with_context(|| self.place())?;
+                once(&self.client).await
+            }
+            answered => answered,
+        };
+        answer.map_err(|error| anyhow!("{} failed: {error}", self.place()))
+    }
+
+    /// The nodes below `path`; none if it is not there.
+    async fn children(&mut self, path: &str) -> Result<Vec<String>> {
+        self.ask(async |client| match client.list_children(path).await {
+            Err(Error::NoNode) => Ok(Vec::new()),
+            listed => listed,
+        })
+        .await
+    }
+
+    /// The paths of locks that may be there: on servers of ours whatever begins like them, of somebody's those that
+    /// the locks of the trial can have.
+    async fn paths(&mut self, objects: LockObjects<'_>) -> Result<Vec<String>> {
+        if !self.is_managed() {
+            return Ok(objects.batches().flatten().collect());
+        }
+        let known = self.children("/").await?;
+        let ours = known.into_iter().filter(|name| name.starts_with(objects.prefix));
+        Ok(ours.map(|name| format!("/{name}")).collect())
+    }
+
+    /// Deletes what is below `path`, and `path` itself; how many nodes that were.
+    async fn delete_tree(&mut self, path: &str) -> Result<u64> {
+        let mut found = vec![path.to_owned()];
+        let mut seen = 0;
+        while seen < found.len() {
+            let parent = found[seen].clone();
+            let children = self.children(&parent).await?;
+            found.extend(children.into_iter().map(|child| format!("{parent}/{child}")));
+            seen += 1;
+        }
+        let mut deleted = 0;
+        for node in found.iter().rev() {
+            deleted += self
+                .ask(async |client| match client.delete(node, None).await {
+                    Ok(()) => Ok(1),
+                    // It went by itself meanwhile: an empty container, a node of a session that ended.
+                    Err(Error::NoNode) => Ok(0),
+                    Err(error) => Err(error),
+                })
+                .await?;
+        }
+        Ok(deleted)
+    }
+
+    /// What is below `paths` now, and whether it goes with a session. Of what stays by design, what is below it.
+    async fn look(&mut self, objects: LockObjects<'_>, paths: &[String]) -> Result<Vec<Leftover>> {
+        let kept = objects.kept();
+        let mut seen: HashSet<String> = paths.iter().cloned().collect();
+        let mut open = paths.to_vec();
+        let mut found = Vec::new();
+        while let Some(path) = open.pop() {
+            for child in self.children(&path).await? {
+                let node = format!("{path}/{child}");
+                if kept.contains(&node) {
+                    open.extend(seen.insert(node.clone()).then_some(node));
+                    continue;
+                }
+                let stat = self.ask(async |client| client.check_stat(&node).await).await?;
+                let Some(stat) = stat else { continue };
+                let short = node.trim_start_matches('/');
+                let short = short.strip_prefix(objects.prefix).unwrap_or(short);
+                found.push(Leftover {
+                    name: short.trim_start_matches(':').to_owned(),
+                    expires_in_ms: (stat.ephemeral_owner != 0).then_some(LONGEST_SESSION_MS),
+                });
+            }
+        }
+        Ok(found)
+    }
+}
+
+impl ZooKeeperServer {
+    /// `None` for somebody's, because others use it too.
+    async fn look_at_counters(&self) -> Option<Counters> {
+        let pid = self.process.as_ref()?.pid;
+        let answer = ask(&self.address, "mntr").await.ok()?;
+        Some(Counters {
+            process: pid,
+            commands: figure(&answer, "packets_received")?,
+            bytes: None,
+            cpu_us: cpu_us(pid),
+            syncs: figure(&answer, "cnt_fsynctime"),
+            // Each counts as whole milliseconds, rounded down.
+            sync_us: figure(&answer, "sum_fsynctime").map(|millis| millis * 1000),
+            watches: watches_told(&answer),
+        })
+    }
+}
+
+/// How many watches were answered, of all kinds of events, by an answer to `mntr`.
+fn watches_told(answer: &str) -> Option<u64> {
+    let of = |event| figure(answer, &format!("sum_node_{event}_watch_count"));
+    ["created", "deleted", "changed", "children"].into_iter().map(of).sum()
+}
+
+#[async_trait(?Send)]
+impl Backend for ZooKeeperEnsemble {
+    fn kind(&self) -> BackendKind {
+        BackendKind::ZooKeeper
+    }
+
+    fn infos(&self) -> BTreeMap<String, ServerInfo> {
+        self.servers.iter().map(|server| (server.name.clone(), server.info.clone())).collect()
+    }
+
+    fn enter(&self, endpoints: &mut Endpoints, _links: Option<AgentLinks<'_>>) {
+        endpoints.services.insert(BackendKind::ZooKeeper, self.address.clone());
+    }
+
+    async fn company(&mut self) -> Vec<String> {
+        if self.is_managed() {
+            return Vec::new();
+        }
+        vec!["zookeeper: whether others used it meanwhile is not known".to_owned()]
+    }
+
+    async fn refresh(&mut self) -> Result<()> {
+        if !self.is_managed() {
+            return Ok(());
+        }
+        for name in self.children("/").await? {
+            if name != THEIR_OWN {
+                self.delete_tree(&format!("/{name}")).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        let paths = self.paths(objects).await?;
+        Ok(self.look(objects, &paths).await?.len() as u64)
+    }
+
+    async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        let mut sum = 0;
+        for path in self.paths(objects).await? {
+            sum += self.delete_tree(&path).await?;
+        }
+        Ok(sum)
+    }
+
+    async fn leftovers(
+        &mut self,
+        objects: LockObjects<'_>,
+        patience: Duration,
+    ) -> Result<Vec<Leftover>> {
+        let give_up = Moment::now() + patience;
+        let paths = self.paths(objects).await?;
+        loop {
+            let found = self.look(objects, &paths).await?;
+            let going = found.iter().any(|node| node.expires_in_ms.is_some());
+            if !going || Moment::now() >= give_up {
+                return Ok(found);
+            }
+            sleep(LOOK_AGAIN).await;
+        }
+    }
+
+    async fn counters(&mut self) -> Snapshot {
+        let mut counters = Snapshot::new();
+        for server in &self.servers {
+            let read = server.look_at_counters().await;
+            counters.insert(server.name.clone(), read.map(|read| self.readings.deduct(read, 0)));
+        }
+        counters
+    }
+
+    async fn silent(&mut self) -> Vec<String> {
+        let mut silent = Vec::new();
+        for server in &self.servers {
+            let answer = if is_encrypted(&self.address) {
+                reach(&server.address).await
+            } else {
+                ask(&server.address, "srvr").await.map(|_| ())
+            };
+            if answer.is_err() {
+                silent.push(server.name.clone());
+            }
+        }
+        silent
+    }
+
+    fn place(&self) -> String {
+        format!("zookeeper at {}", self.address.servers())
+    }
+
+    fn own_server(&mut self, name: &str) -> Option<&mut dyn OwnServer> {
+        let server = self.servers.iter_mut().find(|server| server.name == name)?;
+        server.process.as_mut().map(|process| process as &mut dyn OwnServer)
+    }
+
+    async fn role(&self, name: &str) -> Option<String> {
+        role(&self.servers.iter().find(|server| server.name == name)?.address).await
+    }
+
+    async fn end_sessions(&self, of: Process) -> Result<usize> {
+        let mut ended = 0;
+        for server in self.servers.iter().filter(|server| server.process.is_some()) {
+            // One that is down has no connections.
+            let Ok(connections) = ask(&server.address, "cons").await else { continue };
+            let port = server.address.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
+            let port = port.with_context(|| format!("{} has no port", server.name))?;
+            for session in sessions(&connections, &local_ports::to(port, of)?) {
+                evict(&server.address, session).await?;
+                ended += 1;
+            }
+        }
+        Ok(ended)
+    }
+}

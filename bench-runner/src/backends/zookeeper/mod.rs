@@ -1,0 +1,63 @@
+//! `zookeeper`: an ensemble of ZooKeeper servers.
+
+pub mod ensemble;
+pub mod eviction;
+pub mod four_letter_words;
+pub mod managed;
+pub mod preflight;
+
+use async_trait::async_trait;
+use strategies::clock::Moment;
+use strategies::strategy::{BackendKind, ServerAddress};
+
+use crate::backends::backend::Backend;
+use crate::backends::server_info::millis_since;
+use crate::backends::service::{Entry, Order, Service, Started};
+use crate::failure::Failure;
+use crate::plan::server_name;
+
+/// The entry of the catalogue.
+pub(crate) const ENTRY: Entry = Entry {
+    kind: BackendKind::ZooKeeper,
+    key: "backends.zookeeper",
+    meaning: "a ZooKeeper ensemble: `managed: { nodes: 3 }` starts 1, 3 or 5 servers that sync every write and grant sessions from 400ms to 60s, `zookeeper://user:password@host:2181,host:2182/chroot` is somebody's, `zookeepers://` with TLS (certificates that this host trusts). The lease of a lock that lives by a session is the timeout of that session",
+    sizes: &[1, 3, 5],
+    size: 3,
+    schemes: &["zookeeper", "zookeepers"],
+    example: "zookeeper://127.0.0.1:2181,127.0.0.1:2182/chroot",
+    program: || managed::find().map(|(java, _)| java),
+    rights: |address, _| {
+        // What is not below a node of its own would shut out everybody else.
+        let whole = address.servers().split_once('/').filter(|(_, path)| !path.is_empty());
+        let (hosts, path) = whole.unwrap_or((address.servers().trim_end_matches('/'), "lockbench"));
+        format!(
+            "addauth digest lockbench:PASSWORD\ncreate /{path} \"\" auth::cdrwa\n# if it is there already: setAcl /{path} auth::cdrwa\n# then say address: {}://lockbench:PASSWORD@{hosts}/{path}",
+            address.scheme()
+        )
+    },
+    service: &ZooKeeper,
+};
+
+#[derive(Debug)]
+struct ZooKeeper;
+
+#[async_trait(?Send)]
+impl Service for ZooKeeper {
+    async fn start(&self, order: Order<'_>) -> Result<Started, Failure> {
+        let began = Moment::now();
+        let servers = managed::start(order.link, order.servers, order.logs).await?;
+        let ready_ms = millis_since(began);
+        let names = (1..).map(|number| server_name(BackendKind::ZooKeeper, number));
+        let pids = names.zip(servers.iter().map(|server| server.pid)).collect();
+        let ensemble = preflight::check_ours(servers, ready_ms).await?;
+        Ok(Started { pids, backend: Box::new(ensemble) })
+    }
+
+    async fn look_at(
+        &self,
+        address: &ServerAddress,
+        probe: &str,
+    ) -> Result<Box<dyn Backend>, Failure> {
+        Ok(Box::new(preflight::check(address.clone(), probe).await?))
+    }
+}

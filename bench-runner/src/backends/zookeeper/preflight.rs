@@ -1,0 +1,180 @@
+//! Looks at a ZooKeeper ensemble before anything is measured on it: can we reach it, may we use it, is it one?
+
+use anyhow::{Error, anyhow};
+use strategies::strategy::ServerAddress;
+use strategies::zookeeper::connection::is_encrypted;
+use zookeeper_client::{Acls, Client, CreateMode, Error as ZooKeeperError};
+
+use crate::backends::server_info::ServerInfo;
+use crate::backends::zookeeper::ensemble::{ZooKeeperEnsemble, ZooKeeperServer, connect};
+use crate::backends::zookeeper::four_letter_words::{Srvr, ask, reach};
+use crate::backends::zookeeper::managed::{ManagedServer, settings};
+use crate::failure::Failure;
+
+/// Looks at the ensemble of ours that `servers` are, which all served `ready_ms` after their start.
+pub async fn check_ours(
+    servers: Vec<ManagedServer>,
+    ready_ms: Option<u64>,
+) -> Result<ZooKeeperEnsemble, Failure> {
+    let places: Vec<&str> = servers.iter().map(|server| server.address.as_str()).collect();
+    let address = ServerAddress::new(format!("zookeeper://{}", places.join(",")));
+    let mut looked_at = Vec::new();
+    for (number, server) in (1..).zip(servers) {
+        let (mut found, _) = look_at(&address, (number, &server.address)).await?;
+        found.process = Some(server);
+        found.info.managed = true;
+        found.info.same_host = true;
+        found.info.settings = settings();
+        found.info.ready_ms = ready_ms;
+        looked_at.push(found);
+    }
+    let client = connect(&address).await.map_err(Failure::environment)?;
+    Ok(ZooKeeperEnsemble::new(address, looked_at, client))
+}
+
+/// Looks at somebody's ensemble at `address`; a node called `probe` is created there and deleted again.
+pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsemble, Failure> {
+    let (mut servers, mut said) = (Vec::new(), Vec::new());
+    let mut refusals = Vec::new();
+    for place in (1..).zip(address.hosts()) {
+        match look_at(&address, place).await {
+            Ok((mut server, srvr)) => {
+                server.info.address = Some(server.address.clone());
+                servers.push(server);
+                said.push(srvr);
+            }
+            Err(refusal) => refusals.push(refusal),
+        }
+    }
+    // Some of an ensemble may be down, not all.
+    let Some(first) = servers.first_mut() else { return Err(refusals.remove(0)) };
+    if let Some(what) = without_quorum(&said) {
+        return Err(refuse(&address, what));
+    }
+    first.info.warnings.push(SYNCS.to_owned());
+    first.info.warnings.extend(refusals.iter().map(|why| format!("could not check {why}")));
+    let connected = connect(&address).await;
+    let client = connected.map_err(|error| refuse(&address, &no_session(&address, &error)))?;
+    try_out(&client, probe).await.map_err(|error| refuse(&address, &no_node(&error)))?;
+    Ok(ZooKeeperEnsemble::new(address, servers, client))
+}
+
+const SYNCS: &str =
+    "zookeeper: whether its servers sync each change to disk before they answer is not known";
+
+/// Why nobody can take a lock from servers that said this of themselves, if nobody can.
+fn without_quorum(said: &[Srvr]) -> Option<&'static str> {
+    let only_reads = |srvr: &Srvr| matches!(srvr, Srvr::Serves { mode, .. } if mode == "read-only");
+    if said.iter().all(|srvr| *srvr == Srvr::Waits) {
+        return Some("it serves nobody: there is no quorum; start more of its servers");
+    }
+    said.iter()
+        .all(|srvr| *srvr == Srvr::Waits || only_reads(srvr))
+        .then_some("it takes no writes now: there is no quorum; start more of its servers")
+}
+
+/// The server of `ensemble` with this number and place, and what it says of itself.
+async fn look_at(
+    ensemble: &ServerAddress,
+    (number, host): (usize, &str),
+) -> Result<(ZooKeeperServer, Srvr), Failure> {
+    let (name, address) = (format!("zookeeper-{number}"), with_port(host));
+    let fail = |what: &str| Failure::environment(anyhow!("{name} at {address}: {what}"));
+    let said = if is_encrypted(ensemble) {
+        // It answers to words in plain text only where it speaks no TLS.
+        reach(&address).await.map(|()| Ok(Srvr::Withheld))
+    } else {
+        ask(&address, "srvr").await.map(|answer| Srvr::read(&answer))
+    };
+    let said = said.map_err(|error| fail(&unreachable(&error)))?.map_err(|_| fail(NO_ZOOKEEPER))?;
+    let mut info = ServerInfo { product: Some("zookeeper".to_owned()), ..ServerInfo::default() };
+    match &said {
+        Srvr::Serves { version, mode } => {
+            (info.version, info.role) = (Some(version.clone()), Some(mode.clone()));
+        }
+        Srvr::Waits => {}
+        Srvr::Withheld => info.warnings.push(format!(
+            "{name}: its version and its role are not known: it does not answer to `srvr`"
+        )),
+    }
+    Ok((ZooKeeperServer { name, address, process: None, info }, said))
+}
+
+const NO_ZOOKEEPER: &str = "what answers there is no ZooKeeper server; correct its address (and use zookeepers:// only for TLS)";
+
+fn unreachable(error: &Error) -> String {
+    let refused = error
+        .downcast_ref::<std::io::Error>()
+        .is_some_and(|error| error.kind() == std::io::ErrorKind::ConnectionRefused);
+    if refused {
+        return "connection refused; start the server, or correct its address".to_owned();
+    }
+    format!(
+        "{error:#}; is a ZooKeeper server listening there, does it answer `srvr` (write zookeepers:// for TLS), and does a firewall let us through?"
+    )
+}
+
+/// Without a port, ZooKeeper's own.
+fn with_port(host: &str) -> String {
+    match host.rsplit_once(':') {
+        Some((_, port)) if !port.ends_with(']') => host.to_owned(),
+        _ => format!("{host}:2181"),
+    }
+}
+
+fn refuse(address: &ServerAddress, what: &str) -> Failure {
+    Failure::environment(anyhow!("zookeeper at {}: {what}", address.servers()))
+}
+
+fn no_session(address: &ServerAddress, error: &Error) -> String {
+    match error.downcast_ref::<ZooKeeperError>() {
+        Some(ZooKeeperError::AuthFailed) => {
+            "user or password are wrong; correct them in the address".to_owned()
+        }
+        Some(ZooKeeperError::NoNode) => {
+            "the folder at the end of the address is not there; create it".to_owned()
+        }
+        _ if is_encrypted(address) => format!(
+            "{error:#}; does it speak TLS there, does this host trust its certificate (or SSL_CERT_FILE name who signed it), and has it a quorum?"
+        ),
+        _ => format!("{error:#}; has it a quorum?"),
+    }
+}
+
+/// Creates and deletes a node.
+async fn try_out(client: &Client, probe: &str) -> Result<(), ZooKeeperError> {
+    let path = format!("/{probe}");
+    let options = CreateMode::Ephemeral.with_acls(Acls::anyone_all());
+    match client.create(&path, b"", &options).await {
+        // What is left of a run that was killed here.
+        Ok(_) | Err(ZooKeeperError::NodeExists) => client.delete(&path, None).await,
+        Err(error) => Err(error),
+    }
+}
+
+fn no_node(error: &ZooKeeperError) -> String {
+    match error {
+        ZooKeeperError::NoAuth => {
+            "the user may not create nodes there; correct user and password in the address; `lockbench plan --acl` prints what its owner has to do".to_owned()
+        }
+        ZooKeeperError::NoNode => {
+            "the folder at the end of the address is not there; create it".to_owned()
+        }
+        error => format!("a node could not be created and deleted: {error}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_server_that_takes_writes_is_enough() {
+        let serves = |mode: &str| Srvr::Serves { version: "3.8.0".into(), mode: mode.into() };
+        let why = |said: &[Srvr]| without_quorum(said).unwrap_or_default();
+        assert!(why(&[Srvr::Waits, Srvr::Waits]).contains("serves nobody"));
+        assert!(why(&[Srvr::Waits, serves("read-only")]).contains("takes no writes"));
+        assert_eq!(why(&[Srvr::Waits, serves("follower")]), "");
+        assert_eq!(why(&[Srvr::Withheld]), "");
+    }
+}

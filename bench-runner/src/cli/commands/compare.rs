@@ -1,0 +1,82 @@
+//! `lockbench compare`: two saved runs, or two variants of one, side by side.
+
+use std::path::Path;
+
+use results::comparison::{Comparison, Outcome, compare, table};
+use results::run::RunResult;
+use results::text::nearest::nearest;
+
+use crate::cli::arguments::{CompareArgs, CompareFormat};
+use crate::cli::usage::Misuse;
+use crate::exit::Exit;
+use crate::os::terminal::print;
+use crate::store::saved_run::SavedRun;
+
+/// Prints the comparison. Runs that are not alike are refused, unless the user wants to see them anyway.
+pub fn run(args: &CompareArgs) -> anyhow::Result<Exit> {
+    let base = load(&args.base)?;
+    let comparison = match (&args.candidate, args.variants.as_deref()) {
+        (Some(candidate), None) => compare((&base, None), (&load(candidate)?, None)),
+        (None, Some([one, other])) => {
+            let (one, other) = (variant(&base, one)?, variant(&base, other)?);
+            compare((&base, Some(one)), (&base, Some(other)))
+        }
+        _ => return Err(Misuse("name two runs, or one run and two of its variants".into()).into()),
+    };
+    if !comparison.differences.is_empty() && !args.anyway {
+        return Err(refusal(&comparison).into());
+    }
+    print(&rendered(&comparison, args.format)?)?;
+    if !comparison.trusted {
+        return Ok(Exit::Environment);
+    }
+    Ok(match comparison.outcome() {
+        Outcome::Worse | Outcome::NoData => Exit::Gate,
+        Outcome::Same | Outcome::Better | Outcome::NotMeasured => Exit::Pass,
+    })
+}
+
+fn load(path: &Path) -> anyhow::Result<RunResult> {
+    SavedRun::open(path)?.result()
+}
+
+fn variant<'r>(run: &'r RunResult, name: &str) -> Result<&'r str, Misuse> {
+    let mut names: Vec<&str> =
+        run.cells.iter().filter_map(|cell| cell.head.variant.as_deref()).collect();
+    names.dedup();
+    if let Some(found) = names.iter().find(|known| **known == name) {
+        return Ok(found);
+    }
+    let hint = match nearest(name, &names) {
+        Some(near) => format!("did you mean `{near}`?"),
+        None if names.is_empty() => "it has none".to_owned(),
+        None => format!("it has {}", names.join(", ")),
+    };
+    Err(Misuse(format!("{} has no variant `{name}`; {hint}", run.run)))
+}
+
+fn refusal(comparison: &Comparison) -> Misuse {
+    let mut words = format!(
+        "{} and {} are not alike, so a difference between them says nothing about one cause:",
+        comparison.base.run, comparison.candidate.run
+    );
+    for difference in &comparison.differences {
+        words.push_str("\n  ");
+        words.push_str(difference);
+    }
+    words.push_str("\ncompare variants of one run, or say --anyway to see them side by side");
+    Misuse(words)
+}
+
+fn rendered(comparison: &Comparison, format: CompareFormat) -> anyhow::Result<String> {
+    let mut out = Vec::new();
+    match format {
+        CompareFormat::Text => table::text(comparison, &mut out)?,
+        CompareFormat::Markdown => table::markdown_text(comparison, &mut out)?,
+        CompareFormat::Json => {
+            serde_json::to_writer_pretty(&mut out, comparison)?;
+            out.push(b'\n');
+        }
+    }
+    Ok(String::from_utf8_lossy(&out).into_owned())
+}

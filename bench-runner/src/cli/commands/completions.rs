@@ -1,0 +1,26 @@
+//! `lockbench completions`.
+
+use clap::{Command, CommandFactory as _};
+
+use crate::cli::arguments::{Arguments, CompletionsArgs};
+use crate::exit::Exit;
+use crate::os::terminal::print;
+
+/// Prints the completion script of a shell.
+pub fn run(args: &CompletionsArgs) -> anyhow::Result<Exit> {
+    let mut script = Vec::new();
+    clap_complete::generate(args.shell, &mut for_people(), "lockbench", &mut script);
+    print(&String::from_utf8_lossy(&script))?;
+    Ok(Exit::Pass)
+}
+
+/// All that can be typed, without the commands that only lockbench itself calls: a script would offer them.
+fn for_people() -> Command {
+    let whole = Arguments::command();
+    let open = whole.get_subcommands().filter(|command| !command.is_hide_set()).cloned();
+    Command::new("lockbench")
+        .version(env!("CARGO_PKG_VERSION"))
+        .propagate_version(true)
+        .args(whole.get_arguments().cloned())
+        .subcommands(open)
+}

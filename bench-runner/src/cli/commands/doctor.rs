@@ -1,0 +1,173 @@
+//! `lockbench doctor`: what this machine has and lacks, and how to get it.
+
+use std::path::Path;
+use std::process::Command;
+use std::thread;
+
+use bytesize::ByteSize;
+
+use crate::backends::catalog::SERVICES;
+use crate::backends::redis::managed::{self as managed_redis, REMEDY};
+use crate::backends::service::Entry;
+use crate::exit::Exit;
+use crate::os::terminal::print;
+use crate::run::disk::{free, usual_folder};
+use crate::run::environment::clock_step_back;
+use crate::run::limits::open_files;
+
+/// Disk that the quickstart's histories need.
+const DISK_NEEDED: u64 = 2 << 30;
+
+/// Open files that the quickstart needs.
+const FILES_NEEDED: u64 = 512;
+
+/// Longer steps back of the clock make overlaps hard to prove.
+const CLOCK_BOUND_NS: u64 = 1_000;
+
+/// One thing looked at.
+struct Finding {
+    state: State,
+    what: String,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    /// As it should be.
+    Good,
+    /// Works, but a reader of results should know.
+    Warning,
+    /// The quickstart cannot run.
+    Lacking,
+    /// Only some strategies need it.
+    Absent,
+}
+
+/// Says what this machine has and lacks: passes when the quickstart can run.
+pub fn run() -> anyhow::Result<Exit> {
+    let mut findings = vec![redis(), files(), disk(), cores(), clock()];
+    findings.extend(SERVICES.iter().map(|entry| service(entry)));
+    let mut text = String::new();
+    for finding in &findings {
+        let mark = match finding.state {
+            State::Good => "ok     ",
+            State::Warning => "warning",
+            State::Lacking => "lacking",
+            State::Absent => "absent ",
+        };
+        text.extend([mark, "  ", &finding.what, "\n"]);
+    }
+    let lacking = findings.iter().any(|finding| finding.state == State::Lacking);
+    text.push_str(if lacking {
+        "\nthe quickstart cannot run yet\n"
+    } else {
+        "\nthe quickstart can run: lockbench run scenarios/quickstart.yaml\n"
+    });
+    print(&text)?;
+    Ok(if lacking { Exit::Environment } else { Exit::Pass })
+}
+
+impl Finding {
+    fn new(state: State, what: impl Into<String>) -> Self {
+        Self { state, what: what.into() }
+    }
+}
+
+fn redis() -> Finding {
+    let Ok(program) = managed_redis::find() else {
+        return Finding::new(
+            State::Lacking,
+            format!("neither redis-server nor valkey-server is on PATH; {REMEDY}"),
+        );
+    };
+    match version(&program) {
+        Some(version) => Finding::new(State::Good, format!("{}: {version}", program.display())),
+        None => Finding::new(
+            State::Lacking,
+            format!("{} does not tell its version; {REMEDY}", program.display()),
+        ),
+    }
+}
+
+fn version(program: &Path) -> Option<String> {
+    let output = Command::new(program).arg("--version").output().ok()?;
+    let text = String::from_utf8_lossy(&output.stdout).trim().to_owned();
+    (output.status.success() && !text.is_empty()).then_some(text)
+}
+
+fn files() -> Finding {
+    match open_files() {
+        Ok((soft, hard)) if hard >= FILES_NEEDED => Finding::new(
+            State::Good,
+            format!("open files: {soft}, may be raised to {hard} (one or two per worker)"),
+        ),
+        Ok((_, hard)) => Finding::new(
+            State::Lacking,
+            format!(
+                "open files: {hard} at most, {FILES_NEEDED} needed; `ulimit -Hn {FILES_NEEDED}` as root, or LimitNOFILE="
+            ),
+        ),
+        Err(failure) => Finding::new(State::Warning, failure.to_string()),
+    }
+}
+
+fn disk() -> Finding {
+    match free(usual_folder()) {
+        Ok(free) => {
+            let state = if free < DISK_NEEDED { State::Warning } else { State::Good };
+            let shown = ByteSize(free).display().iec();
+            Finding::new(
+                state,
+                format!(
+                    "disk for runs: {shown} free (`lockbench plan` says what a scenario needs)"
+                ),
+            )
+        }
+        Err(error) => {
+            Finding::new(State::Warning, format!("disk for runs: cannot be looked at: {error}"))
+        }
+    }
+}
+
+fn cores() -> Finding {
+    match thread::available_parallelism().map(usize::from) {
+        Ok(1) => Finding::new(
+            State::Warning,
+            "one core: servers and generator take turns, so latencies include waiting for it",
+        ),
+        Ok(cores) => Finding::new(
+            State::Good,
+            format!(
+                "{cores} cores (servers and generator share them: compare within one run only)"
+            ),
+        ),
+        Err(error) => Finding::new(State::Warning, format!("cores cannot be counted: {error}")),
+    }
+}
+
+fn clock() -> Finding {
+    match clock_step_back() {
+        Some(step) if step > CLOCK_BOUND_NS => Finding::new(
+            State::Warning,
+            format!(
+                "the monotonic clock steps back by {step} ns between cores: shorter overlaps prove nothing"
+            ),
+        ),
+        Some(step) => Finding::new(
+            State::Good,
+            format!("one monotonic clock on all cores (largest step back: {step} ns)"),
+        ),
+        None => Finding::new(State::Good, "one monotonic clock (one core, or not pinned)"),
+    }
+}
+
+/// Whether servers can be started that only some strategies need.
+fn service(entry: &Entry) -> Finding {
+    let name = entry.kind.name();
+    match (entry.program)() {
+        Ok(program) => Finding::new(State::Good, format!("{name}: {}", program.display())),
+        Err(failure) => {
+            let why = format!("{name} cannot be started, and only its strategies need it");
+            Finding::new(State::Absent, format!("{why}: {failure}"))
+        }
+    }
+}

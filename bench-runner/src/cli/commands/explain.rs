@@ -1,0 +1,28 @@
+//! `lockbench explain`: the page of one name.
+
+use crate::cli::arguments::ExplainArgs;
+use crate::cli::docs::glossary::{all, find};
+use crate::cli::usage::Misuse;
+use crate::exit::Exit;
+use crate::os::terminal::print;
+use results::run::metric::Metric;
+use results::text::nearest::nearest;
+
+/// Prints the page.
+pub fn run(args: &ExplainArgs) -> anyhow::Result<Exit> {
+    let name = args.name.join(" ");
+    let found = find(&name);
+    if found.is_empty() {
+        let words = all().into_iter().map(|word| word.name);
+        let words: Vec<String> = words.chain(Metric::names()).collect();
+        let names: Vec<&str> = words.iter().map(String::as_str).collect();
+        let hint = nearest(&name, &names).map_or_else(
+            || "`lockbench list` shows every name".to_owned(),
+            |near| format!("did you mean `{near}`?"),
+        );
+        return Err(Misuse(format!("nothing goes by the name `{name}`; {hint}")).into());
+    }
+    let pages: Vec<String> = found.iter().map(crate::cli::docs::glossary::Word::page).collect();
+    print(&pages.join("\n"))?;
+    Ok(Exit::Pass)
+}

@@ -1,0 +1,89 @@
+//! `lockbench gate`: the gates of a saved run, evaluated again.
+
+use results::run::{GateOutcome, GateResult, RunResult};
+use results::text::escape::plain;
+use serde_json::Value;
+
+use crate::cli::arguments::GateArgs;
+use crate::cli::usage::Misuse;
+use crate::exit::Exit;
+use crate::os::terminal::print;
+use crate::run::gates::Gates;
+use crate::run::judging;
+use crate::run::rejudging::completed;
+use crate::store::saved_run::SavedRun;
+use crate::text::push;
+
+/// Prints the outcome of every gate of the run; an untrusted run is exit 3, whatever its gates say.
+pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
+    let run = SavedRun::open(&args.run)?;
+    let mut result = completed(&run)?;
+    let mut gates = Gates::of_run(&run)?;
+    must_belong_together(&run, &result)?;
+    if let Some(baseline) = &args.baseline {
+        gates = gates.against(baseline)?;
+        gates.must_have_baselines()?;
+    }
+    let left_out = result.left_out.as_ref().filter(|left_out| !left_out.gates.is_empty());
+    if gates.is_empty() && left_out.is_none() {
+        let remedy =
+            "put some under `gates` of the scenario, or set it against another run with --baseline";
+        return Err(Misuse(format!("{} has no gates: {remedy}", args.run.display())).into());
+    }
+    result.gates = gates.evaluate(&result);
+    let mut text = String::new();
+    if let Some(why) = result.distrust() {
+        push(&mut text, format_args!("untrusted: {why}\n"));
+    }
+    for gate in &result.gates {
+        describe(&result, gate, &mut text);
+    }
+    if let Some(left_out) = left_out {
+        push(&mut text, format_args!("{}\n", plain(&left_out.words())));
+    }
+    if let Some(notice) = result.unexercised() {
+        push(&mut text, format_args!("{notice}\n"));
+    }
+    print(&text)?;
+    Ok(judging::exit(&result))
+}
+
+/// The rules of one run say nothing about the results of another.
+fn must_belong_together(run: &SavedRun, result: &RunResult) -> Result<(), Misuse> {
+    // Where one of them does not tell its scenario, the rules have no data to go by.
+    let told = |scenario: &&Value| scenario.as_object().is_some_and(|keys| !keys.is_empty());
+    let planned = run.plan().get("effective").filter(told);
+    let measured = Some(&result.scenario).filter(told);
+    if planned.zip(measured).is_none_or(|(planned, measured)| planned == measured) {
+        return Ok(());
+    }
+    Err(Misuse(format!(
+        "{}: plan.json and run.json are of different runs; copy both from the same folder",
+        run.path().display()
+    )))
+}
+
+fn describe(run: &RunResult, gate: &GateResult, text: &mut String) {
+    push(text, format_args!("{:<8} {}\n", word(gate.outcome), plain(&gate.rule)));
+    for detail in &gate.details {
+        push(
+            text,
+            format_args!(
+                "  {:<8} {}: {}, allowed {}\n           {}\n",
+                word(detail.outcome),
+                plain(&detail.cell),
+                plain(&detail.measured),
+                plain(&detail.allowed),
+                plain(&run.command_here(&detail.command))
+            ),
+        );
+    }
+}
+
+const fn word(outcome: GateOutcome) -> &'static str {
+    match outcome {
+        GateOutcome::Pass => "pass",
+        GateOutcome::NoData => "no data",
+        GateOutcome::Fail => "fail",
+    }
+}

@@ -1,0 +1,80 @@
+//! `lockbench init`: a first scenario.
+
+use std::fs::OpenOptions;
+use std::io::{ErrorKind, Write as _};
+
+use anyhow::Context as _;
+
+use crate::cli::arguments::InitArgs;
+use crate::cli::usage::Misuse;
+use crate::exit::Exit;
+use crate::os::terminal::note;
+use crate::scenario::builtin;
+
+/// The default scenario: every key with its meaning.
+pub const FIRST: &str = include_str!("../../../../scenarios/first.yaml");
+
+/// Writes a scenario to the path that was asked for; never overwrites.
+pub fn run(args: &InitArgs, quiet: bool) -> anyhow::Result<Exit> {
+    let text = args.from.as_deref().map_or(Ok(FIRST), builtin::find)?;
+    let path = args.path.display();
+    let mut file = match OpenOptions::new().write(true).create_new(true).open(&args.path) {
+        Ok(file) => file,
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+            return Err(
+                Misuse(format!("{path} exists and is left as it is; name another file")).into()
+            );
+        }
+        Err(error) => return Err(Misuse(format!("could not create {path}: {error}")).into()),
+    };
+    file.write_all(text.as_bytes()).with_context(|| format!("could not write {path}"))?;
+    if !quiet {
+        note(&format!("wrote {path}; try: lockbench plan {path}\n"));
+    }
+    Ok(Exit::Pass)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::plan::Plan;
+    use crate::run::limits::respect_ceilings;
+    use crate::scenario::Scenario;
+    use crate::scenario::syntax::diagnostic::Source;
+
+    /// [`FIRST`] with the example that begins so made part of it.
+    fn uncommented(begin: &str) -> String {
+        let (before, behind) = FIRST.split_once(&format!("# {begin}")).expect(begin);
+        let mut text = format!("{before}{}", begin.replace("\n# ", "\n"));
+        let mut lines = behind.split_inclusive('\n');
+        text.extend(lines.next());
+        let mut inside = true;
+        for line in lines {
+            inside &= line.starts_with("#  ");
+            text.push_str(if inside { &line[2..] } else { line });
+        }
+        text
+    }
+
+    #[test]
+    fn every_example_plans_as_it_stands() {
+        for begin in [
+            "- constant:",
+            "sweep:",
+            "variants:",
+            "agents:",
+            "allow-short-lease:",
+            "network:",
+            "neighbour:",
+            "backends:\n#   redis: redis:",
+            "backends:\n#   redis: {",
+        ] {
+            let text = uncommented(begin);
+            let scenario = Scenario::parse("s.yaml", &text, &|_| Some("x".to_owned()));
+            let plan = Plan::from_scenario(&scenario);
+            let plan = plan.unwrap_or_else(|complaints| panic!("{begin}: {complaints:?}"));
+            let source = Source { file: "s.yaml".to_owned(), text };
+            respect_ceilings(&plan, &source).expect(begin);
+        }
+    }
+}

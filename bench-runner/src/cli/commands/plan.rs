@@ -1,0 +1,256 @@
+//! `lockbench plan`: what a scenario would run, without running it.
+
+use bytesize::ByteSize;
+use comfy_table::{ContentArrangement, Table, presets};
+use redis::IntoConnectionInfo;
+use results::text::quantity::quantity;
+use std::fmt::{Display, Write as _};
+use std::time::Duration;
+use strategies::strategy::BackendKind;
+
+use crate::backends::catalog;
+use crate::backends::redis::permissions::{Permissions, WELCOME};
+use crate::cli::arguments::{PlanArgs, PlanFormat};
+use crate::cli::usage::read;
+use crate::exit::Exit;
+use crate::os::terminal::{note, print};
+use crate::plan::load::{Leg, Load};
+use crate::plan::{
+    Backends, Ceiling, ClusterBackend, Plan, RedisBackend, ReplicatedBackend, ServiceBackend,
+};
+use crate::planning::loads::load_value;
+use crate::run::disk;
+use crate::run::gates::Gates;
+use crate::run::limits::respect_ceilings;
+use crate::run::warmup::runs_on_jvm;
+use crate::scenario::syntax::values::show;
+
+/// Prints the plan of a scenario.
+pub fn run(args: &PlanArgs) -> anyhow::Result<Exit> {
+    let (plan, source) = read(&args.scenario)?;
+    Gates::read(plan.gates.iter().map(String::as_str))?.must_have_baselines()?;
+    if args.acl {
+        return acl(&plan);
+    }
+    respect_ceilings(&plan, &source)?;
+    let text = match args.format {
+        PlanFormat::Text => text(&plan),
+        PlanFormat::Json => format!("{}\n", serde_json::to_string_pretty(&plan)?),
+    };
+    print(&text)?;
+    if let Some(words) = disk::warning(&plan, disk::usual_folder()) {
+        note(&format!("warning: {words}\n"));
+    }
+    Ok(Exit::Pass)
+}
+
+/// One command per server that somebody owns, or per server at all if we start them all.
+fn acl(plan: &Plan) -> anyhow::Result<Exit> {
+    let servers: Vec<_> = plan.backends.named_redis_servers().collect();
+    let owned = |backend: &RedisBackend| matches!(backend, RedisBackend::Address { .. });
+    let service = |backend: &ServiceBackend| matches!(backend, ServiceBackend::Address { .. });
+    let any = servers.iter().any(|(_, _, backend)| owned(backend))
+        || plan.backends.services.values().any(service);
+    let welcome: Vec<String> =
+        WELCOME.iter().map(|command| format!("+{}", command.to_lowercase())).collect();
+    for (kind, name, backend) in servers {
+        if any && !owned(backend) {
+            continue;
+        }
+        let permissions = match kind {
+            BackendKind::Witness => Permissions::on_witness(plan),
+            kind => Permissions::on_locks(plan, kind),
+        };
+        let user = user(backend).unwrap_or_else(|| "lockbench".to_owned());
+        note(&format!("# {name}, {}\n", self::backend(backend)));
+        print(&format!("{}\n", permissions.acl(&user)))?;
+    }
+    for (kind, backend) in &plan.backends.services {
+        let entry = catalog::find(*kind);
+        if let (Some(entry), ServiceBackend::Address { address, .. }) = (entry, backend) {
+            note(&format!("# {}, {address}\n", kind.name()));
+            for line in (entry.rights)(address, &plan.prefix).lines() {
+                let line = format!("{line}\n");
+                if line.starts_with('#') { note(&line) } else { print(&line)? }
+            }
+        }
+    }
+    note(&format!(
+        "# put a password in; welcome, not needed: {} (without them versions, persistence, other users and channels that are left are not known)\n",
+        welcome.join(" ")
+    ));
+    Ok(Exit::Pass)
+}
+
+/// The user in the address, if it names one.
+fn user(backend: &RedisBackend) -> Option<String> {
+    let RedisBackend::Address { address, .. } = backend else { return None };
+    let info = address.reveal().into_connection_info().ok()?;
+    info.redis_settings().username().filter(|user| !user.is_empty()).map(str::to_owned)
+}
+
+fn text(plan: &Plan) -> String {
+    let run = plan.cells.iter().filter(|cell| cell.head.applicable).count();
+    let mut text = format!(
+        "{}\n\ncells that make sense: {run} of {}, {} each{}; {}\nabout {}, {} of it under load; about {} of histories\n",
+        crate::scenario::syntax::diagnostic::printable(&plan.name),
+        plan.cells.len(),
+        quantity(plan.trials, "trial"),
+        plan.repeat.map_or_else(String::new, |repeat| format!(", {repeat} with a fault")),
+        quantity(plan.controls.len(), "control"),
+        whole_seconds(plan.duration()),
+        whole_seconds(plan.loaded()),
+        ByteSize(plan.history_bytes()).display().iec(),
+    );
+    let mut line = |words: String| {
+        text.push_str(&words);
+        text.push('\n');
+    };
+    for (kind, backend) in &plan.backends.services {
+        if runs_on_jvm(*kind)
+            && matches!(backend, ServiceBackend::Managed { .. })
+            && !plan.server_warmup.is_zero()
+        {
+            line(format!(
+                "plus up to {} to warm up {}",
+                whole_seconds(plan.server_warmup),
+                kind.name()
+            ));
+        }
+    }
+    let second_look = plan.second_look();
+    if !second_look.is_zero() {
+        let longest = whole_seconds(plan.duration() + second_look);
+        line(format!(
+            "about {longest} if all that is set against a base looks worse: then it is measured again"
+        ));
+    }
+    servers(&plan.backends).into_iter().for_each(&mut line);
+    for words in loads(plan) {
+        line(words);
+    }
+    for gate in &plan.gates {
+        line(format!("gate: {gate}"));
+    }
+    for warning in &plan.warnings {
+        line(format!("warning: {warning}"));
+    }
+    text.push('\n');
+    for line in table(plan).to_string().lines() {
+        writeln!(text, "{}", line.trim()).expect("a string takes every write");
+    }
+    text
+}
+
+/// The servers of each kind: how they are started, or where they are.
+fn servers(backends: &Backends) -> Vec<String> {
+    let redis = backends.named_redis_servers();
+    let mut lines: Vec<String> =
+        redis.map(|(_, name, server)| format!("{name}: {}", backend(server))).collect();
+    if let Some(ReplicatedBackend::Managed { replicas, sentinels, persistence }) =
+        backends.redis_replicated
+    {
+        lines.push(format!(
+            "redis-replicated: managed, replicas {replicas}, sentinels {sentinels}, persistence {}",
+            persistence.name()
+        ));
+    }
+    if let Some(ClusterBackend::Managed { promotion, persistence }) = backends.redis_cluster {
+        lines.push(format!(
+            "redis-cluster: managed, promotion {}, persistence {}",
+            promotion.name(),
+            persistence.name()
+        ));
+    }
+    for (kind, backend) in &backends.services {
+        lines.push(format!("{}: {}", kind.name(), service(backend)));
+    }
+    lines
+}
+
+fn whole_seconds(duration: Duration) -> String {
+    show(Duration::from_secs(duration.as_secs().max(1)))
+}
+
+/// Each load once: what it is, and how many operations its schedule holds.
+fn loads(plan: &Plan) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    for load in plan.cells.iter().map(|cell| &cell.load) {
+        let legs = load.legs(plan.warmup, plan.measure);
+        let operations: f64 = legs.iter().map(Leg::operations).sum();
+        let words = match load.arrivals() {
+            Some(_) => format!("load: {}; about {operations:.0} operations a trial", shown(load)),
+            None => format!("load: {}", shown(load)),
+        };
+        if !lines.contains(&words) {
+            lines.push(words);
+        }
+    }
+    lines
+}
+
+/// A load as it is written in a scenario.
+fn shown(load: &Load) -> String {
+    load_value(load).to_string().replace('"', "").replace(':', ": ").replace(',', ", ")
+}
+
+fn table(plan: &Plan) -> Table {
+    let mut table = Table::new();
+    table.load_style(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
+    table.set_header(["cell", "lease", "patience", "callers", "runs"]);
+    for cell in &plan.cells {
+        let lease = if cell.lock.renewed { "renewed " } else { "" };
+        let runs = cell
+            .head
+            .reason
+            .as_ref()
+            .map_or_else(|| plan.trials_of(cell).to_string(), |reason| format!("- {reason}"));
+        table.add_row([
+            cell.head.id.clone(),
+            format!("{lease}{}", show(cell.lock.lease)),
+            show(cell.lock.patience),
+            cell.clients.total().to_string(),
+            runs,
+        ]);
+    }
+    for control in &plan.controls {
+        let must = if control.guilty { "convicted" } else { "cleared" };
+        table.add_row([
+            control.cell.head.id.clone(),
+            show(control.cell.lock.lease),
+            show(control.cell.lock.patience),
+            control.cell.clients.total().to_string(),
+            format!("1, must be {must}"),
+        ]);
+    }
+    table
+}
+
+fn backend(backend: &RedisBackend) -> String {
+    match backend {
+        RedisBackend::Managed { persistence } => {
+            format!("managed, persistence {}", persistence.name())
+        }
+        RedisBackend::Address { address, disposable, ceiling } => {
+            by_address(address, *disposable, *ceiling)
+        }
+    }
+}
+
+fn service(backend: &ServiceBackend) -> String {
+    match backend {
+        ServiceBackend::Managed { nodes: 1 } => "managed, one server".to_owned(),
+        ServiceBackend::Managed { nodes } => format!("managed, {nodes} servers"),
+        ServiceBackend::Address { address, disposable, ceiling } => {
+            by_address(address, *disposable, *ceiling)
+        }
+    }
+}
+
+fn by_address(address: &impl Display, disposable: bool, ceiling: Option<Ceiling>) -> String {
+    let disposable = if disposable { ", disposable" } else { "" };
+    let ceiling = ceiling.map_or_else(String::new, |ceiling| {
+        format!(", at most {}/s and {} connections", ceiling.operations, ceiling.connections)
+    });
+    format!("{address}{disposable}{ceiling}")
+}

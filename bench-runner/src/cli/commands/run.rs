@@ -1,0 +1,92 @@
+//! `lockbench run`.
+
+use anyhow::{Context, anyhow};
+use tokio::runtime::Builder;
+use tokio::task::JoinSet;
+
+use crate::cli::arguments::RunArgs;
+use crate::cli::usage::{Misuse, read};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::os::signals::Signals;
+use crate::os::terminal;
+use crate::plan::Plan;
+use crate::planning::selection;
+use crate::run::execute::{Order, execute};
+use crate::run::gates::Gates;
+use crate::run::limits::respect_ceilings;
+use crate::scenario::syntax::secrets;
+use crate::store::saved_run::SavedRun;
+use crate::trial::progress::Loudness;
+use crate::trial::schedule;
+
+/// Runs a scenario.
+pub fn run(args: &RunArgs) -> anyhow::Result<Exit> {
+    let (mut plan, source) = read(&args.scenario)?;
+    if let Some(trial) = args.trial {
+        must_have(&plan, trial)?;
+    }
+    if let Some(pattern) = asked_for(args) {
+        selection::select(&mut plan, &pattern).map_err(Misuse)?;
+    }
+    if let Some(trial) = args.trial {
+        schedule::keep_one(&mut plan, trial);
+    }
+    Gates::read(plan.gates.iter().map(String::as_str))?.must_have_baselines()?;
+    respect_ceilings(&plan, &source)?;
+    plan.server_warmup = args.server_warmup.map_or(plan.server_warmup, Into::into);
+    let order = Order {
+        plan: &plan,
+        scenario: &secrets::removed(&source.text),
+        out: args.out.as_deref(),
+        resume: args.resume.as_deref(),
+        metrics: args.metrics_address,
+        loudness: if args.quiet { Loudness::Quiet } else { Loudness::Normal },
+        program: std::env::current_exe().context("cannot find my own program")?,
+    };
+    match carry_out(order) {
+        Ok(exit) => Ok(exit),
+        Err(Failure { exit, error }) => {
+            terminal::error(&error);
+            Ok(exit)
+        }
+    }
+}
+
+/// Complains about a repetition that no run of `plan` comes to.
+fn must_have(plan: &Plan, trial: u32) -> Result<(), Misuse> {
+    // What looks worse than its base is repeated as often once more.
+    let second = if plan.second_look().is_zero() { 0 } else { plan.trials.saturating_mul(2) };
+    let last = plan.trials.max(plan.repeat.unwrap_or_default()).max(second);
+    if trial <= last {
+        return Ok(());
+    }
+    Err(Misuse(format!("there is no trial {trial} of this scenario, only 1 to {last}")))
+}
+
+/// On this thread alone: agents and servers are tied to its life.
+fn carry_out(order: Order<'_>) -> Result<Exit, Failure> {
+    let runtime = Builder::new_current_thread().enable_all().build()?;
+    let done = runtime.block_on(async {
+        let mut listeners = JoinSet::new();
+        let signals = Signals::listen(&mut listeners)?;
+        let mut abort = signals.clone();
+        tokio::select! {
+            done = Box::pin(execute(order, signals)) => done,
+            exit = abort.abort() => Err(Failure { exit, error: anyhow!("stopped at once; what was finished is saved") }),
+        }
+    });
+    // A judge that is still at work has nothing to say any more.
+    runtime.shutdown_background();
+    done
+}
+
+/// Which cells are asked for: by this command, or by the one that began the run which it finishes.
+fn asked_for(args: &RunArgs) -> Option<String> {
+    let begun = || {
+        // A folder that is no run is a complaint of who goes on with it.
+        let run = SavedRun::open(args.resume.as_deref()?).ok()?;
+        run.asked_for().map(str::to_owned)
+    };
+    args.only.clone().or_else(begun)
+}

@@ -1,0 +1,291 @@
+//! `lockbench selftest`: does this build catch what is broken, and clear what is not?
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context, anyhow};
+use serde_json::Value;
+use strategies::clock::Moment;
+use tokio::runtime::Builder;
+use tokio::task::JoinSet;
+
+use crate::backends::setup::Setup;
+use crate::cli::arguments::{SelftestArgs, SelftestFormat};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::os::signals::Signals;
+use crate::os::terminal;
+use crate::plan::{Backends, Cell, Chosen, Control, Keep, Persistence, Plan, RedisBackend};
+use crate::planning::OVERHEAD;
+use crate::run::environment::clock_step_back;
+use crate::run::judging;
+use crate::run::limits;
+use crate::scenario::backends::redis::NODES;
+use crate::selftest::case::{Answer, LockCase, Shape};
+use crate::selftest::disturbance::disturb;
+use crate::selftest::evidence::Evidence;
+use crate::selftest::faulted;
+use crate::selftest::lies::{About, LIES};
+use crate::selftest::locks::{self, seckill};
+use crate::store::run_directory::RunDirectory;
+use crate::store::selftest_score::{self, Group, Line, Score, Scorecard};
+use crate::testbed::Testbed;
+use crate::trial::progress::{Display, Loudness};
+use crate::trial::schedule::Job;
+use crate::trial::{self, Stage};
+
+/// Runs every broken lock, every lie and every control, and prints the score.
+pub fn run(args: &SelftestArgs, quiet: bool) -> anyhow::Result<Exit> {
+    let runtime = Builder::new_current_thread().enable_all().build()?;
+    let loudness = if quiet { Loudness::Quiet } else { Loudness::Normal };
+    let folder = workplace();
+    let done = runtime.block_on(async {
+        let mut listeners = JoinSet::new();
+        let signals = Signals::listen(&mut listeners)?;
+        let mut abort = signals.clone();
+        tokio::select! {
+            lines = Box::pin(all(&folder, args.seed, loudness, signals)) => lines,
+            exit = abort.abort() => Err(Failure { exit, error: anyhow!("stopped at once") }),
+        }
+    });
+    runtime.shutdown_background();
+    match done {
+        Ok(lines) => conclude(args.format, &lines, &folder),
+        Err(Failure { exit, error }) => {
+            terminal::error(&error);
+            // Logs of a server that failed may say why.
+            if exit != Exit::Environment {
+                clear(&folder);
+            }
+            Ok(exit)
+        }
+    }
+}
+
+fn conclude(format: SelftestFormat, lines: &[Line], folder: &Path) -> anyhow::Result<Exit> {
+    let score = Score::of(lines);
+    // Without it reports say that there was none: nothing worse.
+    if let Err(error) = selftest_score::keep(&score) {
+        terminal::note(&format!("the score is not kept for reports: {error:#}\n"));
+    }
+    terminal::print(&match format {
+        SelftestFormat::Text => selftest_score::table(lines),
+        SelftestFormat::Json => {
+            format!("{}\n", serde_json::to_string_pretty(&Scorecard::new(lines))?)
+        }
+    })?;
+    if score.perfect() {
+        clear(folder);
+        return Ok(Exit::Pass);
+    }
+    let folder = folder.display();
+    terminal::note(&format!(
+        "what was recorded is in {folder}; `lockbench history {folder}/latest CASE` shows it\n"
+    ));
+    Ok(Exit::Gate)
+}
+
+/// Removes what takes room and tells nothing.
+fn clear(folder: &Path) {
+    // What cannot be removed harms nobody.
+    let _ = fs::remove_dir_all(folder);
+}
+
+/// The folder of one selftest, below that for temporary files.
+fn workplace() -> PathBuf {
+    let name = format!("lockbench-selftest-{}-{:08x}", std::process::id(), rand::random::<u32>());
+    std::env::temp_dir().join(name)
+}
+
+async fn all(
+    folder: &Path,
+    seed: u64,
+    loudness: Loudness,
+    signals: Signals,
+) -> Result<Vec<Line>, Failure> {
+    fs::create_dir(folder).with_context(|| format!("could not create {}", folder.display()))?;
+    let cases = [locks::cases(), faulted::cases()].concat();
+    let cells: Vec<Cell> = cases.iter().map(LockCase::cell).collect();
+    let subjects: Vec<(About, LockCase)> = subjects();
+    let subject_cells: Vec<Cell> = subjects.iter().map(|(_, case)| case.cell()).collect();
+    let plan = plan(seed, [cells.clone(), subject_cells.clone()].concat());
+    limits::raise_open_files(&plan)?;
+    let directory = RunDirectory::create(Some(folder), "selftest", "lockbench-selftest")?;
+    directory.write_json("plan.json", &plan)?;
+    directory.become_latest();
+    let logs = directory.path().join("logs");
+    fs::create_dir_all(&logs).with_context(|| format!("could not create {}", logs.display()))?;
+    let program = std::env::current_exe().context("cannot find my own program")?;
+    let setup = Setup {
+        plan: &plan,
+        program: &program,
+        logs: &logs,
+        prefix: &directory.journal().prefix,
+        connections: limits::most_connections(&plan),
+    };
+    let testbed = Testbed::start(setup).await?;
+    let runs: Vec<&LockCase> = cases.iter().chain(subjects.iter().map(|(_, case)| case)).collect();
+    let display = Display::new(loudness, runs.len(), runs.iter().map(|case| length(case)).sum());
+    let stage = Stage {
+        directory: &directory,
+        testbed,
+        program: program.clone(),
+        signals,
+        display,
+        slo_response: None,
+        neighbour: None,
+        clock_step_back_ns: clock_step_back().unwrap_or(0),
+    };
+    let mut bench = Bench { stage, seed, number: 0, before: Duration::ZERO };
+    let mut lines = Vec::new();
+    for (case, cell) in cases.iter().zip(&cells) {
+        lines.push(bench.lock(case, cell).await?);
+    }
+    let mut recorded = BTreeMap::new();
+    for ((about, case), cell) in subjects.iter().zip(&subject_cells) {
+        bench.trial(case, cell).await?;
+        recorded.insert(*about, Evidence::read(&directory.trial(&case.name, 1))?);
+    }
+    let Stage { testbed, display, .. } = bench.stage;
+    display.end();
+    testbed.end().await;
+    lines.extend(lies(&recorded, &directory.path().join("lies"))?);
+    Ok(lines)
+}
+
+/// What the trials of a selftest have in common.
+struct Bench<'a> {
+    stage: Stage<'a>,
+    seed: u64,
+    number: u32,
+    before: Duration,
+}
+
+impl Bench<'_> {
+    /// Runs and judges one lock, and compares what came out with what must.
+    async fn lock(&mut self, case: &LockCase, cell: &Cell) -> Result<Line, Failure> {
+        let began = Moment::now();
+        self.trial(case, cell).await?;
+        let judgement = judging::judge_aside(&self.stage.directory.trial(&case.name, 1)).await?;
+        let (right, found) = case.compare(cell, &judgement);
+        let (group, expected) = match case.answer {
+            Answer::Caught(kind) => (Group::Lock, format!("caught by {}", kind.name())),
+            Answer::Cleared => (Group::Control, "cleared".to_owned()),
+            Answer::Unharmed => (Group::Control, "not accused".to_owned()),
+            Answer::Partial => (Group::Harness, "called partial".to_owned()),
+            Answer::Undecided => (Group::Harness, "undecided".to_owned()),
+            Answer::Fenced => (Group::Control, "fenced".to_owned()),
+        };
+        let seconds = Moment::now().since(began).as_secs_f64();
+        Ok(Line { name: case.name.clone(), group, expected, found, right, seconds })
+    }
+
+    /// Runs one lock and saves what there is to judge.
+    async fn trial(&mut self, case: &LockCase, cell: &Cell) -> Result<(), Failure> {
+        self.stage.display.begin(case.name.clone(), self.before);
+        self.before = length(case);
+        if let Some(exit) = self.stage.signals.exit() {
+            return Err(Failure { exit, error: anyhow!("interrupted before {}", case.name) });
+        }
+        let job = Job {
+            cell,
+            control: false,
+            trial: 1,
+            tag: self.number.to_string(),
+            warmup: Duration::ZERO,
+            measure: case.shape.measure,
+            seed: self.seed,
+        };
+        self.number += 1;
+        let taken = tokio::select! {
+            taken = Box::pin(trial::run(&mut self.stage, &job)) => taken?,
+            never = disturb(case.trouble) => match never {},
+        };
+        match taken.hopeless {
+            Some(why) => Err(Failure::environment(anyhow!("{}: {why}", case.name))),
+            None => Ok(()),
+        }
+    }
+}
+
+fn length(case: &LockCase) -> Duration {
+    case.shape.measure + OVERHEAD
+}
+
+/// The recordings that lies are told about.
+fn subjects() -> Vec<(About, LockCase)> {
+    let case = |name: &str, strategy, workload, shape| LockCase {
+        name: name.to_owned(),
+        workload,
+        ..locks::plain(strategy, shape, Answer::Cleared)
+    };
+    let lock_only = |hold: &str| Chosen {
+        name: "lock-only".to_owned(),
+        options: serde_json::json!({ "hold": hold }),
+    };
+    let two_agents = Shape { agents: 2, workers: 4, ..Shape::CONTENDED };
+    let impatient = Shape { patience: Duration::from_millis(2), ..Shape::CONTENDED };
+    vec![
+        (About::Guilty, case("about-guilty", "control-none", seckill(1), Shape::CONTENDED)),
+        (About::Clean, case("about-clean", "redis-lua", seckill(2), two_agents)),
+        (About::Long, case("about-long", "control-in-process", lock_only("0ms"), Shape::CONTENDED)),
+        (About::Denied, case("about-denied", "redis-lua", lock_only("10ms"), impatient)),
+        (About::Paused, faulted::paused()),
+    ]
+}
+
+fn lies(recorded: &BTreeMap<About, Evidence>, folder: &Path) -> Result<Vec<Line>, Failure> {
+    fs::create_dir(folder).with_context(|| format!("could not create {}", folder.display()))?;
+    let mut lines = Vec::new();
+    for lie in LIES {
+        let began = Moment::now();
+        let evidence = recorded.get(&lie.about).context("every recording was made")?.clone();
+        let noticed = (lie.tell)(evidence, &folder.join(lie.name))?;
+        lines.push(Line {
+            name: lie.name.to_owned(),
+            group: Group::Harness,
+            expected: "noticed".to_owned(),
+            right: noticed.is_some(),
+            found: noticed.unwrap_or_else(|| format!("nothing shows that {}", lie.what)),
+            seconds: Moment::now().since(began).as_secs_f64(),
+        });
+    }
+    Ok(lines)
+}
+
+/// A plan of everything that is run, for the servers that it needs.
+fn plan(seed: u64, cells: Vec<Cell>) -> Plan {
+    let managed = RedisBackend::Managed { persistence: Persistence::None };
+    Plan {
+        name: "selftest".to_owned(),
+        slug: "selftest".to_owned(),
+        seed,
+        prefix: "lockbench-selftest".to_owned(),
+        own_clocks: false,
+        server_warmup: Duration::ZERO,
+        warmup: Control::WARMUP,
+        measure: Control::MEASURE,
+        trials: 1,
+        repeat: None,
+        keep: Keep::All,
+        slo_response: None,
+        neighbour: None,
+        cells,
+        controls: Vec::new(),
+        backends: Backends {
+            redis: Some(managed.clone()),
+            redis_replicated: None,
+            redis_cluster: None,
+            redis_quorum: vec![managed.clone(); NODES],
+            services: BTreeMap::new(),
+            witness: managed,
+        },
+        gates: Vec::new(),
+        default_gates: false,
+        left_out: None,
+        warnings: Vec::new(),
+        effective: Value::Null,
+    }
+}

@@ -1,0 +1,39 @@
+//! `lockbench trend`: one figure over a series of runs.
+
+use results::comparison::trend::picture::svg;
+use results::comparison::trend::story::text;
+use results::comparison::trend::trend;
+use results::run::metric::Metric;
+use results::text::nearest::nearest;
+
+use crate::cli::arguments::{TrendArgs, TrendFormat};
+use crate::cli::usage::Misuse;
+use crate::exit::Exit;
+use crate::os::terminal::print;
+use crate::store::saved_run::SavedRun;
+
+/// Prints the trend. It is no gate: whatever it shows, it ends well.
+pub fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
+    // Before the runs are read: there may be hundreds.
+    if Metric::named(&args.metric).is_none() {
+        return Err(unknown(&args.metric).into());
+    }
+    let runs: anyhow::Result<Vec<_>> =
+        args.runs.iter().map(|path| SavedRun::open(path)?.result()).collect();
+    let trend = trend(&args.metric, &runs?).ok_or_else(|| unknown(&args.metric))?;
+    let shown = match args.format {
+        TrendFormat::Text => text(&trend),
+        TrendFormat::Svg => svg(&trend),
+        TrendFormat::Json => format!("{}\n", serde_json::to_string_pretty(&trend)?),
+    };
+    print(&shown)?;
+    Ok(Exit::Pass)
+}
+
+fn unknown(name: &str) -> Misuse {
+    let names = Metric::names();
+    let names: Vec<&str> = names.iter().map(String::as_str).collect();
+    let hint = nearest(name, &names).map(|near| format!("did you mean `{near}`? "));
+    let hint = hint.unwrap_or_default();
+    Misuse(format!("there is no figure `{name}`; {hint}`lockbench list gates` shows what there is"))
+}

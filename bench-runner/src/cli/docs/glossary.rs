@@ -1,0 +1,327 @@
+//! Every name that can stand in a scenario or on the command line, with its page.
+
+use results::gate::{explained_as, metric_words};
+use results::history::verdict::ViolationKind;
+use results::report::columns::column_words;
+use results::report::reporters::REPORTERS;
+use serde_json::Value;
+use strategies::catalog::STRATEGIES;
+use strategies::lock::Modes;
+use strategies::probe::Point;
+use strategies::strategy::{self, Role};
+use workloads::caller::Caller;
+use workloads::catalog::WORKLOADS;
+use workloads::register::guard::Guard;
+
+use crate::cli::arguments::Kind;
+use crate::cli::docs::option_lines::{OptionLine, options};
+use crate::faults::FAULTS;
+use crate::faults::fault::{self, FaultOption, Takes, Target};
+use crate::scenario::builtin;
+use crate::scenario::faults::REST;
+use crate::text::push;
+
+/// One name.
+#[derive(Debug, Clone)]
+pub struct Word {
+    /// What kind of thing it names.
+    pub kind: Kind,
+    /// The name.
+    pub name: String,
+    /// One line.
+    pub summary: String,
+    /// Facts in short lines, such as what a strategy claims.
+    pub facts: Vec<String>,
+    /// Prose (Markdown).
+    pub text: String,
+    /// Its options.
+    pub options: Vec<OptionLine>,
+}
+
+impl Word {
+    /// Whether somebody who asks for `name` means it: columns may be written with hyphens, and by half.
+    fn answers_to(&self, name: &str) -> bool {
+        let loose = |text: &str| text.to_lowercase().replace('-', " ");
+        let part = |part: &str| part.len() > 1 && loose(part) == loose(name);
+        self.name == name
+            || self.kind == Kind::Columns && (part(&self.name) || self.name.split('/').any(part))
+    }
+
+    /// Its page as text.
+    pub fn page(&self) -> String {
+        let mut page = format!("{} ({})\n{}\n", self.name, singular(self.kind), self.summary);
+        for fact in &self.facts {
+            push(&mut page, format_args!("  {fact}\n"));
+        }
+        if !self.text.trim().is_empty() {
+            push(&mut page, format_args!("\n{}\n", self.text.trim()));
+        }
+        // Some pages describe their options themselves.
+        if !self.options.is_empty() && !self.text.contains("| option |") {
+            page.push_str("\noptions\n");
+            let width = self.options.iter().map(|it| it.path.len()).max().unwrap_or_default();
+            for option in &self.options {
+                let default = if option.default.is_empty() {
+                    String::new()
+                } else {
+                    format!(" [{}]", option.default)
+                };
+                push(
+                    &mut page,
+                    format_args!(
+                        "  {:width$}  {}{default}  {}\n",
+                        option.path, option.form, option.meaning
+                    ),
+                );
+            }
+        }
+        page
+    }
+}
+
+const fn singular(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Strategies => "strategy",
+        Kind::Workloads => "workload",
+        Kind::Loads => "load",
+        Kind::Callers => "caller",
+        Kind::Guards => "guard",
+        Kind::Faults => "fault",
+        Kind::Gates => "gate metric",
+        Kind::Columns => "column of the matrix",
+        Kind::Reports => "report format",
+        Kind::Scenarios => "scenario",
+    }
+}
+
+/// Every word, in the order of lists.
+pub fn all() -> Vec<Word> {
+    Kind::ALL.into_iter().flat_map(of).collect()
+}
+
+/// The words that go by `name`; one name may stand for things of several kinds. A metric at a percentile is found under
+/// its latency, and a column under each part of its head.
+pub fn find(name: &str) -> Vec<Word> {
+    let name = explained_as(name).filter(|_| !is_word(name)).unwrap_or(name);
+    all().into_iter().filter(|word| word.answers_to(name)).collect()
+}
+
+fn is_word(name: &str) -> bool {
+    all().iter().any(|word| word.name == name)
+}
+
+/// The words of one kind.
+pub fn of(kind: Kind) -> Vec<Word> {
+    match kind {
+        Kind::Strategies => STRATEGIES.iter().map(|entry| of_strategy(entry)).collect(),
+        Kind::Workloads => WORKLOADS
+            .iter()
+            .map(|entry| Word {
+                kind,
+                name: entry.name.to_owned(),
+                summary: entry.summary.to_owned(),
+                facts: Vec::new(),
+                text: entry.page.to_owned(),
+                options: options(&(entry.schema)()),
+            })
+            .collect(),
+        Kind::Scenarios => builtin::SCENARIOS
+            .iter()
+            .flat_map(|(name, text)| pairs(kind, &[(name, builtin::summary(text))]))
+            .collect(),
+        Kind::Loads => pairs(kind, &LOADS),
+        Kind::Callers => Caller::ALL.iter().map(|caller| of_caller(*caller)).collect(),
+        Kind::Guards => Guard::ALL.iter().map(|guard| of_guard(*guard)).collect(),
+        Kind::Faults => pairs(kind, &[("none", "nothing is broken")])
+            .into_iter()
+            .chain(FAULTS.into_iter().map(of_fault))
+            .collect(),
+        Kind::Gates => {
+            let metrics = metric_words();
+            let metrics = metrics.iter().map(|metric| (metric.name, metric.summary.as_str()));
+            let judged = ViolationKind::ALL.into_iter().filter(|judged| judged.is_judged());
+            let kinds = judged.map(|judged| (judged.name(), judged.demand()));
+            pairs(kind, &metrics.chain(kinds).collect::<Vec<_>>())
+        }
+        Kind::Columns => {
+            let columns = column_words();
+            let named: Vec<_> = columns.iter().map(|(name, is)| (name.as_str(), *is)).collect();
+            pairs(kind, &named)
+        }
+        Kind::Reports => {
+            let named: Vec<_> = REPORTERS.iter().map(|it| (it.name, it.summary)).collect();
+            pairs(kind, &named)
+        }
+    }
+}
+
+/// What a time of a fault may be.
+const MULTIPLE: &str = "duration, or multiple of the lease or of the work";
+
+const LOADS: [(&str, &str); 5] = [
+    (
+        "closed",
+        "each worker begins its next operation when the last has ended and `think` has passed; with `spread: jitter` it thinks for half to one and a half of that, with `exponential` mostly shorter and sometimes much longer",
+    ),
+    (
+        "constant",
+        "a schedule of so many operations per second, whatever the answers; arrivals uniform or poisson",
+    ),
+    (
+        "ramp",
+        "a schedule whose rate goes evenly from `from` to `to` over the measured window; it begins with `from` in the warm-up",
+    ),
+    (
+        "spike",
+        "a schedule of `base` operations per second that jumps to `peak` (or `times` the base), `at` after the begin of the measured window (0s if left out: the opening) and `for` so long",
+    ),
+    (
+        "steps",
+        "a schedule that goes through `rates`, staying `each` on every step; the first holds in the warm-up, the last until the end",
+    ),
+];
+
+fn pairs(kind: Kind, pairs: &[(&str, &str)]) -> Vec<Word> {
+    pairs
+        .iter()
+        .map(|(name, summary)| Word {
+            kind,
+            name: (*name).to_owned(),
+            summary: (*summary).to_owned(),
+            facts: Vec::new(),
+            text: String::new(),
+            options: Vec::new(),
+        })
+        .collect()
+}
+
+fn of_caller(caller: Caller) -> Word {
+    let summary = match caller {
+        Caller::Naive => "never looks again",
+        Caller::Deadline => "looks before each write whether its lease is still good",
+        Caller::LostSignal => {
+            "looks before each write whether its lease is still good and whether the client says it was lost"
+        }
+    };
+    pairs(Kind::Callers, &[(caller.name(), summary)]).remove(0)
+}
+
+fn of_guard(guard: Guard) -> Word {
+    let summary = match guard {
+        Guard::None => "the register takes every write",
+        Guard::Fence => "each access carries the fencing token, and older tokens are refused",
+        Guard::Cas => "a write names the value it read, and is refused if that has changed",
+        Guard::Atomic => "the whole decision is one atomic step; for no-lock only",
+    };
+    pairs(Kind::Guards, &[(guard.name(), summary)]).remove(0)
+}
+
+fn of_fault(entry: &fault::Entry) -> Word {
+    let hits = match entry.target {
+        Target::Client => "one agent by chance",
+        Target::Process => "the server under test, started by lockbench",
+        Target::Data => "the data of the server under test, ours or disposable",
+        Target::Scripts => {
+            "the scripts that the server under test keeps, which is ours or disposable"
+        }
+        Target::Link => "links between callers and a server, which are lockbench's own",
+        Target::Replicas => "a replicated Redis or a Redis Cluster, started by lockbench",
+        Target::Slots => "a Redis Cluster, started by lockbench",
+        Target::Sentinels => "a replicated Redis with sentinels, started by lockbench",
+        Target::Clock => {
+            "the wall clock of the server under test, started by lockbench, or of one agent"
+        }
+        Target::Ensemble => "servers under test that elect a leader, started by lockbench",
+        Target::Session => "the sessions of one agent with servers that lockbench started",
+    };
+    let option = |path: &str, form: &str, default: &str, meaning: &str| OptionLine {
+        path: path.to_owned(),
+        form: form.to_owned(),
+        default: default.to_owned(),
+        meaning: meaning.to_owned(),
+    };
+    let mut options = vec![
+        option("at", MULTIPLE, "1s", "from the begin of the measured window to the first time"),
+        option("every", MULTIPLE, "", "from one time to the next; once only if left out"),
+    ];
+    if let Some(usual) = entry.lasts {
+        let meaning = "how long it lasts each time; rest: until the measured window ends";
+        options.push(option("for", &format!("{MULTIPLE}, or {REST}"), usual, meaning));
+    }
+    if entry.points {
+        let points: Vec<&str> = Point::ALL.iter().map(|point| point.name()).collect();
+        let meaning = "where a caller has to be: from the moment it is due, the fault waits for one of the victim's callers to come there";
+        options.push(option("point", &points.join(" | "), "", meaning));
+    }
+    for FaultOption { name, takes, default, goes_with, meaning } in entry.options {
+        let form = match takes {
+            Takes::Word(words) => words.join(" | "),
+            Takes::Length => MULTIPLE.to_owned(),
+            Takes::Text => "word".to_owned(),
+        };
+        let with = goes_with
+            .map_or_else(String::new, |(other, word)| format!("; only with `{other}: {word}`"));
+        options.push(option(name, &form, default, &format!("{meaning}{with}")));
+    }
+    Word {
+        kind: Kind::Faults,
+        name: entry.name.to_owned(),
+        summary: entry.summary.to_owned(),
+        facts: vec![format!("hits: {hits}")],
+        text: entry.page.to_owned(),
+        options,
+    }
+}
+
+fn of_strategy(entry: &strategy::Entry) -> Word {
+    let role = match entry.role {
+        Role::Lock => "a lock that people choose",
+        Role::NoLock => "the business case without any lock; needs the guard cas or atomic",
+        Role::Control { guilty: true } => "a control: must be convicted",
+        Role::Control { guilty: false } => "a control: must be cleared",
+    };
+    let needs: Vec<&str> = entry.needs.iter().map(|need| need.name()).collect();
+    let needs = if needs.is_empty() { "no server".to_owned() } else { needs.join(", ") };
+    let mut facts = vec![format!("role: {role}"), format!("needs: {needs}")];
+    facts.push(format!("claims: {}", claims(entry)));
+    facts.extend(modes(entry));
+    if entry.one_process {
+        facts.push("works among callers of one process only".into());
+    }
+    facts.extend(entry.calibration.map(|it| format!("beside its original: {it}")));
+    Word {
+        kind: Kind::Strategies,
+        name: entry.name.to_owned(),
+        summary: entry.summary.to_owned(),
+        facts,
+        text: entry.page.to_owned(),
+        options: options(&(entry.schema)()),
+    }
+}
+
+/// In which ways it can be had, if there are others than alone.
+fn modes(entry: &strategy::Entry) -> Option<String> {
+    let modes = (entry.build)(&Value::Null).ok()?.modes();
+    let named = [
+        (modes.exclusive, "alone"),
+        (modes.shared, "together with other readers"),
+        (modes.permits, "as one of so many permits"),
+    ];
+    let had: Vec<&str> = named.into_iter().filter(|(had, _)| *had).map(|(_, way)| way).collect();
+    (modes != Modes::EXCLUSIVE).then(|| format!("can be had: {}", had.join(", ")))
+}
+
+fn claims(entry: &strategy::Entry) -> String {
+    let claims = entry.claims;
+    let named = [
+        (claims.mutual_exclusion, "mutual exclusion"),
+        (claims.no_leak, "no leak"),
+        (claims.fifo, "first in, first out"),
+        (claims.no_starvation, "no starvation"),
+        (claims.wake_up, "wake-up"),
+        (claims.tokens, "fencing tokens"),
+    ];
+    let claimed: Vec<&str> =
+        named.into_iter().filter(|(claimed, _)| *claimed).map(|(_, name)| name).collect();
+    if claimed.is_empty() { "nothing".to_owned() } else { claimed.join(", ") }
+}

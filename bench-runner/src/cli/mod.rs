@@ -1,0 +1,86 @@
+//! From what was typed to an exit.
+
+pub mod arguments;
+pub mod commands;
+pub(crate) mod docs;
+pub mod usage;
+pub mod violations;
+pub mod which_violation;
+
+use std::ffi::OsString;
+use std::panic::catch_unwind;
+
+use anyhow::anyhow;
+use clap::Parser as _;
+use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
+
+use crate::cli::arguments::{Arguments, Command};
+use crate::cli::usage::Misuse;
+use crate::exit::Exit;
+use crate::os::terminal;
+use crate::{agent, supervisor};
+
+/// Does what `arguments` (the name of the program first) say.
+pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
+    match Arguments::try_parse_from(arguments) {
+        // A panic has told its story on standard error; what is left is its exit code.
+        Ok(arguments) => catch_unwind(|| dispatch(arguments)).unwrap_or(Exit::Internal),
+        Err(error) => {
+            if let Some(name) = planned(&error) {
+                terminal::error(&anyhow!(
+                    "`lockbench {name}` is not built yet; `lockbench --help` shows what there is"
+                ));
+                return Exit::Usage;
+            }
+            // Standard output or standard error is gone; nobody can be told.
+            let _ = error.print();
+            match error.kind() {
+                ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => Exit::Pass,
+                _ => Exit::Usage,
+            }
+        }
+    }
+}
+
+/// Commands that there will be.
+const PLANNED: [&str; 2] = ["capacity", "servers"];
+
+/// The command of that kind that was typed, if that is the mistake.
+fn planned(error: &Error) -> Option<&'static str> {
+    let Some(ContextValue::String(typed)) = error.get(ContextKind::InvalidSubcommand) else {
+        return None;
+    };
+    PLANNED.into_iter().find(|name| name == typed)
+}
+
+fn dispatch(arguments: Arguments) -> Exit {
+    let quiet = arguments.quiet;
+    let done = match arguments.command {
+        Command::Run(mut args) => {
+            args.quiet = quiet;
+            commands::run::run(&args)
+        }
+        Command::Plan(args) => commands::plan::run(&args),
+        Command::List(args) => commands::list::run(&args),
+        Command::Explain(args) => commands::explain::run(&args),
+        Command::Init(args) => commands::init::run(&args, quiet),
+        Command::Schema => commands::schema::run(),
+        Command::Completions(args) => commands::completions::run(&args),
+        Command::Judge(args) => commands::judge::run(&args),
+        Command::Report(args) => commands::report::run(&args),
+        Command::History(args) => commands::history::run(&args),
+        Command::Gate(args) => commands::gate::run(&args),
+        Command::Compare(args) => commands::compare::run(&args),
+        Command::Trend(args) => commands::trend::run(&args),
+        Command::Clean(args) => commands::clean::run(&args),
+        Command::Selftest(args) => commands::selftest::run(&args, quiet),
+        Command::Doctor => commands::doctor::run(),
+        Command::Man { directory } => commands::man::run(&directory),
+        Command::Agent => return agent::run(),
+        Command::Supervisor => return supervisor::run(),
+    };
+    done.unwrap_or_else(|error| {
+        terminal::error(&error);
+        if error.is::<Misuse>() { Exit::Usage } else { Exit::Environment }
+    })
+}

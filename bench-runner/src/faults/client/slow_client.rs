@@ -1,0 +1,142 @@
+//! `slow-client`: one process of the clients gets little of its processor.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use anyhow::{Result, bail};
+use async_trait::async_trait;
+use nix::sys::signal::Signal;
+use strategies::clock::Moment;
+use tokio::task::JoinSet;
+use tokio::time::sleep;
+
+use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target};
+use crate::os::process::Process;
+use crate::plan;
+
+pub(crate) const ENTRY: Entry = Entry {
+    name: "slow-client",
+    summary: "one agent gets little of its processor: it stands still again and again",
+    page: PAGE,
+    target: Target::Client,
+    lasts: Some("1.5x lease"),
+    points: false,
+    options: &[STILL, RUNS],
+    commands: &[],
+    build: |fault| Box::new(SlowClient::of(fault)),
+};
+
+const STILL: FaultOption = FaultOption {
+    name: "still",
+    takes: Takes::Length,
+    default: "18ms",
+    goes_with: None,
+    meaning: "how long it stands still each time",
+};
+
+const RUNS: FaultOption = FaultOption {
+    name: "runs",
+    takes: Takes::Length,
+    default: "2ms",
+    goes_with: None,
+    meaning: "how long it runs in between",
+};
+
+const PAGE: &str = "\
+The process of one agent, chosen by chance, is stopped (SIGSTOP) for `still` and goes on (SIGCONT) for `runs`, over and
+over until `for` has passed, as on a machine whose processors are taken by others.
+
+**Proof.** The system reports the process as stopped, three times before it counts; at the end it must have stood still for
+a quarter of the time that was meant at least.
+
+**What to expect.** Everything of that agent takes longer, renewals included. As long as no stop is as long as a lease,
+a lock must do its work; who computes for most of its lease will overrun it.
+";
+
+/// Stops that are seen before it counts as begun.
+const SEEN: u64 = 3;
+
+struct SlowClient {
+    still: Duration,
+    runs: Duration,
+    victim: Option<Victim>,
+}
+
+struct Victim {
+    number: usize,
+    process: Process,
+    since: Moment,
+    stops: Arc<Stops>,
+    brakes: JoinSet<()>,
+}
+
+/// What was seen of the stops, as far as the system confirmed them.
+#[derive(Default)]
+struct Stops {
+    count: AtomicU64,
+    micros: AtomicU64,
+}
+
+impl SlowClient {
+    fn of(fault: &plan::Fault) -> Self {
+        let time = |option: FaultOption| fault.time(option.name).unwrap_or_default();
+        Self { still: time(STILL), runs: time(RUNS), victim: None }
+    }
+}
+
+#[async_trait(?Send)]
+impl Fault for SlowClient {
+    async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
+        let (number, process) = scene.agents.one_of_them(scene.random)?;
+        let stops = Arc::new(Stops::default());
+        let mut brakes = JoinSet::new();
+        brakes.spawn(brake(process, (self.still, self.runs), Arc::clone(&stops)));
+        self.victim = Some(Victim { number, process, since: Moment::now(), stops, brakes });
+        Ok(Hit::agent(scene.agents, number))
+    }
+
+    async fn proof(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
+        let Some(victim) = &self.victim else { return Ok(None) };
+        let enough = victim.stops.count.load(Ordering::Relaxed) >= SEEN;
+        Ok(enough
+            .then(|| format!("the process of agent {} stood still {SEEN} times", victim.number)))
+    }
+
+    async fn lasted(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
+        let Some(victim) = &self.victim else { return Ok(None) };
+        let stood = Duration::from_micros(victim.stops.micros.load(Ordering::Relaxed));
+        let all = Moment::now().since(victim.since);
+        let meant = all.mul_f64(self.still.as_secs_f64() / (self.still + self.runs).as_secs_f64());
+        if stood < meant / 4 {
+            bail!("it stood still for {stood:?} of {all:?} only");
+        }
+        Ok(Some(format!("it stood still for {stood:?} of {all:?}")))
+    }
+
+    async fn heal(&mut self, _: &mut Scene<'_>) -> Result<()> {
+        let Some(mut victim) = self.victim.take() else { return Ok(()) };
+        // First nobody stops it any more, then it goes on.
+        victim.brakes.shutdown().await;
+        // One that is gone meanwhile needs nothing.
+        let _ = victim.process.signal(Signal::SIGCONT);
+        Ok(())
+    }
+}
+
+/// Stops `process` again and again, until it is gone.
+async fn brake(process: Process, (still, runs): (Duration, Duration), stops: Arc<Stops>) {
+    while process.signal(Signal::SIGSTOP).is_ok() {
+        let since = Moment::now();
+        sleep(still).await;
+        if process.stands_still() {
+            stops.count.fetch_add(1, Ordering::Relaxed);
+            let stood = u64::try_from(Moment::now().since(since).as_micros()).unwrap_or(u64::MAX);
+            stops.micros.fetch_add(stood, Ordering::Relaxed);
+        }
+        if process.signal(Signal::SIGCONT).is_err() {
+            return;
+        }
+        sleep(runs).await;
+    }
+}

@@ -1,0 +1,104 @@
+//! A PING of the controller through a link that is about to be broken, and what comes of it.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow};
+use redis::Value;
+use redis::aio::MultiplexedConnection;
+use strategies::clock::Moment;
+use strategies::strategy::RedisAddress;
+use tokio::task::JoinSet;
+
+use crate::network::redis_connection::{ask, connect};
+
+/// One connection through a link; nothing here waits but what is asked to. It is gone when dropped.
+#[derive(Debug)]
+pub struct Echo {
+    connecting: JoinSet<Result<Line>>,
+    line: Option<Line>,
+    sent: Option<Moment>,
+    asking: JoinSet<Answer>,
+    answer: Option<Answer>,
+}
+
+#[derive(Debug)]
+struct Line {
+    connection: MultiplexedConnection,
+    usual: Duration,
+}
+
+/// What came of a PING.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Answer {
+    /// A reply, after this long.
+    Heard(Duration),
+    /// The connection broke, or was given up.
+    Broken,
+}
+
+impl Echo {
+    /// Begins to connect to `address`.
+    pub fn begin(address: &RedisAddress) -> Self {
+        let address = address.clone();
+        let mut connecting = JoinSet::new();
+        connecting.spawn(async move { Line::open(&address).await });
+        Self { connecting, line: None, sent: None, asking: JoinSet::new(), answer: None }
+    }
+
+    /// Whether the link has answered, and a PING can be sent.
+    ///
+    /// # Errors
+    ///
+    /// In words, when it will never answer.
+    pub fn ready(&mut self) -> Result<bool> {
+        if let Some(opened) = self.connecting.try_join_next() {
+            self.line = Some(opened.context("the controller's own connection")??);
+        }
+        Ok(self.line.is_some())
+    }
+
+    /// What a round trip took before; nothing as long as it is not ready.
+    pub fn usual(&self) -> Option<Duration> {
+        self.line.as_ref().map(|line| line.usual)
+    }
+
+    /// Sends a PING on the connection that is there.
+    pub fn send(&mut self) {
+        let Some(line) = &self.line else { return };
+        let mut connection = line.connection.clone();
+        let sent = Moment::now();
+        self.sent = Some(sent);
+        self.asking.spawn(async move { ping(&mut connection, sent).await });
+    }
+
+    /// How long ago the PING was sent, and what came of it; `None` for the latter as long as nothing did.
+    pub fn outcome(&mut self) -> (Duration, Option<Answer>) {
+        if let Some(answer) = self.asking.try_join_next() {
+            // A task that panicked has heard nothing either.
+            self.answer = Some(answer.unwrap_or(Answer::Broken));
+        }
+        (self.sent.map_or(Duration::ZERO, |sent| Moment::now().since(sent)), self.answer)
+    }
+}
+
+impl Line {
+    async fn open(address: &RedisAddress) -> Result<Self> {
+        let mut connection = connect(address).await.map_err(|error| anyhow!("{error}"))?;
+        match ping(&mut connection, Moment::now()).await {
+            Answer::Heard(usual) => {
+                // A fault may hold the next answer back for any length of time.
+                connection.set_response_timeout(Duration::MAX);
+                Ok(Self { connection, usual })
+            }
+            Answer::Broken => Err(anyhow!("no answer")),
+        }
+    }
+}
+
+/// A server that forbids PING answers just as well.
+async fn ping(connection: &mut MultiplexedConnection, sent: Moment) -> Answer {
+    match ask::<Value>(connection, &["PING"]).await {
+        Err(error) if error.code().is_none() => Answer::Broken,
+        _ => Answer::Heard(Moment::now().since(sent)),
+    }
+}

@@ -1,0 +1,191 @@
+//! What faults of links have in common: whose links they break, a PING through each of them, and the way back.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use tokio::time::timeout;
+
+use crate::faults::fault::{FaultOption, Hit, Scene, Takes};
+use crate::faults::network::echo::Echo;
+use crate::network::links::LinkId;
+use crate::network::redis_connection::{PATIENCE, connect};
+use crate::plan;
+use crate::proxy::condition::Condition;
+use crate::proxy::counts::Counts;
+
+/// The option that says where the links lead.
+pub const LINK: FaultOption = FaultOption {
+    name: "link",
+    takes: Takes::Word(&["redis", REGISTER]),
+    default: "redis",
+    goes_with: None,
+    meaning: "where the links lead: to the server of the lock, or to the witness, which keeps the register",
+};
+
+/// The link to the witness.
+pub const REGISTER: &str = "register";
+
+/// The option that says whose links are broken.
+pub const AGENTS: FaultOption = FaultOption {
+    name: "agents",
+    takes: Takes::Word(&[ONE, "all"]),
+    default: ONE,
+    goes_with: None,
+    meaning: "whose links: those of one agent by chance, or of all",
+};
+
+/// The links of one agent.
+pub const ONE: &str = "one";
+
+/// Within this a server that runs takes a connection of the controller.
+const SERVER_ANSWERS: Duration = Duration::from_millis(500);
+
+/// The links that a fault has in hand.
+#[derive(Debug)]
+pub struct LinkFault {
+    fault: plan::Fault,
+    one: bool,
+    pings: bool,
+    links: Vec<Link>,
+    broken: bool,
+}
+
+/// One of them.
+#[derive(Debug)]
+pub struct Link {
+    id: LinkId,
+    before: Counts,
+    /// A PING that is sent when the link has just been broken.
+    pub echo: Echo,
+}
+
+impl LinkFault {
+    /// Of the links that `fault` means; none is chosen yet. A PING goes through each when it breaks.
+    pub fn of(fault: &plan::Fault) -> Self {
+        Self {
+            fault: fault.clone(),
+            one: fault.word(AGENTS.name) == Some(ONE),
+            pings: true,
+            links: Vec::new(),
+            broken: false,
+        }
+    }
+
+    /// The same without a PING, whose loss would be taken for that of a caller.
+    pub fn without_ping(fault: &plan::Fault) -> Self {
+        Self { pings: false, ..Self::of(fault) }
+    }
+
+    /// Chooses the links and begins to connect through them.
+    ///
+    /// # Errors
+    ///
+    /// When no agent is left, or there is no such link.
+    pub fn choose(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
+        let chosen = if self.one { Some(scene.agents.one_of_them(scene.random)?.0) } else { None };
+        let agents = chosen.map_or(0..scene.agents.count(), |agent| agent..agent + 1);
+        let servers = if self.fault.word(LINK.name) == Some(REGISTER) {
+            vec!["witness".to_owned()]
+        } else {
+            scene.choose_servers(&self.fault)
+        };
+        for (agent, server) in agents.flat_map(|agent| servers.iter().map(move |it| (agent, it))) {
+            let id = LinkId { server: server.clone(), agent };
+            let echo = Echo::begin(scene.testbed.links().0.through(&id)?.address());
+            self.links.push(Link { id, before: Counts::default(), echo });
+        }
+        let servers = servers.join(", ");
+        Ok(match chosen {
+            Some(agent) => Hit {
+                target: format!("link of agent {agent} to {servers}"),
+                ..Hit::agent(scene.agents, agent)
+            },
+            None => Hit { target: format!("all links to {servers}"), workers: None },
+        })
+    }
+
+    /// Whether nobody can be granted anything while it lasts, if nothing gets through.
+    pub fn cuts_all_off(&self) -> bool {
+        !self.one && self.fault.hits_most() && self.fault.word(LINK.name) != Some(REGISTER)
+    }
+
+    /// Gives the links a new condition, made of their usual one, as soon as all have answered, and sends a PING through each;
+    /// whether that was done before this call.
+    ///
+    /// # Errors
+    ///
+    /// When a link does not work to begin with.
+    pub async fn strike(
+        &mut self,
+        scene: &mut Scene<'_>,
+        change: impl Fn(Condition) -> Condition,
+    ) -> Result<bool> {
+        if self.broken {
+            return Ok(true);
+        }
+        for link in &mut self.links {
+            let ready = link.echo.ready();
+            if !ready.with_context(|| format!("{} did not work before", link.id))? {
+                return Ok(false);
+            }
+        }
+        self.broken = true;
+        let (links, supervisor) = scene.testbed.links();
+        for link in &mut self.links {
+            let through = links.through(&link.id)?;
+            link.before = supervisor.counts(through.name()).await?;
+            supervisor.set_link(through.name(), change(through.usual().clone())).await?;
+            if self.pings {
+                link.echo.send();
+            }
+        }
+        Ok(false)
+    }
+
+    /// The links, each with what has come through since it was broken.
+    ///
+    /// # Errors
+    ///
+    /// When the supervisor does not tell.
+    pub async fn look(&mut self, scene: &mut Scene<'_>) -> Result<Vec<(&mut Link, Counts)>> {
+        let (links, supervisor) = scene.testbed.links();
+        let mut seen = Vec::new();
+        for link in &mut self.links {
+            let now = supervisor.counts(links.through(&link.id)?.name()).await?;
+            let since = now.since(link.before);
+            seen.push((link, since));
+        }
+        Ok(seen)
+    }
+
+    /// Lets the links do again what they do without a fault, and sees to it that they do.
+    ///
+    /// # Errors
+    ///
+    /// When one does not answer although its server does.
+    pub async fn restore(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+        let broken = std::mem::take(&mut self.broken);
+        let chosen = std::mem::take(&mut self.links);
+        if !broken {
+            return Ok(());
+        }
+        let (links, supervisor) = scene.testbed.links();
+        for link in &chosen {
+            let through = links.through(&link.id)?;
+            supervisor.set_link(through.name(), through.usual().clone()).await?;
+        }
+        for link in &chosen {
+            let through = links.through(&link.id)?;
+            let answers = async |address, within| {
+                matches!(timeout(within, connect(address)).await, Ok(Ok(_)))
+            };
+            // Another fault may have stopped the server itself: then nothing can be said about the link.
+            if answers(through.server(), SERVER_ANSWERS).await
+                && !answers(through.address(), PATIENCE).await
+            {
+                bail!("{} does not answer any more, but its server does", link.id);
+            }
+        }
+        Ok(())
+    }
+}

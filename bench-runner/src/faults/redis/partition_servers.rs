@@ -1,0 +1,89 @@
+//! `partition-servers`: replicas hear nothing from their master for a while.
+
+use std::time::Duration;
+
+use anyhow::{Result, bail};
+use async_trait::async_trait;
+
+use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
+use crate::faults::redis::replication_links::{HOW, LED_WITHIN, RESET, ReplicationLinks};
+use crate::plan;
+
+pub(crate) const ENTRY: Entry = Entry {
+    name: "partition-servers",
+    summary: "replicas hear nothing from their master, which goes on serving its clients",
+    page: PAGE,
+    target: Target::Replicas,
+    lasts: Some("1.5x lease"),
+    points: false,
+    options: &[HOW],
+    commands: &[],
+    build: |fault| Box::new(PartitionServers::of(fault)),
+};
+
+const PAGE: &str = "\
+The links between the master of a replicated Redis and all its replicas are cut. Its clients reach it as before, and so do sentinels, which see no reason
+to replace it. When it is over, replicas catch up. In a Redis Cluster, where no link can be put between nodes, the master of a lock that is held turns its replicas away
+(`how: reset`).
+
+**Proof.** The master has written what its replicas do not have, and with `how: reset` it counts no replicas any more; at the end they still lack it.
+
+**What to expect.** Nothing happens to a lock that does not care for replicas: only a failover at that moment would lose it. One that waits for them
+is granted to nobody.
+";
+
+/// How long nobody may write anything that replicas could lack.
+const WRITES_WITHIN: Duration = Duration::from_secs(2);
+
+struct PartitionServers {
+    reset: bool,
+    how: String,
+    links: ReplicationLinks,
+}
+
+impl PartitionServers {
+    fn of(fault: &plan::Fault) -> Self {
+        let how = fault.word(HOW.name).unwrap_or(HOW.default).to_owned();
+        Self { reset: how == RESET, how, links: ReplicationLinks::default() }
+    }
+}
+
+#[async_trait(?Send)]
+impl Fault for PartitionServers {
+    async fn inject(&mut self, _: &mut Scene<'_>) -> Result<Hit> {
+        Ok(Hit { target: "links of the master to its replicas".to_owned(), workers: None })
+    }
+
+    fn patience(&self) -> Duration {
+        LED_WITHIN + WRITES_WITHIN
+    }
+
+    async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
+        // Once they are cut, no other master must be chosen.
+        let cut = self.links.are_cut()
+            || (scene.aim().await? && self.links.cut(scene, &self.how).await?);
+        if !cut {
+            return Ok(None);
+        }
+        let (replicated, _) = scene.replicated()?;
+        let bytes = replicated.unreplicated().await?;
+        let known = replicated.master().replication().await?.followers;
+        if bytes == 0 || (self.reset && known > 0) {
+            return Ok(None);
+        }
+        Ok(Some(format!(
+            "replicas lacked {bytes} bytes at once, and the master saw {known} of them"
+        )))
+    }
+
+    async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
+        match scene.replicated()?.0.unreplicated().await? {
+            0 => bail!("a replica has everything before it was over"),
+            bytes => Ok(Some(format!("{bytes} bytes in the end"))),
+        }
+    }
+
+    async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+        self.links.mend(scene).await
+    }
+}

@@ -1,0 +1,126 @@
+//! `split-brain`: a master that stood still goes on after it was replaced, and does not know.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use async_trait::async_trait;
+use results::text::quantity::quantity;
+use strategies::clock::Moment;
+
+use crate::backends::own_server::OwnServer;
+use crate::backends::redis::replicated::SETTLED_WITHIN;
+use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
+use crate::os::process::Process;
+
+pub(crate) const ENTRY: Entry = Entry {
+    name: "split-brain",
+    summary: "a master stands still until a replica takes its place, goes on, and does not know",
+    page: PAGE,
+    target: Target::Sentinels,
+    lasts: Some("1.5x lease"),
+    points: false,
+    options: &[],
+    commands: &[],
+    build: |_| Box::new(SplitBrain::default()),
+};
+
+const PAGE: &str = "\
+The process of the master is stopped (SIGSTOP) until the sentinels have put a replica in its place, and goes on (SIGCONT). It believes that it is the master still, and so do clients that
+are connected to it. Half of their connections then break, as when an application is started again: these clients ask the sentinels and find the new master. When `for`
+has passed the old one is told to follow the new one; sentinels would tell it themselves after some ten seconds.
+
+**Proof.** Two servers say that they are the master.
+
+**What to expect.** Each of them grants the same lock. One that waits for replicas is granted by the old master to nobody, because it has none any more.
+";
+
+/// How long a replica may take to be master, and sentinels to say so.
+const PROMOTED_WITHIN: Duration = Duration::from_secs(15);
+
+#[derive(Default)]
+struct SplitBrain {
+    /// When the master was stopped. Before that, the last one may have left a replica that is not up to date yet.
+    began: Option<Moment>,
+    stopped: Option<Process>,
+}
+
+impl SplitBrain {
+    async fn stop_master(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+        let master = scene.testbed.replicated()?.0.master();
+        let (name, pid) = (master.server.name.clone(), master.process.pid());
+        self.began = Some(Moment::now());
+        let stopped = scene.testbed.make_stand_still(pid).await;
+        self.stopped = Some(stopped.with_context(|| format!("could not stop {name}"))?);
+        Ok(())
+    }
+
+    /// Lets the process go on that was stopped, if one was.
+    async fn go_on(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+        if let Some(process) = self.stopped.take() {
+            let went_on = scene.testbed.let_go_on(process).await;
+            went_on.context("the master could not be made to go on")?;
+        }
+        Ok(())
+    }
+}
+
+#[async_trait(?Send)]
+impl Fault for SplitBrain {
+    async fn inject(&mut self, _: &mut Scene<'_>) -> Result<Hit> {
+        self.began = None;
+        Ok(Hit { target: "the master".to_owned(), workers: None })
+    }
+
+    fn patience(&self) -> Duration {
+        SETTLED_WITHIN + PROMOTED_WITHIN
+    }
+
+    fn began(&self) -> Option<Moment> {
+        self.began
+    }
+
+    async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
+        if self.began.is_none() {
+            if scene.testbed.replicated()?.0.unsettled().await?.is_none() {
+                self.stop_master(scene).await?;
+            }
+            return Ok(None);
+        }
+        if self.stopped.is_some() {
+            if scene.replicated()?.0.has_successor().await? {
+                self.go_on(scene).await?;
+            }
+            return Ok(None);
+        }
+        let (replicated, _) = scene.replicated()?;
+        // Whoever looks for the master now must find the new one.
+        if !replicated.is_announced().await? {
+            return Ok(None);
+        }
+        let heir = replicated.master().server.name.clone();
+        let former = replicated.former().context("nobody took the place of the master")?;
+        let both = former.replication().await?.follows.is_none();
+        let left = former.server.break_connections(2).await?;
+        let name = &former.server.name;
+        Ok(both.then(|| {
+            let left = quantity(left, "connection");
+            format!("{name} and {heir} both said that they were the master; {left} to {name} broke")
+        }))
+    }
+
+    async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
+        let Some(former) = scene.replicated()?.0.former() else { return Ok(None) };
+        let told = former.replication().await?.follows.is_some();
+        Ok(told.then(|| "the sentinels ended it before it was over".to_owned()))
+    }
+
+    async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+        self.go_on(scene).await?;
+        let (replicated, _) = scene.replicated()?;
+        let port = replicated.master().port()?;
+        match replicated.former() {
+            Some(former) => former.follow(Some(port)).await,
+            None => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,4 @@
+//! Routes from clients to servers.
+
+pub mod links;
+pub mod redis_connection;

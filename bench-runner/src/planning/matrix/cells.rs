@@ -1,0 +1,172 @@
+//! Makes one cell from a point of the matrix.
+
+use std::time::Duration;
+
+use results::history::BLOCK_BYTES;
+use results::run::cell::CellHead;
+use serde_json::{Value, json};
+use workloads::caller::Caller;
+use workloads::register::guard::Guard;
+
+use crate::plan::load::{Leg, Load};
+use crate::plan::{Cell, Chosen, Clients, Fault, Lock, Setting};
+use crate::planning::loads::load_value;
+use crate::planning::sense::counted;
+use crate::scenario::faults::{NONE, name_of};
+use crate::scenario::syntax::values::show;
+
+/// History bytes of one operation: up to twelve records of forty bytes.
+const BYTES_PER_OPERATION: f64 = 480.0;
+
+/// Every history has a header block, an open block, and a last block that is written in full.
+const BYTES_PER_HISTORY: u64 = 3 * BLOCK_BYTES as u64;
+
+/// The facts, result and histograms of a trial.
+const BYTES_PER_TRIAL: u64 = 32 << 10;
+/// What an operation takes besides its work, as a guess for the size of histories.
+const OVERHEAD: Duration = Duration::from_micros(500);
+/// More operations per second than a host carries.
+const MOST_PER_SECOND: f64 = 150_000.0;
+
+/// A point of the matrix besides the strategy and the workload.
+#[derive(Debug, Clone)]
+pub struct Point {
+    /// Id of the cell.
+    pub id: String,
+    /// When operations are due.
+    pub load: Load,
+    /// The caller.
+    pub caller: Caller,
+    /// The guard.
+    pub guard: Guard,
+    /// What is broken meanwhile, side by side.
+    pub faults: Vec<Fault>,
+    /// How the lock is asked for.
+    pub lock: Lock,
+    /// Who asks.
+    pub clients: Clients,
+    /// Time before the measured window of a trial.
+    pub warmup: Duration,
+    /// The measured window of a trial.
+    pub measure: Duration,
+    /// How long the work is.
+    pub work: Duration,
+}
+
+/// The cell at `point`; `options` are those of strategy and workload with every default, `nonsense` why it is not run.
+pub fn cell(
+    point: &Point,
+    (strategy, workload): (Chosen, Chosen),
+    mut options: Value,
+    nonsense: Option<&str>,
+) -> Cell {
+    if let Some(map) = options.as_object_mut() {
+        map.insert("load".into(), load_value(&point.load));
+        map.insert("lock".into(), lock_value(point.lock));
+        map.insert("clients".into(), clients_value(point.clients));
+        if !point.faults.is_empty() {
+            map.insert("fault".into(), faults_value(&point.faults));
+        }
+    }
+    let head = CellHead {
+        id: point.id.clone(),
+        strategy: strategy.name.clone(),
+        workload: workload.name.clone(),
+        load: point.load.name().to_owned(),
+        caller: point.caller.name().to_owned(),
+        guard: point.guard.name().to_owned(),
+        fault: name_of(point.faults.iter().map(|fault| &*fault.name)),
+        variant: None,
+        swept: None,
+        options,
+        applicable: nonsense.is_none(),
+        reason: nonsense.map(str::to_owned),
+    };
+    let entry = strategies::catalog::roster::find(&strategy.name);
+    let mut cell = Cell {
+        head,
+        strategy,
+        workload,
+        load: point.load.clone(),
+        caller: point.caller.name().to_owned(),
+        guard: point.guard.name().to_owned(),
+        faults: point.faults.clone(),
+        needs: entry.map_or(&[][..], |entry| entry.needs).to_vec(),
+        lock: point.lock,
+        clients: point.clients,
+        counted: Vec::new(),
+        network: None,
+        history_bytes: history_bytes(point),
+    };
+    cell.counted = counted(&cell);
+    cell
+}
+
+#[allow(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "bounded above, never negative"
+)]
+fn history_bytes(point: &Point) -> u64 {
+    let fixed = BYTES_PER_TRIAL + BYTES_PER_HISTORY * u64::from(point.clients.instances);
+    fixed + (operations(point) * BYTES_PER_OPERATION) as u64
+}
+
+/// About how many operations a trial carries out at most.
+fn operations(point: &Point) -> f64 {
+    let most =
+        |per_second: f64, length: Duration| per_second.min(MOST_PER_SECOND) * length.as_secs_f64();
+    let window = point.warmup + point.measure;
+    match &point.load {
+        Load::Closed { think, .. } => {
+            let each = (*think + point.work + OVERHEAD).as_secs_f64();
+            most(f64::from(point.clients.total()) / each, window)
+        }
+        scheduled => {
+            let legs = scheduled.legs(point.warmup, point.measure);
+            let wanted: f64 = legs.iter().map(Leg::operations).sum();
+            wanted.min(most(MOST_PER_SECOND, window))
+        }
+    }
+}
+
+/// How the lock is asked for, as it is stored.
+pub fn lock_value(lock: Lock) -> Value {
+    let lease: Value =
+        if lock.renewed { json!({ "renewed": show(lock.lease) }) } else { show(lock.lease).into() };
+    json!({ "lease": lease, "patience": show(lock.patience) })
+}
+
+/// What is broken side by side, as it is stored: one fault, or a list of several.
+pub fn faults_value(faults: &[Fault]) -> Value {
+    match faults {
+        [] => NONE.into(),
+        [fault] => fault_value(fault),
+        several => several.iter().map(fault_value).collect(),
+    }
+}
+
+fn fault_value(fault: &Fault) -> Value {
+    let mut block = json!({ "at": show(fault.at) });
+    if !fault.lasts.is_zero() {
+        block["for"] = show(fault.lasts).into();
+    }
+    if let Some(every) = fault.every {
+        block["every"] = show(every).into();
+    }
+    if let Some(point) = &fault.point {
+        block["point"] = point.clone().into();
+    }
+    for (option, setting) in &fault.settings {
+        block[option] = match setting {
+            Setting::Word(word) => word.as_str().into(),
+            Setting::Time(time) => show(*time).into(),
+        };
+    }
+    json!({ &fault.name: block })
+}
+
+/// Who asks, as it is stored.
+pub fn clients_value(clients: Clients) -> Value {
+    json!({ "agents": clients.agents, "instances": clients.instances, "workers": clients.workers })
+}

@@ -1,0 +1,83 @@
+//! Builds entries of the catalogues from option blocks; all bad options of a block are found, each at its place.
+
+use serde_json::Value;
+use strategies::strategy::OptionError;
+
+use crate::planning::refusal::{explain, is_unknown_key};
+use crate::scenario::axes::Wanted;
+use crate::scenario::options::{Yardsticks, lacks, remove, to_json};
+use crate::scenario::syntax::diagnostic::Complaint;
+
+/// Most bad options of one block that are reported.
+const MOST: usize = 30;
+
+/// The option block of `wanted` as JSON and the thing that was built from it; `None` after a complaint.
+pub fn build<T>(
+    wanted: &Wanted,
+    yardsticks: Yardsticks,
+    build: fn(&Value) -> Result<T, OptionError>,
+    complaints: &mut Vec<Complaint>,
+) -> Option<(Value, T)> {
+    let before = complaints.len();
+    let options = match &wanted.options {
+        Some(block) => to_json(block, yardsticks, complaints),
+        None => Value::Null,
+    };
+    // A block that held nothing but keys of the lock is no block for the entry.
+    let options = if options.as_object().is_some_and(serde_json::Map::is_empty) {
+        Value::Null
+    } else {
+        options
+    };
+    let mut rest = options.clone();
+    for _ in 0..MOST {
+        match build(&rest) {
+            Ok(made) if complaints.len() == before => return Some((options, made)),
+            Ok(_) => return None,
+            Err(error) => {
+                let error = located(error, &rest, build);
+                let (path, complaint) = explain(wanted, &error);
+                // A block out of which something was taken is refused for what we did, not for what its author wrote.
+                let torn = wanted.options.as_ref().is_some_and(|block| lacks(block, &rest, &path));
+                if !torn {
+                    complaints.push(complaint);
+                }
+                if !remove(&mut rest, &path) {
+                    return None;
+                }
+            }
+        }
+    }
+    None
+}
+
+/// `error` with a path. One that has none is looked for by leaving out one option after the other.
+fn located<T>(
+    error: OptionError,
+    block: &Value,
+    build: fn(&Value) -> Result<T, OptionError>,
+) -> OptionError {
+    if !error.path.is_empty() || is_unknown_key(&error) {
+        return error;
+    }
+    let mut paths = Vec::new();
+    leaves(block, "", &mut paths);
+    let guilty = paths.into_iter().find(|path| {
+        let mut without = block.clone();
+        remove(&mut without, path)
+            && build(&without).err().is_none_or(|other| other.message != error.message)
+    });
+    OptionError { path: guilty.unwrap_or_default(), ..error }
+}
+
+fn leaves(value: &Value, path: &str, paths: &mut Vec<String>) {
+    match value {
+        Value::Object(map) => {
+            for (key, value) in map {
+                let path = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
+                leaves(value, &path, paths);
+            }
+        }
+        _ => paths.push(path.to_owned()),
+    }
+}

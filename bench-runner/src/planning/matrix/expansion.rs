@@ -1,0 +1,172 @@
+//! Multiplies the axes out.
+
+use std::collections::BTreeSet;
+
+use results::gate::rule::Field;
+use serde_json::json;
+use strategies::strategy::BackendKind;
+
+use crate::plan::load::Load;
+use crate::plan::{Cell, Chosen, Fault};
+use crate::planning::faults;
+use crate::planning::fit::{Fit, Misfit};
+use crate::planning::loads::resolve;
+use crate::planning::matrix::cells::{Point, cell};
+use crate::planning::matrix::names::{cell_id, labels};
+use crate::planning::matrix::pairs::Pair;
+use crate::planning::sense::{endless, modeless, nonsense};
+use crate::scenario::Scenario;
+use crate::scenario::faults::FaultAt;
+use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::yaml::Node;
+
+/// Most cells of a scenario.
+pub const MOST: usize = 5_000;
+
+/// The cells of the matrix, and what they need.
+#[derive(Default)]
+pub struct Matrix {
+    /// In the order of the axes.
+    pub cells: Vec<Cell>,
+    /// The kinds of servers that cells that are run need.
+    pub needs: BTreeSet<BackendKind>,
+}
+
+/// The complaint that the axes multiply to too much, if they do.
+pub fn too_many(scenario: &Scenario) -> Option<Complaint> {
+    let cells = [
+        scenario.strategies.len(),
+        scenario.workloads.len(),
+        scenario.loads.len(),
+        scenario.callers.len(),
+        scenario.guards.len(),
+        scenario.faults.len(),
+    ]
+    .into_iter()
+    // An empty axis was complained about; the others may still be far too long.
+    .map(|values| values.max(1))
+    .fold(1_usize, usize::saturating_mul);
+    (cells > MOST).then(|| {
+        Complaint::of_file(format!("the axes multiply to {cells} cells"))
+            .remedy(format!("at most {MOST}; split the scenario"))
+    })
+}
+
+/// Multiplies the axes out; `pairs[s][w]` is strategy `s` under workload `w`.
+pub fn expand(
+    scenario: &Scenario,
+    pairs: &[Vec<Option<Pair>>],
+    complaints: &mut Vec<Complaint>,
+) -> Matrix {
+    let mut fit = Fit::new(scenario);
+    let names = axis_labels(scenario);
+    let mut matrix = Matrix::default();
+    for (s, row) in pairs.iter().enumerate() {
+        for (w, pair) in row.iter().enumerate() {
+            let Some(pair) = pair else { continue };
+            let faults = faults::of_pair(scenario, pair, complaints);
+            for (l, load) in scenario.loads.iter().enumerate() {
+                let Some(load) = resolve(load, pair, complaints) else {
+                    continue;
+                };
+                for (indices, point) in points(scenario, pair, &load, &faults) {
+                    let [c, g, f] = indices;
+                    let labels = [&names.0[s], &names.1[w], &names.2[l]].map(String::as_str);
+                    let [strategy, workload, load] = labels;
+                    let (caller, guard) = (point.caller.name(), point.guard.name());
+                    let id = cell_id(&[strategy, workload, load, caller, guard, &names.3[f]]);
+                    let point = Point { id, ..point };
+                    let misfit = misfit(scenario, pair, (&point, &scenario.faults[f]));
+                    fit.note([s, w, l, c, g, f], misfit);
+                    if misfit.is_none() {
+                        matrix.needs.extend(&pair.needs);
+                    }
+                    let reason = misfit.map(|misfit| misfit.reason);
+                    matrix.cells.push(make(scenario, &point, (s, w, pair), reason));
+                }
+            }
+        }
+    }
+    // What is misspelt or refused may be what the others go with.
+    if complaints.is_empty() {
+        complaints.extend(fit.complaints());
+    }
+    matrix
+}
+
+/// Every point of a pair under one load, with its places in the axes of callers, guards and faults; without ids.
+fn points(
+    scenario: &Scenario,
+    pair: &Pair,
+    load: &Load,
+    faults: &[(usize, Vec<Fault>)],
+) -> Vec<([usize; 3], Point)> {
+    let mut all = Vec::new();
+    for (c, caller) in scenario.callers.iter().enumerate() {
+        for (g, guard) in scenario.guards.iter().enumerate() {
+            for (f, together) in faults {
+                let point = Point {
+                    id: String::new(),
+                    load: load.clone(),
+                    caller: caller.value,
+                    guard: guard.value,
+                    faults: together.clone(),
+                    lock: pair.lock,
+                    clients: scenario.clients,
+                    warmup: scenario.warmup,
+                    measure: scenario.measure,
+                    work: pair.workload.work(),
+                };
+                all.push(([c, g, *f], point));
+            }
+        }
+    }
+    all
+}
+
+/// Why the cell at a point makes no sense, if it does not.
+fn misfit(scenario: &Scenario, pair: &Pair, (point, fault): (&Point, &FaultAt)) -> Option<Misfit> {
+    let terms = (point.caller, point.guard);
+    let workload = pair.workload.as_ref();
+    nonsense(pair.strategy_entry, workload, terms, pair.lock, scenario.clients)
+        .or_else(|| endless(pair.strategy.as_ref(), workload))
+        .or_else(|| modeless(pair.strategy.as_ref(), workload))
+        .or_else(|| {
+            let reason = faults::nonsense(scenario, fault, pair)?;
+            Some(Misfit::of(Field::Fault, reason))
+        })
+}
+
+fn make(
+    scenario: &Scenario,
+    point: &Point,
+    (s, w, pair): (usize, usize, &Pair),
+    reason: Option<&str>,
+) -> Cell {
+    let strategy = Chosen {
+        name: scenario.strategies[s].name.to_owned(),
+        options: pair.strategy_options.clone(),
+    };
+    let workload = Chosen {
+        name: scenario.workloads[w].name.to_owned(),
+        options: pair.workload_options.clone(),
+    };
+    let options =
+        json!({ "strategy": pair.all_strategy_options(), "workload": pair.workload.options() });
+    Cell { needs: pair.needs.clone(), ..cell(point, (strategy, workload), options, reason) }
+}
+
+/// Labels of strategies, workloads, loads and faults.
+type Labels = (Vec<String>, Vec<String>, Vec<String>, Vec<String>);
+
+fn axis_labels(scenario: &Scenario) -> Labels {
+    let strategies: Vec<(&str, Option<&Node>)> =
+        scenario.strategies.iter().map(|wanted| (wanted.name, wanted.written.as_ref())).collect();
+    let workloads: Vec<(&str, Option<&Node>)> =
+        scenario.workloads.iter().map(|wanted| (wanted.name, wanted.written.as_ref())).collect();
+    let loads: Vec<(&str, Option<&Node>)> =
+        scenario.loads.iter().map(|load| (load.value.name(), load.written.as_ref())).collect();
+    let faults: Vec<(&str, Option<&Node>)> =
+        scenario.faults.iter().map(|fault| (&*fault.name, fault.written.as_ref())).collect();
+    (labels(&strategies), labels(&workloads), labels(&loads), labels(&faults))
+}

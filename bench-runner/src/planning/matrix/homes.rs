@@ -1,0 +1,60 @@
+//! Which servers a strategy needs where the scenario says on which it is to live.
+
+use strategies::redis::client::slot::slot_of;
+use strategies::strategy::{BackendKind, Entry, Strategy};
+
+use crate::scenario::axes::Wanted;
+use crate::scenario::syntax::diagnostic::Complaint;
+
+/// The kinds of servers that the lock of `wanted` lives on: those of its entry, unless it says another that is as good.
+///
+/// # Errors
+///
+/// Why it cannot live there.
+pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Complaint> {
+    let Some(home) = &wanted.home else { return Ok(entry.needs.to_vec()) };
+    let in_cluster = home.value == BackendKind::RedisCluster;
+    let as_good = match entry.needs {
+        [BackendKind::Redis] => true,
+        // The masters of a Cluster have replicas too.
+        [BackendKind::RedisReplicated] if in_cluster => true,
+        needs => needs == [home.value],
+    };
+    if as_good {
+        return Ok(vec![home.value]);
+    }
+    let needed: Vec<&str> = entry.needs.iter().map(|kind| kind.name()).collect();
+    let (name, needed) = (entry.name, needed.join(", "));
+    Err(if entry.needs.contains(&BackendKind::RedisQuorum) {
+        let problem = if in_cluster {
+            format!(
+                "in a Cluster a key is one slot on one master: all votes of {name} would be those of one server"
+            )
+        } else {
+            format!(
+                "{name} on {} would have one master for all its votes, and lose them together",
+                home.value.name()
+            )
+        };
+        Complaint::at(home.place, problem)
+            .remedy("it needs servers that know nothing of each other: leave backend out")
+    } else if needed.is_empty() {
+        Complaint::at(home.place, format!("{name} lives on no server")).remedy("leave backend out")
+    } else {
+        Complaint::at(home.place, format!("{name} lives on {needed} alone"))
+            .remedy("leave backend out")
+    })
+}
+
+/// Why the locks of `strategy` cannot live in a Cluster, if `wanted` has them there and they cannot: one step reaches the
+/// keys of one slot only.
+pub fn scattered(wanted: &Wanted, strategy: &dyn Strategy) -> Option<Complaint> {
+    let home = wanted.home.as_ref().filter(|home| home.value == BackendKind::RedisCluster)?;
+    let objects = strategy.objects("LOCK");
+    let apart = objects.iter().find(|object| slot_of(object) != slot_of("LOCK"))?;
+    let name = wanted.name;
+    let problem = format!(
+        "{name} keeps {apart} beside its lock LOCK, and in a Cluster they may be on different servers"
+    );
+    Some(Complaint::at(home.place, problem).remedy("leave backend out, or take another lock"))
+}

@@ -1,0 +1,10 @@
+//! Expands the axes of a scenario into cells.
+
+pub mod cells;
+pub mod controls;
+pub mod entries;
+pub mod expansion;
+pub mod homes;
+pub mod names;
+pub mod pairs;
+pub mod versions;

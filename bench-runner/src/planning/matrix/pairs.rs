@@ -1,0 +1,231 @@
+//! One strategy and one workload together: their options and the lock resolved, as far as they depend on each other.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use strategies::strategy::{self, BackendKind, Role, Strategy};
+use workloads::workload::{self, Workload};
+
+use crate::plan::{Ceiling, Lock};
+use crate::planning::matrix::entries::build;
+use crate::planning::matrix::homes::{needs, scattered};
+use crate::planning::refusal::explain;
+use crate::scenario::asked::{Overrides, SHORTEST_LEASE};
+use crate::scenario::axes::Wanted;
+use crate::scenario::backends::homes;
+use crate::scenario::options::Yardsticks;
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::values::{Bounds, Length, show};
+use crate::scenario::{DEFAULT_LEASE, DEFAULT_PATIENCE, Scenario};
+
+/// A strategy under a workload.
+pub struct Pair {
+    /// The strategy's entry.
+    pub strategy_entry: &'static strategy::Entry,
+    /// The kinds of servers that its lock lives on.
+    pub needs: Vec<BackendKind>,
+    /// The strategy, built.
+    pub strategy: Box<dyn Strategy>,
+    /// Its option block, resolved.
+    pub strategy_options: Value,
+    /// The workload, built.
+    pub workload: Box<dyn Workload>,
+    /// Its option block, resolved.
+    pub workload_options: Value,
+    /// How the lock is asked for.
+    pub lock: Lock,
+    /// A warning that goes with every result.
+    pub warning: Option<String>,
+}
+
+impl Pair {
+    /// What multiples mean in this pair.
+    pub fn yardsticks(&self) -> Yardsticks {
+        Yardsticks { lease: Some(self.lock.lease), work: Some(self.workload.work()) }
+    }
+
+    /// Whether the lock lives on this kind of server.
+    pub fn needs(&self, backend: BackendKind) -> bool {
+        self.needs.contains(&backend)
+    }
+
+    /// The options of the strategy with every default, and where it lives if that could be elsewhere.
+    pub fn all_strategy_options(&self) -> Value {
+        let mut options = self.strategy.options();
+        if self.needs != self.strategy_entry.needs
+            && let (Some(block), [home]) = (options.as_object_mut(), self.needs.as_slice())
+        {
+            block.insert(homes::KEY.to_owned(), home.name().into());
+        }
+        options
+    }
+
+    /// What makes this pair different from another of the same names.
+    pub fn essence(&self) -> (Value, Value, Lock) {
+        (self.all_strategy_options(), self.workload.options(), self.lock)
+    }
+}
+
+/// Builds the pair of `strategy` and `workload`.
+pub fn pair(
+    scenario: &Scenario,
+    strategy: &Wanted,
+    workload: &Wanted,
+    complaints: &mut Vec<Complaint>,
+) -> Option<Pair> {
+    let strategy_entry = strategies::catalog::find(strategy.name)?;
+    let workload_entry: &workload::Entry = workloads::catalog::find(workload.name)?;
+    let asked = scenario.lock.under(&workload.overrides).under(&strategy.overrides);
+    let lease = asked.lease.as_ref().map_or(DEFAULT_LEASE, |lease| lease.value);
+    let known = match lease.length {
+        Length::Fixed(duration) => Some(duration),
+        _ => None,
+    };
+    let yardsticks = Yardsticks { lease: known, work: None };
+    let built_workload = build(workload, yardsticks, workload_entry.build, complaints);
+    let work = built_workload.as_ref().map(|(_, workload)| workload.work());
+    let lease_length = resolve(
+        "lease",
+        (lease.length, place(asked.lease.as_ref().map(|lease| lease.place), workload)),
+        Yardsticks { lease: None, work },
+        Bounds::from(SHORTEST_LEASE),
+        complaints,
+    );
+    let yardsticks = Yardsticks { lease: lease_length, work };
+    let built_strategy = build(strategy, yardsticks, strategy_entry.build, complaints);
+    let patience = resolve(
+        "patience",
+        (
+            asked.patience.as_ref().map_or(DEFAULT_PATIENCE, |patience| patience.value),
+            place(asked.patience.as_ref().map(|patience| patience.place), workload),
+        ),
+        yardsticks,
+        Bounds::from(Duration::ZERO),
+        complaints,
+    );
+    let (workload_options, built_workload) = built_workload?;
+    let lock = Lock { lease: lease_length?, renewed: lease.renewed, patience: patience? };
+    let warning = short_lease(strategy_entry, &asked, (lock, work?), workload, complaints);
+    let needs = needs(strategy_entry, strategy).map_err(|why| complaints.push(why)).ok()?;
+    let (strategy_options, built_strategy) = with_session(strategy_entry, built_strategy?, lock)?;
+    let unsuited = built_strategy.suits(lock.policy()).err();
+    complaints.extend(unsuited.map(|error| explain(strategy, &error).1));
+    complaints.extend(scattered(strategy, built_strategy.as_ref()));
+    Some(Pair {
+        strategy_entry,
+        needs,
+        strategy: built_strategy,
+        strategy_options,
+        workload: built_workload,
+        workload_options,
+        lock,
+        warning,
+    })
+}
+
+/// The strategy with sessions as long as the lease, if it lives by sessions and its options say nothing else.
+fn with_session(
+    entry: &strategy::Entry,
+    (mut options, strategy): (Value, Box<dyn Strategy>),
+    lock: Lock,
+) -> Option<(Value, Box<dyn Strategy>)> {
+    let Some(option) = strategy.session_option().filter(|option| options.get(option).is_none())
+    else {
+        return Some((options, strategy));
+    };
+    if options.is_null() {
+        options = json!({});
+    }
+    options[option] = show(lock.lease).into();
+    let strategy = (entry.build)(&options).ok()?;
+    Some((options, strategy))
+}
+
+fn place(place: Option<Place>, workload: &Wanted) -> Place {
+    place.unwrap_or(workload.place)
+}
+
+fn resolve(
+    what: &str,
+    (length, place): (Length, Place),
+    yardsticks: Yardsticks,
+    bounds: Bounds,
+    complaints: &mut Vec<Complaint>,
+) -> Option<Duration> {
+    // Where the workload could not be built, its own complaint says enough.
+    if yardsticks.work.is_none() && matches!(length, Length::Works(_)) {
+        return None;
+    }
+    if yardsticks.lease.is_none() && matches!(length, Length::Leases(_)) {
+        return None;
+    }
+    let resolved = match yardsticks.resolve(length) {
+        Ok(resolved) => resolved,
+        Err(why) => {
+            complaints.push(Complaint::at(place, format!("{what}: {why}")));
+            return None;
+        }
+    };
+    let complaint = bounds.check(what, resolved, place);
+    let good = complaint.is_none();
+    complaints.extend(complaint);
+    good.then_some(resolved)
+}
+
+/// A fixed lease that the work outlives: a complaint, or a warning where it is meant. What callers do at the register comes on
+/// top of the work, so a lease as long as the work is too short as well.
+fn short_lease(
+    entry: &strategy::Entry,
+    asked: &Overrides,
+    (lock, work): (Lock, Duration),
+    workload: &Wanted,
+    complaints: &mut Vec<Complaint>,
+) -> Option<String> {
+    if entry.role != Role::Lock || lock.renewed || lock.lease > work {
+        return None;
+    }
+    let compared = if lock.lease < work { "shorter" } else { "no longer" };
+    let words = format!(
+        "a fixed lease of {} is {compared} than the work of {} in {}",
+        show(lock.lease),
+        show(work),
+        workload.name
+    );
+    if asked.allow_short_lease == Some(true) {
+        return Some(format!("{}: {words}, as the scenario allows", entry.name));
+    }
+    complaints.push(
+        Complaint::at(place(asked.lease.as_ref().map(|lease| lease.place), workload), words)
+            .remedy("give a longer lease, or say allow-short-lease: true where this is meant"),
+    );
+    None
+}
+
+/// Whether connections are bounded by what an owner allowed, and how.
+pub fn ceiling_complaint(
+    ceiling: Option<Ceiling>,
+    callers: u32,
+    rate: f64,
+    place: Place,
+) -> Option<Complaint> {
+    let ceiling = ceiling?;
+    if rate > ceiling.operations {
+        return Some(
+            Complaint::at(
+                place,
+                format!("a load of {rate}/s is above the ceiling of {}/s", ceiling.operations),
+            )
+            .remedy("lower the rate, or ask the owner of the server for more"),
+        );
+    }
+    (callers > ceiling.connections).then(|| {
+        Complaint::at(
+            place,
+            format!(
+                "{callers} callers are above the ceiling of {} connections",
+                ceiling.connections
+            ),
+        )
+        .remedy("lower clients, or ask the owner of the server for more")
+    })
+}

@@ -1,0 +1,358 @@
+//! From a scenario to a plan, or to everything that is wrong with it.
+
+pub mod clocks;
+pub mod duplicates;
+pub mod effective;
+pub mod faults;
+pub mod fit;
+pub mod gates;
+pub mod links;
+pub mod loads;
+pub(crate) mod matrix;
+pub mod refusal;
+pub mod second_look;
+pub mod selection;
+pub mod sense;
+pub mod versus;
+
+// Released paths.
+#[doc(hidden)]
+pub use crate::planning::matrix::{
+    cells, controls, entries, expansion, homes, names, pairs, versions,
+};
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use serde_json::Value;
+use strategies::strategy::BackendKind;
+
+use crate::backends::catalog::SERVICES;
+use crate::plan::{Backends, Cell, Clients, Control, Network, Plan, RedisBackend};
+use crate::planning::matrix::expansion::{Matrix, expand, too_many};
+use crate::planning::matrix::pairs::{Pair, pair};
+use crate::scenario::backends::cluster as cluster_backends;
+use crate::scenario::backends::redis::{MANAGED, NODES};
+use crate::scenario::backends::replicated;
+use crate::scenario::backends::services::wanted_or_managed;
+use crate::scenario::options::Yardsticks;
+use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::fields::Placed;
+use crate::scenario::syntax::values::show;
+use crate::scenario::{DEFAULT_TRIALS, Scenario};
+use sense::scarce_connections;
+
+/// What a trial takes besides its window, as a guess: connecting, preparing, draining, judging.
+pub const OVERHEAD: Duration = Duration::from_millis(500);
+
+/// The default limit of the warm-up of a backend.
+const SERVER_WARMUP: Duration = Duration::from_secs(90);
+
+impl Plan {
+    /// The plan of `scenario`.
+    ///
+    /// # Errors
+    ///
+    /// Everything that is wrong with it, sorted by place.
+    pub fn from_scenario(scenario: &Scenario) -> Result<Self, Vec<Complaint>> {
+        let mut complaints = scenario.complaints.clone();
+        let mut plan = if scenario.versions.is_empty() {
+            draft(scenario, links::network(scenario, scenario), &mut complaints)
+        } else {
+            all_versions(scenario, &mut complaints)
+        };
+        if let Some(plan) = &mut plan {
+            versus::settle(scenario, plan, &mut complaints);
+            clocks::provide(scenario, plan);
+            plan.warnings.extend(links::warning(plan));
+            plan.warnings.extend(links::too_far(plan));
+            // A rule may be about what is misspelt or refused.
+            if complaints.is_empty() {
+                complaints.extend(gates::idle(scenario, plan));
+            }
+        }
+        complaints.sort_by(|a, b| (a.place, &a.message).cmp(&(b.place, &b.message)));
+        complaints.dedup();
+        match plan {
+            Some(plan) if complaints.is_empty() => Ok(plan),
+            _ => Err(complaints),
+        }
+    }
+
+    /// How long the run takes, controls included; a guess.
+    pub fn duration(&self) -> Duration {
+        self.of_trials(self.each_trial())
+            + self.of_controls(Control::WARMUP + Control::MEASURE + OVERHEAD)
+    }
+
+    /// How much longer it takes if all that is set against a base looks worse, and is measured again; a guess.
+    pub fn second_look(&self) -> Duration {
+        let cells = u32::try_from(second_look::cells(self).len()).unwrap_or(u32::MAX);
+        self.each_trial().saturating_mul(cells.saturating_mul(self.trials))
+    }
+
+    /// What lies between callers and servers, the nearest first; empty where callers reach the servers directly.
+    pub fn networks(&self) -> BTreeSet<Network> {
+        self.cells.iter().filter_map(|cell| cell.network).collect()
+    }
+
+    /// How often `cell` is repeated.
+    pub fn trials_of(&self, cell: &Cell) -> u32 {
+        self.repeat.filter(|_| !cell.faults.is_empty()).unwrap_or(self.trials)
+    }
+
+    /// The trials of all cells that make sense, controls not among them.
+    fn all_trials(&self) -> u32 {
+        let cells = self.cells.iter().filter(|cell| cell.head.applicable);
+        cells.fold(0, |sum, cell| sum.saturating_add(self.trials_of(cell)))
+    }
+
+    /// How long one trial takes; a guess.
+    pub fn each_trial(&self) -> Duration {
+        self.quiet() + self.warmup + self.measure + OVERHEAD
+    }
+
+    /// How long of that there is load.
+    pub fn loaded(&self) -> Duration {
+        self.of_trials(self.warmup + self.measure)
+            + self.of_controls(Control::WARMUP + Control::MEASURE)
+    }
+
+    fn of_trials(&self, each: Duration) -> Duration {
+        each.saturating_mul(self.all_trials())
+    }
+
+    fn of_controls(&self, each: Duration) -> Duration {
+        each.saturating_mul(u32::try_from(self.controls.len()).unwrap_or(u32::MAX))
+    }
+
+    /// Time before the load of each trial in which the neighbour is alone.
+    pub fn quiet(&self) -> Duration {
+        self.neighbour.map_or(Duration::ZERO, |neighbour| neighbour.quiet)
+    }
+
+    /// Bytes of history foreseen for the whole run, with all that may be measured again.
+    pub fn history_bytes(&self) -> u64 {
+        let cells = self.cells.iter().filter(|cell| cell.head.applicable);
+        let cells = cells.chain(second_look::cells(self));
+        let all = |cell: &Cell| cell.history_bytes.saturating_mul(self.trials_of(cell).into());
+        let cells = cells.map(all).fold(0, u64::saturating_add);
+        let controls: u64 = self.controls.iter().map(|control| control.cell.history_bytes).sum();
+        cells.saturating_add(controls)
+    }
+}
+
+/// The plan of every version, as one.
+fn all_versions(scenario: &Scenario, complaints: &mut Vec<Complaint>) -> Option<Plan> {
+    let mut plans = Vec::new();
+    let mut cells = 0;
+    for version in &scenario.versions {
+        let network = links::network(scenario, &version.scenario);
+        let plan = draft(&version.scenario, network, complaints)?;
+        cells += plan.cells.len();
+        if let Some(complaint) = versions::too_many(cells, expansion::MOST) {
+            complaints.push(complaint);
+            return None;
+        }
+        plans.push((version, plan));
+    }
+    let mut plan = versions::merged(plans)?;
+    plan.effective = effective::varied(plan.effective, scenario);
+    Some(plan)
+}
+
+fn draft(
+    scenario: &Scenario,
+    network: Option<Network>,
+    complaints: &mut Vec<Complaint>,
+) -> Option<Plan> {
+    if let Some(complaint) = too_many(scenario) {
+        complaints.push(complaint);
+        return None;
+    }
+    let pairs = all_pairs(scenario, complaints);
+    complaints.extend(duplicates::duplicates(scenario, &pairs));
+    let mut matrix = expand(scenario, &pairs, complaints);
+    let controls = controls_of(scenario, &pairs, complaints);
+    let gates = gates::rules(scenario, complaints);
+    ceilings(scenario, complaints);
+    complaints.extend(loads::misfits(scenario));
+    complaints.extend(links::complaints(scenario, network, &matrix));
+    for cell in &mut matrix.cells {
+        links::provide(cell, network);
+    }
+    let name = scenario.name.as_ref()?;
+    if name.value.trim().is_empty() {
+        complaints.push(Complaint::at(name.place, "the name is empty"));
+    }
+    let mut plan = Plan {
+        name: name.value.clone(),
+        slug: names::slug(&name.value),
+        seed: scenario.seed,
+        prefix: scenario.prefix.clone(),
+        own_clocks: false,
+        warmup: scenario.warmup,
+        server_warmup: scenario.server_warmup.unwrap_or(SERVER_WARMUP),
+        measure: scenario.measure,
+        trials: scenario.trials.unwrap_or(DEFAULT_TRIALS),
+        repeat: scenario.repeat,
+        keep: scenario.keep,
+        slo_response: scenario.slo_response,
+        neighbour: scenario.neighbour,
+        warnings: warnings(scenario, &pairs, &matrix),
+        backends: backends(scenario, &matrix),
+        cells: matrix.cells,
+        controls,
+        gates,
+        default_gates: scenario.gates.is_none(),
+        left_out: None,
+        effective: Value::Null,
+    };
+    plan.effective = effective::effective(scenario, &plan, &pairs);
+    Some(plan)
+}
+
+/// Every strategy under every workload. Without the other axis each is built alone, for the sake of its complaints.
+fn all_pairs(scenario: &Scenario, complaints: &mut Vec<Complaint>) -> Vec<Vec<Option<Pair>>> {
+    let alone =
+        Yardsticks { lease: Some(Duration::from_secs(1)), work: Some(Duration::from_secs(1)) };
+    if scenario.workloads.is_empty() {
+        for wanted in &scenario.strategies {
+            let Some(entry) = strategies::catalog::find(wanted.name) else { continue };
+            entries::build(wanted, alone, entry.build, complaints);
+        }
+    }
+    if scenario.strategies.is_empty() {
+        for wanted in &scenario.workloads {
+            let Some(entry) = workloads::catalog::find(wanted.name) else { continue };
+            entries::build(wanted, alone, entry.build, complaints);
+        }
+    }
+    let row = |strategy, complaints: &mut Vec<Complaint>| {
+        scenario
+            .workloads
+            .iter()
+            .map(|workload| pair(scenario, strategy, workload, complaints))
+            .collect()
+    };
+    scenario.strategies.iter().map(|strategy| row(strategy, complaints)).collect()
+}
+
+fn controls_of(
+    scenario: &Scenario,
+    pairs: &[Vec<Option<Pair>>],
+    complaints: &mut Vec<Complaint>,
+) -> Vec<Control> {
+    if !scenario.controls {
+        return Vec::new();
+    }
+    let blocks: Vec<_> =
+        scenario.workloads.iter().map(|wanted| (wanted.name, wanted.written.as_ref())).collect();
+    let labels = names::labels(&blocks);
+    let mut all = Vec::new();
+    for (index, wanted) in scenario.workloads.iter().enumerate() {
+        let Some(pair) = pairs.iter().find_map(|row| row.get(index)?.as_ref()) else { continue };
+        match controls::controls(wanted.name, &labels[index], pair.workload.as_ref(), wanted.place)
+        {
+            Ok(controls) => all.extend(controls),
+            Err(complaint) => complaints.push(complaint),
+        }
+    }
+    all
+}
+
+fn ceilings(scenario: &Scenario, complaints: &mut Vec<Complaint>) {
+    let (rate, callers) = (loads::highest_rate(scenario), scenario.clients.total());
+    let redis = scenario.backends.redis_servers().map(|redis| (redis.value.ceiling(), redis.place));
+    let services = scenario.backends.services.values();
+    let services = services.map(|service| (service.value.ceiling(), service.place));
+    for (ceiling, place) in redis.chain(services) {
+        complaints.extend(pairs::ceiling_complaint(ceiling, callers, rate, place));
+    }
+}
+
+fn backends(scenario: &Scenario, matrix: &Matrix) -> Backends {
+    let asked = |backend: &Option<Placed<RedisBackend>>| {
+        backend.as_ref().map_or(MANAGED, |backend| backend.value.clone())
+    };
+    let needs = |kind| matrix.needs.contains(&kind);
+    let nodes = || match scenario.backends.redis_quorum.as_slice() {
+        [] => vec![MANAGED; NODES],
+        nodes => nodes.iter().map(|node| node.value.clone()).collect(),
+    };
+    Backends {
+        redis: needs(BackendKind::Redis).then(|| asked(&scenario.backends.redis)),
+        redis_replicated: needs(BackendKind::RedisReplicated).then(|| {
+            let asked = &scenario.backends.redis_replicated;
+            asked.as_ref().map_or(replicated::MANAGED, |asked| asked.value)
+        }),
+        redis_cluster: needs(BackendKind::RedisCluster).then(|| {
+            let asked = &scenario.backends.redis_cluster;
+            asked.as_ref().map_or(cluster_backends::MANAGED, |asked| asked.value)
+        }),
+        redis_quorum: if needs(BackendKind::RedisQuorum) { nodes() } else { Vec::new() },
+        services: SERVICES
+            .iter()
+            .filter(|entry| needs(entry.kind))
+            .map(|entry| (entry.kind, wanted_or_managed(&scenario.backends.services, entry)))
+            .collect(),
+        witness: asked(&scenario.backends.witness),
+    }
+}
+
+/// Why nobody looks whether the lock of `pair` wakes its waiters, if it is for want of connections.
+fn unjudged_wake_ups(pair: &Pair, clients: Clients) -> Option<String> {
+    let pooled = scarce_connections(&*pair.strategy, clients)?;
+    let claimed = pair.strategy_entry.claims.wake_up;
+    claimed.then(|| {
+        format!(
+            "{}: {} workers of an instance share a pool of {pooled}: who waits for a connection is not woken by the lock, so lost-wake-up is not looked for",
+            pair.strategy_entry.name, clients.workers
+        )
+    })
+}
+
+fn warnings(scenario: &Scenario, pairs: &[Vec<Option<Pair>>], matrix: &Matrix) -> Vec<String> {
+    let mut warnings: Vec<String> = Vec::new();
+    for pair in pairs.iter().flatten().flatten() {
+        warnings.extend(pair.warning.clone());
+        warnings.extend(unjudged_wake_ups(pair, scenario.clients));
+        if pair.lock.patience > scenario.measure {
+            warnings.push(format!(
+                "a patience of {} is longer than the window of {}: callers that wait through it are cancelled, not denied",
+                show(pair.lock.patience),
+                show(scenario.measure)
+            ));
+        }
+    }
+    let named = [
+        (BackendKind::Redis, scenario.backends.redis.is_some()),
+        (BackendKind::RedisReplicated, scenario.backends.redis_replicated.is_some()),
+        (BackendKind::RedisCluster, scenario.backends.redis_cluster.is_some()),
+        (BackendKind::RedisQuorum, !scenario.backends.redis_quorum.is_empty()),
+    ];
+    let services = scenario.backends.services.keys().map(|kind| (*kind, true));
+    for (kind, named) in named.into_iter().chain(services) {
+        if named && !matrix.needs.contains(&kind) {
+            warnings.push(format!("backends.{} is named, but no cell needs it", kind.name()));
+        }
+    }
+    if scenario.neighbour.is_some() {
+        let asked = [BackendKind::Redis, BackendKind::RedisQuorum];
+        let missed = |kind: &&BackendKind| kind.under_test() && !asked.contains(kind);
+        for kind in matrix.needs.iter().filter(missed) {
+            warnings.push(format!("no neighbour asks {}: it knows plain Redis only", kind.name()));
+        }
+    }
+    if !scenario.controls {
+        warnings.push(
+            "controls are off: nothing shows that a broken lock would have been caught".into(),
+        );
+    }
+    warnings.sort();
+    warnings.dedup();
+    warnings
+}
+
+#[cfg(test)]
+mod tests;

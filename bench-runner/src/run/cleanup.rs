@@ -1,0 +1,156 @@
+//! What a run that was cut off may have left on somebody's servers, and how exactly that is deleted.
+//!
+//! The folder of a run is the journal of its keys: a trial's folder is made before its first key and has a result only
+//! after its last key is gone, and all names follow from the plan. Nothing is searched for.
+
+use std::fmt::Display;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, anyhow};
+use results::check::judgement::RESULT_FILE;
+use serde_json::Value;
+use strategies::strategy::RedisAddress;
+use workloads::workload::RegisterSetup;
+
+use crate::backends::catalog;
+use crate::backends::lock_objects::LockObjects;
+use crate::network::redis_connection::{ask, connect};
+use crate::plan::{Backends, Plan, RedisBackend, ServiceBackend};
+use crate::store::run_directory::{CUT_OFF, JOURNAL_FILE, Journal, RunDirectory, read_json};
+use crate::trial::names::TrialNames;
+use crate::trial::schedule::{Job, schedule};
+
+/// Marks a trial that was cut off, and the keys of which were deleted since.
+const CLEANED: &str = "cleaned";
+
+/// What was done about leftovers.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Cleaned {
+    /// Trials that had been cut off.
+    pub trials: usize,
+    /// Locks that were deleted.
+    pub locks: u64,
+}
+
+/// Deletes what the trials of `directory` that were cut off may have left on servers given by address.
+pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
+    let mut cleaned = Cleaned::default();
+    for job in schedule(plan) {
+        let folder = directory.trial(&job.cell.head.id, job.trial);
+        if !is_cut_off(&folder) {
+            continue;
+        }
+        cleaned.locks += forget(&directory.journal().prefix, &job, &plan.backends)
+            .await
+            .with_context(|| format!("{}, trial {}", job.cell.head.id, job.trial))?;
+        cleaned.trials += 1;
+        let mark = folder.join(CLEANED);
+        fs::write(&mark, "").with_context(|| format!("could not write {}", mark.display()))?;
+    }
+    Ok(cleaned)
+}
+
+/// Whether a trial began, did not come to its end, and was not cleaned after.
+fn is_cut_off(folder: &Path) -> bool {
+    let ended = folder.join(RESULT_FILE).exists() && !folder.join(CUT_OFF).exists();
+    folder.exists() && !ended && !folder.join(CLEANED).exists()
+}
+
+/// Deletes the keys of one trial; how many locks were still there.
+async fn forget(prefix: &str, job: &Job<'_>, backends: &Backends) -> Result<u64> {
+    let (strategy, workload) = (&job.cell.strategy, &job.cell.workload);
+    let missing = |name: &str| anyhow!("{name} is in no catalogue");
+    let entry =
+        strategies::catalog::roster::find(&strategy.name).ok_or_else(|| missing(&strategy.name))?;
+    let carried =
+        workloads::catalog::find(&workload.name).ok_or_else(|| missing(&workload.name))?;
+    let strategy = (entry.build)(&strategy.options)?;
+    let workload = (carried.build)(&workload.options)?;
+    let names = TrialNames::of(prefix, job, &*workload);
+    let of = |key: &str| strategy.objects(key);
+    let objects = LockObjects {
+        prefix: &names.lock_prefix,
+        keys: names.keys,
+        of: &of,
+        kept: &|_| Vec::new(),
+    };
+    let servers = job.cell.needs.iter().flat_map(|kind| backends.redis_servers(*kind));
+    let mut locks = 0;
+    for address in servers.filter_map(somebodys) {
+        locks += delete(address, objects).await?;
+    }
+    for kind in entry.needs {
+        if let (Some(service), Some(ServiceBackend::Address { address, .. })) =
+            (catalog::find(*kind), backends.services.get(kind))
+        {
+            let probe = format!("{prefix}:preflight");
+            let looked_at = service.service.look_at(address, &probe).await;
+            let mut servers =
+                looked_at.map_err(|failure| failure.error.context(unusable(address)))?;
+            locks += servers.delete(objects).await?;
+        }
+    }
+    if let (Some(witness), true) = (somebodys(&backends.witness), workload.register()) {
+        let setup = RegisterSetup { witness: witness.clone(), prefix: names.register_prefix };
+        workload.clear(&setup).await?;
+    }
+    Ok(locks)
+}
+
+/// The address of a server that is not ours: one of ours is gone with all its keys.
+const fn somebodys(backend: &RedisBackend) -> Option<&RedisAddress> {
+    match backend {
+        RedisBackend::Address { address, .. } => Some(address),
+        RedisBackend::Managed { .. } => None,
+    }
+}
+
+/// The scenario that a run keeps has no passwords.
+fn unusable(address: &impl Display) -> String {
+    format!(
+        "cannot use {address} with what the scenario says; if that is for want of credentials, name the scenario that has them with --scenario"
+    )
+}
+
+async fn delete(address: &RedisAddress, objects: LockObjects<'_>) -> Result<u64> {
+    let mut connection = connect(address).await.map_err(|_| anyhow!(unusable(address)))?;
+    let mut deleted = 0;
+    for batch in objects.batches() {
+        let mut command = vec!["DEL"];
+        command.extend(batch.iter().map(String::as_str));
+        let answer = ask::<u64>(&mut connection, &command).await;
+        deleted += answer.map_err(|error| {
+            let why = error.code().unwrap_or("no answer").to_owned();
+            anyhow!(why).context(unusable(address))
+        })?;
+    }
+    Ok(deleted)
+}
+
+/// What a user should know about the latest run in `out`, if it was cut off on somebody's servers.
+pub fn hint(out: &Path) -> Option<String> {
+    let run: PathBuf = fs::canonicalize(out.join("latest")).ok()?;
+    let journal: Journal = read_json(&run.join(JOURNAL_FILE)).ok()?;
+    let plan: Value = read_json(&run.join("plan.json")).ok()?;
+    let backends = plan.get("backends")?.as_object()?;
+    let owned =
+        |backend: &Value| Some(backend.get("address")?.get("address")?.as_str()?.to_owned());
+    let single = backends.values().filter_map(owned);
+    let nodes = backends.values().filter_map(Value::as_array).flatten().filter_map(owned);
+    let servers: Vec<String> = single.chain(nodes).collect();
+    let trials = fs::read_dir(run.join("cells")).ok()?.flatten();
+    let trials = trials.flat_map(|cell| fs::read_dir(cell.path()).into_iter().flatten().flatten());
+    let cut_off = trials.filter(|trial| is_cut_off(&trial.path())).count();
+    // One that is still being written is nobody's business but its own.
+    if servers.is_empty() || cut_off == 0 || RunDirectory::is_busy(&run) {
+        return None;
+    }
+    Some(format!(
+        "the run {} was cut off in {cut_off} trial(s) and may have left keys on {} that begin with {}; `lockbench clean {}` deletes exactly those",
+        journal.run,
+        servers.join(" and "),
+        journal.prefix,
+        out.join(&journal.run).display()
+    ))
+}

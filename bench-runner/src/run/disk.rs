@@ -1,0 +1,102 @@
+//! The disk that recordings fill: whether there is room for a run, and a little that it keeps for its last words.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use bytesize::ByteSize;
+use nix::sys::statvfs::statvfs;
+
+use crate::plan::{Keep, Plan};
+use crate::store::run_directory::DEFAULT_OUT;
+
+/// More than run.json takes.
+const RESERVED: usize = 4 << 20;
+
+/// Where runs go that name no folder, as far as it is there.
+pub fn usual_folder() -> &'static Path {
+    let runs = Path::new(DEFAULT_OUT);
+    if runs.is_dir() { runs } else { Path::new(".") }
+}
+
+/// Bytes that are free where `folder` is.
+pub fn free(folder: &Path) -> nix::Result<u64> {
+    let disk = statvfs(folder)?;
+    Ok(disk.blocks_available() * disk.fragment_size())
+}
+
+/// What to say before `plan` is run if its histories may not fit where `folder` is.
+pub fn warning(plan: &Plan, folder: &Path) -> Option<String> {
+    // A disk that cannot be looked at may be large enough.
+    shortage(plan, free(folder).ok()?)
+}
+
+fn shortage(plan: &Plan, free: u64) -> Option<String> {
+    let (needed, remedy) = match plan.keep {
+        Keep::All => (plan.history_bytes(), "measure less, or write `keep: violations`"),
+        // One trial after the other, as long as nothing is violated.
+        Keep::Violations => {
+            let each = plan.cells.iter().map(|cell| cell.history_bytes);
+            (each.max().unwrap_or_default(), "measure for a shorter time")
+        }
+    };
+    (needed > free).then(|| {
+        format!(
+            "histories may take {}, and {} are free; a run that fills the disk ends there: {remedy}, or name another folder with --out",
+            ByteSize(needed).display().iec(),
+            ByteSize(free).display().iec()
+        )
+    })
+}
+
+/// Room on the disk that nothing else takes until this is dropped.
+#[derive(Debug)]
+pub struct Reserve(PathBuf);
+
+impl Reserve {
+    /// Takes it in `folder`, as far as there is any.
+    pub fn new(folder: &Path) -> Self {
+        let path = folder.join("reserve");
+        // On a disk that is full already the run says so by itself.
+        let _ = fs::write(&path, vec![0; RESERVED]);
+        Self(path)
+    }
+}
+
+impl Drop for Reserve {
+    fn drop(&mut self) {
+        // Nobody could do anything about it.
+        let _ = fs::remove_file(&self.0);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::Scenario;
+
+    #[test]
+    fn a_run_that_may_not_fit_is_foreseen() {
+        let plan = |keep: &str| {
+            let text = format!(
+                "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only]\ntrials: 9\nkeep: {keep}\n"
+            );
+            Plan::from_scenario(&Scenario::parse("s.yaml", &text, &|_| None)).expect("a plan")
+        };
+        let all = plan("all");
+        let needed = all.history_bytes();
+        assert_eq!(shortage(&all, needed), None);
+        let told = shortage(&all, needed - 1).expect("one byte is missing");
+        assert!(told.contains("keep: violations"), "{told}");
+        assert_eq!(shortage(&plan("violations"), needed / 2), None, "one trial fits");
+    }
+
+    #[test]
+    fn what_was_reserved_is_given_back() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let reserve = Reserve::new(folder.path());
+        let taken = fs::metadata(folder.path().join("reserve")).expect("it is there");
+        assert_eq!(taken.len(), RESERVED as u64);
+        drop(reserve);
+        assert_eq!(fs::read_dir(folder.path()).expect("a folder").count(), 0);
+    }
+}

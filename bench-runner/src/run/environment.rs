@@ -1,0 +1,220 @@
+//! The machine that a run was measured on: recorded with every result, never judged.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::thread;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use nix::sched::{CpuSet, sched_setaffinity};
+use nix::unistd::Pid;
+use serde::Serialize;
+use strategies::clock::Moment;
+use strategies::strategy::BackendKind;
+
+use crate::backends::server_info::ServerInfo;
+use crate::network::links::NetworkFacts;
+use crate::run::filesystem;
+use crate::run::transport::{RegisterLink, Transport};
+use crate::store::selftest_score::{self, Score};
+use crate::testbed::Testbed;
+
+pub use crate::run::warmup::Warmup;
+
+/// Rounds of the clock check between two cores.
+const ROUNDS: u32 = 2_000;
+
+/// How long that may take: where others keep both cores busy, the two wait for each other most of the time.
+const PLAYED_WITHIN: Duration = Duration::from_millis(500);
+
+/// What a run was measured on. `None` where it cannot be read.
+#[derive(Debug, Clone, Serialize)]
+pub struct Environment {
+    /// Version of lockbench.
+    pub lockbench: &'static str,
+    /// Operating system and version of its kernel.
+    pub kernel: Option<String>,
+    /// Model of the processor.
+    pub cpu_model: Option<String>,
+    /// Cores that we may use.
+    pub cpu_count: Option<usize>,
+    /// Load average over one minute before the run.
+    pub load_before: Option<f64>,
+    /// Memory of the machine in kibibytes.
+    pub memory_kib: Option<u64>,
+    /// Identity of this boot: times of one boot can be compared.
+    pub boot_id: Option<String>,
+    /// Soft and hard limit of open files.
+    pub open_files: Option<(u64, u64)>,
+    /// How far the monotonic clock steps back from one core to another, nanoseconds; overlaps shorter than that prove nothing.
+    pub clock_step_back_ns: Option<u64>,
+    /// Whether generator and servers share the cores of one machine.
+    pub shared_cores: bool,
+    /// How controller and agents speak to servers.
+    pub transport: Transport,
+    /// How callers reach the register.
+    pub register: RegisterLink,
+    /// The proxies between callers and servers, once for each distance; empty where callers reach the servers directly.
+    pub networks: Vec<NetworkFacts>,
+    /// Every server of the run.
+    pub servers: BTreeMap<String, ServerInfo>,
+    /// The file system that holds the data of managed servers.
+    pub filesystem: Option<String>,
+    /// How each managed backend was warmed.
+    pub server_warmup: BTreeMap<BackendKind, Warmup>,
+    /// Processes that the controller started for the whole run.
+    pub processes: BTreeMap<String, u32>,
+    /// What the last selftest of this very build found; `None` if it was not run.
+    pub selftest: Option<Score>,
+    /// Things that a reader of the results should know.
+    pub warnings: Vec<String>,
+}
+
+impl Environment {
+    /// The machine and the servers of `testbed`, read on another thread so that signals are heard meanwhile.
+    pub async fn of(testbed: &Testbed) -> Result<Self> {
+        let (servers, processes) = (testbed.server_infos(), testbed.pids().clone());
+        let looking = tokio::task::spawn_blocking(|| Self::observe(servers));
+        let environment = looking.await.context("could not look at this machine")?;
+        let (transport, networks) = (Transport::of(testbed), testbed.networks());
+        let mut warnings = environment.warnings;
+        warnings.extend(networks.iter().flat_map(NetworkFacts::warnings));
+        Ok(Self { transport, networks, processes, warnings, ..environment })
+    }
+
+    /// Reads the machine, and adds what is known about the servers.
+    pub fn observe(servers: BTreeMap<String, ServerInfo>) -> Self {
+        let filesystem = filesystem::of(&std::env::temp_dir());
+        let in_memory = filesystem.as_ref().and_then(|kind| filesystem::warning(kind, &servers));
+        let warnings =
+            servers.values().flat_map(|server| server.warnings.clone()).chain(in_memory).collect();
+        Self {
+            lockbench: env!("CARGO_PKG_VERSION"),
+            kernel: kernel(),
+            cpu_model: read("/proc/cpuinfo").as_deref().and_then(cpu_model),
+            cpu_count: thread::available_parallelism().ok().map(usize::from),
+            load_before: load(),
+            memory_kib: memory_kib(),
+            boot_id: read("/proc/sys/kernel/random/boot_id"),
+            open_files: crate::run::limits::open_files().ok(),
+            clock_step_back_ns: clock_step_back(),
+            shared_cores: servers.values().any(|server| server.same_host),
+            transport: Transport::plain(),
+            register: RegisterLink::usual(),
+            networks: Vec::new(),
+            servers,
+            filesystem,
+            server_warmup: BTreeMap::new(),
+            processes: BTreeMap::new(),
+            selftest: selftest_score::load(),
+            warnings,
+        }
+    }
+}
+
+/// A file of the kernel.
+fn read(path: &str) -> Option<String> {
+    Some(fs::read_to_string(path).ok()?.trim().to_owned())
+}
+
+fn kernel() -> Option<String> {
+    Some(format!("{} {}", std::env::consts::OS, read("/proc/sys/kernel/osrelease")?))
+}
+
+/// What stands behind `name` in a table of the kernel.
+fn field<'a>(table: &'a str, name: &str) -> Option<&'a str> {
+    let line = table.lines().find(|line| line.starts_with(name))?;
+    Some(line.split_once(':')?.1.trim())
+}
+
+/// The name of the processor; one of ARM has none, but numbers.
+fn cpu_model(cpuinfo: &str) -> Option<String> {
+    if let Some(name) = field(cpuinfo, "model name") {
+        return Some(name.to_owned());
+    }
+    let number = |name| Some(format!("{name} {}", field(cpuinfo, name)?));
+    let numbers = ["CPU implementer", "CPU part", "CPU variant"].map(number);
+    Some(numbers.into_iter().collect::<Option<Vec<_>>>()?.join(", "))
+}
+
+fn memory_kib() -> Option<u64> {
+    field(&read("/proc/meminfo")?, "MemTotal")?.split(' ').next()?.parse().ok()
+}
+
+fn load() -> Option<f64> {
+    read("/proc/loadavg")?.split(' ').next()?.parse().ok()
+}
+
+/// Two threads on two cores hand a time back and forth; each must see a later one than it was handed.
+///
+/// `None` with one core, or where threads cannot be pinned.
+pub fn clock_step_back() -> Option<u64> {
+    if thread::available_parallelism().ok()?.get() < 2 {
+        return None;
+    }
+    // Even times are written by the first thread, odd ones by the second.
+    let ball = AtomicU64::new(1);
+    let give_up = Moment::now() + PLAYED_WITHIN;
+    thread::scope(|scope| {
+        let second = scope.spawn(|| play(&ball, 1, give_up));
+        let first = scope.spawn(|| play(&ball, 0, give_up));
+        Some(first.join().ok()??.max(second.join().ok()??))
+    })
+}
+
+fn play(ball: &AtomicU64, side: u64, give_up: Moment) -> Option<u64> {
+    let pinned = pin(usize::try_from(side).ok()?);
+    let mut worst = 0;
+    for _ in 0..ROUNDS {
+        let mut seen = ball.load(Ordering::Acquire);
+        while seen & 1 == side {
+            if Moment::now() > give_up {
+                return pinned.then_some(worst);
+            }
+            std::hint::spin_loop();
+            thread::yield_now();
+            seen = ball.load(Ordering::Acquire);
+        }
+        let now = Moment::now().0;
+        worst = worst.max((seen & !1).saturating_sub(now));
+        ball.store((now & !1) | side, Ordering::Release);
+    }
+    pinned.then_some(worst)
+}
+
+/// The threads end after the check, so nothing has to be put back.
+fn pin(core: usize) -> bool {
+    let mut cores = CpuSet::new();
+    cores.set(core).is_ok() && sched_setaffinity(Pid::from_raw(0), &cores).is_ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_machine_is_described() {
+        let environment = Environment::observe(BTreeMap::new());
+        assert!(environment.kernel.is_some());
+        assert!(environment.cpu_count.is_some());
+        assert!(environment.clock_step_back_ns.is_none_or(|step| step < 1_000_000));
+    }
+
+    #[test]
+    fn a_processor_without_a_name_is_known_by_its_numbers() {
+        let arm = "processor\t: 0\nCPU implementer\t: 0x41\nCPU architecture: 8\nCPU variant\t: 0x3\nCPU part\t: 0xd0c\n";
+        let model = cpu_model(arm);
+        assert_eq!(model.as_deref(), Some("CPU implementer 0x41, CPU part 0xd0c, CPU variant 0x3"));
+        let named = "processor\t: 0\nmodel name\t: Example CPU\n";
+        assert_eq!(cpu_model(named).as_deref(), Some("Example CPU"));
+        assert_eq!(cpu_model("processor\t: 0\n"), None);
+    }
+
+    #[test]
+    fn the_clock_check_leaves_this_thread_unpinned() {
+        let before = thread::available_parallelism().unwrap();
+        clock_step_back();
+        assert_eq!(thread::available_parallelism().unwrap(), before);
+    }
+}

@@ -1,0 +1,261 @@
+//! The one straight path: folder, servers, trial after trial, verdicts, matrix, exit.
+
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context, anyhow};
+use results::text::quantity::quantity;
+use serde_json::Value;
+use strategies::strategy::Role;
+
+use crate::backends::setup::Setup;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::os::signals::Signals;
+use crate::os::terminal;
+use crate::plan::{Cell, Keep, Plan};
+use crate::run::cleanup;
+use crate::run::disk::{self, Reserve};
+use crate::run::environment::Environment;
+use crate::run::judging::{self, Ledger};
+use crate::run::limits;
+use crate::run::metrics_server::MetricsServer;
+use crate::run::warmup;
+use crate::store::run_directory::{DEFAULT_OUT, RUN_FILE, RunDirectory, SCENARIO_FILE};
+use crate::testbed::Testbed;
+use crate::trial::progress::{Display, Loudness};
+use crate::trial::schedule::{Job, again, schedule};
+use crate::trial::{self, Stage, Taken};
+
+/// What is to be run, and how.
+#[derive(Debug, Clone)]
+pub struct Order<'a> {
+    /// What.
+    pub plan: &'a Plan,
+    /// The scenario as its author wrote it, without secrets.
+    pub scenario: &'a str,
+    /// Where runs are kept; the default folder if `None`.
+    pub out: Option<&'a Path>,
+    /// The run to finish, if not a new one.
+    pub resume: Option<&'a Path>,
+    /// Where how far it is can be asked for, if anywhere.
+    pub metrics: Option<SocketAddr>,
+    /// Whether progress is shown.
+    pub loudness: Loudness,
+    /// The binary `lockbench`, for supervisor and agents.
+    pub program: PathBuf,
+}
+
+/// Runs a plan and returns how it ended, with everything saved in the folder of the run.
+pub async fn execute(order: Order<'_>, signals: Signals) -> Result<Exit, Failure> {
+    limits::raise_open_files(order.plan)?;
+    let mut display =
+        Display::new(order.loudness, schedule(order.plan).len(), order.plan.duration());
+    let _metrics = serve_metrics(&order, &display).await?;
+    let directory = open(&order)?;
+    let plan = directory.with_saved_rules(order.plan)?;
+    let order = Order { plan: &plan, ..order };
+    if let Some(words) = disk::warning(order.plan, directory.path()) {
+        terminal::note(&format!("warning: {words}\n"));
+    }
+    let reserve = Reserve::new(directory.path());
+    let mut testbed = testbed(&order, &directory, signals.clone()).await?;
+    let mut environment = Environment::of(&testbed).await?;
+    let mut interrupt = signals.clone();
+    tokio::select! {
+        warmed = warmup::warm(&mut testbed, order.plan, &mut display) => environment.server_warmup = warmed,
+        _ = interrupt.stop() => {}
+    }
+    environment
+        .warnings
+        .extend(environment.server_warmup.iter().filter_map(|(kind, it)| it.warning(*kind)));
+    let mut ledger = Ledger::new(order.plan, directory.journal(), &environment)?;
+    let run_file = directory.path().join(RUN_FILE);
+    // A run that is killed in its first trial can be reported too; one that is resumed has had its say.
+    if !run_file.exists() {
+        ledger.save(&run_file)?;
+    }
+    directory.become_latest();
+    let mut stage = Stage {
+        directory: &directory,
+        testbed,
+        program: order.program.clone(),
+        signals,
+        display,
+        slo_response: order.plan.slo_response,
+        neighbour: order.plan.neighbour,
+        clock_step_back_ns: environment.clock_step_back_ns.unwrap_or(0),
+    };
+    let stopped = measure(&mut stage, &order, &mut ledger).await;
+    stage.display.end();
+    let interrupted = stage.signals.exit();
+    ledger.warn(stage.testbed.company().await);
+    stage.testbed.end().await;
+    // The reason is part of the result, also where the disk is full.
+    drop(reserve);
+    ledger.warn(stopped.iter().map(Failure::to_string).collect());
+    conclude(&directory, &ledger, (stopped, interrupted))
+}
+
+/// Until the run ends.
+async fn serve_metrics(
+    order: &Order<'_>,
+    display: &Display,
+) -> Result<Option<MetricsServer>, Failure> {
+    let Some(address) = order.metrics else { return Ok(None) };
+    let server = MetricsServer::start(address, display.outlook()).await?;
+    if order.loudness == Loudness::Normal {
+        display.note(&format!("metrics at http://{}/metrics", server.address()));
+    }
+    Ok(Some(server))
+}
+
+fn open(order: &Order<'_>) -> Result<RunDirectory, Failure> {
+    let plan = serde_json::to_value(order.plan).context("could not put the plan into JSON")?;
+    if let Some(run) = order.resume {
+        let directory = RunDirectory::resume(run)?;
+        directory.must_have_plan(&plan)?;
+        return Ok(directory);
+    }
+    if let Some(hint) = cleanup::hint(order.out.unwrap_or(Path::new(DEFAULT_OUT))) {
+        terminal::note(&format!("warning: {hint}\n"));
+    }
+    let directory = RunDirectory::create(order.out, &order.plan.slug, &order.plan.prefix)?;
+    directory.write(SCENARIO_FILE, order.scenario.as_bytes())?;
+    directory.write_json::<Value>("plan.json", &plan)?;
+    Ok(directory)
+}
+
+async fn testbed(
+    order: &Order<'_>,
+    directory: &RunDirectory,
+    mut signals: Signals,
+) -> Result<Testbed, Failure> {
+    let logs = directory.path().join("logs");
+    std::fs::create_dir_all(&logs)
+        .with_context(|| format!("could not create {}", logs.display()))?;
+    let setup = Setup {
+        plan: order.plan,
+        program: &order.program,
+        logs: &logs,
+        prefix: &directory.journal().prefix,
+        connections: limits::most_connections(order.plan),
+    };
+    tokio::select! {
+        testbed = Testbed::start(setup) => testbed,
+        exit = signals.stop() => Err(Failure { exit, error: anyhow!("interrupted before anything was measured") }),
+    }
+}
+
+/// All trials, and once more those of cells that look worse than their base: a second look is what tells a regression
+/// from an accident.
+async fn measure<'a>(
+    stage: &mut Stage<'_>,
+    order: &Order<'a>,
+    ledger: &mut Ledger<'a>,
+) -> Option<Failure> {
+    let stopped = carry_out(stage, order, &schedule(order.plan), ledger).await;
+    if stopped.is_some() || stage.signals.exit().is_some() {
+        return stopped;
+    }
+    let suspects = ledger.suspects();
+    if suspects.is_empty() {
+        return None;
+    }
+    let jobs = again(order.plan, &suspects);
+    stage.display.more(jobs.len(), order.plan.each_trial());
+    if order.loudness == Loudness::Normal {
+        stage.display.note(&format!(
+            "measured again: {}, because some look worse than their base",
+            quantity(suspects.len(), "cell")
+        ));
+    }
+    carry_out(stage, order, &jobs, ledger).await
+}
+
+/// Every trial that has no result yet; the result is what ended it early, if anything did.
+async fn carry_out<'a>(
+    stage: &mut Stage<'_>,
+    order: &Order<'a>,
+    jobs: &[Job<'a>],
+    ledger: &mut Ledger<'a>,
+) -> Option<Failure> {
+    let mut before = Duration::ZERO;
+    let mut stopped = None;
+    for job in jobs {
+        stage.display.begin(format!("{} trial {}", job.cell.head.id, job.trial), before);
+        let quiet = if job.control { Duration::ZERO } else { order.plan.quiet() };
+        before = quiet + job.warmup + job.measure + crate::planning::OVERHEAD;
+        if stage.signals.exit().is_some() {
+            break;
+        }
+        stopped = one(stage, order, job, ledger).await.err();
+        if stopped.is_some() {
+            break;
+        }
+    }
+    let merged = ledger.merge();
+    stopped.or(merged.err().map(Failure::from))
+}
+
+async fn one<'a>(
+    stage: &mut Stage<'_>,
+    order: &Order<'a>,
+    job: &Job<'a>,
+    ledger: &mut Ledger<'a>,
+) -> Result<(), Failure> {
+    let folder = stage.directory.trial(&job.cell.head.id, job.trial);
+    let measured = (!job.control).then_some(job.cell);
+    if let Some(judgement) = judging::finished(&folder, measured)? {
+        ledger.record(job.cell, &folder, &judgement.result);
+        return Ok(());
+    }
+    ledger.warn(stage.testbed.company().await);
+    let Taken { facts, hopeless, warnings } = trial::run(stage, job).await?;
+    ledger.warn(warnings);
+    ledger.warn(Vec::from_iter(warmup::cold_again(&stage.testbed, &ledger.processes, job.cell)));
+    let judgement = judging::judge_aside(&folder).await?;
+    if !job.control && has_lock(job.cell) {
+        stage.display.judged(judging::violations(&judgement, job.cell));
+    }
+    if order.plan.keep == Keep::Violations {
+        judging::drop_clean_histories(&folder, &facts, &judgement)?;
+    }
+    ledger.record(job.cell, &folder, &judgement.result);
+    if let Some(run) = ledger.checkpoint(&stage.directory.path().join(RUN_FILE))? {
+        stage.display.measured(run);
+    }
+    match hopeless {
+        // With the disk full or a server gone, further trials would measure nothing.
+        Some(why) => Err(Failure { exit: Exit::Partial, error: anyhow!("stopped: {why}") }),
+        None => Ok(()),
+    }
+}
+
+/// Whether anything keeps its callers apart: without, violations are there to be seen.
+fn has_lock(cell: &Cell) -> bool {
+    strategies::catalog::find(&cell.strategy.name).is_none_or(|entry| entry.role != Role::NoLock)
+}
+
+fn conclude(
+    directory: &RunDirectory,
+    ledger: &Ledger<'_>,
+    (stopped, interrupted): (Option<Failure>, Option<Exit>),
+) -> Result<Exit, Failure> {
+    let whole = stopped.is_none() && interrupted.is_none();
+    let (run, mut exit, written) = ledger.close(&directory.path().join(RUN_FILE), whole);
+    judging::print(&run, directory.path())?;
+    match written {
+        // The disk is still full: what was finished is on it, and the run.json before this one is whole.
+        Err(failure) if failure.is_disk_full() && stopped.is_some() => exit = exit.or(failure.exit),
+        other => other?,
+    }
+    if let Some(failure) = stopped {
+        terminal::error(&failure.error);
+        // What was measured before is worth keeping: then this is a run in part.
+        let cut = failure.exit == Exit::Environment && ledger.measured();
+        exit = exit.or(if cut { Exit::Partial } else { failure.exit });
+    }
+    Ok(interrupted.map_or(exit, |wish| exit.or(wish)))
+}

@@ -1,0 +1,110 @@
+//! The gates of a run, with the saved runs that they set it against.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use anyhow::Context;
+use results::gate::Gate;
+use results::gate::versus::{Base, Baselines};
+use results::run::{GateResult, RunResult};
+use serde_json::Value;
+
+use crate::failure::Misuse;
+use crate::store::saved_run::SavedRun;
+
+/// What a run is held to against a saved run that only the command line names.
+const AGAINST_ANY: [&str; 3] = [
+    "violations versus baseline RUN",
+    "throughput -5% versus baseline RUN",
+    "response.p99 +10% versus baseline RUN",
+];
+
+/// Rules, ready to be applied.
+#[derive(Debug)]
+pub struct Gates {
+    rules: Vec<Gate>,
+    baselines: Baselines,
+}
+
+impl Gates {
+    /// Reads `rules` and the runs that they name. A run that cannot be read is no data for its rules.
+    pub fn read<'a>(rules: impl IntoIterator<Item = &'a str>) -> anyhow::Result<Self> {
+        let read = |rule: &str| Gate::parse(rule).with_context(|| format!("gate `{rule}`"));
+        Ok(Self::of(rules.into_iter().map(read).collect::<anyhow::Result<_>>()?))
+    }
+
+    /// The rules that a saved run was held to.
+    ///
+    /// # Errors
+    ///
+    /// [`Misuse`] if its plan does not tell them: without rules everything passes.
+    pub fn of_run(run: &SavedRun) -> anyhow::Result<Self> {
+        let unfit = |why: &str| Misuse(format!("{}/plan.json: {why}", run.path().display()));
+        let rules: Option<Vec<&str>> = run.planned("gates")?.iter().map(Value::as_str).collect();
+        let rules = rules.ok_or_else(|| unfit("a gate is no rule"))?;
+        let gates = Self::read(rules).map_err(|error| unfit(&format!("{error:#}")))?;
+        Ok(gates.implicit_if(run.plan()["default_gates"] == true))
+    }
+
+    /// The same rules, as the default of a scenario without gates if `implicit`.
+    pub(crate) fn implicit_if(mut self, implicit: bool) -> Self {
+        if implicit {
+            self.rules = self.rules.into_iter().map(Gate::implicit).collect();
+        }
+        self
+    }
+
+    fn of(rules: Vec<Gate>) -> Self {
+        let mut baselines = Baselines::new();
+        for gate in &rules {
+            if let Some(Base::Baseline(name)) = gate.base() {
+                baselines.entry(name.clone()).or_insert_with(|| baseline(name));
+            }
+        }
+        Self { rules, baselines }
+    }
+
+    /// The same rules with the saved run `baseline` in the place of every one that they name; without any such rule, the
+    /// usual ones are added.
+    pub fn against(self, baseline: &str) -> anyhow::Result<Self> {
+        let saved = |gate: &Gate| matches!(gate.base(), Some(Base::Baseline(_)));
+        let mut rules = self.rules;
+        if !rules.iter().any(saved) {
+            rules.extend(Self::read(AGAINST_ANY)?.rules);
+        }
+        let moved = |gate: Gate| gate.against(baseline).unwrap_or(gate);
+        Ok(Self::of(rules.into_iter().map(moved).collect()))
+    }
+
+    /// Whether there is nothing that a run could fail.
+    pub const fn is_empty(&self) -> bool {
+        self.rules.is_empty()
+    }
+
+    /// An error if a saved run cannot be read: better before anything is measured than after.
+    ///
+    /// # Errors
+    ///
+    /// [`Misuse`] that names the run.
+    pub fn must_have_baselines(&self) -> Result<(), Misuse> {
+        match self.baselines.values().find_map(|run| run.as_ref().err()) {
+            Some(why) => Err(Misuse(why.clone())),
+            None => Ok(()),
+        }
+    }
+
+    /// What becomes of each rule.
+    pub fn evaluate(&self, run: &RunResult) -> Vec<GateResult> {
+        self.rules.iter().map(|gate| gate.evaluate(run, &self.baselines)).collect()
+    }
+
+    /// Ids of the cells that must be measured again before a rule can fail.
+    pub fn suspects(&self, run: &RunResult) -> BTreeSet<String> {
+        self.rules.iter().flat_map(|gate| gate.suspects(run, &self.baselines)).collect()
+    }
+}
+
+fn baseline(name: &str) -> Result<RunResult, String> {
+    let run = SavedRun::open(Path::new(name)).and_then(|run| run.result());
+    run.map_err(|error| format!("the baseline {name} cannot be read: {error:#}"))
+}

@@ -1,0 +1,327 @@
+//! From saved trials to the result of the run.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, anyhow};
+use results::check::judgement::{self, Judgement, RESULT_FILE};
+use results::check::trial_result::TrialResult;
+use results::history::trial::TrialFacts;
+use results::history::verdict::Verdict;
+use results::run::cell::CellHead;
+use results::run::file as run_file;
+use results::run::finding_summary::Place;
+use results::run::{CellResult, ControlResult, FORMAT, GateOutcome, RunResult};
+use results::summary::cell_summary::CellSummary;
+use results::text::quantity::quantity;
+use serde_json::Value;
+use strategies::clock::Moment;
+use strategies::strategy::Entry;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::plan::{Cell, Control, Plan};
+use crate::run::environment::Environment;
+use crate::run::gates::Gates;
+use crate::store::run_directory::Journal;
+
+/// Up to this many trials, run.json is saved after each.
+const ALWAYS_SAVED: usize = 12;
+
+/// After that, the time between checkpoints is this multiple of their cost.
+const CHECKPOINT_SPACING: u32 = 100;
+
+/// The result of a trial that needs not be carried out again, if its folder holds one: of a whole one, or of one that proves
+/// something against its `cell`, which no other attempt can take back. A control has no cell of the matrix: `None`.
+pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<Judgement>> {
+    if !folder.join(RESULT_FILE).exists() {
+        return Ok(None);
+    }
+    let judgement = judgement::load(folder)?;
+    let proves = cell.is_some_and(|cell| violations(&judgement, cell) > 0);
+    Ok((proves || judgement.result.partial.is_none()).then_some(judgement))
+}
+
+/// Judges what is saved in a trial's folder, and saves the result beside it.
+pub fn judge(folder: &Path) -> Result<Judgement> {
+    let judgement = judgement::judge(folder)
+        .with_context(|| format!("could not judge {}", folder.display()))?;
+    judgement::save(folder, &judgement)
+        .with_context(|| format!("could not save the result of {}", folder.display()))?;
+    Ok(judgement)
+}
+
+/// [`judge`] on another thread: it is work for the processor alone, and a signal must not wait for it.
+pub async fn judge_aside(folder: &Path) -> Result<Judgement> {
+    let folder = folder.to_owned();
+    tokio::task::spawn_blocking(move || judge(&folder)).await.context("the judge failed")?
+}
+
+/// Violations of the kinds that count for `cell`.
+pub fn violations(judgement: &Judgement, cell: &Cell) -> u64 {
+    let findings = judgement.result.findings.iter();
+    findings.filter(|found| cell.counted.contains(&found.kind)).map(|found| found.count).sum()
+}
+
+/// Removes the histories of a whole trial without any violation.
+pub fn drop_clean_histories(
+    folder: &Path,
+    facts: &TrialFacts,
+    judgement: &Judgement,
+) -> Result<()> {
+    let result = &judgement.result;
+    let clean =
+        result.findings.iter().all(|found| found.verdict == Verdict::Valid || found.untried);
+    if !clean || result.partial.is_some() || result.imbalance.is_some() {
+        return Ok(());
+    }
+    for name in facts.agents.iter().flat_map(|agent| &agent.histories) {
+        let path = folder.join(name);
+        fs::remove_file(&path).with_context(|| format!("could not remove {}", path.display()))?;
+    }
+    Ok(())
+}
+
+/// The results so far: those of each cell are kept merged, those of its trials stay on disk.
+#[derive(Debug)]
+pub struct Ledger<'a> {
+    plan: &'a Plan,
+    run: String,
+    environment: Value,
+    /// The server processes at the start of the run.
+    pub(crate) processes: BTreeMap<String, u32>,
+    warnings: Vec<String>,
+    cores: Option<f64>,
+    trials: BTreeMap<&'a str, BTreeMap<u32, PathBuf>>,
+    /// Cells with trials that are not merged yet.
+    stale: BTreeMap<&'a str, &'a Cell>,
+    next_checkpoint: Moment,
+    cells: BTreeMap<&'a str, CellResult>,
+    troubles: Vec<String>,
+    imbalance: Option<String>,
+    gates: Gates,
+}
+
+impl<'a> Ledger<'a> {
+    /// Without any result yet.
+    pub fn new(plan: &'a Plan, journal: &Journal, environment: &Environment) -> Result<Self> {
+        Ok(Self {
+            plan,
+            run: journal.run.clone(),
+            warnings: [plan.warnings.clone(), environment.warnings.clone()].concat(),
+            cores: environment.cpu_count.map(|cores| cores as f64),
+            environment: serde_json::to_value(environment)?,
+            processes: environment.processes.clone(),
+            trials: BTreeMap::new(),
+            stale: BTreeMap::new(),
+            next_checkpoint: Moment::now(),
+            cells: BTreeMap::new(),
+            troubles: Vec::new(),
+            imbalance: None,
+            gates: Gates::read(plan.gates.iter().map(String::as_str))?
+                .implicit_if(plan.default_gates),
+        })
+    }
+
+    /// Warnings that the result of the run carries, each once.
+    pub fn warn(&mut self, warnings: Vec<String>) {
+        for warning in warnings {
+            if !self.warnings.contains(&warning) {
+                self.warnings.push(warning);
+            }
+        }
+    }
+
+    /// One more trial, the result of which is saved in `folder`.
+    pub fn add(&mut self, cell: &'a Cell, folder: &Path, judgement: Judgement) -> Result<()> {
+        let Judgement { result, .. } = judgement;
+        self.record(cell, folder, &result);
+        self.merge()
+    }
+
+    /// Like [`Ledger::add`], but leaves the merge to a later checkpoint.
+    pub(crate) fn record(&mut self, cell: &'a Cell, folder: &Path, result: &TrialResult) {
+        let name = format!("{}, trial {}", result.cell, result.trial);
+        self.troubles.extend(result.partial.iter().map(|why| format!("{name}: {why}")));
+        if self.imbalance.is_none() {
+            self.imbalance = result.imbalance.as_ref().map(|what| format!("{name}: {what}"));
+        }
+        let id = cell.head.id.as_str();
+        self.trials.entry(id).or_default().insert(result.trial, folder.to_owned());
+        self.stale.insert(id, cell);
+    }
+
+    /// Brings the results of all cells up to date.
+    pub(crate) fn merge(&mut self) -> Result<()> {
+        while let Some((id, cell)) = self.stale.pop_first() {
+            let mut summary = CellSummary::new(&cell.head, &cell.counted, self.cores);
+            for folder in self.trials[id].values() {
+                summary.add(judgement::load(folder)?);
+            }
+            self.cells.insert(id, summary.finish());
+        }
+        Ok(())
+    }
+
+    /// Merges and saves the results so far, if that is due. The cost of a checkpoint grows with the number of trials, so
+    /// checkpoints are spaced to take a fixed share of the run.
+    pub(crate) fn checkpoint(&mut self, path: &Path) -> Result<Option<RunResult>, Failure> {
+        let began = Moment::now();
+        let trials: usize = self.trials.values().map(BTreeMap::len).sum();
+        if trials > ALWAYS_SAVED && began < self.next_checkpoint {
+            return Ok(None);
+        }
+        self.merge()?;
+        let run = self.save(path)?;
+        self.next_checkpoint = began + Moment::now().since(began) * CHECKPOINT_SPACING;
+        Ok(Some(run))
+    }
+
+    /// Cells that look worse than their base, and that base: no gate fails for them unless they do so once more.
+    pub fn suspects(&self) -> BTreeSet<String> {
+        self.gates.suspects(&self.run_result(!self.troubles.is_empty()))
+    }
+
+    /// Whether any cell of the matrix has a result.
+    pub fn measured(&self) -> bool {
+        self.plan.cells.iter().any(|cell| self.cells.contains_key(cell.head.id.as_str()))
+    }
+
+    /// Writes what there is as run.json, marked partial, and returns it.
+    pub fn save(&self, path: &Path) -> Result<RunResult, Failure> {
+        let run = self.run_result(true);
+        write(path, &run)?;
+        Ok(run)
+    }
+
+    /// The result of the run, how the run ended, and whether its run.json could be written. `whole`: every trial was carried out.
+    pub fn close(&self, path: &Path, whole: bool) -> (RunResult, Exit, Result<(), Failure>) {
+        let run = self.run_result(!whole || !self.troubles.is_empty());
+        let written = write(path, &run);
+        let bug = if self.imbalance.is_some() { Exit::Internal } else { Exit::Pass };
+        let exit = exit(&run).or(bug);
+        (run, exit, written)
+    }
+
+    fn run_result(&self, partial: bool) -> RunResult {
+        let cells: Vec<CellResult> = self.plan.cells.iter().map(|cell| self.cell(cell)).collect();
+        let controls: Vec<ControlResult> =
+            self.plan.controls.iter().map(|control| self.control(control)).collect();
+        let mut warnings = self.warnings.clone();
+        warnings.extend(self.troubles.iter().cloned());
+        warnings.extend(self.imbalance.iter().map(|what| format!("a bug of lockbench: {what}")));
+        let mut run = RunResult {
+            format: FORMAT,
+            run: self.run.clone(),
+            trusted: controls.iter().all(ControlResult::right) && self.imbalance.is_none(),
+            partial,
+            environment: self.environment.clone(),
+            scenario: self.plan.effective.clone(),
+            cells,
+            controls,
+            gates: Vec::new(),
+            left_out: self.plan.left_out.clone(),
+            calibrations: calibrations(self.plan),
+            warnings,
+            folder: None,
+        };
+        run.gates = self.gates.evaluate(&run);
+        run
+    }
+
+    fn cell(&self, cell: &Cell) -> CellResult {
+        let merged = self.cells.get(cell.head.id.as_str()).cloned();
+        merged.unwrap_or_else(|| CellResult::empty(cell.head.clone(), cell.counted.clone()))
+    }
+
+    fn control(&self, control: &Control) -> ControlResult {
+        let head = &control.cell.head;
+        control_result(head, control.guilty, self.cells.get(head.id.as_str()))
+    }
+}
+
+/// How fast the strategies of `plan` are beside their originals, where that was measured.
+fn calibrations(plan: &Plan) -> BTreeMap<String, String> {
+    let entries =
+        plan.cells.iter().filter_map(|cell| strategies::catalog::find(&cell.head.strategy));
+    let measured = |entry: &Entry| Some((entry.name.to_owned(), entry.calibration?.to_string()));
+    entries.filter_map(measured).collect()
+}
+
+fn write(path: &Path, run: &RunResult) -> Result<(), Failure> {
+    let saved = run_file::save(path, run).context("could not save the result of the run");
+    saved.map_err(Failure::from)
+}
+
+/// What became of a control, given what was measured of it.
+pub fn control_result(head: &CellHead, guilty: bool, found: Option<&CellResult>) -> ControlResult {
+    let verdict = found.and_then(|cell| cell.verdict);
+    let expected = if guilty { Verdict::Violated } else { Verdict::Valid };
+    ControlResult {
+        workload: head.workload.clone(),
+        control: head.strategy.clone(),
+        verdict,
+        expected,
+        throughput: found.and_then(|cell| Some(cell.throughput.as_ref()?.median)),
+        reason: found.filter(|_| verdict != Some(expected)).and_then(reason),
+    }
+}
+
+/// What a result means to the caller of a command. A bug of ours is not in it.
+pub fn exit(run: &RunResult) -> Exit {
+    let mut exit = Exit::Pass;
+    if run.partial {
+        exit = exit.or(Exit::Partial);
+    }
+    // In a run in part, data that is missing is what "in part" means.
+    let green =
+        |outcome| outcome == GateOutcome::Pass || (run.partial && outcome == GateOutcome::NoData);
+    if !run.gates.iter().all(|gate| green(gate.outcome)) {
+        exit = exit.or(Exit::Gate);
+    }
+    // A whole run can be untrusted for another reason too.
+    if run.controls.iter().any(ControlResult::wrong) || (!run.trusted && !run.partial) {
+        exit = exit.or(Exit::Environment);
+    }
+    exit
+}
+
+/// Why a control gave the wrong answer: what was found of the first kind that decided it.
+fn reason(cell: &CellResult) -> Option<String> {
+    let verdict = cell.verdict?;
+    let findings = cell.counted.iter().filter_map(|kind| Some((kind, cell.finding(*kind)?)));
+    let (kind, found) = findings.into_iter().find(|(_, found)| found.verdict == verdict)?;
+    let why = found.reason.as_ref().or_else(|| found.examples.first());
+    let why = why.map_or_else(|| quantity(found.count, "breach"), Clone::clone);
+    Some(format!("{}: {why}", kind.name()))
+}
+
+/// What a run found out, for standard output: the matrix, where everything is, what to type next.
+pub fn print(run: &RunResult, folder: &Path) -> Result<()> {
+    let reporter = results::report::reporters::REPORTERS
+        .first()
+        .ok_or_else(|| anyhow!("this build has no reporter"))?;
+    let here = std::env::current_dir().ok();
+    let shown = here.and_then(|here| folder.strip_prefix(here).ok()).unwrap_or(folder).display();
+    let run = RunResult { folder: Some(shown.to_string()), ..run.clone() };
+    let mut text = Vec::new();
+    reporter.reporter.render(&run, &mut text)?;
+    let text = String::from_utf8_lossy(&text);
+    let violated = run.cells.iter().find_map(|cell| Some((cell, cell.first_violation()?)));
+    let closer = violated.map_or_else(
+        || "CELL --violation list".to_owned(),
+        |(cell, Place { trial, violation })| {
+            format!("{} --trial {trial} --violation {violation}", cell.head.id)
+        },
+    );
+    let rest = if run.partial {
+        format!("  lockbench run SCENARIO --resume {shown}    (what is missing)\n")
+    } else {
+        String::new()
+    };
+    crate::os::terminal::print(&format!(
+        "{text}\nsaved in {shown}\n  lockbench report {shown} --format markdown\n  lockbench history {shown} {closer}\n{rest}"
+    ))?;
+    Ok(())
+}

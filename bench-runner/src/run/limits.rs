@@ -1,0 +1,147 @@
+//! How many files and connections a run needs, and whether this machine and the servers allow them.
+
+use anyhow::anyhow;
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use serde_json::Value;
+use strategies::catalog::roster;
+use strategies::strategy::BackendKind;
+
+use crate::failure::Failure;
+use crate::failure::Misuse;
+use crate::os::terminal;
+use crate::plan::demand::Demand;
+use crate::plan::{Ceiling, Cell, Plan, RedisBackend, ServiceBackend};
+use crate::scenario::backends::addresses::place_of_terms;
+use crate::scenario::syntax::diagnostic::{Complaint, Source};
+
+/// Files that a process opens besides its connections: libraries, pipes, logs, timers.
+const FILES_ASIDE: u64 = 64;
+
+/// Connections that the controller holds to each server, and agents for their instances.
+const CONNECTIONS_ASIDE: u64 = 4;
+
+/// Connections over all agents that a cell opens to the Redis under test.
+pub fn connections(cell: &Cell) -> u64 {
+    u64::from(cell.clients.instances) * per_instance(cell)
+}
+
+/// The strategy option `connections`, one per worker unless the scenario names a number, and those that its client has
+/// aside.
+fn per_instance(cell: &Cell) -> u64 {
+    let options = &cell.strategy.options;
+    let named = match options.get("connections") {
+        Some(Value::Object(shared)) => shared.values().find_map(Value::as_u64),
+        Some(other) => other.as_u64(),
+        None => None,
+    };
+    let entry = roster::find(&cell.strategy.name);
+    let strategy = entry.and_then(|entry| (entry.build)(options).ok());
+    let aside = strategy.map_or(0, |strategy| strategy.connections_aside());
+    named.unwrap_or(u64::from(cell.clients.workers)) + u64::from(aside)
+}
+
+/// The most connections that any cell opens to one server, the witness included (one per worker at most).
+pub fn most_connections(plan: &Plan) -> u64 {
+    all_cells(plan)
+        .map(|cell| connections(cell).max(u64::from(cell.clients.total())))
+        .max()
+        .unwrap_or_default()
+        + CONNECTIONS_ASIDE
+}
+
+/// Raises the soft limit of open files to what the run needs, for us and all our children.
+pub fn raise_open_files(plan: &Plan) -> Result<(), Failure> {
+    let busiest_agent = all_cells(plan)
+        .map(|cell| {
+            let clients = cell.clients;
+            let instances = u64::from(clients.instances.div_ceil(clients.agents.max(1)));
+            let to_redis = instances * per_instance(cell);
+            // A connection to the witness per worker, and two files per instance.
+            to_redis + instances * (u64::from(clients.workers) + 2)
+        })
+        .max()
+        .unwrap_or_default();
+    // Behind proxies the supervisor holds both ends of every connection to both servers.
+    let both_ends = if plan.networks().is_empty() { 1 } else { 4 };
+    raise(busiest_agent.max(both_ends * most_connections(plan)) + FILES_ASIDE)
+}
+
+fn raise(needed: u64) -> Result<(), Failure> {
+    let (soft, hard) = open_files()?;
+    if needed <= soft {
+        return Ok(());
+    }
+    if needed > hard {
+        return Err(Failure::environment(anyhow!(
+            "this run needs {needed} open files per process, but the hard limit is {hard}; raise it (`ulimit -Hn {needed}` as root, or LimitNOFILE=), or use fewer workers or shared connections"
+        )));
+    }
+    setrlimit(Resource::RLIMIT_NOFILE, needed, hard).map_err(|error| {
+        Failure::environment(anyhow!("cannot raise the limit of open files to {needed}: {error}"))
+    })
+}
+
+/// Soft and hard limit of open files.
+pub fn open_files() -> Result<(u64, u64), Failure> {
+    getrlimit(Resource::RLIMIT_NOFILE).map_err(|error| {
+        Failure::environment(anyhow!("cannot read the limit of open files: {error}"))
+    })
+}
+
+/// Refuses what the owner of a server has not allowed, where the scenario `source` says so.
+pub fn respect_ceilings(plan: &Plan, source: &Source) -> Result<(), Misuse> {
+    let Some((kind, complaint)) = excess(plan) else { return Ok(()) };
+    let place = place_of_terms(&source.text, kind.name());
+    terminal::note(&source.render(&[Complaint { place, ..complaint }]));
+    Err(Misuse(format!("{} asks more of a server than its owner allows", source.file)))
+}
+
+/// The first thing that goes beyond a ceiling, and on what kind of server.
+fn excess(plan: &Plan) -> Option<(BackendKind, Complaint)> {
+    let redis = plan.backends.named_redis_servers().filter_map(|(kind, name, backend)| {
+        let RedisBackend::Address { ceiling, address, .. } = backend else { return None };
+        Some((kind, format!("{name} at {address}"), (*ceiling)?))
+    });
+    let services = plan.backends.services.iter().filter_map(|(kind, backend)| {
+        let ServiceBackend::Address { ceiling, address, .. } = backend else { return None };
+        Some((*kind, format!("{} at {address}", kind.name()), (*ceiling)?))
+    });
+    redis.chain(services).find_map(|(kind, server, ceiling)| {
+        let mut cells = all_cells(plan).filter(|cell| uses(cell, kind));
+        let (cell, (what, remedy)) =
+            cells.find_map(|cell| Some((cell, beyond(cell, kind, ceiling)?)))?;
+        let what = format!("{server}: cell {}: {what}", cell.head.id);
+        Some((kind, Complaint::of_file(what).remedy(remedy)))
+    })
+}
+
+/// What of `cell` goes beyond `ceiling`, and what can be done about it.
+fn beyond(cell: &Cell, kind: BackendKind, ceiling: Ceiling) -> Option<(String, &'static str)> {
+    let workers = u64::from(cell.clients.total());
+    let loaded = if kind == BackendKind::Witness { workers } else { connections(cell) };
+    let needed = loaded + CONNECTIONS_ASIDE;
+    if needed > u64::from(ceiling.connections) {
+        let what =
+            format!("{needed} connections are needed, but its ceiling is {}", ceiling.connections);
+        return Some((what, "use fewer workers or shared connections"));
+    }
+    let Some(demand) = Demand::of(cell, kind) else {
+        let what = "a closed load without `think` has no upper rate, so the ceiling of operations cannot be kept";
+        let remedy = "write closed: { think: 10ms }, or `constant` or another schedule; for the controls use another witness or `controls: false`";
+        return Some((what.to_owned(), remedy));
+    };
+    (demand.total() > ceiling.operations).then(|| {
+        let what = format!("{demand} are above its ceiling of {}/s", ceiling.operations);
+        (what, "lower the rate, or have fewer callers, or let them ask less often (`retry`)")
+    })
+}
+
+/// Whether a cell loads servers of that kind: every cell may load the witness.
+fn uses(cell: &Cell, kind: BackendKind) -> bool {
+    kind == BackendKind::Witness || cell.needs.contains(&kind)
+}
+
+fn all_cells(plan: &Plan) -> impl Iterator<Item = &Cell> {
+    let cells = plan.cells.iter().filter(|cell| cell.head.applicable);
+    cells.chain(plan.controls.iter().map(|control| &control.cell))
+}

@@ -1,0 +1,16 @@
+//! A whole run, from its first trial to run.json.
+
+pub mod cleanup;
+pub mod disk;
+pub mod environment;
+pub mod execute;
+pub(crate) mod filesystem;
+pub mod gates;
+pub(crate) mod jit;
+pub mod judging;
+pub mod limits;
+pub mod metrics_server;
+pub mod rejudging;
+pub mod transport;
+pub(crate) mod warmup;
+pub(crate) mod warmup_load;

@@ -1,0 +1,141 @@
+//! A saved run judged again, from its files alone.
+
+use std::fs;
+
+use anyhow::{Context, Result};
+use results::check::judgement::{self, Judgement};
+use results::history::verdict::ViolationKind;
+use results::run::cell::CellHead;
+use results::run::{CellResult, ControlResult, RunResult};
+use results::summary::cell_summary::CellSummary;
+use serde_json::Value;
+
+use crate::plan::Control;
+use crate::run::gates::Gates;
+use crate::run::judging::{control_result, judge};
+use crate::store::run_directory::CUT_OFF;
+use crate::store::saved_run::{SavedRun, SavedTrial};
+
+/// Which trials are judged.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Which {
+    /// Every one, and its result is saved.
+    All,
+    /// Those that have no result; nothing is saved.
+    Missing,
+}
+
+/// The result of `saved` as it was written, together with the trials since its last checkpoint, including one that was
+/// cut off. Writes nothing.
+pub fn completed(saved: &SavedRun) -> Result<RunResult> {
+    let run = saved.result()?;
+    if !run.partial {
+        return Ok(run);
+    }
+    for cell in saved.cells() {
+        let trials = saved.trials_of(cell)?;
+        let behind = |it: &CellResult| it.head.id == cell && (it.trials as usize) < trials.len();
+        if run.cells.iter().any(behind) || trials.iter().any(|trial| !trial.is_judged()) {
+            return made_anew(saved, run, Which::Missing);
+        }
+    }
+    Ok(run)
+}
+
+/// The result of `saved`, made anew from the recordings of its trials. Each trial's result and the run's figures,
+/// controls and gates are replaced; its environment, scenario and warnings stay as they are in `before`.
+///
+/// A trial whose histories were dropped after the first judgement, as `keep: violations` has it, keeps that judgement.
+pub fn rejudge(saved: &SavedRun, before: RunResult) -> Result<RunResult> {
+    made_anew(saved, before, Which::All)
+}
+
+fn made_anew(saved: &SavedRun, before: RunResult, which: Which) -> Result<RunResult> {
+    let cores = before.environment.get("cpu_count").and_then(Value::as_f64);
+    let trials = saved.plan().get("trials").and_then(Value::as_u64);
+    let trials = trials.context("plan.json does not tell how many trials")?;
+    let repeat = saved.plan().get("repeat").and_then(Value::as_u64);
+    let drops = saved.plan().get("keep").and_then(Value::as_str) == Some("violations");
+    let mut rejudging =
+        Rejudging { saved, which, cores, repeat, drops, partial: false, balanced: true };
+    let mut run = before;
+    run.cells = rejudging.cells("cells", "", trials)?;
+    let controls = rejudging.cells("controls", "/cell", Control::TRIALS.into())?;
+    let guilty =
+        saved.planned("controls")?.iter().map(|control| control["guilty"] == Value::Bool(true));
+    run.controls = controls
+        .iter()
+        .zip(guilty)
+        .map(|(cell, guilty)| control_result(&cell.head, guilty, Some(cell)))
+        .collect();
+    run.partial = rejudging.partial;
+    run.trusted = rejudging.balanced && run.controls.iter().all(ControlResult::right);
+    run.gates = Gates::of_run(saved)?.evaluate(&run);
+    Ok(run)
+}
+
+/// What the trials say about the whole run while they are judged again.
+struct Rejudging<'a> {
+    saved: &'a SavedRun,
+    which: Which,
+    cores: Option<f64>,
+    /// Trials of each cell with a fault, if not as many as of the others.
+    repeat: Option<u64>,
+    /// Whether histories of trials without a violation were not kept.
+    drops: bool,
+    /// Whether something that was planned is missing: not measured, or damaged since.
+    partial: bool,
+    /// Whether every recording holds what its agents say that they did.
+    balanced: bool,
+}
+
+impl Rejudging<'_> {
+    /// Every cell of a list of the plan, in its order, for each of which `planned` trials were planned; those without
+    /// any are empty.
+    fn cells(&mut self, list: &str, at: &str, planned: u64) -> Result<Vec<CellResult>> {
+        let saved = self.saved;
+        saved.planned(list)?.iter().map(|entry| self.cell(entry, at, planned)).collect()
+    }
+
+    fn cell(&mut self, entry: &Value, at: &str, planned: u64) -> Result<CellResult> {
+        let part = |name: &str| entry.pointer(&format!("{at}/{name}")).cloned().unwrap_or_default();
+        let head: CellHead = serde_json::from_value(part("head")).context("a cell of plan.json")?;
+        let counted: Vec<ViolationKind> =
+            serde_json::from_value(part("counted")).context("a cell of plan.json")?;
+        let trials = self.saved.trials_of(&head.id)?;
+        let faulted = part("faults").as_array().is_some_and(|faults| !faults.is_empty());
+        let planned = self.repeat.filter(|_| faulted).unwrap_or(planned);
+        self.partial |= head.applicable && (trials.len() as u64) < planned;
+        let mut summary = CellSummary::new(&head, &counted, self.cores);
+        for trial in &trials {
+            let judgement = again(trial, self.which, self.drops)?;
+            self.partial |= judgement.result.partial.is_some();
+            self.balanced &= judgement.result.imbalance.is_none();
+            summary.add(judgement);
+        }
+        if trials.is_empty() {
+            return Ok(CellResult::empty(head, counted));
+        }
+        Ok(summary.finish())
+    }
+}
+
+fn again(trial: &SavedTrial, which: Which, drops: bool) -> Result<Judgement> {
+    let folder = &trial.folder;
+    if !trial.is_judged() {
+        if which == Which::Missing {
+            return judgement::judge(folder)
+                .with_context(|| format!("could not judge {}", folder.display()));
+        }
+        let mark = folder.join(CUT_OFF);
+        fs::write(&mark, "").with_context(|| format!("could not write {}", mark.display()))?;
+        return judge(folder);
+    }
+    let mut histories = trial.facts.agents.iter().flat_map(|agent| &agent.histories);
+    let dropped = drops && !histories.all(|name| folder.join(name).exists());
+    if dropped || which == Which::Missing {
+        return judgement::load(folder)
+            .with_context(|| format!("could not read {}", folder.display()));
+    }
+    judge(folder)
+}

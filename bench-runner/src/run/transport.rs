@@ -1,0 +1,96 @@
+//! How the servers of a run are reached, as far as no strategy says it: part of what is recorded with every result.
+
+use serde::Serialize;
+use strategies::redis::client::link::Transport as Connection;
+use strategies::strategy::{Endpoints, RedisAddress, ServerAddress};
+use workloads::register::Register;
+
+use crate::backends::backend::Backend;
+use crate::scenario::syntax::values::show;
+use crate::testbed::Testbed;
+
+/// Options of all connections to servers that the strategies do not set themselves.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Transport {
+    /// `tcp`, `tls`, or which servers are behind TLS where some are not.
+    pub protocol: String,
+    /// Strategies store their own (`nodelay`, `connections`) under the options of each cell.
+    pub options: &'static str,
+}
+
+impl Transport {
+    /// To servers without TLS.
+    pub fn plain() -> Self {
+        let options = "with each cell's strategy options";
+        Self { protocol: "tcp".to_owned(), options }
+    }
+
+    /// To the servers of `testbed`.
+    pub fn of(testbed: &Testbed) -> Self {
+        let (secret, open): (Vec<_>, Vec<_>) =
+            testbed.backends().partition(|backend| is_behind_tls(*backend));
+        let protocol = match (secret.as_slice(), open.as_slice()) {
+            ([], _) => return Self::plain(),
+            (_, []) => "tls".to_owned(),
+            (secret, _) => {
+                let names: Vec<&str> = secret.iter().map(|backend| backend.kind().name()).collect();
+                format!("tls to {}, tcp to the others", names.join(", "))
+            }
+        };
+        Self { protocol, ..Self::plain() }
+    }
+}
+
+/// The one connection of an instance to the register, which no scenario changes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct RegisterLink {
+    /// `TCP_NODELAY`.
+    pub nodelay: bool,
+    /// How long callers wait for an answer before the outcome is unknown.
+    pub response_timeout: String,
+    /// How long connecting may take.
+    pub connect_timeout: String,
+}
+
+impl RegisterLink {
+    /// As every instance opens it.
+    pub fn usual() -> Self {
+        let Connection { nodelay, response_timeout, connect_timeout } = Register::transport();
+        let (response_timeout, connect_timeout) = (show(response_timeout), show(connect_timeout));
+        Self { nodelay, response_timeout, connect_timeout }
+    }
+}
+
+fn is_behind_tls(backend: &dyn Backend) -> bool {
+    let mut endpoints = Endpoints::default();
+    backend.enter(&mut endpoints, None);
+    let redis = endpoints.redis.iter().chain(&endpoints.redis_quorum).chain(&endpoints.witness);
+    let services = endpoints.services.values().map(ServerAddress::reveal);
+    redis.map(RedisAddress::reveal).chain(services).any(asks_for_tls)
+}
+
+/// Whether an address says that its server is to be reached over TLS.
+fn asks_for_tls(url: &str) -> bool {
+    let (server, options) = url.rsplit_once('?').unwrap_or((url, ""));
+    ["rediss://", "etcds://", "zookeepers://"].iter().any(|scheme| server.starts_with(scheme))
+        || options.contains("sslmode=require")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_tells_whether_its_server_is_behind_tls() {
+        for (url, behind) in [
+            ("redis://h:1", false),
+            ("rediss://:pw@h:1/#insecure", true),
+            ("etcds://h:1", true),
+            ("zookeepers://h:1/lab", true),
+            ("postgres://u:rediss://@h/db", false),
+            ("postgres://u@h/db?application_name=x&sslmode=require", true),
+        ] {
+            assert_eq!(asks_for_tls(url), behind, "{url}");
+        }
+    }
+}

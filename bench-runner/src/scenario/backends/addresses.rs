@@ -1,0 +1,165 @@
+//! What the addresses of all backends have in common. `${ENV}` is expanded here and nowhere else.
+
+use crate::plan::Ceiling;
+use crate::scenario::options::find;
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::fields::Fields;
+use crate::scenario::syntax::secrets::is_variable_name;
+use crate::scenario::syntax::values::{count, flag, rate};
+use crate::scenario::syntax::yaml::{self, Node};
+
+/// Looks up an environment variable.
+pub type Environment<'e> = &'e dyn Fn(&str) -> Option<String>;
+
+/// What its owner allows on a server given by address.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub struct Terms {
+    /// Whether faults may be injected into it.
+    pub disposable: bool,
+    /// The load that its owner allows.
+    pub ceiling: Option<Ceiling>,
+}
+
+impl Terms {
+    /// What goes without saying: nothing but load, and that only on loopback.
+    pub const UNSAID: Self = Self { disposable: false, ceiling: None };
+
+    /// Complains if a server elsewhere has no ceiling.
+    pub fn complaint(&self, shown: &str, loopback: bool, place: Place) -> Option<Complaint> {
+        (!loopback && self.ceiling.is_none()).then(|| {
+            Complaint::at(place, format!("{shown} is not on this host and has no ceiling")).remedy(
+                "say what its owner allows: { address: .., ceiling: { operations: 20000/s, connections: 200 } }",
+            )
+        })
+    }
+}
+
+/// A backend as it is written in a block.
+pub enum Written<'n> {
+    /// `managed: ..`
+    Managed(&'n Node),
+    /// `address: ..` and its terms.
+    Address(&'n Node, Terms),
+}
+
+/// Reads the block of a backend: either managed, or an address with its terms. `form` says how to write it.
+pub fn written<'n>(
+    node: &'n Node,
+    form: &str,
+    complaints: &mut Vec<Complaint>,
+) -> Option<Written<'n>> {
+    let mut fields = Fields::open(node, "a backend", complaints)?;
+    let address = fields.take("address");
+    let managed = fields.take("managed");
+    let disposable =
+        fields.take("disposable").map(|node| (node, flag("disposable", node, complaints)));
+    let ceiling = fields.take("ceiling").map(|node| (node, ceiling(node, complaints)));
+    let either =
+        || Complaint::at(node.place, "a backend is either managed or has an address").remedy(form);
+    if address.is_none() && managed.is_none() {
+        fields.miss(&["address", "managed"], either());
+    }
+    fields.finish(complaints);
+    match (address, managed) {
+        (Some(node), None) => {
+            let disposable = disposable.map_or(Some(false), |(_, value)| value)?;
+            let ceiling = match ceiling {
+                Some((_, None)) => return None,
+                Some((_, ceiling)) => ceiling,
+                None => None,
+            };
+            Some(Written::Address(node, Terms { disposable, ceiling }))
+        }
+        (None, Some(node)) => {
+            let only_by_address =
+                disposable.map(|(node, _)| node).or(ceiling.map(|(node, _)| node));
+            if let Some(node) = only_by_address {
+                complaints.push(Complaint::at(node.place, "a managed server needs no such key"));
+            }
+            Some(Written::Managed(node))
+        }
+        (None, None) => None,
+        (Some(_), Some(_)) => {
+            complaints.push(either());
+            None
+        }
+    }
+}
+
+fn ceiling(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Ceiling> {
+    let mut fields = Fields::open(node, "ceiling", complaints)?;
+    let operations = fields.take("operations").map(|node| rate("operations", node, complaints));
+    let connections =
+        fields.take("connections").map(|node| count("connections", (1, 100_000), node, complaints));
+    fields.finish(complaints);
+    let (Some(operations), Some(connections)) = (operations, connections) else {
+        complaints.push(
+            Complaint::at(node.place, "a ceiling has two sides")
+                .remedy("write ceiling: { operations: 20000/s, connections: 200 }"),
+        );
+        return None;
+    };
+    Some(Ceiling { operations: operations?, connections: u32::try_from(connections?).ok()? })
+}
+
+/// Where the scenario `text` says what the owner of the servers called `kind` allows.
+pub fn place_of_terms(text: &str, kind: &str) -> Option<Place> {
+    let scenario = yaml::read(text, &mut Vec::new()).ok()?;
+    Some(find(&scenario, &format!("backends.{kind}.ceiling")))
+}
+
+/// `text` with every `${NAME}` and `${NAME:-default}` replaced; complaints name the variable, never a value.
+pub fn expand(
+    text: &str,
+    place: Place,
+    environment: Environment<'_>,
+    complaints: &mut Vec<Complaint>,
+) -> Option<String> {
+    let mut expanded = String::new();
+    let mut rest = text;
+    let mut whole = true;
+    while let Some((before, after)) = rest.split_once("${") {
+        expanded.push_str(before);
+        let Some((name, after)) = after.split_once('}') else {
+            complaints.push(
+                Complaint::at(place, "a `${` has no `}`").remedy("write ${NAME_OF_VARIABLE}"),
+            );
+            return None;
+        };
+        match substitute(name, place, environment) {
+            Ok(value) => expanded.push_str(&value),
+            Err(complaint) => {
+                complaints.push(complaint);
+                whole = false;
+            }
+        }
+        rest = after;
+    }
+    expanded.push_str(rest);
+    whole.then_some(expanded)
+}
+
+/// The value of `NAME` or `NAME:-default`. As in a shell, the default also replaces an empty value.
+fn substitute(
+    reference: &str,
+    place: Place,
+    environment: Environment<'_>,
+) -> Result<String, Complaint> {
+    let malformed = || {
+        Complaint::at(place, "unsupported syntax in a variable reference")
+            .remedy("write ${NAME} or ${NAME:-default}, without nesting")
+    };
+    match reference.split_once(":-") {
+        Some((name, default)) if is_variable_name(name) && !default.contains("${") => {
+            Ok(environment(name)
+                .filter(|value| !value.is_empty())
+                .unwrap_or_else(|| default.to_owned()))
+        }
+        None if is_variable_name(reference) => environment(reference).ok_or_else(|| {
+            Complaint::at(place, format!("the environment variable `{reference}` is not set"))
+                .remedy(format!("export {reference}=..."))
+        }),
+        // Anything else may contain a password, and is not quoted.
+        _ => environment(reference).ok_or_else(malformed),
+    }
+}

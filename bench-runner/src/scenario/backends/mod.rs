@@ -1,0 +1,187 @@
+//! Where the servers are: managed ones and addresses.
+
+pub mod addresses;
+pub mod cluster;
+pub mod homes;
+pub mod redis;
+pub mod replicated;
+pub mod services;
+
+use std::collections::BTreeMap;
+
+use strategies::strategy::BackendKind;
+
+use crate::backends::catalog::{OPTIONAL, SERVICES};
+use crate::plan::{ClusterBackend, RedisBackend, ReplicatedBackend, ServiceBackend};
+use crate::scenario::backends::addresses::Environment;
+use crate::scenario::backends::redis::{quorum, same_server};
+use crate::scenario::backends::services::backend;
+use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::fields::{Fields, Placed, left_out};
+use crate::scenario::syntax::yaml::Node;
+
+/// The backends that a scenario names.
+#[derive(Debug, Clone, Default)]
+pub struct WantedBackends {
+    /// The Redis under test.
+    pub redis: Option<Placed<RedisBackend>>,
+    /// The replicated Redis under test.
+    pub redis_replicated: Option<Placed<ReplicatedBackend>>,
+    /// The Redis Cluster under test.
+    pub redis_cluster: Option<Placed<ClusterBackend>>,
+    /// The nodes of the quorum; empty if the scenario does not name it.
+    pub redis_quorum: Vec<Placed<RedisBackend>>,
+    /// Servers of other kinds under test.
+    pub services: BTreeMap<BackendKind, Placed<ServiceBackend>>,
+    /// The witness.
+    pub witness: Option<Placed<RedisBackend>>,
+}
+
+/// Reads the value of one backend.
+type Reader<T> = fn(&Node, Environment<'_>, &mut Vec<Complaint>) -> Option<T>;
+
+/// The block `backends`.
+pub fn read_backends(
+    node: &Node,
+    environment: Environment<'_>,
+    complaints: &mut Vec<Complaint>,
+) -> WantedBackends {
+    let Some(mut fields) = Fields::open(node, "backends", complaints) else {
+        return WantedBackends::default();
+    };
+    let wanted = WantedBackends {
+        redis: one(&mut fields, "redis", redis::backend, environment, complaints),
+        redis_replicated: one(
+            &mut fields,
+            "redis-replicated",
+            |node, _, complaints| replicated::backend(node, complaints),
+            environment,
+            complaints,
+        ),
+        redis_cluster: one(
+            &mut fields,
+            "redis-cluster",
+            |node, _, complaints| cluster::backend(node, complaints),
+            environment,
+            complaints,
+        ),
+        redis_quorum: fields
+            .take("redis-quorum")
+            .map(|node| quorum(node, environment, complaints))
+            .unwrap_or_default(),
+        services: services(&mut fields, environment, complaints),
+        witness: one(&mut fields, "witness", redis::backend, environment, complaints),
+    };
+    fields.finish(complaints);
+    wanted.complain_of_twins(complaints);
+    wanted
+}
+
+fn one<T>(
+    fields: &mut Fields<'_>,
+    key: &'static str,
+    read: Reader<T>,
+    environment: Environment<'_>,
+    complaints: &mut Vec<Complaint>,
+) -> Option<Placed<T>> {
+    let pair = fields.take_pair(key)?;
+    let value = read(&pair.value, environment, complaints)?;
+    Some(Placed { value, place: pair.place })
+}
+
+fn services(
+    fields: &mut Fields<'_>,
+    environment: Environment<'_>,
+    complaints: &mut Vec<Complaint>,
+) -> BTreeMap<BackendKind, Placed<ServiceBackend>> {
+    let mut found = BTreeMap::new();
+    for entry in SERVICES {
+        let Some(pair) = fields.take_pair(entry.kind.name()) else { continue };
+        let value = backend(entry, &pair.value, environment, complaints);
+        found.extend(value.map(|value| (entry.kind, Placed { value, place: pair.place })));
+    }
+    for name in OPTIONAL.into_iter().filter(|name| SERVICES.iter().all(|e| e.kind.name() != *name))
+    {
+        let asked = fields.take_pair(name);
+        complaints.extend(asked.map(|pair| left_out(pair.place, name, name)));
+    }
+    found
+}
+
+impl WantedBackends {
+    /// Every Redis server that the scenario names.
+    pub fn redis_servers(&self) -> impl Iterator<Item = &Placed<RedisBackend>> {
+        self.redis.iter().chain(&self.redis_quorum).chain(&self.witness)
+    }
+
+    /// Complains of servers that must be different and are not.
+    fn complain_of_twins(&self, complaints: &mut Vec<Complaint>) {
+        let under_test = || self.redis.iter().chain(&self.redis_quorum);
+        if let Some(witness) = &self.witness
+            && under_test().any(|server| same_server(&server.value, &witness.value))
+        {
+            complaints.push(
+                Complaint::at(witness.place, "the witness is the server under test")
+                    .remedy("a witness that is loaded and broken with the lock proves nothing; name another server, or leave it out to have one started"),
+            );
+        }
+        for (place, node) in self.redis_quorum.iter().enumerate() {
+            if self.redis_quorum[..place].iter().any(|other| same_server(&other.value, &node.value))
+            {
+                complaints.push(
+                    Complaint::at(node.place, "this server is a node of the quorum already")
+                        .remedy("two votes of one server are no majority; give each node a server of its own"),
+                );
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::plan::RedisBackend;
+
+    fn read(text: &str) -> (WantedBackends, Vec<Complaint>) {
+        let mut complaints = Vec::new();
+        let node = crate::scenario::syntax::yaml::read(text, &mut complaints)
+            .expect("the test's YAML is right");
+        let environment = |name: &str| (name == "SECRET").then(|| "hush".to_owned());
+        let backends = read_backends(&node, &environment, &mut complaints);
+        (backends, complaints)
+    }
+
+    #[test]
+    fn a_secret_is_used_and_never_shown() {
+        let (backends, complaints) = read("redis: redis://me:${SECRET}@127.0.0.1:7001");
+        assert_eq!(complaints, []);
+        let backend = backends.redis.expect("it is there").value;
+        let RedisBackend::Address { address, .. } = &backend else { panic!("not an address") };
+        assert_eq!(address.reveal(), "redis://me:hush@127.0.0.1:7001");
+        assert!(!format!("{backend:?}").contains("hush"));
+        assert!(!serde_json::to_string(&backend).expect("it serialises").contains("hush"));
+        for bad in ["redis: \"${SECRET}\"", "redis: redis://a:${SECRET}@127.0.0.1:x"] {
+            let (_, complaints) = read(bad);
+            assert_eq!(complaints.len(), 1, "{bad}");
+            assert!(!format!("{complaints:?}").contains("hush"), "{complaints:?}");
+        }
+    }
+
+    #[test]
+    fn a_server_elsewhere_needs_a_ceiling() {
+        let (_, complaints) = read("redis: redis://redis.example.com:6379");
+        assert!(complaints[0].message.contains("has no ceiling"), "{complaints:?}");
+        let (backends, complaints) = read(
+            "redis: { address: 'redis://redis.example.com', ceiling: { operations: 20000/s, connections: 200 } }",
+        );
+        assert_eq!(complaints, []);
+        assert!(backends.redis.is_some());
+    }
+
+    #[test]
+    fn the_witness_is_another_server() {
+        let (_, complaints) =
+            read("redis: redis://127.0.0.1:7001\nwitness: redis://127.0.0.1:7001/3");
+        assert!(complaints[0].message.contains("witness"), "{complaints:?}");
+    }
+}

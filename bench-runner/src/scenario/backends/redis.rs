@@ -1,0 +1,201 @@
+//! Where Redis servers are: one, or the nodes of a quorum.
+
+use redis::IntoConnectionInfo;
+use strategies::strategy::RedisAddress;
+
+use crate::plan::{Persistence, RedisBackend};
+use crate::scenario::backends::addresses::{Environment, Terms, Written, expand, written};
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::fields::{Fields, Placed};
+use crate::scenario::syntax::values::{choice, count, is_loopback, scalar};
+use crate::scenario::syntax::yaml::{Node, Shape};
+
+/// What a backend is if the scenario says nothing.
+pub const MANAGED: RedisBackend = RedisBackend::Managed { persistence: Persistence::None };
+
+/// Nodes of a quorum if the scenario says nothing.
+pub const NODES: usize = 5;
+
+/// The least and the most nodes of a quorum.
+const NODES_RANGE: (u64, u64) = (3, 9);
+
+const FORM: &str = "write managed: { persistence: none } or address: redis://127.0.0.1:6379";
+
+const QUORUM_FORM: &str = "write managed: { nodes: 5 }, or a list of addresses: [redis://127.0.0.1:7001, redis://127.0.0.1:7002, redis://127.0.0.1:7003]";
+
+/// Whether both are the same server, as far as their addresses tell.
+pub fn same_server(one: &RedisBackend, other: &RedisBackend) -> bool {
+    let server = |backend: &RedisBackend| match backend {
+        RedisBackend::Address { address, .. } => {
+            address.reveal().into_connection_info().ok().map(|info| info.addr().to_string())
+        }
+        RedisBackend::Managed { .. } => None,
+    };
+    matches!((server(one), server(other)), (Some(one), Some(other)) if one == other)
+}
+
+/// One Redis server.
+pub fn backend(
+    node: &Node,
+    environment: Environment<'_>,
+    complaints: &mut Vec<Complaint>,
+) -> Option<RedisBackend> {
+    if let Shape::Scalar(scalar) = &node.shape {
+        if scalar.text == "managed" {
+            return Some(MANAGED);
+        }
+        return by_address(node, Terms::UNSAID, environment, complaints);
+    }
+    match written(node, FORM, complaints)? {
+        Written::Managed(node) => managed(node, complaints),
+        Written::Address(node, terms) => by_address(node, terms, environment, complaints),
+    }
+}
+
+fn managed(node: &Node, complaints: &mut Vec<Complaint>) -> Option<RedisBackend> {
+    let mut fields = Fields::open(node, "managed", complaints)?;
+    let persistence = persistence(&mut fields, complaints);
+    fields.finish(complaints);
+    Some(RedisBackend::Managed { persistence: persistence? })
+}
+
+/// How servers of ours keep their data; not at all if nothing is said.
+pub fn persistence(
+    fields: &mut Fields<'_>,
+    complaints: &mut Vec<Complaint>,
+) -> Option<Persistence> {
+    let choices = [
+        ("none", Persistence::None),
+        ("aof-everysec", Persistence::AofEverysec),
+        ("aof-always", Persistence::AofAlways),
+    ];
+    let asked = fields.take("persistence");
+    asked.map_or(Some(Persistence::None), |node| choice("persistence", &choices, node, complaints))
+}
+
+/// The nodes of `redis-quorum`: managed, or one address each.
+pub fn quorum(
+    node: &Node,
+    environment: Environment<'_>,
+    complaints: &mut Vec<Complaint>,
+) -> Vec<Placed<RedisBackend>> {
+    let managed = |nodes: usize, backend: RedisBackend| {
+        vec![Placed { value: backend, place: node.place }; nodes]
+    };
+    match &node.shape {
+        Shape::Scalar(scalar) if scalar.text == "managed" => managed(NODES, MANAGED),
+        Shape::List(items) => {
+            let nodes = addresses(items, environment, complaints);
+            let (least, most) = NODES_RANGE;
+            if (least..=most).contains(&(items.len() as u64)) {
+                complaints.extend(even(items.len(), node.place));
+            } else {
+                complaints.push(Complaint::at(
+                    node.place,
+                    format!("a quorum has {least} to {most} nodes, this one has {}", items.len()),
+                ));
+            }
+            nodes
+        }
+        Shape::Map(_) => {
+            let Some(mut fields) = Fields::open(node, "redis-quorum", complaints) else {
+                return Vec::new();
+            };
+            let asked = fields.need("managed", || {
+                let problem = "a quorum is either managed or has a list of addresses";
+                Complaint::at(node.place, problem).remedy(QUORUM_FORM)
+            });
+            let found = asked.and_then(|node| managed_nodes(node, complaints));
+            fields.finish(complaints);
+            found.map_or_else(Vec::new, |(nodes, backend)| managed(nodes, backend))
+        }
+        Shape::Scalar(_) => {
+            complaints
+                .push(Complaint::at(node.place, "one server is no quorum").remedy(QUORUM_FORM));
+            Vec::new()
+        }
+    }
+}
+
+/// One address per node.
+fn addresses(
+    items: &[Node],
+    environment: Environment<'_>,
+    complaints: &mut Vec<Complaint>,
+) -> Vec<Placed<RedisBackend>> {
+    let nodes = items.iter().filter_map(|item| {
+        let value = backend(item, environment, complaints)?;
+        if matches!(value, RedisBackend::Managed { .. }) {
+            complaints.push(
+                Complaint::at(item.place, "a node in a list is an address").remedy(QUORUM_FORM),
+            );
+            return None;
+        }
+        Some(Placed { value, place: item.place })
+    });
+    nodes.collect()
+}
+
+/// How many nodes are started, and how.
+fn managed_nodes(node: &Node, complaints: &mut Vec<Complaint>) -> Option<(usize, RedisBackend)> {
+    let mut fields = Fields::open(node, "managed", complaints)?;
+    let nodes = fields.take("nodes").map(|node| count("nodes", NODES_RANGE, node, complaints));
+    let persistence = persistence(&mut fields, complaints);
+    fields.finish(complaints);
+    let nodes = usize::try_from(nodes.map_or(Some(NODES as u64), |nodes| nodes)?).ok()?;
+    complaints.extend(even(nodes, node.place));
+    Some((nodes, RedisBackend::Managed { persistence: persistence? }))
+}
+
+/// What is wrong with an even number of nodes, if it is one.
+fn even(nodes: usize, place: Place) -> Option<Complaint> {
+    let less = nodes - 1;
+    let words = format!("a majority of {nodes} nodes bears no more dead ones than one of {less}");
+    let remedy = format!("write {less} or {} nodes", nodes + 1);
+    nodes.is_multiple_of(2).then(|| Complaint::at(place, words).remedy(remedy))
+}
+
+fn by_address(
+    node: &Node,
+    terms: Terms,
+    environment: Environment<'_>,
+    complaints: &mut Vec<Complaint>,
+) -> Option<RedisBackend> {
+    let (address, loopback) = address(node, environment, complaints)?;
+    if let Some(complaint) = terms.complaint(&address.to_string(), loopback, node.place) {
+        complaints.push(complaint);
+        return None;
+    }
+    let Terms { disposable, ceiling } = terms;
+    Some(RedisBackend::Address { address, disposable, ceiling })
+}
+
+/// An address and whether it is on loopback.
+fn address(
+    node: &Node,
+    environment: Environment<'_>,
+    complaints: &mut Vec<Complaint>,
+) -> Option<(RedisAddress, bool)> {
+    let text = &scalar("address", "a URL", node, complaints)?.text;
+    let url = expand(text, node.place, environment, complaints)?;
+    let form = "write redis://user:password@host:6379, or rediss:// for TLS";
+    if !url.starts_with("redis://") && !url.starts_with("rediss://") {
+        complaints.push(
+            Complaint::at(node.place, "the address is not a redis:// or rediss:// URL")
+                .remedy(form),
+        );
+        return None;
+    }
+    // The parser's own words could repeat the credentials, so they are not passed on.
+    let Ok(info) = url.as_str().into_connection_info() else {
+        complaints.push(Complaint::at(node.place, "the address is not a valid URL").remedy(form));
+        return None;
+    };
+    let loopback = match info.addr() {
+        redis::ConnectionAddr::Tcp(host, _) | redis::ConnectionAddr::TcpTls { host, .. } => {
+            is_loopback(host)
+        }
+        _ => false,
+    };
+    Some((RedisAddress::new(url), loopback))
+}

@@ -1,0 +1,9 @@
+//! YAML text, diagnostics and the schema of values.
+
+pub mod diagnostic;
+pub mod fields;
+pub mod reference;
+pub mod secrets;
+pub mod value_schema;
+pub mod values;
+pub mod yaml;

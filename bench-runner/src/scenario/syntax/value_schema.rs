@@ -1,0 +1,175 @@
+//! What the values of a scenario look like, as JSON Schema.
+
+use serde_json::{Value, json};
+
+use crate::backends::service::Entry;
+
+const UNITS: &str =
+    "[0-9.]+ ?(ns|us|µs|ms|s|sec|m|min|h|d)( ?[0-9.]+ ?(ns|us|µs|ms|s|sec|m|min|h|d))*";
+
+/// A duration with its unit.
+pub fn duration() -> Value {
+    json!({ "type": "string", "pattern": format!("^{UNITS}$") })
+}
+
+/// A duration, or a multiple of the lease or of the work.
+pub fn length() -> Value {
+    json!({ "type": "string", "pattern": format!("^{UNITS}$|^[0-9.]+ ?x ?(lease|work)$") })
+}
+
+/// So many per second.
+pub fn rate() -> Value {
+    json!({ "type": "string", "pattern": "^[0-9.]+ ?/ ?(s|m|min|h)$" })
+}
+
+fn factor() -> Value {
+    json!({ "anyOf": [
+        { "type": "string", "pattern": "^[0-9.]+ ?x?$" },
+        { "type": "number", "exclusiveMinimum": 0, "maximum": 1_000_000 }
+    ] })
+}
+
+/// The option blocks of the loads, by name.
+pub fn load_blocks() -> Value {
+    json!({
+        "closed": {
+            "type": "object",
+            "properties": {
+                "think": length(),
+                "spread": { "enum": ["none", "jitter", "exponential"] }
+            },
+            "additionalProperties": false
+        },
+        "constant": scheduled(&json!({ "rate": rate() }), &["rate"]),
+        "ramp": scheduled(&json!({ "from": rate(), "to": rate() }), &["from", "to"]),
+        "spike": scheduled(
+            &json!({
+                "base": rate(),
+                "peak": rate(),
+                "times": factor(),
+                "at": duration(),
+                "for": duration()
+            }),
+            &["base", "for"],
+        ),
+        "steps": scheduled(
+            &json!({
+                "rates": { "type": "array", "items": rate(), "minItems": 1, "maxItems": 100 },
+                "each": duration()
+            }),
+            &["rates", "each"],
+        ),
+    })
+}
+
+fn scheduled(keys: &Value, required: &[&str]) -> Value {
+    let mut properties = keys.clone();
+    properties["arrivals"] = json!({ "enum": ["uniform", "poisson"] });
+    json!({
+        "type": "object",
+        "properties": properties,
+        "required": required,
+        "additionalProperties": false
+    })
+}
+
+/// One Redis server: managed, or an address.
+pub fn backend() -> Value {
+    json!({ "anyOf": [
+        { "const": "managed" },
+        managed(&json!({ "persistence": persistence() })),
+        url(),
+        address()
+    ] })
+}
+
+/// A Redis master with replicas.
+pub fn replicated() -> Value {
+    json!({ "anyOf": [
+        { "const": "managed" },
+        managed(&json!({
+            "replicas": { "type": "integer", "minimum": 1, "maximum": 4 },
+            "sentinels": { "enum": [0, 3] },
+            "persistence": persistence()
+        }))
+    ] })
+}
+
+/// A Redis Cluster.
+pub fn cluster() -> Value {
+    json!({ "anyOf": [
+        { "const": "managed" },
+        managed(&json!({
+            "promotion": { "enum": ["automatic", "operator"] },
+            "persistence": persistence()
+        }))
+    ] })
+}
+
+/// Several Redis servers: managed, or an address for each.
+pub fn quorum() -> Value {
+    let nodes = json!({ "type": "integer", "minimum": 3, "maximum": 9 });
+    json!({ "anyOf": [
+        { "const": "managed" },
+        managed(&json!({ "nodes": nodes, "persistence": persistence() })),
+        {
+            "type": "array",
+            "items": { "anyOf": [url(), address()] },
+            "minItems": 3,
+            "maxItems": 9
+        }
+    ] })
+}
+
+/// The servers of a service: managed, or an address.
+pub fn service(entry: &Entry) -> Value {
+    let pattern = format!("^({}://|.*\\$\\{{)", entry.schemes.join("://|"));
+    json!({ "anyOf": [
+        { "const": "managed" },
+        managed(&json!({ "nodes": { "enum": entry.sizes } })),
+        { "type": "string", "pattern": pattern },
+        address()
+    ] })
+}
+
+fn persistence() -> Value {
+    json!({ "enum": ["none", "aof-everysec", "aof-always"] })
+}
+
+fn managed(properties: &Value) -> Value {
+    json!({
+        "type": "object",
+        "properties": { "managed": {
+            "type": "object",
+            "properties": properties,
+            "additionalProperties": false
+        } },
+        "required": ["managed"],
+        "additionalProperties": false
+    })
+}
+
+fn url() -> Value {
+    json!({ "type": "string", "pattern": "^(rediss?://|.*\\$\\{)" })
+}
+
+fn address() -> Value {
+    json!({
+        "type": "object",
+        "properties": {
+            "address": { "type": "string" },
+            "disposable": { "type": "boolean" },
+            "ceiling": {
+                "type": "object",
+                "properties": {
+                    "operations": rate(),
+                    "connections": { "type": "integer", "minimum": 1, "maximum": 100_000 }
+                },
+                "required": ["operations", "connections"],
+                "additionalProperties": false
+            }
+        },
+        "required": ["address"],
+        "additionalProperties": false
+    })
+}

@@ -1,0 +1,287 @@
+//! The folder of a run that was saved, for the commands that work offline.
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::path::{Path, PathBuf};
+
+use results::check::judgement::{RESULT_FILE, TRIAL_FILE};
+use results::history::trial::TrialFacts;
+use results::run::file as run_file;
+use results::run::{FORMAT, RunResult};
+use results::text::nearest::nearest;
+use serde_json::{Value, json};
+
+use crate::failure::Misuse;
+use crate::store::run_directory::{
+    DEFAULT_OUT, JOURNAL_FILE, Journal, RUN_FILE, RunDirectory, lock, read_json,
+};
+
+/// A saved run.
+#[derive(Debug)]
+pub struct SavedRun {
+    path: PathBuf,
+    plan: Value,
+    /// Whose trials it holds, or why nobody knows; read with the first of them, because a result can be kept without any.
+    journal: OnceCell<Result<Journal, String>>,
+    /// Keeps others from writing into it.
+    alone: Option<File>,
+}
+
+/// One trial of a saved run.
+#[derive(Debug)]
+pub struct SavedTrial {
+    /// Its folder.
+    pub folder: PathBuf,
+    /// What is known about it.
+    pub facts: TrialFacts,
+}
+
+impl SavedTrial {
+    /// Whether it has a result. One without had just begun, or was just over, when lockbench was killed.
+    pub fn is_judged(&self) -> bool {
+        self.folder.join(RESULT_FILE).exists()
+    }
+
+    /// Complains where a history is missing, unless its agent was lost.
+    ///
+    /// # Errors
+    ///
+    /// [`Misuse`], with what can be done about it.
+    pub fn require_histories(&self) -> anyhow::Result<()> {
+        let kept = self.facts.agents.iter().filter(|agent| agent.lost.is_none());
+        let mut names = kept.flat_map(|agent| &agent.histories);
+        let Some(gone) = names.find(|name| !self.folder.join(name).exists()) else { return Ok(()) };
+        Err(Misuse(format!(
+            "{gone} of trial {} of `{}` is not there any more: with `keep: violations` the histories of a trial without a \
+             violation are removed; run the scenario again with `keep: all` to keep them",
+            self.facts.trial, self.facts.cell
+        ))
+        .into())
+    }
+}
+
+impl SavedRun {
+    /// Opens the run in `path`, or the one of that name where runs are kept, as reports name it.
+    ///
+    /// # Errors
+    ///
+    /// [`Misuse`] if there is none.
+    pub fn open(path: &Path) -> anyhow::Result<Self> {
+        let kept = Path::new(DEFAULT_OUT).join(path);
+        let path = if !path.is_dir() && kept.is_dir() { kept } else { path.to_owned() };
+        let foreign = |error: anyhow::Error| {
+            Misuse(format!("{} is not the folder of a run: {error:#}", path.display()))
+        };
+        let plan = read_json(&path.join("plan.json")).map_err(foreign)?;
+        Ok(Self { path, plan, journal: OnceCell::new(), alone: None })
+    }
+
+    /// The same to write into it: no other lockbench does so until it is dropped.
+    ///
+    /// # Errors
+    ///
+    /// [`Misuse`] also where another one does.
+    pub fn open_alone(path: &Path) -> anyhow::Result<Self> {
+        let saved = Self::open(path)?;
+        let alone = lock(&saved.path).map_err(|failure| Misuse(failure.to_string()))?;
+        Ok(Self { alone: Some(alone), ..saved })
+    }
+
+    /// Its folder.
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Its plan.
+    pub const fn plan(&self) -> &Value {
+        &self.plan
+    }
+
+    /// Which cells were asked for, if not all.
+    pub fn asked_for(&self) -> Option<&str> {
+        self.plan.pointer("/left_out/only")?.as_str()
+    }
+
+    /// A list of its plan, such as `cells` or `gates`.
+    ///
+    /// # Errors
+    ///
+    /// [`Misuse`] if the plan has none: an empty list means that there was nothing, a missing one means nothing.
+    pub fn planned(&self, list: &str) -> Result<&[Value], Misuse> {
+        let found = self.plan.get(list).and_then(Value::as_array).map(Vec::as_slice);
+        found.ok_or_else(|| {
+            Misuse(format!(
+                "{}/plan.json does not tell the {list} of this run",
+                self.path.display()
+            ))
+        })
+    }
+
+    /// Its result.
+    ///
+    /// # Errors
+    ///
+    /// [`Misuse`] if it has none that can be read.
+    pub fn result(&self) -> anyhow::Result<RunResult> {
+        if !self.path.join(RUN_FILE).exists() {
+            let path = self.path.display();
+            let remedy = if self.has_trials()? {
+                format!("`lockbench judge {path}` makes it anew from the trials that are there")
+            } else {
+                format!(
+                    "the run ended before its first trial; `lockbench run SCENARIO --resume {path}` carries it out"
+                )
+            };
+            return Err(Misuse(format!("{path} has no {RUN_FILE}: {remedy}")).into());
+        }
+        let result = run_file::load(&self.path.join(RUN_FILE)).map_err(anyhow::Error::from);
+        let result = result.map_err(|error| Misuse(format!("{error:#}")))?;
+        Ok(RunResult { folder: Some(self.path.display().to_string()), ..result })
+    }
+
+    /// The same; where it is lost and trials are there, what the plan knows of it: no figures, and nothing about the machine.
+    ///
+    /// # Errors
+    ///
+    /// [`Misuse`] if there is neither.
+    pub fn result_or_frame(&self) -> anyhow::Result<RunResult> {
+        if self.path.join(RUN_FILE).exists() || !self.has_trials()? {
+            return self.result();
+        }
+        let part = |name: &str| self.plan.get(name).cloned().unwrap_or_default();
+        let mut warnings: Vec<String> = serde_json::from_value(part("warnings"))?;
+        warnings.push(format!(
+            "{RUN_FILE} was lost and made anew from the trials: nobody knows the machine, the servers and other warnings any more"
+        ));
+        Ok(RunResult {
+            format: FORMAT,
+            run: self.journal()?.run.clone(),
+            trusted: false,
+            partial: true,
+            environment: json!({}),
+            scenario: part("effective"),
+            cells: Vec::new(),
+            controls: Vec::new(),
+            gates: Vec::new(),
+            left_out: serde_json::from_value(part("left_out"))?,
+            calibrations: BTreeMap::new(),
+            warnings,
+            folder: None,
+        })
+    }
+
+    fn has_trials(&self) -> anyhow::Result<bool> {
+        for cell in self.cells() {
+            if !self.trials_of(cell)?.is_empty() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Ids of its cells and controls, in the order of the plan.
+    pub fn cells(&self) -> Vec<&str> {
+        let ids = |list: &str, pointer: &'static str| {
+            let list = self.plan.get(list).and_then(Value::as_array);
+            list.into_iter()
+                .flatten()
+                .filter_map(move |value| value.pointer(pointer).and_then(Value::as_str))
+        };
+        ids("cells", "/head/id").chain(ids("controls", "/cell/head/id")).collect()
+    }
+
+    /// Trial `trial` of the cell `cell`.
+    ///
+    /// # Errors
+    ///
+    /// [`Misuse`] if the run has no such cell, or did not come to this trial.
+    pub fn trial(&self, cell: &str, trial: u32) -> anyhow::Result<SavedTrial> {
+        let cells = self.cells();
+        // Only ids of the plan become paths.
+        if !cells.contains(&cell) {
+            let hint = nearest(cell, &cells).map_or_else(
+                || format!("it has {}", cells.join(", ")),
+                |near| format!("did you mean `{near}`?"),
+            );
+            return Err(Misuse(format!("the run has no cell `{cell}`; {hint}")).into());
+        }
+        let folder = self.path.join("cells").join(cell).join(trial.to_string());
+        let facts: TrialFacts = read_json(&folder.join(TRIAL_FILE)).map_err(|error| {
+            Misuse(format!("there is no trial {trial} of `{cell}` in this run: {error:#}"))
+        })?;
+        let journal = self.journal()?;
+        if (&*facts.run, &*facts.cell, facts.trial) != (&*journal.run, cell, trial) {
+            return Err(Misuse(format!(
+                "{} holds trial {} of `{}` of the run {}: it was put there by hand; put everything back where it was",
+                folder.display(), facts.trial, facts.cell, facts.run
+            ))
+            .into());
+        }
+        Ok(SavedTrial { folder, facts })
+    }
+
+    fn journal(&self) -> Result<&Journal, Misuse> {
+        let read =
+            || read_json(&self.path.join(JOURNAL_FILE)).map_err(|error| format!("{error:#}"));
+        self.journal
+            .get_or_init(read)
+            .as_ref()
+            .map_err(|error| Misuse(format!("nobody knows whose trials these are: {error}")))
+    }
+
+    /// The trials of `cell` that were saved, in their order; the one that another lockbench carries out right now is not.
+    ///
+    /// # Errors
+    ///
+    /// [`Misuse`] if the run has no such cell, or a trial cannot be read.
+    pub fn trials_of(&self, cell: &str) -> anyhow::Result<Vec<SavedTrial>> {
+        let folder = self.path.join("cells").join(cell);
+        let trials = (1..)
+            .take_while(|number: &u32| folder.join(number.to_string()).is_dir())
+            .filter(|number| folder.join(number.to_string()).join(TRIAL_FILE).exists())
+            .map(|number| self.trial(cell, number));
+        let mut trials = trials.collect::<anyhow::Result<Vec<SavedTrial>>>()?;
+        let growing = self.alone.is_none() && RunDirectory::is_busy(&self.path);
+        trials.retain(|trial| !growing || trial.is_judged());
+        Ok(trials)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+    use crate::store::run_directory::write_json;
+
+    /// A saved run of one cell with `trials` trials.
+    fn saved(trials: u32) -> tempfile::TempDir {
+        let run = tempfile::tempdir().unwrap();
+        let write = |name: &str, value: Value| write_json(&run.path().join(name), &value).unwrap();
+        write("plan.json", json!({ "cells": [{ "head": { "id": "cell" } }] }));
+        write(JOURNAL_FILE, json!({ "format": 1, "id": "0", "run": "run", "prefix": "p" }));
+        for trial in 1..=trials {
+            let folder = format!("cells/cell/{trial}");
+            fs::create_dir_all(run.path().join(&folder)).unwrap();
+            let facts = json!({
+                "format": 1, "run": "run", "cell": "cell", "trial": trial, "window_start": 0, "window_end": 1,
+                "workers": 1, "keys": 1, "open_load": false, "scheduled": null, "slo_response_ns": null,
+                "checks": [], "counted": [], "agents": [], "servers": {}, "partial": null
+            });
+            write(&format!("{folder}/{TRIAL_FILE}"), facts);
+        }
+        run
+    }
+
+    #[test]
+    fn the_journal_is_read_once_for_all_trials() {
+        let folder = saved(2);
+        let run = SavedRun::open(folder.path()).unwrap();
+        run.trial("cell", 1).unwrap();
+        fs::remove_file(folder.path().join(JOURNAL_FILE)).unwrap();
+        assert_eq!(run.trials_of("cell").unwrap().len(), 2);
+        let error = SavedRun::open(folder.path()).unwrap().trial("cell", 1).unwrap_err();
+        assert!(error.to_string().starts_with("nobody knows whose"), "{error}");
+    }
+}

@@ -1,0 +1,158 @@
+//! What a selftest found, and where the score of this build is kept for the reports of its runs.
+
+use std::fs::{self, File};
+use std::io::Read;
+use std::path::PathBuf;
+
+use anyhow::{Context, Result};
+use comfy_table::{ContentArrangement, Table, presets};
+use serde::{Deserialize, Serialize};
+
+use crate::store::run_directory::write_json;
+
+/// Version of what `lockbench selftest --format json` prints.
+const FORMAT: u32 = 1;
+
+/// What a case is about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Group {
+    /// A lock that is broken on purpose: must be caught.
+    Lock,
+    /// A lie of the harness: must be caught.
+    Harness,
+    /// A lock that is right: must be cleared.
+    Control,
+}
+
+/// One line of the table.
+#[derive(Debug, Clone, Serialize)]
+pub struct Line {
+    /// Name of the case.
+    pub name: String,
+    /// What it is about.
+    pub group: Group,
+    /// What must come out.
+    pub expected: String,
+    /// What came out.
+    pub found: String,
+    /// Whether that is right.
+    pub right: bool,
+    /// How long it took, in seconds.
+    pub seconds: f64,
+}
+
+/// How many of how many.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Share {
+    /// Right ones.
+    pub right: u64,
+    /// All.
+    pub all: u64,
+}
+
+/// The score of a build.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Score {
+    /// Broken locks and lies that were caught.
+    pub caught: Share,
+    /// Good locks that were cleared.
+    pub cleared: Share,
+}
+
+impl Score {
+    /// The score of `lines`.
+    pub fn of(lines: &[Line]) -> Self {
+        let share = |guilty: bool| {
+            let mine = lines.iter().filter(move |line| (line.group != Group::Control) == guilty);
+            let right = mine.clone().filter(|line| line.right).count() as u64;
+            Share { right, all: mine.count() as u64 }
+        };
+        Self { caught: share(true), cleared: share(false) }
+    }
+
+    /// Whether everything was caught and cleared.
+    pub const fn perfect(&self) -> bool {
+        self.caught.right == self.caught.all && self.cleared.right == self.cleared.all
+    }
+}
+
+/// The whole result of a selftest, as JSON.
+#[derive(Debug, Serialize)]
+pub struct Scorecard<'a> {
+    format: u32,
+    build: String,
+    #[serde(flatten)]
+    score: Score,
+    cases: &'a [Line],
+}
+
+impl<'a> Scorecard<'a> {
+    /// The result of this build.
+    pub fn new(lines: &'a [Line]) -> Self {
+        let build = build().unwrap_or_else(|_| env!("CARGO_PKG_VERSION").to_owned());
+        Self { format: FORMAT, build, score: Score::of(lines), cases: lines }
+    }
+}
+
+/// The table for people, and the score under it.
+pub fn table(lines: &[Line]) -> String {
+    let mut table = Table::new();
+    table.load_style(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
+    table.set_header(["", "case", "must be", "found", "seconds"]);
+    for line in lines {
+        table.add_row([
+            if line.right { "ok" } else { "WRONG" }.to_owned(),
+            line.name.clone(),
+            line.expected.clone(),
+            line.found.clone(),
+            format!("{:.1}", line.seconds),
+        ]);
+    }
+    let rows: Vec<String> = table.lines().map(|row| row.trim_end().to_owned()).collect();
+    let Score { caught, cleared } = Score::of(lines);
+    format!(
+        "{}\n\ncaught {} of {}, cleared {} of {}\n",
+        rows.join("\n"),
+        caught.right,
+        caught.all,
+        cleared.right,
+        cleared.all
+    )
+}
+
+/// Keeps the score of this build where [`load`] finds it.
+pub fn keep(score: &Score) -> Result<()> {
+    let path = path().context("no folder for caches: set XDG_CACHE_HOME or HOME")?;
+    let folder = path.parent().context("a cache has a folder")?;
+    fs::create_dir_all(folder).with_context(|| format!("could not create {}", folder.display()))?;
+    write_json(&path, score)
+}
+
+/// The score of the last selftest of this very build; `None` if there was none, or nobody can tell.
+pub fn load() -> Option<Score> {
+    let content = fs::read(path()?).ok()?;
+    serde_json::from_slice(&content).ok()
+}
+
+fn path() -> Option<PathBuf> {
+    let set = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty());
+    let caches = set("XDG_CACHE_HOME")
+        .map(PathBuf::from)
+        .or_else(|| Some(PathBuf::from(set("HOME")?).join(".cache")))?;
+    Some(caches.join("lockbench").join(format!("selftest-{}.json", build().ok()?)))
+}
+
+/// What tells this build from others: its version, and a checksum over the program itself.
+fn build() -> Result<String> {
+    let mut program = File::open(std::env::current_exe()?)?;
+    let mut piece = vec![0; 1 << 20];
+    let mut sum = 0;
+    loop {
+        let length = program.read(&mut piece)?;
+        if length == 0 {
+            return Ok(format!("{}-{sum:08x}", env!("CARGO_PKG_VERSION")));
+        }
+        sum = crc32c::crc32c_append(sum, &piece[..length]);
+    }
+}

@@ -1,0 +1,162 @@
+//! The controller's side of its supervisor.
+
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
+use tokio::process::{Child, ChildStdin, ChildStdout, Command};
+use tokio::time::timeout;
+
+use crate::proxy::condition::Condition;
+use crate::proxy::counts::Counts;
+use crate::supervisor::protocol::{LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand};
+
+/// A supervisor that has not answered for this long is taken for dead.
+const PATIENCE: Duration = Duration::from_secs(10);
+
+/// A running supervisor. When dropped, its standard input closes and it cleans up by itself.
+#[derive(Debug)]
+pub struct SupervisorLink {
+    child: Child,
+    input: ChildStdin,
+    output: Lines<BufReader<ChildStdout>>,
+    folder: PathBuf,
+}
+
+impl SupervisorLink {
+    /// Starts a supervisor: `program` is the binary `lockbench`.
+    pub async fn start(program: &Path) -> Result<Self> {
+        let mut command = Command::new(program);
+        command.arg("supervisor").stdin(Stdio::piped()).stdout(Stdio::piped());
+        let mut child =
+            command.stderr(Stdio::null()).spawn().context("could not start the supervisor")?;
+        let input = child.stdin.take().context("the supervisor has no standard input")?;
+        let output = child.stdout.take().context("the supervisor has no standard output")?;
+        let output = BufReader::new(output).lines();
+        let mut link = Self { child, input, output, folder: PathBuf::new() };
+        match link.reply().await? {
+            Reply::Hello(folder) => link.folder = folder,
+            Reply::Failed(reason) => bail!("{reason}"),
+            other => bail!("the supervisor began with {other:?} instead of a greeting"),
+        }
+        Ok(link)
+    }
+
+    /// Its private folder, which it removes when it ends.
+    pub fn folder(&self) -> &Path {
+        &self.folder
+    }
+
+    /// Its process id, while it runs.
+    pub fn pid(&self) -> Option<u32> {
+        self.child.id()
+    }
+
+    /// Starts a server and returns its process id.
+    pub async fn start_server(&mut self, command: ServerCommand) -> Result<u32> {
+        let name = command.program.display().to_string();
+        self.started(&Request::Start(command), &name).await
+    }
+
+    /// The same for a server with manners of its own.
+    pub async fn start_with(&mut self, command: ServerCommand, manners: Manners) -> Result<u32> {
+        let name = command.program.display().to_string();
+        self.started(&Request::StartWith(command, manners), &name).await
+    }
+
+    async fn started(&mut self, request: &Request, name: &str) -> Result<u32> {
+        match self.ask(request).await? {
+            Reply::Started(pid) => Ok(pid),
+            other => bail!("could not start {name}: {other:?}"),
+        }
+    }
+
+    /// `None` while a server runs; otherwise how it ended, in words.
+    pub async fn status(&mut self, pid: u32) -> Result<Option<String>> {
+        match self.ask(&Request::Status(pid)).await? {
+            Reply::Status(status) => Ok(status),
+            other => bail!("the supervisor cannot tell how process {pid} is: {other:?}"),
+        }
+    }
+
+    /// Kills a server and waits for its end.
+    pub async fn stop_server(&mut self, pid: u32) -> Result<()> {
+        self.done(&Request::Stop(pid)).await
+    }
+
+    /// Opens a link and returns its port on 127.0.0.1.
+    pub async fn open_link(&mut self, order: LinkOrder) -> Result<u16> {
+        let server = order.server.clone();
+        match self.ask(&Request::Open(order)).await? {
+            Reply::Opened(port) => Ok(port),
+            other => bail!("could not open a link to {server}: {other:?}"),
+        }
+    }
+
+    /// Changes what a link does.
+    pub async fn set_link(&mut self, name: &str, condition: Condition) -> Result<()> {
+        self.done(&Request::Set(LinkSetting { name: name.to_owned(), condition })).await
+    }
+
+    /// What has come through a link.
+    pub async fn counts(&mut self, name: &str) -> Result<Counts> {
+        match self.ask(&Request::Counts(name.to_owned())).await? {
+            Reply::Counts(counts) => Ok(counts),
+            other => bail!("the supervisor cannot tell what came through {name}: {other:?}"),
+        }
+    }
+
+    /// Notes, before it is stopped, that a process has to go on when all ends.
+    pub async fn note_stopped(&mut self, pid: u32) -> Result<()> {
+        self.done(&Request::Stopped(pid)).await
+    }
+
+    /// Notes that a stopped process goes on.
+    pub async fn note_going_on(&mut self, pid: u32) -> Result<()> {
+        self.done(&Request::GoesOn(pid)).await
+    }
+
+    /// Has everything undone, ended and removed, and waits for it. A supervisor that cannot do so is killed: its servers end
+    /// with it, and its folder is removed from here.
+    pub async fn end(mut self) {
+        if self.clean_up().await.is_err() {
+            // It may be gone already, and its folder with it.
+            let _ = self.child.kill().await;
+            let _ = std::fs::remove_dir_all(&self.folder);
+        }
+    }
+
+    async fn clean_up(&mut self) -> Result<()> {
+        self.done(&Request::End).await?;
+        timeout(PATIENCE, self.child.wait()).await.context("the supervisor does not end")??;
+        Ok(())
+    }
+
+    async fn done(&mut self, request: &Request) -> Result<()> {
+        match self.ask(request).await? {
+            Reply::Done => Ok(()),
+            other => bail!("the supervisor answered {other:?} to {request:?}"),
+        }
+    }
+
+    async fn ask(&mut self, request: &Request) -> Result<Reply> {
+        let mut line = serde_json::to_vec(request)?;
+        line.push(b'\n');
+        self.input.write_all(&line).await.context("the supervisor is gone")?;
+        self.reply().await
+    }
+
+    async fn reply(&mut self) -> Result<Reply> {
+        let Ok(line) = timeout(PATIENCE, self.output.next_line()).await else {
+            // Nobody has to wait for it once more.
+            self.child.start_kill()?;
+            bail!("the supervisor does not answer");
+        };
+        let line = line
+            .context("could not read from the supervisor")?
+            .context("the supervisor is gone")?;
+        serde_json::from_str(&line).context("the supervisor's answer makes no sense")
+    }
+}

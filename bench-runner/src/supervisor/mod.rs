@@ -1,0 +1,283 @@
+//! The process that owns managed servers and links, knows which processes stand still, and cleans up when the controller dies in whatever way.
+//!
+//! It lives in a session of its own, so that Ctrl-C does not reach it, hears no signal that asks it to end, and ends as soon as it
+//! is told to or its standard input ends. Its servers are tied to it: even if it is killed, the kernel kills them.
+
+pub mod client;
+pub mod protocol;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{DirBuilder, File, Permissions, set_permissions};
+use std::io::{self, BufRead, Write};
+use std::os::unix::fs::{DirBuilderExt, PermissionsExt, chown};
+use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::time::Duration;
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::{Pid, getpid, setsid};
+use strategies::clock::Moment;
+use tokio::runtime::Builder;
+use tokio::signal::unix::{SignalKind, signal};
+
+use crate::exit::Exit;
+use crate::os::tether::tie;
+use crate::proxy::{self, Proxy};
+use crate::supervisor::protocol::{
+    Account, Farewell, LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand,
+};
+
+/// How long a server may take to quit before it is killed.
+const QUIT: Duration = Duration::from_secs(3);
+
+/// The manners of almost every server.
+const PLAIN: Manners = Manners { account: None, farewell: Farewell::None };
+
+/// The hidden command `lockbench supervisor`: serves standard input until it ends.
+pub fn run() -> Exit {
+    // Fails only for a process that leads its group already: one started by hand from a shell.
+    let _ = setsid();
+    let begun = outlive_signals().and_then(|()| private_folder());
+    let served = match begun {
+        Ok(folder) => serve(&mut Supervisor::new(folder)),
+        Err(error) => send(&mut io::stdout(), &Reply::Failed(error.to_string())).and(Err(error)),
+    };
+    // A controller that is gone cannot be told.
+    if served.is_ok() { Exit::Pass } else { Exit::Environment }
+}
+
+/// Whoever asks all processes to end, as `killall` does, asks the controller too: it still needs us to clean up. The handlers stay for
+/// good, and servers do not inherit them.
+fn outlive_signals() -> io::Result<()> {
+    let runtime = Builder::new_current_thread().enable_io().build()?;
+    let _within = runtime.enter();
+    for kind in [SignalKind::terminate(), SignalKind::interrupt(), SignalKind::hangup()] {
+        drop(signal(kind)?);
+    }
+    Ok(())
+}
+
+fn serve(supervisor: &mut Supervisor) -> io::Result<()> {
+    let mut output = io::stdout().lock();
+    send(&mut output, &Reply::Hello(supervisor.folder.clone()))?;
+    for line in io::stdin().lock().lines() {
+        let request = match serde_json::from_str(&line?) {
+            Ok(request) => request,
+            Err(error) => {
+                send(&mut output, &Reply::Failed(format!("not a request: {error}")))?;
+                continue;
+            }
+        };
+        if request == Request::End {
+            supervisor.end();
+            return send(&mut output, &Reply::Done);
+        }
+        let reply = supervisor.answer(request);
+        send(&mut output, &reply)?;
+    }
+    Ok(())
+}
+
+fn send(output: &mut impl Write, reply: &Reply) -> io::Result<()> {
+    let mut line = serde_json::to_vec(reply)?;
+    line.push(b'\n');
+    output.write_all(&line)?;
+    output.flush()
+}
+
+fn private_folder() -> io::Result<PathBuf> {
+    let name = format!("lockbench-{}-{:08x}", getpid(), rand::random::<u32>());
+    let temporary = std::env::temp_dir();
+    let folder = temporary.join(name);
+    DirBuilder::new().mode(0o700).create(&folder).map_err(|error| {
+        let place = temporary.display();
+        io::Error::other(format!(
+            "no folder can be made in {place} ({error}): set TMPDIR to one of yours"
+        ))
+    })?;
+    Ok(folder)
+}
+
+/// Ends everything when dropped: also when a reply cannot be sent, or after a panic.
+struct Supervisor {
+    folder: PathBuf,
+    servers: BTreeMap<u32, Child>,
+    /// Those of them that are told to quit before they are killed.
+    polite: Vec<u32>,
+    links: BTreeMap<String, Proxy>,
+    /// Whom a fault has stopped: our servers, or agents of the controller.
+    stopped: BTreeSet<u32>,
+}
+
+impl Supervisor {
+    const fn new(folder: PathBuf) -> Self {
+        Self {
+            folder,
+            servers: BTreeMap::new(),
+            polite: Vec::new(),
+            links: BTreeMap::new(),
+            stopped: BTreeSet::new(),
+        }
+    }
+
+    fn answer(&mut self, request: Request) -> Reply {
+        let done = match request {
+            Request::Start(command) => {
+                return self.start(&command, PLAIN).map_or_else(|e| failed(&e), Reply::Started);
+            }
+            Request::StartWith(command, manners) => {
+                return self.start(&command, manners).map_or_else(|e| failed(&e), Reply::Started);
+            }
+            Request::Status(pid) => {
+                return self.status(pid).map_or_else(|e| failed(&e), Reply::Status);
+            }
+            Request::Open(order) => {
+                return self.open(order).map_or_else(|e| failed(&e), Reply::Opened);
+            }
+            Request::Counts(name) => {
+                return self.link(&name).map_or_else(|e| failed(&e), |l| Reply::Counts(l.counts()));
+            }
+            Request::Set(setting) => self.set(setting),
+            Request::Stop(pid) => self.stop(pid),
+            Request::Stopped(pid) => {
+                self.stopped.insert(pid);
+                Ok(())
+            }
+            Request::GoesOn(pid) => {
+                self.stopped.remove(&pid);
+                Ok(())
+            }
+            Request::End => {
+                self.end();
+                Ok(())
+            }
+        };
+        done.map_or_else(|e| failed(&e), |()| Reply::Done)
+    }
+
+    fn start(&mut self, server: &ServerCommand, manners: Manners) -> io::Result<u32> {
+        let folder = self.folder.join(&server.folder);
+        // A server that is started again finds its folder.
+        DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
+        let log = File::options().create(true).append(true).open(&server.log)?;
+        let mut command = Command::new(&server.program);
+        command.args(&server.arguments).current_dir(&folder).stdin(Stdio::null());
+        command.stdout(log.try_clone()?).stderr(log).envs(&server.environment);
+        if let Some(Account { user, group }) = manners.account {
+            // It must get to its own folder, and cannot look around on the way.
+            set_permissions(&self.folder, Permissions::from_mode(0o711))?;
+            chown(&folder, Some(user), Some(group))?;
+            command.uid(user).gid(group);
+        }
+        match manners.farewell {
+            Farewell::None => tie(&mut command, Signal::SIGKILL),
+            Farewell::Quit => tie(&mut command, Signal::SIGQUIT),
+        }
+        let child = command.spawn()?;
+        let pid = child.id();
+        self.servers.insert(pid, child);
+        self.polite.extend((manners.farewell == Farewell::Quit).then_some(pid));
+        Ok(pid)
+    }
+
+    fn status(&mut self, pid: u32) -> io::Result<Option<String>> {
+        let server = self.servers.get_mut(&pid).ok_or_else(|| unknown(pid))?;
+        Ok(server.try_wait()?.map(in_words))
+    }
+
+    fn stop(&mut self, pid: u32) -> io::Result<()> {
+        let mut server = self.servers.remove(&pid).ok_or_else(|| unknown(pid))?;
+        server.kill()?;
+        server.wait().map(|_| ())
+    }
+
+    fn open(&mut self, order: LinkOrder) -> io::Result<u16> {
+        let LinkOrder { name, server, seed, condition } = order;
+        let proxy = Proxy::start(proxy::Order { server, seed, condition })?;
+        let port = proxy.port();
+        self.links.insert(name, proxy);
+        Ok(port)
+    }
+
+    fn link(&self, name: &str) -> io::Result<&Proxy> {
+        let missing = || io::Error::new(io::ErrorKind::NotFound, format!("no link {name}"));
+        self.links.get(name).ok_or_else(missing)
+    }
+
+    fn set(&self, setting: LinkSetting) -> io::Result<()> {
+        self.link(&setting.name)?.set(setting.condition);
+        Ok(())
+    }
+
+    fn end(&mut self) {
+        for pid in std::mem::take(&mut self.stopped) {
+            send_signal(pid, Signal::SIGCONT);
+        }
+        self.links.clear();
+        self.say_farewell();
+        for server in self.servers.values_mut() {
+            // Fails only for a server that has ended by itself.
+            let _ = server.kill();
+        }
+        for (_, mut server) in std::mem::take(&mut self.servers) {
+            // Killed above: there is nobody left to hear of an error.
+            let _ = server.wait();
+        }
+        remove(&self.folder);
+    }
+}
+
+impl Supervisor {
+    /// Lets those quit who would leave something behind if they were killed, as long as they take no longer than [`QUIT`].
+    #[allow(clippy::disallowed_methods, reason = "waits for an end, with a deadline")]
+    fn say_farewell(&mut self) {
+        let told = std::mem::take(&mut self.polite);
+        for pid in &told {
+            send_signal(*pid, Signal::SIGQUIT);
+        }
+        let give_up = Moment::now() + QUIT;
+        let lives = |server: &mut Child| matches!(server.try_wait(), Ok(None));
+        while told.iter().any(|pid| self.servers.get_mut(pid).is_some_and(lives)) {
+            if Moment::now() > give_up {
+                return;
+            }
+            std::thread::sleep(Duration::from_millis(5));
+        }
+    }
+}
+
+impl Drop for Supervisor {
+    fn drop(&mut self) {
+        self.end();
+    }
+}
+
+fn send_signal(pid: u32, signal: Signal) {
+    if let Ok(pid) = i32::try_from(pid) {
+        // Fails only for a process that is gone: then there is nothing to undo or to end.
+        let _ = kill(Pid::from_raw(pid), signal);
+    }
+}
+
+fn remove(folder: &Path) {
+    // Removed already, or not ours to remove any more: no one is left to be told.
+    let _ = std::fs::remove_dir_all(folder);
+}
+
+fn failed(error: &io::Error) -> Reply {
+    Reply::Failed(error.to_string())
+}
+
+fn unknown(pid: u32) -> io::Error {
+    io::Error::new(io::ErrorKind::NotFound, format!("no server of ours has process id {pid}"))
+}
+
+/// How a process ended, in words.
+pub(crate) fn in_words(status: ExitStatus) -> String {
+    match (status.code(), status.signal().and_then(|signal| Signal::try_from(signal).ok())) {
+        (Some(code), _) => format!("ended with exit code {code}"),
+        (None, Some(signal)) => format!("was killed by {signal}"),
+        (None, None) => "ended in an unknown way".to_owned(),
+    }
+}

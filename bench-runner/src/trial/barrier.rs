@@ -1,0 +1,38 @@
+//! Before the load: waits until every agent of a trial is ready, or says who is not.
+
+use std::time::Duration;
+
+use anyhow::{Context, anyhow};
+
+use crate::agent::pool::Agents;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::os::signals::Signals;
+use crate::testbed::Testbed;
+
+/// How long agents may take to connect and to load their scripts.
+const READY_WITHIN: Duration = Duration::from_secs(30);
+
+/// Waits for all `agents` of `trial`, or until the user wants to stop.
+pub async fn ready(
+    trial: &str,
+    agents: &mut Agents,
+    (testbed, signals): (&Testbed, &mut Signals),
+) -> Result<(), Failure> {
+    let exit = tokio::select! {
+        ready = agents.ready(READY_WITHIN) => {
+            return ready.with_context(|| trial.to_owned()).map_err(|error| {
+                not_ready(&testbed.in_real_names(&format!("{error:#}")))
+            });
+        }
+        exit = signals.stop() => exit,
+    };
+    Err(Failure { exit, error: anyhow!("{trial}: interrupted before it began") })
+}
+
+/// An agent tells in words what it cannot do; a full disk is known by the words of the system.
+fn not_ready(words: &str) -> Failure {
+    let full = std::io::Error::from(nix::errno::Errno::ENOSPC).to_string();
+    let exit = if words.contains(&full) { Exit::Partial } else { Exit::Environment };
+    Failure { exit, error: anyhow!("{words}") }
+}

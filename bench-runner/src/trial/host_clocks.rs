@@ -1,0 +1,227 @@
+//! Looks out for what makes the times of a trial mean less than they seem to: a host that slept or stood still, a wall clock
+//! that was set, a lockbench that stood still.
+
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
+use std::thread::{Builder, JoinHandle};
+use std::time::Duration;
+
+use nix::time::{ClockId, clock_gettime};
+use results::history::host::HostFacts;
+use strategies::clock::Moment;
+
+/// The clock that also counts while the host sleeps.
+#[cfg(target_os = "linux")]
+const WITH_SLEEP: ClockId = ClockId::CLOCK_BOOTTIME;
+/// Without such a clock nobody can tell that it slept.
+#[cfg(not(target_os = "linux"))]
+const WITH_SLEEP: ClockId = ClockId::CLOCK_MONOTONIC;
+
+/// Between two looks the time of day and the clock of leases differ by no more than this, unless somebody set the time.
+const STEP: i128 = 50_000_000;
+/// A sleep shorter than this is none: the clocks are read one after the other.
+const SLEEP: i128 = 50_000_000;
+/// Between two looks lies a quarter of a second; from this on it was not a busy machine alone.
+const STANDSTILL: i128 = 2_000_000_000;
+
+/// The clocks are read again if that took longer than this: something came in between.
+const READ_WITHIN: i128 = 1_000_000;
+/// How often, at most.
+const READINGS: usize = 10;
+
+/// How often a thread of its own wakes that has nothing else to do.
+const BEAT: Duration = Duration::from_millis(25);
+/// If it wakes so late, nothing else on the host went on either.
+const LATE: Duration = Duration::from_millis(100);
+
+/// The clocks of the host, looked at again and again.
+#[derive(Debug)]
+pub struct HostClocks {
+    last: Reading,
+    troubles: Vec<Trouble>,
+    pulse: Option<Pulse>,
+}
+
+/// What happened between two looks that should not have happened, in words.
+#[derive(Debug, PartialEq, Eq)]
+enum Trouble {
+    /// To the clocks that servers count leases on.
+    Clocks(String),
+    /// To lockbench itself: its agents and the servers went on.
+    Lockbench(String),
+}
+
+impl Trouble {
+    fn words(&self) -> &str {
+        match self {
+            Self::Clocks(words) | Self::Lockbench(words) => words,
+        }
+    }
+}
+
+/// All clocks at one moment, in nanoseconds.
+#[derive(Debug, Clone, Copy)]
+struct Reading {
+    monotonic: i128,
+    with_sleep: i128,
+    wall: i128,
+}
+
+impl Reading {
+    /// All clocks, as far as that is possible at one moment.
+    fn now() -> Self {
+        let mut reading = Self::one_by_one();
+        for _ in 1..READINGS {
+            let again = Self::one_by_one();
+            if again.monotonic - reading.monotonic <= READ_WITHIN {
+                break;
+            }
+            reading = again;
+        }
+        reading
+    }
+
+    fn one_by_one() -> Self {
+        let read = |clock| {
+            let time = clock_gettime(clock).expect("the clocks of the host always exist");
+            i128::from(time.tv_sec()) * 1_000_000_000 + i128::from(time.tv_nsec())
+        };
+        Self {
+            monotonic: read(ClockId::CLOCK_MONOTONIC),
+            with_sleep: read(WITH_SLEEP),
+            wall: read(ClockId::CLOCK_REALTIME),
+        }
+    }
+}
+
+impl HostClocks {
+    /// Begins to look.
+    pub fn begin() -> Self {
+        Self { last: Reading::now(), troubles: Vec::new(), pulse: Pulse::begin() }
+    }
+
+    /// Looks again; to be called a few times per second.
+    pub fn look(&mut self) {
+        let now = Reading::now();
+        self.troubles.extend(trouble(self.last, now));
+        self.last = now;
+    }
+
+    /// What was seen: in words for people, and what the judge has to know.
+    pub fn end(self) -> (Vec<String>, HostFacts) {
+        let standstills = self.pulse.map(Pulse::end).unwrap_or_default();
+        let anomaly = self.troubles.iter().find(|trouble| matches!(trouble, Trouble::Clocks(_)));
+        let anomaly = anomaly.map(|trouble| trouble.words().to_owned());
+        let words = self.troubles.iter().map(|trouble| trouble.words().to_owned()).collect();
+        (words, HostFacts { anomaly, standstills, ..HostFacts::default() })
+    }
+}
+
+/// A thread that wakes again and again, and notes when it could not. It ends with whoever asked for it.
+#[derive(Debug)]
+struct Pulse {
+    stop: Sender<()>,
+    thread: JoinHandle<Vec<(u64, u64)>>,
+}
+
+impl Pulse {
+    /// `None` on a host that gives nobody another thread.
+    fn begin() -> Option<Self> {
+        let (stop, stopped) = channel();
+        let thread = Builder::new().name("pulse".into()).spawn(move || standstills(&stopped));
+        Some(Self { stop, thread: thread.ok()? })
+    }
+
+    fn end(self) -> Vec<(u64, u64)> {
+        drop(self.stop);
+        self.thread.join().unwrap_or_default()
+    }
+}
+
+/// From when to when this thread should have woken and did not, until it is `stopped`.
+fn standstills(stopped: &Receiver<()>) -> Vec<(u64, u64)> {
+    let mut found = Vec::new();
+    let mut due = Moment::now() + BEAT;
+    while stopped.recv_timeout(BEAT) == Err(RecvTimeoutError::Timeout) {
+        let now = Moment::now();
+        if now.since(due) >= LATE {
+            found.push((due.0, now.0));
+        }
+        due = now + BEAT;
+    }
+    found
+}
+
+/// What changed between two looks that time alone does not change.
+fn trouble(before: Reading, now: Reading) -> Option<Trouble> {
+    let passed = now.monotonic - before.monotonic;
+    let slept = now.with_sleep - before.with_sleep - passed;
+    let set = now.wall - before.wall - passed - slept;
+    if slept > SLEEP {
+        return Some(Trouble::Clocks(format!(
+            "the host slept for {}: leases ran out meanwhile, and no figure counts that time",
+            seconds(slept)
+        )));
+    }
+    if set.abs() > STEP {
+        let way = if set > 0 { "forward" } else { "back" };
+        return Some(Trouble::Clocks(format!(
+            "the wall clock of the host was set {way} by {}: servers count leases on it",
+            seconds(set.abs())
+        )));
+    }
+    (passed > STANDSTILL).then(|| {
+        Trouble::Lockbench(format!(
+            "lockbench itself stood still for {}: faults and counters of servers were late by as much",
+            seconds(passed)
+        ))
+    })
+}
+
+fn seconds(nanos: i128) -> String {
+    let nanos = u64::try_from(nanos).unwrap_or(u64::MAX);
+    format!("{:.2} s", Duration::from_nanos(nanos).as_secs_f64())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MILLISECOND: i128 = 1_000_000;
+
+    fn seen(monotonic: i128, with_sleep: i128, wall: i128) -> Option<Trouble> {
+        let before = Reading { monotonic: 0, with_sleep: 7 * MILLISECOND, wall: -5 * MILLISECOND };
+        let now = Reading {
+            monotonic: monotonic * MILLISECOND,
+            with_sleep: before.with_sleep + with_sleep * MILLISECOND,
+            wall: before.wall + wall * MILLISECOND,
+        };
+        trouble(before, now)
+    }
+
+    #[test]
+    fn time_that_passes_is_no_trouble() {
+        assert_eq!(seen(250, 250, 250), None);
+        assert_eq!(seen(1_900, 1_900, 1_901), None);
+    }
+
+    #[test]
+    fn each_trouble_has_its_words() {
+        let clocks = |(monotonic, with_sleep, wall)| match seen(monotonic, with_sleep, wall) {
+            Some(Trouble::Clocks(words)) => words,
+            other => panic!("{other:?}"),
+        };
+        assert!(clocks((250, 60_250, 60_250)).starts_with("the host slept for 60.00 s"));
+        assert!(clocks((250, 250, 3_250)).contains("was set forward by 3.00 s"));
+        assert!(clocks((250, 250, -750)).contains("was set back by 1.00 s"));
+        let late = seen(3_000, 3_000, 3_000).unwrap();
+        assert!(matches!(late, Trouble::Lockbench(_)), "the clocks are as they were: {late:?}");
+        assert!(late.words().starts_with("lockbench itself stood still for 3.00 s"));
+    }
+
+    #[test]
+    fn the_judge_hears_of_clocks_and_not_of_lockbench() {
+        let troubles = [Trouble::Lockbench("late".into()), Trouble::Clocks("set".into())].into();
+        let (words, facts) = HostClocks { troubles, ..HostClocks::begin() }.end();
+        assert_eq!((words, facts.anomaly), (vec!["late".into(), "set".into()], Some("set".into())));
+    }
+}

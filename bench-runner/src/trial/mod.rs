@@ -1,0 +1,394 @@
+//! One trial: servers emptied, register laid out, agents started together, measured, and everything saved.
+
+pub mod barrier;
+pub mod host_clocks;
+pub(crate) mod host_cpu;
+pub mod monitor;
+pub mod names;
+pub mod neighbour;
+pub mod partial;
+pub mod permit_count;
+pub mod progress;
+pub(crate) mod sampling;
+pub mod schedule;
+pub mod status;
+pub(crate) mod timing;
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Context, anyhow};
+use results::check::judgement::{AFTERMATH_FILE, NEIGHBOUR_FILE, TRIAL_FILE};
+use results::history::aftermath::Aftermath;
+use results::history::host::HostFacts;
+use results::history::trial::{AgentFacts, TrialFacts};
+
+use strategies::strategy::{Endpoints, Entry, RedisAddress, Strategy};
+use workloads::register::{RegisterError, RegisterSetup};
+use workloads::workload::Workload;
+
+use crate::agent::pool::Agents;
+use crate::agent::process::AgentEnd;
+use crate::agent::protocol::Assignment;
+use crate::backends::lock_objects::LockObjects;
+use crate::failure::Failure;
+use crate::faults;
+use crate::faults::fault::Target;
+use crate::faults::nemesis::Nemesis;
+use crate::network::links::Reach;
+use crate::os::signals::Signals;
+use crate::plan::session_length::as_granted;
+use crate::planning::sense::checks;
+use crate::store::run_directory::{RunDirectory, write_json};
+use crate::testbed::{Attempt, Testbed};
+use crate::trial::barrier::ready;
+use crate::trial::monitor::{Timetable, View, Watched};
+use crate::trial::names::TrialNames;
+use crate::trial::neighbour::{Neighbour, Visitor};
+use crate::trial::permit_count::Census;
+use crate::trial::progress::Display;
+use crate::trial::schedule::Job;
+use crate::trial::timing::{drain, nanos, timetable};
+
+/// How long what a lock left behind is looked at, to see it go: what has a time to live ends by itself, however long that is.
+const LONG_LOOK: Duration = Duration::from_secs(5);
+
+/// The same for somebody who wants to stop: a server may still be busy with the end of its clients.
+const SHORT_LOOK: Duration = Duration::from_millis(300);
+
+/// What every trial of a run works with.
+#[derive(Debug)]
+pub struct Stage<'a> {
+    /// Where results go.
+    pub directory: &'a RunDirectory,
+    /// The servers.
+    pub testbed: Testbed,
+    /// The binary that carries load.
+    pub program: PathBuf,
+    /// What the user wants.
+    pub signals: Signals,
+    /// What the user sees.
+    pub display: Display,
+    /// What a response must not exceed to count as good.
+    pub slo_response: Option<Duration>,
+    /// How the lock's server is probed, if it is.
+    pub neighbour: Option<Neighbour>,
+    /// How far the monotonic clock steps back from one core to another, nanoseconds; 0 if nobody could measure it.
+    pub clock_step_back_ns: u64,
+}
+
+/// What a cell is made of, built from its names and options.
+struct Parts {
+    entry: &'static Entry,
+    strategy: Box<dyn Strategy>,
+    workload: Box<dyn Workload>,
+}
+
+/// Everything of a trial that has a name.
+struct Names {
+    folder: PathBuf,
+    lock_folder: PathBuf,
+    lock_prefix: String,
+    register: RegisterSetup,
+    keys: u32,
+}
+
+/// A trial that is saved and not judged yet.
+#[derive(Debug)]
+pub struct Taken {
+    /// What is known about it.
+    pub facts: TrialFacts,
+    /// Why later trials would measure nothing (disk full, a server gone), if so.
+    pub hopeless: Option<String>,
+    /// What every reader of the results should know.
+    pub warnings: Vec<String>,
+}
+
+/// Carries out one trial and saves what there is to judge in its folder.
+pub async fn run(stage: &mut Stage<'_>, job: &Job<'_>) -> Result<Taken, Failure> {
+    let parts = Parts::of(job)?;
+    let attempt = clear(stage, job)?;
+    let names = Names::of(stage, job, &parts)?;
+    stage.testbed.refresh(job.cell.network).await?;
+    let of = |key: &str| parts.strategy.objects(key);
+    let kept = |key: &str| parts.strategy.keeps(key);
+    let objects =
+        LockObjects { prefix: &names.lock_prefix, keys: names.keys, of: &of, kept: &kept };
+    stage.testbed.claim(&job.cell.needs, objects, attempt).await?;
+    lay_out(&parts, &names.register, attempt).await.map_err(|error| {
+        Failure::environment(anyhow!("could not lay out the register of {}: {error}", id(job)))
+    })?;
+    let visitor = visitor(stage, job);
+    let quiet = neighbour::quiet(visitor.as_ref(), &mut stage.signals).await?;
+    let assignments = assignments(stage, job, &names);
+    let shim = stage.testbed.clocks_of_agents(&format!("clocks-{}-{}", job.tag, job.trial))?;
+    let program = &stage.program;
+    let mut agents = Agents::spawn(program, &assignments, &names.folder, shim.as_ref()).await?;
+    ready(&id(job), &mut agents, (&stage.testbed, &mut stage.signals)).await?;
+    let known = outline(stage, job, &names, timetable(job));
+    partial::foresee(&names.folder, known, &assignments)?;
+    let timetable = timetable(job);
+    agents.start(timetable.start).await;
+    let window = (timetable.window_start, timetable.window_end);
+    let probe = visitor.map(|visitor| visitor.probe(window)).transpose()?;
+    let nemesis = Nemesis::new(&job.cell.faults, window, job.seed);
+    let view = View {
+        testbed: &mut stage.testbed,
+        signals: &mut stage.signals,
+        display: &mut stage.display,
+    };
+    let readings = sampling::at_idle_moments(timetable, &assignments[0]);
+    let mut watched = view.watch(&mut agents, readings, nemesis).await;
+    if parts.strategy.needs_every_server() {
+        for injection in &mut watched.harm.injections {
+            injection.away |=
+                faults::find(&injection.fault).is_some_and(|it| it.target == Target::Process);
+        }
+    }
+    let ends = agents.finish().await;
+    if let Some(facts) = neighbour::facts(quiet, probe).await {
+        write_json(&names.folder.join(NEIGHBOUR_FILE), &facts)?;
+    }
+    let aftermath = aftermath(stage, job, &parts, (&names, objects)).await;
+    write_json(&names.folder.join(AFTERMATH_FILE), &aftermath)?;
+    let hopeless = hopeless(stage, &watched, &ends).await;
+    let ending = (timetable, ends, hopeless.as_deref());
+    let facts = facts(stage, job, (&names, &watched), ending).await;
+    write_json(&names.folder.join(TRIAL_FILE), &facts)?;
+    let signals = stage.signals.clone();
+    signals.spare(stage.testbed.delete(&job.cell.needs, objects)).await;
+    // What stays in the register harms nobody: its names are this trial's alone.
+    let _ = signals.spare(parts.workload.clear(&names.register)).await;
+    let told = |trouble: &String| format!("{}: {trouble}", id(job));
+    let warnings = watched.troubles.iter().map(told).collect();
+    Ok(Taken { facts, hopeless, warnings })
+}
+
+fn id(job: &Job<'_>) -> String {
+    format!("{}, trial {}", job.cell.head.id, job.trial)
+}
+
+/// A trial folder without a result is what is left of an attempt that did not finish: it begins anew.
+fn clear(stage: &Stage<'_>, job: &Job<'_>) -> Result<Attempt, Failure> {
+    let folder = stage.directory.trial(&job.cell.head.id, job.trial);
+    let attempt = if folder.exists() { Attempt::Another } else { Attempt::First };
+    if attempt == Attempt::Another {
+        fs::remove_dir_all(&folder)
+            .with_context(|| format!("could not clear {}", folder.display()))?;
+    }
+    fs::create_dir_all(&folder)
+        .with_context(|| format!("could not create {}", folder.display()))?;
+    Ok(attempt)
+}
+
+/// A register that an attempt before this one left behind, on a witness that is not ours, is laid out anew.
+async fn lay_out(
+    parts: &Parts,
+    register: &RegisterSetup,
+    attempt: Attempt,
+) -> Result<(), RegisterError> {
+    if attempt == Attempt::Another {
+        parts.workload.clear(register).await?;
+    }
+    parts.workload.prepare(register).await
+}
+
+impl Parts {
+    fn of(job: &Job<'_>) -> Result<Self, Failure> {
+        let (strategy, workload) = (&job.cell.strategy, &job.cell.workload);
+        let missing = |name: &str| Failure::usage(anyhow!("{name} is in no catalogue"));
+        let entry = strategies::catalog::roster::find(&strategy.name)
+            .ok_or_else(|| missing(&strategy.name))?;
+        let carried =
+            workloads::catalog::find(&workload.name).ok_or_else(|| missing(&workload.name))?;
+        Ok(Self {
+            entry,
+            strategy: (entry.build)(&strategy.options).map_err(Failure::usage)?,
+            workload: (carried.build)(&workload.options).map_err(Failure::usage)?,
+        })
+    }
+}
+
+impl Names {
+    fn of(stage: &Stage<'_>, job: &Job<'_>, parts: &Parts) -> Result<Self, Failure> {
+        let prefix = &stage.directory.journal().prefix;
+        let named = TrialNames::of(prefix, job, &*parts.workload);
+        Ok(Self {
+            folder: stage.directory.trial(&job.cell.head.id, job.trial),
+            lock_folder: stage.testbed.folder(&format!("locks-{}-{}", job.tag, job.trial))?,
+            register: RegisterSetup {
+                witness: stage.testbed.witness().address.clone(),
+                prefix: named.register_prefix,
+            },
+            lock_prefix: named.lock_prefix,
+            keys: named.keys,
+        })
+    }
+}
+
+/// Who probes the lock's server in this trial, the first of several; nobody beside a control, or a lock whose servers are
+/// not asked (the plan says so).
+fn visitor(stage: &Stage<'_>, job: &Job<'_>) -> Option<Visitor> {
+    let neighbour = stage.neighbour.filter(|_| !job.control)?;
+    let Endpoints { redis, redis_quorum, .. } =
+        stage.testbed.endpoints(&job.cell.needs, Reach::Direct);
+    let server = redis.or_else(|| redis_quorum.into_iter().next())?;
+    let key = format!("{}:neighbour", stage.directory.journal().prefix);
+    Some(Visitor { neighbour, server, key })
+}
+
+fn assignments(stage: &Stage<'_>, job: &Job<'_>, names: &Names) -> Vec<Assignment> {
+    let cell = job.cell;
+    let agents = cell.clients.agents.clamp(1, cell.clients.instances.max(1));
+    let revealed = |address: &RedisAddress| address.reveal().to_owned();
+    let one = |agent: u32| {
+        let endpoints = stage.testbed.endpoints(&cell.needs, reach(job, agent));
+        Assignment {
+            format: 1,
+            run: stage.directory.journal().run.clone(),
+            cell: cell.head.id.clone(),
+            trial: job.trial,
+            agent,
+            clients: cell.clients,
+            instances: (0..cell.clients.instances).filter(|i| i % agents == agent).collect(),
+            strategy: cell.strategy.name.clone(),
+            strategy_options: cell.strategy.options.clone(),
+            workload: cell.workload.name.clone(),
+            workload_options: cell.workload.options.clone(),
+            load: cell.load.clone(),
+            caller: cell.caller.clone(),
+            guard: cell.guard.clone(),
+            lock: cell.lock,
+            redis: endpoints.redis.as_ref().map(revealed),
+            redis_quorum: endpoints.redis_quorum.iter().map(revealed).collect(),
+            services: endpoints
+                .services
+                .iter()
+                .map(|(kind, address)| (*kind, address.reveal().to_owned()))
+                .collect(),
+            witness: endpoints.witness.as_ref().map(revealed),
+            folder: names.lock_folder.clone(),
+            lock_prefix: names.lock_prefix.clone(),
+            register_prefix: names.register.prefix.clone(),
+            seed: job.seed,
+            directory: names.folder.clone(),
+            warmup_ns: nanos(job.warmup),
+            measure_ns: nanos(job.measure),
+            drain_ns: nanos(drain(job)),
+        }
+    };
+    (0..agents).map(one).collect()
+}
+
+/// Controls have a fixed shape, in which a missing lock must show: no network lies before their servers.
+const fn reach(job: &Job<'_>, agent: u32) -> Reach {
+    if job.control { Reach::Direct } else { Reach::ThroughLinks(agent as usize) }
+}
+
+async fn aftermath(
+    stage: &mut Stage<'_>,
+    job: &Job<'_>,
+    parts: &Parts,
+    (names, objects): (&Names, LockObjects<'_>),
+) -> Aftermath {
+    // A register that cannot be read is not known: the judge says so.
+    let read = stage.signals.spare(parts.workload.aftermath(&names.register)).await;
+    let register = read.and_then(Result::ok).unwrap_or_default();
+    // What is let lapse on purpose may still be there.
+    let patience = if parts.workload.lapses() { Duration::ZERO } else { LONG_LOOK };
+    let mut signals = stage.signals.clone();
+    let found = tokio::select! {
+        biased;
+        _ = signals.stop() => None,
+        found = stage.testbed.leftovers(&job.cell.needs, objects, patience) => Some(found),
+    };
+    let interrupted = found.is_none();
+    let leftovers = if let Some(found) = found {
+        found
+    } else {
+        // There is no time to wait for what ends by itself: it is not known whether it would have.
+        let looking = stage.testbed.leftovers(&job.cell.needs, objects, SHORT_LOOK);
+        let found = stage.signals.spare(looking).await.flatten();
+        found.filter(|found| found.iter().all(|object| object.expires_in_ms.is_none()))
+    };
+    let permits = match register.permits {
+        Some(pools) if !interrupted => {
+            let census = Census {
+                entry: parts.entry,
+                options: job.cell.strategy.options.clone(),
+                endpoints: stage.testbed.endpoints(&job.cell.needs, Reach::Direct),
+                locks: names.lock_prefix.clone(),
+                lease: job.cell.lock.policy(),
+                patience,
+            };
+            Some(permit_count::count(pools, census).await)
+        }
+        uncounted => uncounted,
+    };
+    Aftermath { leftovers, permits, ..register }
+}
+
+/// What is known of a trial before it begins.
+fn outline(stage: &Stage<'_>, job: &Job<'_>, names: &Names, timetable: Timetable) -> TrialFacts {
+    TrialFacts {
+        format: 1,
+        run: stage.directory.journal().run.clone(),
+        cell: job.cell.head.id.clone(),
+        trial: job.trial,
+        window_start: timetable.window_start.0,
+        window_end: timetable.window_end.0,
+        workers: job.cell.clients.total(),
+        keys: names.keys,
+        open_load: job.cell.load.arrivals().is_some(),
+        scheduled: None,
+        slo_response_ns: stage.slo_response.map(nanos),
+        checks: checks(job.cell),
+        counted: job.cell.counted.clone(),
+        agents: Vec::new(),
+        servers: BTreeMap::new(),
+        servers_seen: None,
+        partial: None,
+        injections: Vec::new(),
+        host: HostFacts { clock_step_back_ns: stage.clock_step_back_ns, ..HostFacts::default() },
+    }
+}
+
+async fn facts(
+    stage: &mut Stage<'_>,
+    job: &Job<'_>,
+    (names, watched): (&Names, &Watched),
+    (timetable, ends, hopeless): (Timetable, Vec<AgentEnd>, Option<&str>),
+) -> TrialFacts {
+    let (before, after) = (&watched.before, &watched.after);
+    let looks = (&before.counters, &after.counters);
+    let told = stage.signals.spare(stage.testbed.facts(&job.cell.needs, looks)).await;
+    let servers = told.unwrap_or_default();
+    let agents: Vec<AgentFacts> = ends.iter().map(|end| end.facts.clone()).collect();
+    // No control has a lease that a clock could end.
+    let anomaly = watched.host.anomaly.clone().filter(|_| !job.control);
+    let clock_step_back_ns = stage.clock_step_back_ns;
+    TrialFacts {
+        scheduled: ends.iter().map(|end| end.scheduled).sum(),
+        checks: checks(&as_granted(job.cell, &agents)),
+        agents,
+        servers,
+        servers_seen: Some((before.at.0, after.at.0)),
+        partial: partial::reasons(watched, &ends, hopeless),
+        injections: watched.harm.injections.clone(),
+        host: HostFacts { clock_step_back_ns, anomaly, ..watched.host.clone() },
+        ..outline(stage, job, names, timetable)
+    }
+}
+
+async fn hopeless(stage: &mut Stage<'_>, watched: &Watched, ends: &[AgentEnd]) -> Option<String> {
+    let stopped = ends.iter().find_map(|end| {
+        end.recording_stopped.as_ref().map(|why| format!("agent {}: {why}", end.facts.agent))
+    });
+    // Whoever wants to stop measures nothing more: it does not matter who has not come back from a fault.
+    let stopping = stage.signals.exit().is_some();
+    let silent = if stopping { Vec::new() } else { stage.testbed.silent().await };
+    let gone = silent.first().map(|server| format!("{server} does not answer any more"));
+    watched.harm.broken.clone().or(stopped).or(gone)
+}

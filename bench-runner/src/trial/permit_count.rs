@@ -1,0 +1,119 @@
+//! How many permits there are after everything has come to rest: they are all taken, and given back.
+//!
+//! That asks nothing of the lock's server but what any caller asks, so it is the same for every lock with permits.
+
+use std::num::NonZeroU32;
+use std::rc::Rc;
+use std::time::Duration;
+
+use results::history::books::PermitPool;
+use serde_json::Value;
+use strategies::clock::Moment;
+use strategies::lock::{
+    AcquireRequest, Acquisition, LeasePolicy, LockClient, LockError, LockInstance, Mode,
+};
+use strategies::probe::Silent;
+use strategies::strategy::{Endpoints, Entry, InstanceSetup};
+use tokio::runtime::Builder;
+use tokio::task::LocalSet;
+
+/// The most permits that are counted; where there are more of them, nobody knows.
+const MOST: u64 = 10_000;
+
+/// What connecting and one count may take.
+const COUNTED_WITHIN: Duration = Duration::from_secs(10);
+
+/// How long after one count that came out short the next one begins.
+const LOOK_AGAIN: Duration = Duration::from_millis(100);
+
+/// Whose permits are counted.
+pub struct Census {
+    /// The lock.
+    pub entry: &'static Entry,
+    /// Its options.
+    pub options: Value,
+    /// Where its servers are.
+    pub endpoints: Endpoints,
+    /// What the names of all its locks begin with.
+    pub locks: String,
+    /// How a permit is asked for.
+    pub lease: LeasePolicy,
+    /// How long a permit of somebody who died may take to come back.
+    pub patience: Duration,
+}
+
+/// The same `pools` with what is free of each; unknown where the lock lives in the memory of another process, where there
+/// are too many, or where it does not answer.
+pub async fn count(pools: Vec<PermitPool>, census: Census) -> Vec<PermitPool> {
+    let all: u64 = pools.iter().map(|pool| u64::from(pool.limit)).sum();
+    if census.entry.one_process || !census.entry.claims.mutual_exclusion || all > MOST {
+        return pools;
+    }
+    let uncounted = pools.clone();
+    let counted = tokio::task::spawn_blocking(move || {
+        // The clients of a lock live on one thread, together with their background tasks.
+        let runtime = Builder::new_current_thread().enable_all().build().ok()?;
+        let within = census.patience + COUNTED_WITHIN;
+        let counting = async { tokio::time::timeout(within, census.of_all(pools)).await };
+        LocalSet::new().block_on(&runtime, Box::pin(counting)).ok()?.ok()
+    });
+    counted.await.ok().flatten().unwrap_or(uncounted)
+}
+
+impl Census {
+    async fn of_all(&self, mut pools: Vec<PermitPool>) -> Result<Vec<PermitPool>, LockError> {
+        let setup = InstanceSetup {
+            endpoints: self.endpoints.clone(),
+            identity: format!("{}:count", self.locks).into(),
+            workers: 1,
+            seed: 0,
+        };
+        let strategy = (self.entry.build)(&self.options)
+            .map_err(|_| LockError::Unsupported("its options were good before"))?;
+        let instance: Box<dyn LockInstance> = strategy.open(&setup, Rc::new(Silent)).await?;
+        let mut client = instance.client(0).await?;
+        let give_up = Moment::now() + self.patience;
+        for pool in &mut pools {
+            let Some(of) = NonZeroU32::new(pool.limit) else { continue };
+            let mut free = self.take_all(&mut *client, pool.key, of).await?;
+            while free.is_some_and(|free| free < u64::from(pool.limit)) && Moment::now() < give_up {
+                tokio::time::sleep(LOOK_AGAIN).await;
+                free = self.take_all(&mut *client, pool.key, of).await?;
+            }
+            pool.free = free;
+        }
+        drop(client);
+        // The count is known, however the instance ends.
+        let _ = instance.close().await;
+        Ok(pools)
+    }
+
+    /// How many permits of `key` can be had at once; no more are taken than twice as many as there should be. `None` if
+    /// one ended before the last was taken: it may have been counted twice.
+    async fn take_all(
+        &self,
+        client: &mut dyn LockClient,
+        key: u32,
+        of: NonZeroU32,
+    ) -> Result<Option<u64>, LockError> {
+        let request = AcquireRequest {
+            key: format!("{}:{key}", self.locks).into(),
+            mode: Mode::Permit { of },
+            patience: Duration::ZERO,
+            lease: self.lease,
+        };
+        let mut leases = Vec::new();
+        while leases.len() < 2 * of.get() as usize {
+            match client.acquire(&request).await? {
+                Acquisition::Granted(lease) => leases.push(lease),
+                Acquisition::Denied => break,
+            }
+        }
+        let at_once = leases.iter().all(|lease| Moment::now() < lease.valid_until);
+        let free = at_once.then_some(leases.len() as u64);
+        for lease in leases {
+            client.release(lease).await?;
+        }
+        Ok(free)
+    }
+}

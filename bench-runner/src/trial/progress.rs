@@ -1,0 +1,244 @@
+//! What the user sees while a run is under way, on standard error: a bar on a terminal, a line now and then elsewhere.
+
+use std::io::{self, IsTerminal, Write};
+use std::sync::Arc;
+use std::time::Duration;
+
+use indicatif::{ProgressBar, ProgressStyle};
+use results::run::RunResult;
+use results::text::quantity::quantity;
+use strategies::clock::Moment;
+use tokio::sync::watch;
+
+use crate::trial::status::Standing;
+
+/// The shortest time between two lines where there is no terminal.
+const BETWEEN_LINES: Duration = Duration::from_secs(5);
+
+/// Whether anything is shown.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Loudness {
+    /// Progress is shown.
+    Normal,
+    /// Only what goes wrong is shown.
+    Quiet,
+}
+
+/// The display of one run.
+#[derive(Debug)]
+pub struct Display {
+    voice: Voice,
+    standing: watch::Sender<Standing>,
+    so_far: watch::Sender<Option<Arc<RunResult>>>,
+    last: Option<Moment>,
+}
+
+/// The same for whoever looks from outside, at any time.
+#[derive(Debug, Clone)]
+pub struct Outlook {
+    /// How far the run is.
+    pub standing: watch::Receiver<Standing>,
+    /// What was measured so far; nothing before the first trial is judged.
+    pub so_far: watch::Receiver<Option<Arc<RunResult>>>,
+}
+
+#[derive(Debug)]
+enum Voice {
+    Bar(ProgressBar),
+    Lines,
+    Silence,
+}
+
+impl Display {
+    /// A display for so many trials, which take about `left` altogether.
+    pub fn new(loudness: Loudness, trials: usize, left: Duration) -> Self {
+        let voice = match loudness {
+            Loudness::Quiet => Voice::Silence,
+            Loudness::Normal if io::stderr().is_terminal() => Voice::Bar(bar(trials)),
+            Loudness::Normal => Voice::Lines,
+        };
+        let standing = Standing { trials, left, ..Standing::default() };
+        Self {
+            voice,
+            standing: watch::Sender::new(standing),
+            so_far: watch::Sender::new(None),
+            last: None,
+        }
+    }
+
+    /// For whoever looks from outside.
+    pub fn outlook(&self) -> Outlook {
+        Outlook { standing: self.standing.subscribe(), so_far: self.so_far.subscribe() }
+    }
+
+    /// The next trial begins; `took` is what the last one was foreseen to take.
+    pub fn begin(&mut self, label: String, took: Duration) {
+        self.standing.send_modify(|standing| {
+            standing.current += 1;
+            standing.left = standing.left.saturating_sub(took);
+            standing.granted_before += std::mem::take(&mut standing.granted);
+            standing.since = Duration::ZERO;
+            standing.label = label;
+        });
+        if let Voice::Bar(bar) = &self.voice {
+            let standing = self.standing.borrow();
+            bar.set_position(standing.current as u64 - 1);
+            bar.set_message(line(&standing));
+        }
+    }
+
+    /// So many trials come on top, each of which takes about `each`.
+    pub fn more(&mut self, trials: usize, each: Duration) {
+        let left = each.saturating_mul(u32::try_from(trials).unwrap_or(u32::MAX));
+        self.standing.send_modify(|standing| {
+            standing.trials += trials;
+            standing.left = left;
+        });
+        if let Voice::Bar(bar) = &self.voice {
+            bar.inc_length(trials as u64);
+        }
+    }
+
+    /// A trial was judged.
+    pub fn judged(&mut self, violations: u64) {
+        self.standing.send_modify(|standing| standing.violations += violations);
+    }
+
+    /// What was measured so far.
+    pub fn measured(&mut self, run: RunResult) {
+        self.so_far.send_replace(Some(Arc::new(run)));
+    }
+
+    /// A moment of a trial: so many grants so far, so long after its start, and the fault that is under way.
+    pub fn show(&mut self, granted: u64, since: Duration, fault: Option<String>) {
+        self.standing.send_modify(|standing| {
+            standing.granted = granted;
+            standing.since = since;
+            standing.fault = fault;
+        });
+        let text = line(&self.standing.borrow());
+        self.status(text);
+    }
+
+    /// Replaces the progress line; without a terminal, prints it now and then.
+    pub(crate) fn status(&mut self, text: String) {
+        let now = Moment::now();
+        if let (Voice::Lines, Some(last)) = (&self.voice, self.last)
+            && now.since(last) < BETWEEN_LINES
+        {
+            return;
+        }
+        self.last = Some(now);
+        match &self.voice {
+            Voice::Bar(bar) => bar.set_message(text),
+            Voice::Lines => say(&text),
+            Voice::Silence => {}
+        }
+    }
+
+    /// Something that the user should see now.
+    pub fn note(&self, text: &str) {
+        match &self.voice {
+            Voice::Bar(bar) => bar.suspend(|| say(text)),
+            Voice::Lines | Voice::Silence => say(text),
+        }
+    }
+
+    /// Takes the display away.
+    pub fn end(&self) {
+        if let Voice::Bar(bar) = &self.voice {
+            bar.finish_and_clear();
+        }
+    }
+}
+
+/// What a trial is comes last: a terminal cuts the end off, and figures are what changes.
+fn line(standing: &Standing) -> String {
+    let rate = standing.granted as f64 / standing.since.as_secs_f64().max(0.001);
+    let fault = standing.fault.as_ref().map(|fault| format!(" | {fault}")).unwrap_or_default();
+    format!(
+        "trial {}/{} | {} left | {rate:.0} grants/s | {}{fault} | {}",
+        standing.current,
+        standing.trials,
+        humantime::format_duration(Duration::from_secs(standing.remaining().as_secs())),
+        quantity(standing.violations, "violation"),
+        standing.label,
+    )
+}
+
+fn bar(trials: usize) -> ProgressBar {
+    let style = ProgressStyle::with_template("{bar:6} {wide_msg}")
+        .unwrap_or_else(|_| ProgressStyle::default_bar());
+    ProgressBar::new(trials as u64).with_style(style)
+}
+
+/// Standard error may be closed: then nobody wants to know.
+fn say(text: &str) {
+    let _ = writeln!(io::stderr(), "{text}");
+}
+
+#[cfg(test)]
+mod tests {
+    use indicatif::{ProgressDrawTarget, TermLike};
+
+    use super::*;
+
+    /// A terminal of 80 columns that remembers what was written to it.
+    #[derive(Debug, Clone, Default)]
+    struct Terminal(Arc<std::sync::Mutex<String>>);
+
+    impl TermLike for Terminal {
+        fn width(&self) -> u16 {
+            80
+        }
+        fn move_cursor_up(&self, _: usize) -> io::Result<()> {
+            Ok(())
+        }
+        fn move_cursor_down(&self, _: usize) -> io::Result<()> {
+            Ok(())
+        }
+        fn move_cursor_right(&self, _: usize) -> io::Result<()> {
+            Ok(())
+        }
+        fn move_cursor_left(&self, _: usize) -> io::Result<()> {
+            Ok(())
+        }
+        fn write_line(&self, text: &str) -> io::Result<()> {
+            self.write_str(text)
+        }
+        fn write_str(&self, text: &str) -> io::Result<()> {
+            self.0.lock().unwrap().push_str(text);
+            Ok(())
+        }
+        fn clear_line(&self) -> io::Result<()> {
+            self.0.lock().unwrap().clear();
+            Ok(())
+        }
+        fn flush(&self) -> io::Result<()> {
+            Ok(())
+        }
+    }
+
+    #[test]
+    fn eighty_columns_show_every_figure() {
+        let standing = Standing {
+            trials: 120,
+            current: 100,
+            label: "redis-lua.seckill.closed.naive.none.pause-client trial 3".to_owned(),
+            granted: 123_456,
+            since: Duration::from_secs(10),
+            violations: 1234,
+            left: Duration::from_hours(1),
+            ..Standing::default()
+        };
+        let terminal = Terminal::default();
+        let bar = bar(120);
+        bar.set_draw_target(ProgressDrawTarget::term_like(Box::new(terminal.clone())));
+        bar.set_message(line(&standing));
+        bar.tick();
+        let shown = terminal.0.lock().unwrap().clone();
+        for figure in ["trial 100/120", "59m 50s left", "12346 grants/s", "1234 violations"] {
+            assert!(shown.contains(figure), "{figure}: {shown}");
+        }
+    }
+}

@@ -1,0 +1,37 @@
+//! When server counters are read. An operation in flight at a reading is counted in part, which matters at low rates.
+
+use strategies::clock::Moment;
+
+use crate::agent::driver::schedule::Schedule;
+use crate::agent::protocol::Assignment;
+use crate::trial::monitor::Timetable;
+
+/// With this many operations in a trial, those at the edges are negligible.
+const MANY: usize = 1_000;
+
+/// Counters are read this long before an operation starts, at most.
+const LEAD_NS: u64 = 30_000_000;
+
+/// `timetable` with the ends of its window moved to nearby idle moments.
+pub(crate) fn at_idle_moments(timetable: Timetable, assignment: &Assignment) -> Timetable {
+    let Timetable { start, mut window_start, mut window_end, .. } = timetable;
+    if window_start == start {
+        window_start = Moment(start.0 - LEAD_NS);
+    }
+    let schedules = (0..assignment.clients.instances).filter_map(|it| Schedule::of(assignment, it));
+    let mut due: Vec<u64> =
+        schedules.flatten().take(MANY).map(|arrival| start.0 + arrival.due).collect();
+    if (1..MANY).contains(&due.len()) {
+        due.extend([0, window_end.0]);
+        due.sort_unstable();
+        let usual = (window_end.0 - start.0) / due.len() as u64;
+        let gaps = due.windows(2).filter(|pair| pair[1] - pair[0] >= usual / 2);
+        let idle = gaps.map(|pair| pair[1] - LEAD_NS.min((pair[1] - pair[0]) / 4));
+        let reach = assignment.measure_ns / 4;
+        for end in [&mut window_start, &mut window_end] {
+            let near = idle.clone().filter(|at| at.abs_diff(end.0) <= reach);
+            end.0 = near.min_by_key(|at| at.abs_diff(end.0)).unwrap_or(end.0);
+        }
+    }
+    Timetable { window_start, window_end, ..timetable }
+}

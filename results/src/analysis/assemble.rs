@@ -1,0 +1,394 @@
+//! Puts the operations of a trial together again from its histories.
+
+use std::collections::{BTreeSet, HashMap};
+use std::path::Path;
+
+use crate::analysis::checker::{History, Queued, Wait};
+use crate::analysis::encounters::Encounters;
+use crate::analysis::open_operation::OpenOperation;
+use crate::analysis::silence;
+use crate::analysis::sort::Sorter;
+use crate::analysis::token_grant::TokenGrant;
+use crate::history::HistoryError;
+use crate::history::aftermath::Aftermath;
+use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, StepOutcome, flags};
+use crate::history::host::HostFacts;
+use crate::history::injection::Injection;
+use crate::history::merge::Merge;
+use crate::history::operation::Operation;
+use crate::history::reader::HistoryReader;
+use crate::history::trial::{AgentFacts, TrialFacts};
+use crate::history::trial_files::{Clock, open, readers};
+
+/// Reads every history named in `facts` once and puts the operations together.
+///
+/// `each` sees every operation when it is finished, or when the history of its worker goes on without it or ends.
+/// An operation is granted each lock at most once: later grants of the same lock are ignored.
+///
+/// The history counts as whole only if every file has its end mark, every agent's own count of finished operations
+/// is confirmed, and the facts call nothing partial. A file without its end mark, but without damage, is excused if
+/// an obituary proves its agent dead: everything that the agent recorded was read. Obituaries and pauses are held against
+/// the histories of those whom they are about: the dead are silent, and so is who stands still.
+///
+/// # Errors
+///
+/// [`HistoryError`] if a file is missing (unless its agent was lost), is no history, or was recorded in another trial or on
+/// another clock.
+pub fn assemble(
+    directory: &Path,
+    facts: &TrialFacts,
+    aftermath: Aftermath,
+    each: &mut dyn FnMut(&Operation),
+) -> Result<History, HistoryError> {
+    let mut assembly = Assembly::new(facts, aftermath, each);
+    if let Some(partial) = &facts.partial {
+        assembly.troubles.push(partial.clone());
+    }
+    let mut files = assembly.open(directory, facts)?;
+    // A block of the file that lags behind, again and again: so the grants come nearly in order of time, and are
+    // sorted with little more than looking at them.
+    while let Some(file) = files.iter_mut().filter(|file| !file.ended).min_by_key(|file| file.at) {
+        file.batch(&mut assembly);
+    }
+    for file in &mut files {
+        assembly.end(file);
+    }
+    let cut = !assembly.troubles.is_empty() || !assembly.unfinished.is_empty();
+    assembly.confirm(&facts.agents, &files);
+    assembly.mourn(&facts.agents, &files);
+    let told = files.iter().map(|file| file.reader.header().epsilon_ns);
+    let step = told.fold(facts.host.clock_step_back_ns, Nanos::max);
+    assembly.host.clock_step_back_ns = step;
+    Ok(History { cut, ..assembly.history(facts.workers) })
+}
+
+/// The events of all histories named in `facts`, in order of time.
+///
+/// # Errors
+///
+/// As [`assemble`].
+pub fn events(
+    directory: &Path,
+    facts: &TrialFacts,
+) -> Result<impl Iterator<Item = Event> + use<>, HistoryError> {
+    Ok(Merge::new(readers(directory, facts)?))
+}
+
+struct Assembly<'a> {
+    each: &'a mut dyn FnMut(&Operation),
+    aftermath: Aftermath,
+    /// Per key with pools, which pool takes its acknowledged takings.
+    first_pool: HashMap<u32, usize>,
+    holds: Sorter,
+    waits: Vec<Wait>,
+    tokens: Vec<TokenGrant>,
+    queued: Vec<Queued>,
+    /// Granted operations that did not come to their own end.
+    cut_short: Vec<OpId>,
+    /// Operations that were cancelled while they waited.
+    called_off: Vec<OpId>,
+    /// Why the history is not whole.
+    troubles: Vec<String>,
+    /// Agents whose files merely stop, and what that means unless they are proved dead.
+    unfinished: Vec<(u32, String)>,
+    /// Agents proved dead.
+    obituaries: BTreeSet<u64>,
+    /// What was done on purpose, as far as the histories do not say otherwise.
+    injections: Vec<Injection>,
+    /// Whether somebody is said to have stood still.
+    pauses: bool,
+    encounters: Encounters,
+    /// What the host did, as far as the histories do not say otherwise.
+    host: HostFacts,
+}
+
+/// A file that is being read.
+struct Part<'a> {
+    agent: u32,
+    name: &'a str,
+    reader: HistoryReader,
+    workers: Workers,
+    /// Time of the last event that was read.
+    at: Nanos,
+    /// Operations that were finished.
+    finished: u64,
+    ended: bool,
+}
+
+impl<'a> Part<'a> {
+    fn new(agent: u32, name: &'a str, reader: HistoryReader) -> Self {
+        let workers = Workers::default();
+        Self { agent, name, reader, workers, at: 0, finished: 0, ended: false }
+    }
+
+    /// Puts the operations of its next block together.
+    fn batch(&mut self, assembly: &mut Assembly<'_>) {
+        let Some(events) = self.reader.batch() else {
+            self.ended = true;
+            return;
+        };
+        silence::wake(events, &mut assembly.host.standstills);
+        if assembly.pauses {
+            silence::hear(events, &mut assembly.injections);
+        }
+        let together = |one: &Event, next: &Event| one.op == next.op && !next.kind.is_news();
+        for steps in events.chunk_by(together) {
+            self.finished += u64::from(assembly.steps(&mut self.workers, steps));
+        }
+        self.at = events.last().map_or(self.at, |event| event.at);
+    }
+}
+
+/// The operations that are open in a file, at most one per worker.
+#[derive(Default)]
+struct Workers {
+    /// By worker, its place in `open` plus one; 0 if it has none.
+    place: Vec<u32>,
+    open: Vec<OpenOperation>,
+}
+
+impl Workers {
+    fn numbers(&self) -> Vec<u32> {
+        self.open.iter().map(|open| open.op().worker()).collect()
+    }
+
+    /// Where the operation of `worker` is; a new worker begins with `op`.
+    #[inline]
+    fn of(&mut self, event: &Event) -> &mut OpenOperation {
+        let worker = event.op.worker() as usize;
+        if worker >= self.place.len() {
+            self.place.resize(worker + 1, 0);
+        }
+        if self.place[worker] == 0 {
+            self.open.push(OpenOperation::new(event));
+            self.place[worker] = u32::try_from(self.open.len()).expect("workers have 24 bits");
+        }
+        &mut self.open[self.place[worker] as usize - 1]
+    }
+}
+
+impl<'a> Assembly<'a> {
+    fn new(
+        facts: &TrialFacts,
+        mut aftermath: Aftermath,
+        each: &'a mut dyn FnMut(&Operation),
+    ) -> Self {
+        let mut first_pool = HashMap::new();
+        for (place, pool) in aftermath.pools.iter_mut().flatten().enumerate() {
+            pool.acknowledged.clear();
+            first_pool.entry(pool.key).or_insert(place);
+        }
+        Self {
+            each,
+            aftermath,
+            first_pool,
+            holds: Sorter::default(),
+            waits: Vec::new(),
+            tokens: Vec::new(),
+            queued: Vec::new(),
+            cut_short: Vec::new(),
+            called_off: Vec::new(),
+            troubles: Vec::new(),
+            unfinished: Vec::new(),
+            obituaries: BTreeSet::new(),
+            injections: facts.injections.clone(),
+            pauses: silence::any_pause(&facts.injections),
+            encounters: Encounters::default(),
+            host: facts.host.clone(),
+        }
+    }
+
+    /// Opens every file.
+    fn open<'f>(
+        &mut self,
+        directory: &Path,
+        facts: &'f TrialFacts,
+    ) -> Result<Vec<Part<'f>>, HistoryError> {
+        let mut clock = Clock::default();
+        let mut parts = Vec::new();
+        for agent in &facts.agents {
+            if agent.obituary.is_some() {
+                self.obituaries.insert(agent.agent.into());
+            }
+            if let Some(lost) = agent.lost.as_ref().filter(|_| agent.histories.is_empty()) {
+                let what = format!("agent {} was lost without a history: {lost}", agent.agent);
+                self.troubles.push(what);
+            }
+            for name in &agent.histories {
+                match open(directory, name, (facts, agent), &mut clock)? {
+                    Some(reader) => parts.push(Part::new(agent.agent, name, reader)),
+                    None => self.troubles.push(format!("{name} is missing")),
+                }
+            }
+        }
+        Ok(parts)
+    }
+
+    /// Closes what is open at the end of a file, and notes why it is not whole.
+    fn end(&mut self, part: &mut Part<'_>) {
+        for open in &mut part.workers.open {
+            self.close(open);
+        }
+        match part.reader.truncated() {
+            Some(what) if part.reader.unfinished() => {
+                self.unfinished.push((part.agent, format!("{}: {what}", part.name)));
+            }
+            Some(what) => self.troubles.push(format!("{}: {what}", part.name)),
+            None => {}
+        }
+    }
+
+    /// Holds what the agents say to have finished against what was read.
+    fn confirm(&mut self, agents: &[AgentFacts], parts: &[Part<'_>]) {
+        for agent in agents {
+            let read = parts.iter().filter(|part| part.agent == agent.agent);
+            let read: u64 = read.map(|part| part.finished).sum();
+            match agent.finished {
+                Some(said) if said != read => self.troubles.push(format!(
+                    "agent {} says that it finished {said} operations, its histories hold {read}",
+                    agent.agent
+                )),
+                _ => {}
+            }
+        }
+    }
+
+    /// Holds obituaries against what was read: whoever was killed comes to no end of its own, and tells nothing more.
+    fn mourn(&mut self, agents: &[AgentFacts], parts: &[Part<'_>]) {
+        for agent in agents.iter().filter(|agent| agent.obituary.is_some()) {
+            let own = || parts.iter().filter(|part| part.agent == agent.agent);
+            let ended = own().count() > 0 && own().all(|part| part.reader.truncated().is_none());
+            let went_on = |part: &Part<'_>| {
+                silence::outlived(&self.injections, &part.workers.numbers(), part.at)
+            };
+            if ended || own().any(went_on) {
+                self.troubles.push(format!(
+                    "agent {} is said to have been killed, but its history goes on after that",
+                    agent.agent
+                ));
+            }
+        }
+    }
+
+    /// Takes in what one operation did at a stretch, perhaps after a piece of news. True if it finished.
+    fn steps(&mut self, workers: &mut Workers, steps: &[Event]) -> bool {
+        let Some((first, rest)) = steps.split_first() else { return false };
+        if first.kind.is_news() {
+            if first.kind == EventKind::Obituary {
+                self.obituaries.insert(first.arg);
+            }
+            return self.steps(workers, rest);
+        }
+        let open = workers.of(first);
+        if first.op != open.op() {
+            if first.op < open.op() {
+                // A late word about an operation that is over, such as the answer to a renewal.
+                return false;
+            }
+            self.close(open);
+            *open = OpenOperation::new(first);
+        }
+        if open.is_closed() {
+            return false;
+        }
+        for event in steps {
+            open.record(event);
+            if event.kind == EventKind::Finish {
+                self.close(open);
+                return true;
+            }
+        }
+        false
+    }
+
+    fn close(&mut self, open: &mut OpenOperation) {
+        if open.is_closed() {
+            return;
+        }
+        open.close();
+        let outcome = open.own().outcome;
+        for part in open.parts() {
+            self.part(part, outcome);
+        }
+        match open.several() {
+            None => (self.each)(open.own()),
+            Some(together) => (self.each)(&together),
+        }
+    }
+
+    /// Takes in what an operation that ended with `outcome` had to do with one lock.
+    fn part(&mut self, part: &OpenOperation, outcome: Outcome) {
+        let own = part.own();
+        match part.hold() {
+            Some(hold) => {
+                self.holds.push(hold);
+                self.tokens.extend(TokenGrant::of(own));
+                self.queued.extend(part.queued());
+                let cut_short = matches!(outcome, Outcome::Cancelled | Outcome::Unknown);
+                if cut_short {
+                    self.cut_short.push(own.op);
+                }
+                if cut_short || part.may_linger() {
+                    self.encounters.lingers(own.acquire_return);
+                }
+                if part.met_others() {
+                    self.encounters.note(own.key, own.op);
+                }
+            }
+            _ if own.acquire_call != 0 => {
+                let perhaps = own.acquired == StepOutcome::Info;
+                if perhaps && outcome == Outcome::Cancelled {
+                    self.called_off.push(own.op);
+                }
+                let failed = matches!(outcome, Outcome::Error | Outcome::Unknown);
+                self.waits.push(Wait {
+                    op: own.op,
+                    key: own.key,
+                    from: own.acquire_call,
+                    to: part.waited_until().max(own.acquire_call),
+                    flags: own.flags | if failed { flags::ACQUIRE_FAILED } else { 0 },
+                    perhaps,
+                    unanswered: own.acquire_return == 0,
+                });
+            }
+            _ => {}
+        }
+        if part.acknowledged() {
+            self.acknowledge(own.key, own.op);
+        }
+    }
+
+    fn acknowledge(&mut self, key: u32, op: OpId) {
+        let pools = self.aftermath.pools.as_mut();
+        if let (Some(&place), Some(pools)) = (self.first_pool.get(&key), pools) {
+            pools[place].acknowledged.push(op);
+        }
+    }
+
+    fn history(mut self, workers: u32) -> History {
+        self.cut_short.sort_unstable();
+        self.called_off.sort_unstable();
+        self.queued.sort_unstable_by_key(|queued| (queued.key, queued.request_sent));
+        let dead = self.obituaries;
+        let unexcused =
+            self.unfinished.into_iter().filter(|(agent, _)| !dead.contains(&u64::from(*agent)));
+        self.troubles.extend(unexcused.map(|(_, what)| what));
+        let more = self.troubles.len().saturating_sub(1);
+        let truncated = self.troubles.into_iter().next().map(|first| match more {
+            0 => first,
+            more => format!("{first} (and {more} more)"),
+        });
+        History {
+            cut_short: self.cut_short,
+            called_off: self.called_off,
+            tokens: self.tokens,
+            queued: self.queued,
+            injections: self.injections,
+            encounters: self.encounters,
+            host: self.host,
+            aftermath: self.aftermath,
+            truncated,
+            ..History::of(self.holds, self.waits, workers)
+        }
+    }
+}

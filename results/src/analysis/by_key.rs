@@ -1,0 +1,60 @@
+//! The parts of a history that belong to one lock key.
+
+use crate::analysis::wait::{Wait, of_key};
+use crate::history::hold::Hold;
+
+/// The holds and waits of each key that was ever granted, in order of the keys. Both come sorted by key.
+pub(crate) fn by_key<'a>(
+    holds: &'a [Hold],
+    waits: &'a [Wait],
+) -> impl Iterator<Item = (&'a [Hold], &'a [Wait])> {
+    let mut rest = holds;
+    std::iter::from_fn(move || {
+        let key = rest.first()?.key;
+        let (holds, later) = rest.split_at(first_of_one_key(rest));
+        rest = later;
+        Some((holds, of_key(waits, key)))
+    })
+}
+
+/// Hands the holds of each key to `each`; `holds` are sorted by key.
+pub(crate) fn each_key(mut holds: &mut [Hold], mut each: impl FnMut(&mut [Hold])) {
+    while !holds.is_empty() {
+        let (first, later) = holds.split_at_mut(first_of_one_key(holds));
+        each(first);
+        holds = later;
+    }
+}
+
+/// How many of the first of `holds`, sorted by key, have the same key. Found in leaps of growing length, because the
+/// millions of holds of one busy key need not be walked through.
+fn first_of_one_key(holds: &[Hold]) -> usize {
+    let Some(first) = holds.first() else { return 0 };
+    let same = |hold: &Hold| hold.key == first.key;
+    let mut leap = 1;
+    while holds.get(leap).is_some_and(same) {
+        leap *= 2;
+    }
+    let (known, end) = (leap / 2, holds.len().min(leap));
+    known + holds[known..end].partition_point(same)
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::history::event::OpId;
+    use crate::history::hold::Hold;
+
+    use super::{by_key, each_key};
+
+    #[test]
+    fn every_key_comes_once_with_all_its_holds() {
+        let lengths = [1, 2, 3, 4, 5, 7, 8, 9, 1, 100, 1];
+        let keys = lengths.iter().zip(0..).flat_map(|(&length, key)| vec![key; length]);
+        let mut holds: Vec<Hold> = keys.map(|key| Hold::begun(OpId(1), key, 1)).collect();
+        let found: Vec<usize> = by_key(&holds, &[]).map(|(holds, _)| holds.len()).collect();
+        assert_eq!(found, lengths);
+        let mut found = Vec::new();
+        each_key(&mut holds, |holds| found.push(holds.len()));
+        assert_eq!(found, lengths);
+    }
+}

@@ -1,0 +1,113 @@
+//! A key that no client holds and no client can acquire.
+
+use super::lockout::{Lockout, SLACK, was_blocked};
+use crate::analysis::checker::History;
+use crate::analysis::tally::reported;
+use crate::analysis::wait::Wait;
+use crate::history::event::{Nanos, OpId, Released, flags};
+use crate::history::hold::Hold;
+use crate::history::trial::Handoff;
+
+/// The periods of all keys in which acquires failed after every known hold had been released or had expired.
+pub(crate) fn find(history: &History, handoff: Handoff) -> Vec<Lockout<'_>> {
+    let mut found = Vec::new();
+    for waits in history.waits.chunk_by(|one, next| one.key == next.key) {
+        let key = Key { history, handoff, holds: history.holds_of(waits[0].key), waits };
+        let mut free_from = 0;
+        for (index, hold) in key.holds.iter().enumerate() {
+            if handoff.rejects_only_if_held && hold.start.saturating_sub(free_from) > SLACK {
+                found.extend(key.rejections(index, free_from));
+            }
+            free_from = free_from.max(key.freed(hold));
+        }
+        let proved =
+            handoff.rejects_only_if_held.then(|| key.rejections(key.holds.len(), free_from));
+        found.extend(proved.flatten().or_else(|| key.stall(free_from)));
+    }
+    found
+}
+
+struct Key<'a> {
+    history: &'a History,
+    handoff: Handoff,
+    holds: &'a [Hold],
+    waits: &'a [Wait],
+}
+
+impl<'a> Key<'a> {
+    /// When `hold` was off the server at the latest.
+    fn freed(&self, hold: &Hold) -> Nanos {
+        if reported(hold, Released::Removed) && !hold.has(flags::STILL_HELD) {
+            return hold.last_seen();
+        }
+        let stopped = if hold.release_call().is_some() { 0 } else { self.death(hold.op) };
+        stopped.max(hold.last_seen()).saturating_add(self.handoff.expiry_ns)
+    }
+
+    /// When the process of an unfinished operation was killed; the end of time if that is unknown.
+    fn death(&self, op: OpId) -> Nanos {
+        let faults = self.history.injections.iter();
+        let kills = faults.filter(|fault| {
+            fault.workers.is_some() && fault.ended.is_none() && fault.concerns(op.worker())
+        });
+        kills.filter_map(|fault| fault.begun).max().unwrap_or(Nanos::MAX)
+    }
+
+    /// When everything has expired that faults and failed acquires before `until` may have left on the server.
+    fn settled(&self, until: Nanos) -> Nanos {
+        let failed =
+            self.waits.iter().filter(|wait| wait.from < until && !was_blocked(self.history, wait));
+        let failed = failed.map(|wait| if wait.unanswered { self.death(wait.op) } else { wait.to });
+        let faults = self
+            .history
+            .injections
+            .iter()
+            .filter(|fault| fault.planned < until && fault.missed.is_none());
+        let faults = faults.map(|fault| fault.ended.or(fault.begun).unwrap_or(Nanos::MAX));
+        failed.chain(faults).max().map_or(0, |last| last.saturating_add(self.handoff.expiry_ns))
+    }
+
+    /// The acquires that were called and rejected within `from..until`, as one period, if it is longer than the slack.
+    fn rejected(&self, from: Nanos, until: Nanos) -> Option<(Nanos, Nanos)> {
+        let later = self.waits[self.waits.partition_point(|wait| wait.from < from)..].iter();
+        let mut rejected = later
+            .take_while(|wait| wait.from < until)
+            .filter(|wait| !wait.perhaps && wait.to < until);
+        let first = rejected.next()?;
+        let to = rejected.map(|wait| wait.to).max()?;
+        (self.history.host.awake(first.from, to) > SLACK).then_some((first.from, to))
+    }
+
+    /// Repeated rejections while the key was free, before the hold at `index`.
+    fn rejections(&self, index: usize, free_from: Nanos) -> Option<Lockout<'a>> {
+        let later = &self.holds[index..];
+        // Rules out nearly every gap before anything is scanned.
+        self.rejected(free_from, later.first().map_or(Nanos::MAX, |next| next.start))?;
+        let until = later.iter().map(Hold::request_sent).min().unwrap_or(Nanos::MAX);
+        let (from, to) = self.rejected(free_from.max(self.settled(until)), until)?;
+        Some(self.lockout(index, from, to, true))
+    }
+
+    /// Clients that waited until the end of the trial, for longer than any hold can last.
+    fn stall(&self, free_from: Nanos) -> Option<Lockout<'a>> {
+        let free_from = free_from.max(self.settled(Nanos::MAX));
+        let waits = self.waits.iter().filter(|wait| wait.to > free_from);
+        let from = waits.clone().next()?.from.max(free_from);
+        let to = waits.map(|wait| wait.to).max()?;
+        let stalled = self.history.host.awake(from, to) > self.handoff.expiry_ns;
+        stalled.then(|| self.lockout(self.holds.len(), from, to, false))
+    }
+
+    fn lockout(&self, index: usize, from: Nanos, to: Nanos, proved: bool) -> Lockout<'a> {
+        let cause = "no client held the key, and no acquire succeeded".to_owned();
+        Lockout {
+            key: self.waits[0].key,
+            from,
+            to,
+            after: self.holds[..index].last(),
+            owner: None,
+            proved,
+            cause,
+        }
+    }
+}

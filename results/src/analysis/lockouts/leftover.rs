@@ -1,0 +1,43 @@
+//! A worker that keeps re-entering a hold which an earlier operation left on the server.
+
+use std::ops::Range;
+
+use super::lockout::Lockout;
+use crate::history::event::flags;
+use crate::history::hold::Hold;
+
+/// Whether `hold` re-entered a leftover, or may have: it followed one, and its own release says nothing.
+fn reenters(previous: Option<&Hold>, hold: &Hold) -> bool {
+    hold.has(flags::STILL_HELD)
+        || hold.has(flags::RELEASE_FAILED)
+            && hold.is_exclusive()
+            && previous.is_some_and(|previous| {
+                previous.op.worker() == hold.op.worker()
+                    && previous.has(flags::STILL_HELD | flags::RELEASE_FAILED)
+            })
+}
+
+/// The next run of re-entries by one worker among the `holds` of a key, from index `from` on.
+pub(crate) fn next_run(holds: &[Hold], from: usize) -> Option<Range<usize>> {
+    let reentry = |index: &usize| reenters(holds[..*index].last(), &holds[*index]);
+    let start = (from..holds.len()).find(reentry)?;
+    let over =
+        |index: &usize| !reentry(index) || holds[*index].op.worker() != holds[start].op.worker();
+    Some(start..(start..holds.len()).find(over).unwrap_or(holds.len()))
+}
+
+/// Every run that the server confirmed, and an unconfirmed one that lasts to the end.
+pub(crate) fn find(holds: &[Hold]) -> impl Iterator<Item = Lockout<'_>> {
+    let runs = std::iter::successors(next_run(holds, 0), |run| next_run(holds, run.end));
+    runs.filter_map(|run| {
+        let (first, last) = (&holds[run.start], &holds[run.end - 1]);
+        let proved = holds[run.clone()].iter().any(|hold| hold.has(flags::STILL_HELD));
+        let worker = first.op.worker();
+        let cause = if proved {
+            format!("worker {worker} re-entered its own leftover hold, so its releases did not free the key")
+        } else {
+            format!("only worker {worker} acquired the key, and its releases failed")
+        };
+        (proved || run.end == holds.len()).then(|| Lockout { key: first.key, from: first.start, to: last.last_seen(), after: Some(first), owner: Some(worker), proved, cause })
+    })
+}

@@ -1,0 +1,65 @@
+//! A FIFO lock that returns to the same worker again and again while the clients ahead of it time out.
+
+use super::lockout::{Lockout, SLACK, was_blocked};
+use crate::analysis::checker::History;
+use crate::analysis::hindrance::hindered;
+use crate::analysis::wait::Wait;
+use crate::history::event::{Nanos, flags};
+use crate::history::hold::Hold;
+
+/// Fewer skipped handoffs in a row may be requests that were delayed in transit.
+const SKIPPED_MIN: usize = 5;
+
+/// The monopolies among the `holds` of one key, whose clients wait for `timeout`.
+pub(crate) fn find<'a>(
+    history: &History,
+    holds: &'a [Hold],
+    waits: &[Wait],
+    timeout: Nanos,
+) -> Vec<Lockout<'a>> {
+    if waits.is_empty() {
+        return Vec::new();
+    }
+    let same_worker = |one: &Hold, next: &Hold| one.op.worker() == next.op.worker();
+    let runs = holds.chunk_by(same_worker).filter(|run| run.len() > SKIPPED_MIN);
+    // Where the server confirmed a leftover hold, the run is already reported.
+    let runs = runs
+        .filter(|run| run.iter().all(|hold| hold.is_exclusive() && !hold.has(flags::STILL_HELD)));
+    runs.filter_map(|run| {
+        let pairs = run.windows(2).filter(|pair| skips_queue(history, &pair[0], &pair[1], waits, timeout));
+        let skipped: Vec<&[Hold]> = pairs.collect();
+        let (first, last) = (&skipped.first()?[0], &skipped.last()?[1]);
+        let (from, to, worker) = (first.last_seen(), last.start, first.op.worker());
+        (skipped.len() >= SKIPPED_MIN && history.host.awake(from, to) > SLACK).then(|| {
+            let times = skipped.len();
+            let cause = format!("worker {worker} released and reacquired the key {times} times ahead of queued clients, which timed out");
+            Lockout { key: first.key, from, to, after: Some(first), owner: Some(worker), proved: true, cause }
+        })
+    }).collect()
+}
+
+/// Whether `next` acquired the key at once although a waiter should have received it from `hold`: one that asked well
+/// before `next` did, and whose timeout ended well after the release.
+fn skips_queue(
+    history: &History,
+    hold: &Hold,
+    next: &Hold,
+    waits: &[Wait],
+    timeout: Nanos,
+) -> bool {
+    let margin = (timeout / 4).min(SLACK);
+    let Some(released) = hold.release_return() else { return false };
+    let expired =
+        waits.partition_point(|wait| wait.from.saturating_add(timeout - margin) <= released);
+    let mut ahead = waits[expired..]
+        .iter()
+        .take_while(|wait| wait.from.saturating_add(margin) < next.wait_start());
+    next.start - next.wait_start() < margin
+        && ahead.any(|wait| {
+            wait.op.worker() != hold.op.worker()
+                && wait.flags & flags::OPTIONAL == 0
+                && wait.to > released
+                && was_blocked(history, wait)
+                && !hindered(&history.injections, wait.op, wait.from, wait.to)
+        })
+}

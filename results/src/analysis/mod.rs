@@ -1,0 +1,19 @@
+//! Rebuilds operations from events, and finds what checkers look for.
+
+pub mod assemble;
+pub(crate) mod by_key;
+pub mod checker;
+pub(crate) mod contention;
+pub mod encounters;
+pub(crate) mod evidence;
+pub(crate) mod hindrance;
+pub(crate) mod lockouts;
+pub(crate) mod open_operation;
+pub(crate) mod overlaps;
+pub(crate) mod populate;
+pub(crate) mod silence;
+pub(crate) mod sort;
+pub(crate) mod tally;
+pub mod token_grant;
+pub mod wait;
+pub(crate) mod window;

@@ -1,0 +1,196 @@
+//! Counts breaches and draws the verdict.
+
+use std::fmt;
+
+use crate::analysis::checker::{EVIDENCE_LIMIT, History};
+use crate::history::event::{Event, EventKind, Nanos, OpId, Released, StepOutcome, flags};
+use crate::history::hold::Hold;
+use crate::history::verdict::{Finding, Verdict, Violation, ViolationKind};
+
+/// Two instants closer than this, in nanoseconds, are never told apart.
+const EPSILON: Nanos = 1_000;
+
+/// Two instants of `history` closer than this, in nanoseconds, are not told apart: the clocks of two processors may differ
+/// by as much.
+pub(crate) fn epsilon(history: &History) -> Nanos {
+    history.host.clock_step_back_ns.max(EPSILON)
+}
+
+/// Ends the reason of a finding that is `unknown` for lack of contention. Saved reasons are never matched against it.
+pub(crate) const UNCONTENDED: &str = " (too little contention)";
+
+/// A finding while it is being made.
+pub(crate) struct Tally(Finding);
+
+impl Tally {
+    pub(crate) fn new(kind: ViolationKind) -> Self {
+        Self(Finding {
+            kind,
+            verdict: Verdict::Unknown,
+            count: 0,
+            within_lease: 0,
+            past_lease: 0,
+            exposures: 0,
+            reason: None,
+            untried: false,
+            violations: Vec::new(),
+            instants: Vec::new(),
+        })
+    }
+
+    /// Counts `exposures` more chances of a breach.
+    pub(crate) const fn expose(&mut self, exposures: u64) {
+        self.0.exposures += exposures;
+    }
+
+    /// Whether there was any chance of a breach.
+    pub(crate) const fn is_exposed(&self) -> bool {
+        self.0.exposures > 0
+    }
+
+    /// Takes back one chance: nobody can tell what became of it.
+    pub(crate) const fn excuse(&mut self) {
+        self.0.exposures = self.0.exposures.saturating_sub(1);
+    }
+
+    /// Counts `count` breaches of one cause; `tell` puts it into words if there is room for it.
+    pub(crate) fn breach(&mut self, count: u64, tell: impl FnOnce() -> (String, Vec<Event>)) {
+        self.0.count += count;
+        self.keep(None, tell);
+    }
+
+    /// Counts a breach that came about `at` an instant.
+    pub(crate) fn breach_at(&mut self, at: Nanos, tell: impl FnOnce() -> (String, Vec<Event>)) {
+        self.0.instants.push(at);
+        self.breach(1, tell);
+    }
+
+    /// Counts an overlap of two holds from the instant `at` on, `None` if nobody knows whether both leases were good.
+    #[inline]
+    pub(crate) fn overlap(
+        &mut self,
+        at: Nanos,
+        within_lease: Option<bool>,
+        tell: impl FnOnce() -> (String, Vec<Event>),
+    ) {
+        self.0.instants.push(at);
+        self.0.count += 1;
+        self.0.within_lease += u64::from(within_lease == Some(true));
+        self.0.past_lease += u64::from(within_lease == Some(false));
+        self.keep(within_lease, tell);
+    }
+
+    fn keep(&mut self, within_lease: Option<bool>, tell: impl FnOnce() -> (String, Vec<Event>)) {
+        if self.0.violations.len() < EVIDENCE_LIMIT {
+            let (what, mut evidence) = tell();
+            evidence.sort_by_key(|event| event.at);
+            self.0.violations.push(Violation { kind: self.0.kind, within_lease, what, evidence });
+        }
+    }
+
+    /// The finding; `vacuous` is why nobody can tell if there was no exposure.
+    pub(crate) fn conclude(self, history: &History, vacuous: &str) -> Finding {
+        if self.0.exposures == 0 {
+            let needs_rivals = self.0.kind.is_overlap()
+                || matches!(
+                    self.0.kind,
+                    ViolationKind::DuplicateRebuild | ViolationKind::OverAdmission
+                );
+            let uncontended =
+                !history.holds.is_empty() && (needs_rivals || !history.is_contended());
+            let cause = if uncontended { UNCONTENDED } else { "" };
+            return self.undecided(history, &format!("{vacuous}{cause}"));
+        }
+        self.decided(history, Verdict::Valid, None)
+    }
+
+    /// The same for a kind that leaves a trial undecided only where something is missing, and not where its case never
+    /// came up: `vacuous` is why it did not.
+    pub(crate) fn conclude_if_tried(self, history: &History, vacuous: &str) -> Finding {
+        let untried = self.0.exposures == 0 && self.0.count == 0 && history.truncated.is_none();
+        if untried {
+            return Finding { untried, ..self.undecided(history, vacuous) };
+        }
+        self.conclude(history, vacuous)
+    }
+
+    /// The finding where the history cannot decide, unless something is proved.
+    pub(crate) fn undecided(self, history: &History, reason: &str) -> Finding {
+        self.decided(history, Verdict::Unknown, Some(reason.to_owned()))
+    }
+
+    fn decided(self, history: &History, verdict: Verdict, reason: Option<String>) -> Finding {
+        let (verdict, reason) = match &history.truncated {
+            _ if self.0.count > 0 => (Verdict::Violated, None),
+            Some(why) => (Verdict::Unknown, Some(format!("the history is not whole: {why}"))),
+            None => (verdict, reason),
+        };
+        Finding { verdict, reason, ..self.0 }
+    }
+}
+
+/// An operation as it is called in sentences.
+pub(crate) struct Named(pub(crate) OpId);
+
+impl fmt::Display for Named {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "operation {} of worker {}", self.0.sequence(), self.0.worker())
+    }
+}
+
+/// A duration as it is called in sentences.
+pub(crate) struct Millis(pub(crate) Nanos);
+
+impl fmt::Display for Millis {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{:03} ms", self.0 / 1_000_000, self.0 / 1_000 % 1_000)
+    }
+}
+
+/// The event of the grant of `hold`.
+pub(crate) fn granted(hold: &Hold) -> Event {
+    let valid_until = if hold.valid_until() == Nanos::MAX { 0 } else { hold.valid_until() };
+    event(hold, hold.start, EventKind::AcquireReturn).with(hold.request_sent(), valid_until)
+}
+
+/// The event that ended the definite hold: release called, the last passed check, or the last word.
+pub(crate) fn ended(hold: &Hold) -> Event {
+    let kind = match hold.release_call() {
+        _ if hold.has(flags::CHECKING_CALLER) => EventKind::Check,
+        Some(_) => EventKind::ReleaseCall,
+        None => EventKind::Point,
+    };
+    event(hold, hold.end(), kind)
+}
+
+/// The events of the release of `hold`, as far as they happened.
+pub(crate) fn released(hold: &Hold) -> Vec<Event> {
+    let called = hold.release_call().map(|at| event(hold, at, EventKind::ReleaseCall));
+    let answered = hold
+        .release_return()
+        .map(|at| event(hold, at, EventKind::ReleaseReturn).with(u64::from(hold.release), 0));
+    called.into_iter().chain(answered).collect()
+}
+
+/// The event of an acquire call.
+pub(crate) fn called(op: OpId, key: u32, at: Nanos) -> Event {
+    let outcome = StepOutcome::Ok;
+    Event { at, op, key, kind: EventKind::AcquireCall, outcome, flags: 0, arg: 0, seq: 0 }
+}
+
+/// Whether the release of `hold` reported `released`.
+#[inline]
+pub(crate) const fn reported(hold: &Hold, released: Released) -> bool {
+    hold.release == released as u8
+}
+
+fn event(hold: &Hold, at: Nanos, kind: EventKind) -> Event {
+    let (op, key, flags) = (hold.op, hold.key, hold.flags);
+    Event { at, op, key, kind, outcome: StepOutcome::Ok, flags, arg: 0, seq: 0 }
+}
+
+impl Event {
+    const fn with(self, arg: u64, seq: u64) -> Self {
+        Self { arg, seq, ..self }
+    }
+}

@@ -1,0 +1,343 @@
+//! From the saved files of a trial to its result.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use serde::de::DeserializeOwned;
+
+use crate::analysis::assemble::assemble;
+use crate::analysis::checker::History;
+use crate::analysis::tally::{Named, UNCONTENDED, epsilon};
+use crate::check::figures::{Figures, FiguresError};
+use crate::check::hdr_log::{self, HdrLogError};
+use crate::check::neighbour::NeighbourFacts;
+use crate::check::trial_result::{FORMAT, TrialResult};
+use crate::checkers::all_findings;
+use crate::fs::atomic_file;
+use crate::fs::regular_file;
+use crate::history::HistoryError;
+use crate::history::aftermath::Aftermath;
+use crate::history::event::{Nanos, Outcome, StepOutcome};
+use crate::history::injection::{Injections, doubt, idle};
+use crate::history::operation::Operation;
+use crate::history::trial::{AgentFacts, TrialFacts};
+use crate::history::verdict::{Finding, Promise, Verdict};
+use crate::metrics::latency::{Latencies, LatencySet};
+
+/// What is known about a trial besides its histories.
+pub const TRIAL_FILE: &str = "trial.json";
+/// The state of the register and the lock service after quiescence.
+pub const AFTERMATH_FILE: &str = "aftermath.json";
+/// What a neighbour of the lock felt; only where the scenario asked for one.
+pub const NEIGHBOUR_FILE: &str = "neighbour.json";
+/// The result of a trial.
+pub const RESULT_FILE: &str = "result.json";
+/// The histograms of a trial.
+pub const LATENCY_FILE: &str = "latency.hlog";
+
+/// The largest JSON file of a trial that is read, in bytes: takings of millions of orders fit.
+const SIZE_MAX: u64 = 1 << 30;
+/// Version of `trial.json` that this build reads.
+const TRIAL_FORMAT: u32 = 1;
+
+/// A trial that cannot be judged, or whose result cannot be saved or read.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum JudgeError {
+    /// A file cannot be read or written.
+    #[error("{path}")]
+    File {
+        /// Which.
+        path: PathBuf,
+        /// What the system says.
+        source: io::Error,
+    },
+    /// A file is larger than any that this build writes.
+    #[error("{path} is larger than {SIZE_MAX} bytes")]
+    TooLarge {
+        /// Which.
+        path: PathBuf,
+    },
+    /// A file is not what it should be.
+    #[error("{path}")]
+    Malformed {
+        /// Which.
+        path: PathBuf,
+        /// What is wrong with it.
+        source: serde_json::Error,
+    },
+    /// A file of another version.
+    #[error("{path} has format {found}, this build reads {expected}")]
+    Format {
+        /// Which.
+        path: PathBuf,
+        /// Its version.
+        found: u32,
+        /// Ours.
+        expected: u32,
+    },
+    /// The histories cannot be read.
+    #[error(transparent)]
+    History(#[from] HistoryError),
+    /// The facts make no sense.
+    #[error(transparent)]
+    Figures(#[from] FiguresError),
+    /// The histograms cannot be read.
+    #[error("{path}")]
+    Histograms {
+        /// Which.
+        path: PathBuf,
+        /// What is wrong with it.
+        source: HdrLogError,
+    },
+    /// The histograms are not those of the result.
+    #[error("the histograms in {path} do not fit the result beside it")]
+    Mismatch {
+        /// Which.
+        path: PathBuf,
+    },
+}
+
+/// A judged trial: its result, and the histograms behind its percentiles.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Judgement {
+    /// Findings and figures.
+    pub result: TrialResult,
+    /// Latencies by tag.
+    pub latencies: LatencySet,
+}
+
+/// Judges the trial in `directory` from its saved files. Writes nothing.
+///
+/// # Errors
+///
+/// [`JudgeError`] if a file is missing or is not what it should be. Violations and truncated histories are no errors.
+pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
+    let facts: TrialFacts = read(directory.join(TRIAL_FILE))?;
+    if facts.format != TRIAL_FORMAT {
+        let path = directory.join(TRIAL_FILE);
+        return Err(JudgeError::Format { path, found: facts.format, expected: TRIAL_FORMAT });
+    }
+    let aftermath: Aftermath = read(directory.join(AFTERMATH_FILE))?;
+    let mut figures = Figures::new(&facts)?;
+    let mut contradictions = 0;
+    let neighbour = neighbour(directory)?;
+    if let Some(neighbour) = &neighbour {
+        figures.neighbour(neighbour);
+    }
+    let history = assemble(directory, &facts, aftermath, &mut |operation| {
+        contradictions += u64::from(is_contradiction(operation));
+        figures.operation(operation);
+    })?;
+    let mut findings = all_findings(&facts.checks, &history);
+    // What decides the verdict comes first, and so do the numbers of its violations.
+    findings.sort_by_key(|finding| !facts.counted.contains(&finding.kind));
+    let granted = (contradictions > 0).then(|| {
+        format!("{contradictions} operations ended as granted although they asked for a lock and got none")
+    });
+    let imbalance = imbalance(&facts, &history, figures.finished()).or(granted);
+    let imbalance = imbalance.or_else(|| strangers(&history));
+    figures.findings(&findings);
+    let met = history.holds.iter().filter(|hold| hold.contended).count() as u64;
+    for finding in &mut findings {
+        bound_chances(finding, met);
+    }
+    let (mut figures, latencies) = figures.finish(&history);
+    if let Some(injections) = figures.injections {
+        let doubt = doubt(&history.injections);
+        let idle = idle(&history.injections, injections.locks);
+        for finding in &mut findings {
+            expose(finding, injections, (doubt.as_deref(), &idle));
+        }
+    }
+    if let Some(anomaly) = &facts.host.anomaly {
+        for finding in &mut findings {
+            cast_doubt(finding, anomaly);
+        }
+    }
+    let worked = figures.outcomes.granted > figures.failed_releases.unwrap_or(0);
+    figures.uncontended = worked && only_uncontended(&facts, &findings);
+    let result = TrialResult {
+        format: FORMAT,
+        partial: facts.partial.clone().or_else(|| history.truncated.clone()),
+        run: facts.run,
+        cell: facts.cell,
+        trial: facts.trial,
+        findings,
+        figures,
+        imbalance,
+    };
+    Ok(Judgement { result, latencies })
+}
+
+/// Whether some findings that count are not `valid`, all of them for lack of contention.
+fn only_uncontended(facts: &TrialFacts, findings: &[Finding]) -> bool {
+    let mut open = findings
+        .iter()
+        .filter(|it| {
+            facts.counted.contains(&it.kind) && it.verdict != Verdict::Valid && !it.untried
+        })
+        .peekable();
+    facts.injections.is_empty()
+        && facts.host.anomaly.is_none()
+        && open.peek().is_some()
+        && open.all(|it| it.reason.as_ref().is_some_and(|reason| reason.ends_with(UNCONTENDED)))
+}
+
+/// Harm is done to a register only where two operations meet, of which there were so many: whatever else was written was no
+/// chance for it.
+fn bound_chances(finding: &mut Finding, met: u64) {
+    if finding.kind.is_damage() {
+        finding.exposures = finding.exposures.min(met.max(finding.count));
+        if finding.exposures == 0 {
+            cast_doubt(
+                finding,
+                &format!("nobody else wanted the same lock meanwhile{UNCONTENDED}"),
+            );
+        }
+    }
+}
+
+/// With faults, what tries a lock is a fault that strikes a holder, not each grant. One without proof leaves open what
+/// would have happened.
+fn expose(finding: &mut Finding, injections: Injections, (doubt, idle): (Option<&str>, &str)) {
+    if finding.kind.promise() == Promise::Safety {
+        // Whom a fault struck while he waited may be granted what is no longer his: that was a chance, too.
+        finding.exposures = injections.hit.max(u64::from(finding.count > 0));
+    }
+    let idle = (injections.hit == 0).then_some(idle);
+    if let Some(why) = doubt.or(idle) {
+        cast_doubt(finding, why);
+    }
+}
+
+/// Where nothing was seen, nobody knows what would have been seen but for `why`. What was seen stays.
+fn cast_doubt(finding: &mut Finding, why: &str) {
+    if finding.verdict == Verdict::Valid {
+        finding.verdict = Verdict::Unknown;
+        finding.reason = Some(why.to_owned());
+    }
+}
+
+/// Whether an operation claims a success that it cannot have had.
+fn is_contradiction(operation: &Operation) -> bool {
+    let asked = operation.acquire_call != 0;
+    let got = operation.acquired == StepOutcome::Ok || operation.did_without();
+    asked && operation.outcome == Outcome::Granted && !got
+}
+
+/// What a neighbour felt; `None` if nobody probed.
+fn neighbour(directory: &Path) -> Result<Option<NeighbourFacts>, JudgeError> {
+    match read(directory.join(NEIGHBOUR_FILE)) {
+        Err(JudgeError::File { source, .. }) if source.kind() == io::ErrorKind::NotFound => {
+            Ok(None)
+        }
+        found => found.map(Some),
+    }
+}
+
+/// Every agent ended well and tells how many operations it finished: then the histories must hold just as many.
+fn imbalance(facts: &TrialFacts, history: &History, recorded: u64) -> Option<String> {
+    if history.cut || facts.agents.iter().any(AgentFacts::gone) {
+        return None;
+    }
+    let told = facts.agents.iter().map(|agent| agent.finished);
+    let told = told.reduce(|sum, finished| Some(sum?.saturating_add(finished?))).flatten()?;
+    (told != recorded)
+        .then(|| format!("agents finished {told} operations, but their histories hold {recorded}"))
+}
+
+/// Whom the register saw and the histories do not know. Of a trial with faults, or without all its histories, nobody can
+/// tell.
+fn strangers(history: &History) -> Option<String> {
+    if history.cut || !history.injections.is_empty() {
+        return None;
+    }
+    let (count, first) = history.encounters.unexplained(&history.holds, epsilon(history))?;
+    Some(format!(
+        "the register saw others beside {count} operations that had their lock alone by the histories, the first {}",
+        Named(first)
+    ))
+}
+
+/// Saves `judgement` in `directory` as `latency.hlog` and, last, `result.json`; each is there whole or not at all.
+///
+/// # Errors
+///
+/// [`JudgeError::File`] if the disk is full or not ours.
+pub fn save(directory: &Path, judgement: &Judgement) -> Result<(), JudgeError> {
+    let figures = &judgement.result.figures;
+    let (from, to) =
+        (figures.window_start_ns, figures.window_start_ns.saturating_add(figures.window_ns));
+    let mut log = Vec::new();
+    let written = hdr_log::write(&judgement.latencies, from, to, &mut log);
+    let path = directory.join(LATENCY_FILE);
+    written.and_then(|()| atomic_file::write(&path, &log)).map_err(|s| unreadable(path, s))?;
+    let path = directory.join(RESULT_FILE);
+    let mut json = serde_json::to_vec(&judgement.result)
+        .map_err(|source| JudgeError::Malformed { path: path.clone(), source })?;
+    json.push(b'\n');
+    atomic_file::write(&path, &json).map_err(|source| unreadable(path, source))
+}
+
+/// Reads what [`save`] wrote.
+///
+/// # Errors
+///
+/// [`JudgeError`] if a file is missing or is not what it should be.
+pub fn load(directory: &Path) -> Result<Judgement, JudgeError> {
+    let result = load_result(directory)?;
+    let path = directory.join(LATENCY_FILE);
+    let log = bytes(&path, hdr_log::SIZE_MAX)?;
+    let found = hdr_log::read(&log)
+        .map_err(|source| JudgeError::Histograms { path: path.clone(), source })?;
+    let mut latencies = LatencySet::default();
+    for (tag, histogram) in found {
+        let exact = result.figures.latencies.get(&tag.to_string()).copied().unwrap_or_default();
+        let samples = Latencies::from_saved(&histogram, exact.clipped, exact.max.map(nanos))
+            .filter(|samples| samples.count() == exact.count)
+            .ok_or_else(|| JudgeError::Mismatch { path: path.clone() })?;
+        latencies.add(tag, &samples);
+    }
+    Ok(Judgement { result, latencies })
+}
+
+/// Reads what [`save`] wrote, without the histograms.
+///
+/// # Errors
+///
+/// As [`load`].
+pub fn load_result(directory: &Path) -> Result<TrialResult, JudgeError> {
+    let path = directory.join(RESULT_FILE);
+    let result: TrialResult = read(path.clone())?;
+    if result.format != FORMAT {
+        return Err(JudgeError::Format { path, found: result.format, expected: FORMAT });
+    }
+    Ok(result)
+}
+
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "saturates")]
+fn nanos(micros: f64) -> Nanos {
+    (micros * 1e3).round() as Nanos
+}
+
+fn read<T: DeserializeOwned>(path: PathBuf) -> Result<T, JudgeError> {
+    let bytes = bytes(&path, SIZE_MAX)?;
+    serde_json::from_slice(&bytes).map_err(|source| JudgeError::Malformed { path, source })
+}
+
+fn bytes(path: &Path, limit: u64) -> Result<Vec<u8>, JudgeError> {
+    let bytes = regular_file::read(path, limit + 1)
+        .map_err(|source| unreadable(path.to_owned(), source))?;
+    if bytes.len() as u64 > limit {
+        return Err(JudgeError::TooLarge { path: path.to_owned() });
+    }
+    Ok(bytes)
+}
+
+fn unreadable(path: PathBuf, source: io::Error) -> JudgeError {
+    JudgeError::File { path, source }
+}
+
+#[cfg(test)]
+mod tests;

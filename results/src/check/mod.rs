@@ -1,0 +1,11 @@
+//! Checks and measures one saved trial.
+
+pub(crate) mod fairness;
+pub mod figures;
+pub(crate) mod hand_over;
+pub mod hdr_log;
+pub mod judgement;
+pub mod neighbour;
+pub(crate) mod recovery;
+pub(crate) mod series;
+pub mod trial_result;

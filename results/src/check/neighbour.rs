@@ -1,0 +1,38 @@
+//! What a neighbour of the lock felt: `neighbour.json`, beside a trial in which the lock's server was probed.
+
+use serde::{Deserialize, Serialize};
+
+use crate::history::event::Nanos;
+use crate::run::NeighbourLatency;
+use crate::run::wording::{NO_DATA, duration, point};
+use crate::stats::percentiles::{Percentile, Percentiles};
+
+/// How long a plain GET on the lock's server took, each time, from when it was due.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NeighbourFacts {
+    /// Before the load began, nanoseconds.
+    pub quiet_ns: Vec<Nanos>,
+    /// Beside the load, within the window, nanoseconds.
+    pub loaded_ns: Vec<Nanos>,
+    /// Probes without an answer, before and beside the load.
+    pub failed: u64,
+}
+
+/// One line for humans.
+pub(crate) fn remark(latency: &NeighbourLatency) -> String {
+    let side = |side: Option<&Percentiles>| {
+        let max = side.and_then(|side| side.max).map_or_else(|| NO_DATA.to_owned(), duration);
+        let at = |percentile| point(side, percentile);
+        format!("{} (p50), {} (p99), {max} (max)", at(Percentile::P50), at(Percentile::P99))
+    };
+    let failed = match latency.failed {
+        0 => String::new(),
+        failed => format!("; {failed} had no answer"),
+    };
+    format!(
+        "a neighbour's GET took {} beside this load and {} without it{failed}",
+        side(latency.loaded.as_ref()),
+        side(latency.quiet.as_ref())
+    )
+}

@@ -1,0 +1,90 @@
+//! What happened in every second of the window.
+
+use crate::analysis::window::{SECOND, Window};
+use crate::history::event::{Nanos, Outcome};
+use crate::history::injection::Injection;
+use crate::history::trial::TrialFacts;
+use crate::history::verdict::Finding;
+use crate::run::TrialSeries;
+
+/// Counts per second, by when it happened; the warm-up is left out.
+pub(crate) struct Series {
+    window: Window,
+    counts: TrialSeries,
+}
+
+impl Series {
+    pub(crate) fn new(window: Window, facts: &TrialFacts) -> Self {
+        let none = vec![0; usize::try_from(window.length().div_ceil(SECOND)).unwrap_or(0)];
+        let counts = TrialSeries {
+            trial: facts.trial,
+            granted: none.clone(),
+            denied: none.clone(),
+            other: none.clone(),
+            violations: none.clone(),
+            faults: none,
+            agent_cpu_us: cpu(facts),
+        };
+        let mut series = Self { window, counts };
+        for (from, to) in facts.injections.iter().filter_map(Injection::at_work) {
+            series.fault(from, to);
+        }
+        series
+    }
+
+    /// Counts an operation that was answered or ended at `at`.
+    #[inline]
+    pub(crate) fn count(&mut self, outcome: Outcome, at: Nanos) {
+        let second = self.second(at);
+        let column = match outcome {
+            Outcome::Granted => &mut self.counts.granted,
+            Outcome::Denied => &mut self.counts.denied,
+            _ => &mut self.counts.other,
+        };
+        add(column, second);
+    }
+
+    /// Counts the breaches of `finding` that came about at an instant.
+    pub(crate) fn violations(&mut self, finding: &Finding) {
+        for at in &finding.instants {
+            let second = self.second(*at);
+            add(&mut self.counts.violations, second);
+        }
+    }
+
+    /// Counts a fault in each second in which it was at work.
+    fn fault(&mut self, from: Nanos, to: Nanos) {
+        for (second, count) in (0..).zip(&mut self.counts.faults) {
+            let begin = self.window.start + second * SECOND;
+            let end = (begin + SECOND).min(self.window.end);
+            *count += u64::from(from < end && to >= begin);
+        }
+    }
+
+    fn second(&self, at: Nanos) -> Option<usize> {
+        let second = self.window.holds(at).then(|| (at - self.window.start) / SECOND)?;
+        usize::try_from(second).ok()
+    }
+
+    pub(crate) fn finish(self) -> TrialSeries {
+        self.counts
+    }
+}
+
+#[inline]
+fn add(column: &mut [u64], second: Option<usize>) {
+    if let Some(count) = second.and_then(|second| column.get_mut(second)) {
+        *count += 1;
+    }
+}
+
+/// What all agents used together in each second; `None` if one of them did not tell.
+fn cpu(facts: &TrialFacts) -> Option<Vec<u64>> {
+    let each = facts.agents.iter().map(|agent| agent.cpu_per_second_us.clone());
+    each.reduce(|sum, more| {
+        let (sum, more) = (sum?, more?);
+        (sum.len() == more.len())
+            .then(|| sum.iter().zip(&more).map(|(sum, more)| sum.saturating_add(*more)).collect())
+    })
+    .flatten()
+}

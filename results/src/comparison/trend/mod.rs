@@ -1,0 +1,147 @@
+//! One figure over a series of runs: where its level changed, and what else changed there.
+
+pub mod picture;
+pub mod story;
+
+use serde::Serialize;
+
+use crate::comparison::differences;
+use crate::run::metric::Metric;
+use crate::run::{CellResult, RunResult};
+use crate::stats::change_points::change_points;
+use crate::text::quantity::quantity;
+
+/// A figure over a series of runs.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct Trend {
+    /// Version of this document: 1.
+    pub format: u32,
+    /// Name of the figure.
+    pub metric: String,
+    /// Ids of the runs, in the order in which they were given.
+    pub runs: Vec<String>,
+    /// One for each cell that any of them has.
+    pub cells: Vec<Series>,
+    /// In what a run is not like the one before it.
+    pub breaks: Vec<Break>,
+    #[serde(skip)]
+    figure: Option<Metric>,
+}
+
+/// A cell over the runs.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct Series {
+    /// Id of the cell.
+    pub cell: String,
+    /// Its value in each run; `None` where the run does not have it, did not measure it, or is not to be trusted with it.
+    pub values: Vec<Option<f64>>,
+    /// Where its level changed.
+    pub changes: Vec<Shift>,
+}
+
+/// A change of level.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct Shift {
+    /// Place of the first run with the new level, from 0.
+    pub run: usize,
+    /// Mean of the runs from the change before to this one.
+    pub before: f64,
+    /// Mean of the runs from this one to the next change.
+    pub after: f64,
+    /// How likely a difference as large as this is without any change.
+    pub p: f64,
+    /// Whether users are worse off.
+    pub worse: bool,
+}
+
+/// Two runs, one after the other, that are not alike.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Break {
+    /// Place of the second, from 0.
+    pub run: usize,
+    /// In what they differ.
+    pub differences: Vec<String>,
+}
+
+/// The trend of the figure called `metric` over `runs`; `None` if there is no such figure.
+pub fn trend(metric: &str, runs: &[RunResult]) -> Option<Trend> {
+    let figure = Metric::named(metric)?;
+    let mut ids: Vec<&str> = Vec::new();
+    for cell in runs.iter().flat_map(|run| &run.cells) {
+        if cell.head.applicable && !ids.contains(&cell.head.id.as_str()) {
+            ids.push(&cell.head.id);
+        }
+    }
+    let breaks = (1..).zip(runs.windows(2)).filter_map(|(run, pair)| {
+        let differences = differences(&pair[0], &pair[1]);
+        (!differences.is_empty()).then_some(Break { run, differences })
+    });
+    Some(Trend {
+        format: 1,
+        metric: metric.to_owned(),
+        runs: runs.iter().map(|run| run.run.clone()).collect(),
+        cells: ids.into_iter().map(|id| Series::of(figure, id, runs)).collect(),
+        breaks: breaks.collect(),
+        figure: Some(figure),
+    })
+}
+
+impl Trend {
+    /// What it is a trend of.
+    fn title(&self) -> String {
+        format!("{} over {}", self.metric, quantity(self.runs.len(), "run"))
+    }
+
+    /// A value of its figure for a human.
+    fn show(&self, value: f64) -> String {
+        self.figure.map_or_else(|| value.to_string(), |figure| figure.show(value))
+    }
+}
+
+impl Series {
+    fn of(figure: Metric, id: &str, runs: &[RunResult]) -> Self {
+        let value = |run: &RunResult| {
+            let cell = run.cells.iter().find(|cell| cell.head.id == id)?;
+            measured(figure, cell).filter(|value| run.trusted && value.is_finite())
+        };
+        let values: Vec<Option<f64>> = runs.iter().map(value).collect();
+        let known: Vec<(usize, f64)> =
+            values.iter().enumerate().filter_map(|(run, value)| Some((run, (*value)?))).collect();
+        let levels: Vec<f64> = known.iter().map(|(_, value)| *value).collect();
+        let more_is_better = matches!(figure, Metric::Throughput | Metric::Goodput);
+        let changes = change_points(&levels).into_iter().map(|point| Shift {
+            run: known[point.index].0,
+            before: point.before,
+            after: point.after,
+            p: point.p,
+            worse: (point.after < point.before) == more_is_better,
+        });
+        Self { cell: id.to_owned(), changes: changes.collect(), values }
+    }
+}
+
+/// What `cell` says, if that can be believed.
+fn measured(figure: Metric, cell: &CellResult) -> Option<f64> {
+    let doubted = figure.distrust(cell).is_some() || figure.doubt(cell).is_some();
+    figure.measure(cell).filter(|_| !doubted)
+}
+
+impl Shift {
+    /// The change in percent; empty if there was nothing before.
+    fn percent(&self) -> String {
+        if self.before == 0.0 {
+            return String::new();
+        }
+        format!("{:+.1} %, ", (self.after / self.before - 1.0) * 100.0)
+    }
+
+    /// What it was, what it became, how much that is and how sure it is.
+    fn words(&self, trend: &Trend) -> String {
+        let direction = if self.worse { "worse" } else { "better" };
+        let (before, after) = (trend.show(self.before), trend.show(self.after));
+        format!("{direction}: {before} -> {after} ({}p {:.2e})", self.percent(), self.p)
+    }
+}
+
+#[cfg(test)]
+mod tests;

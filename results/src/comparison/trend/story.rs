@@ -1,0 +1,66 @@
+//! A trend as text, for a terminal.
+
+use super::{Series, Trend};
+use crate::stats::change_points::P_MAX;
+use crate::text::escape::plain;
+use crate::text::quantity::quantity;
+
+/// The heights of a value between the least and the greatest of its series.
+const HEIGHTS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
+
+/// The trend in words: a line of heights for each cell, its changes, and what else changed.
+pub fn text(trend: &Trend) -> String {
+    let mut lines = vec![trend.title()];
+    for series in &trend.cells {
+        lines.extend([String::new(), plain(&series.cell)]);
+        lines.extend(cell(trend, series));
+    }
+    if !trend.breaks.is_empty() {
+        lines.extend([String::new(), "runs that are not like the one before:".to_owned()]);
+    }
+    for change in &trend.breaks {
+        lines.push(format!("  {}", plain(&trend.runs[change.run])));
+        lines.extend(change.differences.iter().map(|one| format!("    {}", plain(one))));
+    }
+    lines.push(String::new());
+    lines.push(format!(
+        "a change is a step between levels that a t-test shows with p < {P_MAX} (E-divisive means); one at a run that is not like the one before need not be due to what you changed"
+    ));
+    lines.join("\n") + "\n"
+}
+
+fn cell(trend: &Trend, series: &Series) -> Vec<String> {
+    let known: Vec<f64> = series.values.iter().flatten().copied().collect();
+    let Some((least, greatest)) = range(&known) else {
+        return vec!["  no data: no run measured it".to_owned()];
+    };
+    let heights: String =
+        series.values.iter().map(|value| height(*value, least, greatest)).collect();
+    let (low, high) = (trend.show(least), trend.show(greatest));
+    let mut lines =
+        vec![format!("  {heights}  {low} to {high}, {}", quantity(known.len(), "value"))];
+    if series.changes.is_empty() {
+        lines.push("  no change is shown".to_owned());
+    }
+    for shift in &series.changes {
+        let run = plain(&trend.runs[shift.run]);
+        lines.push(format!("  from {run} on {}", shift.words(trend)));
+    }
+    lines
+}
+
+/// The least and the greatest of `values`, if there are any.
+pub(super) fn range(values: &[f64]) -> Option<(f64, f64)> {
+    let least = values.iter().copied().reduce(f64::min)?;
+    Some((least, values.iter().copied().fold(least, f64::max)))
+}
+
+fn height(value: Option<f64>, least: f64, greatest: f64) -> char {
+    let Some(value) = value else { return ' ' };
+    if greatest <= least {
+        return HEIGHTS[0];
+    }
+    let reached = |place: usize| least + (greatest - least) * place as f64 / HEIGHTS.len() as f64;
+    let highest = (0..HEIGHTS.len()).rev().find(|place| value >= reached(*place));
+    HEIGHTS[highest.unwrap_or_default()]
+}

@@ -1,0 +1,57 @@
+//! A trend told and drawn.
+
+use super::picture::svg;
+use super::story::text;
+use super::*;
+use crate::run::sample;
+
+fn runs(throughputs: &[f64]) -> Vec<RunResult> {
+    let run = |(number, throughput): (usize, &f64)| {
+        let mut run = sample::run();
+        run.run = format!("run-{number:02}");
+        run.trusted = true;
+        for cell in &mut run.cells {
+            if let Some(spread) = &mut cell.throughput {
+                spread.median = *throughput;
+            }
+        }
+        run
+    };
+    throughputs.iter().enumerate().map(run).collect()
+}
+
+fn steady(level: f64, count: usize) -> impl Iterator<Item = f64> {
+    (0..count).map(move |place| level + [0.0, 3.0, -2.0, 1.0][place % 4])
+}
+
+#[test]
+fn a_fall_is_told_and_drawn_where_it_was() {
+    let throughputs: Vec<f64> = steady(1000.0, 12).chain(steady(900.0, 12)).collect();
+    let mut runs = runs(&throughputs);
+    for run in &mut runs[12..] {
+        run.environment["kernel"] = "6.99".into();
+    }
+    let trend = trend("throughput", &runs).expect("it is a metric");
+    let shifts: Vec<(usize, bool)> =
+        trend.cells[0].changes.iter().map(|shift| (shift.run, shift.worse)).collect();
+    assert_eq!(shifts, [(12, true)]);
+    insta::assert_snapshot!(text(&trend));
+    let picture = svg(&trend);
+    assert_eq!(picture, svg(&trend));
+    insta::assert_snapshot!(picture);
+}
+
+#[test]
+fn what_was_not_measured_or_cannot_be_trusted_is_no_value() {
+    let mut runs = runs(&[1000.0, 1001.0, 999.0]);
+    runs[1].trusted = false;
+    runs[2].cells.clear();
+    let trend = trend("throughput", &runs).expect("it is a metric");
+    assert_eq!(trend.cells[0].values, [Some(1000.0), None, None]);
+    assert!(text(&trend).contains("no change is shown"));
+}
+
+#[test]
+fn an_unknown_figure_is_none() {
+    assert_eq!(trend("speed", &runs(&[1.0])), None);
+}

@@ -1,0 +1,86 @@
+//! What gates can ask about, in words, for `lockbench list gates` and `lockbench explain`.
+
+use crate::run::meanings;
+use crate::run::metric::{Latency, Metric};
+
+/// A name that gates understand, or the form of several.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct MetricWord {
+    /// As it is written.
+    pub name: &'static str,
+    /// What it is, with an example.
+    pub summary: String,
+}
+
+/// Everything that a gate can ask about but the kinds of violation, each of which is a metric too.
+pub fn metric_words() -> Vec<MetricWord> {
+    let word = |(name, meaning, example): (_, &str, &str)| MetricWord {
+        name,
+        summary: format!("{meaning}: {example}"),
+    };
+    let latencies = Latency::ALL.map(|latency| {
+        let example = match latency {
+            // They are rare: only the longest is always known.
+            Latency::Recovery | Latency::LossNotice => format!("{}.max <= 5s", latency.name()),
+            _ => format!("{}.p99 < 80ms", latency.name()),
+        };
+        word((latency.name(), meanings::latency(latency), &example))
+    });
+    SINGLE.into_iter().map(word).chain(latencies).collect()
+}
+
+/// The name under which `metric` is explained: `response` for `response.p99`, `leak` for `leak.trials`.
+pub fn explained_as(metric: &str) -> Option<&str> {
+    let (name, _) = metric.split_once('.')?;
+    Metric::named(metric).map(|_| name)
+}
+
+const SINGLE: [(&str, &str, &str); 10] = [
+    ("violations", "violations of all kinds that count for the cell", "violations == 0"),
+    ("KIND", "violations of one kind, such as mutual-exclusion or oversell", "oversell == 0"),
+    (
+        "KIND.trials",
+        "trials in which a violation of this kind, or of any that counts (violations.trials), was seen",
+        "mutual-exclusion.trials >= 9",
+    ),
+    (
+        "exposures",
+        "chances for a violation; stands behind `where`, so that a cell with fewer has no data",
+        "violations == 0 where exposures >= 1000",
+    ),
+    (
+        "damage",
+        "harm done to the register, whatever the overlaps",
+        "damage == 0 where guard == cas",
+    ),
+    ("throughput", meanings::THROUGHPUT, "throughput >= 800/s"),
+    ("goodput", meanings::GOODPUT, "goodput >= 95%"),
+    ("cost.commands", meanings::COMMANDS, "cost.commands <= 5"),
+    (
+        "error-share",
+        "share of operations that ended with an error or an unknown outcome, or whose release failed",
+        "error-share < 0.1%",
+    ),
+    (
+        "LATENCY.PERCENTILE",
+        "one of the latencies response, wait, hold, release (of granted operations), pacer-lag, queue, hand-over, recovery, loss-notice, at p50, p90, p99, p999 or max",
+        "response.p99 < 80ms",
+    ),
+];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_metric_of_a_gate_is_explained() {
+        let words = metric_words();
+        for name in Metric::names() {
+            let base = explained_as(&name).unwrap_or(&name);
+            let kind =
+                crate::history::verdict::ViolationKind::ALL.iter().any(|kind| kind.name() == base);
+            let known = |base| words.iter().any(|word| word.name == base);
+            assert!(kind || known(base) || known(&name), "{name}");
+        }
+    }
+}

@@ -1,0 +1,209 @@
+//! A rule that sets a run against a base: against another variant of it, or against a saved run.
+//!
+//! `throughput -5% versus variant base`, `response.p99 +10% versus baseline runs/main`, `violations versus variant base`.
+//! A figure breaks such a rule only if it is worse than the allowance (*effect*), if the change is shown by the test that
+//! comparisons use (*significance*), and if both are so once more in trials that were carried out afterwards because of
+//! it (*confirmation*). One violation more than the base breaks it at once. Against a saved run a figure can pass, but not
+//! fail: what is worse than at another time may be the machine, and that is no data.
+
+mod sides;
+mod syntax;
+
+use crate::comparison::{APART, Better, Change, Figure, Outcome, SafetyChange, column, safety};
+use crate::run::cell::CellHead;
+use crate::run::{GateDetail, GateOutcome, RunResult};
+use sides::Sides;
+
+pub use sides::Baselines;
+pub use syntax::{Base, Subject, Versus, is_meant, parse};
+
+impl Versus {
+    /// Ids of the cells that must be measured again before the rule can fail: those that look worse, and what they are
+    /// set against where that is part of the same run.
+    pub fn suspects(&self, run: &RunResult, baselines: &Baselines) -> Vec<String> {
+        let Ok(sides) = Sides::of(self, run, baselines) else { return Vec::new() };
+        let Subject::Figure { figure, allowance } = self.subject else { return Vec::new() };
+        let first = column(figure, &sides.first());
+        let regressed = sides
+            .pairs
+            .iter()
+            .zip(&first)
+            .filter(|(_, change)| regressed(figure.better, allowance, change));
+        let same_run = matches!(self.base, Base::Variant(_));
+        regressed
+            .flat_map(|(pair, _)| [Some(pair.candidate), same_run.then_some(pair.base)])
+            .flatten()
+            .map(|cell| cell.head.id.clone())
+            .collect()
+    }
+
+    /// The candidate's cells, and what keeps them from passing.
+    pub fn evaluate(
+        &self,
+        run: &RunResult,
+        baselines: &Baselines,
+    ) -> (Vec<String>, Vec<GateDetail>) {
+        let meant = |head: &CellHead| head.applicable && self.matches(head);
+        match Sides::of(self, run, baselines) {
+            Ok(sides) => {
+                let cells = sides.pairs.iter().map(|pair| pair.candidate.head.id.clone()).collect();
+                (cells, self.complaints(run, &sides))
+            }
+            Err(why) => {
+                let heads = run.cells.iter().map(|cell| &cell.head).filter(|head| meant(head));
+                let cells: Vec<String> = heads
+                    .filter(|head| {
+                        self.base != Base::Variant(head.variant.clone().unwrap_or_default())
+                    })
+                    .map(|head| head.id.clone())
+                    .collect();
+                let details = cells
+                    .iter()
+                    .map(|cell| self.detail(run, cell, None, (GateOutcome::NoData, why.clone())));
+                let details = details.collect();
+                (cells, details)
+            }
+        }
+    }
+
+    fn complaints(&self, run: &RunResult, sides: &Sides<'_>) -> Vec<GateDetail> {
+        let answers: Vec<_> = match self.subject {
+            Subject::Violations => sides
+                .pairs
+                .iter()
+                .map(|pair| violations(&safety(pair.base, pair.candidate)))
+                .collect(),
+            Subject::Figure { figure, allowance } => {
+                let answers = answers(figure, allowance, sides).into_iter();
+                answers.map(|answer| answer.map(|answer| self.weighed(answer))).collect()
+            }
+        };
+        let pairs = sides.pairs.iter().zip(answers).filter_map(|(pair, answer)| {
+            let head = &pair.candidate.head;
+            Some(self.detail(run, &head.id, head.variant.as_deref(), answer?))
+        });
+        let unpaired = sides.unpaired.iter().map(|(cell, side)| {
+            let why = format!("the {side} has no such cell");
+            self.detail(run, &cell.head.id, None, (GateOutcome::NoData, why))
+        });
+        pairs.chain(unpaired).collect()
+    }
+
+    /// An answer about speed with what the base is worth: a saved run saw the machine at another time.
+    fn weighed(&self, (outcome, why): (GateOutcome, String)) -> (GateOutcome, String) {
+        match (&self.base, outcome) {
+            (Base::Baseline(_), GateOutcome::Fail) => {
+                (GateOutcome::NoData, format!("{why}; {APART}"))
+            }
+            _ => (outcome, why),
+        }
+    }
+
+    fn detail(
+        &self,
+        run: &RunResult,
+        cell: &str,
+        variant: Option<&str>,
+        (outcome, measured): (GateOutcome, String),
+    ) -> GateDetail {
+        let allowed = match self.subject {
+            Subject::Violations => "no more than the base".to_owned(),
+            Subject::Figure { allowance, .. } => format!("{allowance:+} %"),
+        };
+        let command = match (&self.base, variant) {
+            (Base::Variant(base), Some(variant)) => {
+                format!("lockbench compare {} --variants {base},{variant}", run.run)
+            }
+            (Base::Variant(_), None) => format!("lockbench report {}", run.run),
+            (Base::Baseline(base), _) => format!("lockbench compare {base} {}", run.run),
+        };
+        GateDetail { cell: cell.to_owned(), outcome, measured, allowed, command }
+    }
+}
+
+/// What keeps each pair from passing: nothing, or an answer that is not `pass`.
+fn answers(
+    figure: &Figure,
+    allowance: f64,
+    sides: &Sides<'_>,
+) -> Vec<Option<(GateOutcome, String)>> {
+    let first = column(figure, &sides.first());
+    let suspected: Vec<usize> = (0..first.len())
+        .filter(|place| regressed(figure.better, allowance, &first[*place]))
+        .collect();
+    let again: Vec<_> = suspected.iter().map(|place| sides.again(&sides.pairs[*place])).collect();
+    let again = column(figure, &again);
+    let mut answers: Vec<_> = first.iter().map(|change| unanswered(figure, change)).collect();
+    for (place, second) in suspected.into_iter().zip(again) {
+        let whole = sides.is_measured_again(&sides.pairs[place]);
+        answers[place] = confirmed((figure, allowance), &first[place], &second, whole);
+    }
+    answers
+}
+
+/// Worse than allowed, and shown to be worse.
+fn regressed(better: Better, allowance: f64, change: &Change) -> bool {
+    let beyond = |ratio: f64| match better {
+        Better::More => ratio < 1.0 + allowance / 100.0,
+        Better::Less => ratio > 1.0 + allowance / 100.0,
+    };
+    // Without a ratio the base is nothing, and shown to be worse than that is worse by any measure.
+    change.outcome == Outcome::Worse && change.ratio.is_none_or(beyond)
+}
+
+fn unanswered(figure: &Figure, change: &Change) -> Option<(GateOutcome, String)> {
+    let why = match change.outcome {
+        Outcome::NotMeasured => {
+            change.why.clone().unwrap_or_else(|| "neither side measured it".to_owned())
+        }
+        Outcome::NoData => change.why.clone().unwrap_or_else(|| words(figure, change)),
+        Outcome::Same | Outcome::Better | Outcome::Worse => return None,
+    };
+    Some((GateOutcome::NoData, why))
+}
+
+/// What becomes of a cell that looked worse, once it was measured `again`; `whole`: as often as planned.
+fn confirmed(
+    (figure, allowance): (&Figure, f64),
+    first: &Change,
+    again: &Change,
+    whole: bool,
+) -> Option<(GateOutcome, String)> {
+    let before = words(figure, first);
+    if !whole {
+        return Some((
+            GateOutcome::NoData,
+            format!(
+                "{before}; not confirmed by a second measurement, which `lockbench run` makes for rules under `gates`"
+            ),
+        ));
+    }
+    if regressed(figure.better, allowance, again) {
+        return Some((GateOutcome::Fail, format!("{before}; again {}", words(figure, again))));
+    }
+    let (outcome, why) = unanswered(figure, again)?;
+    Some((outcome, format!("{before}; measured again: {why}")))
+}
+
+/// `402.5/s -> 350.1/s (-13.0 %, p 0.008)`
+fn words(figure: &Figure, change: &Change) -> String {
+    let show =
+        |value: Option<f64>| value.map_or_else(|| "nothing".into(), |v| figure.metric.show(v));
+    let percent = change.ratio.map(|ratio| format!("{:+.1} %", (ratio - 1.0) * 100.0));
+    let p = change.p_adjusted.map(|p| format!("p {p:.3}"));
+    let proof: Vec<String> = percent.into_iter().chain(p).collect();
+    let (base, candidate) = (show(change.base), show(change.candidate));
+    format!("{} {base} -> {candidate} ({})", figure.name, proof.join(", "))
+}
+
+fn violations(change: &SafetyChange) -> Option<(GateOutcome, String)> {
+    let outcome = match change.outcome {
+        Outcome::Worse => GateOutcome::Fail,
+        Outcome::NoData | Outcome::NotMeasured => GateOutcome::NoData,
+        Outcome::Same | Outcome::Better => return None,
+    };
+    Some((outcome, change.why.clone().unwrap_or_default()))
+}
+
+#[cfg(test)]
+mod tests;

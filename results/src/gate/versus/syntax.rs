@@ -1,0 +1,146 @@
+//! The grammar of rules against a base: `SUBJECT versus BASE [where FIELD == VALUE {and FIELD == VALUE}]`, with
+//! SUBJECT `violations` or `FIGURE ±N%`, and BASE `variant NAME` or `baseline RUN`.
+
+use std::fmt;
+
+use crate::comparison::{Better, FIGURES, Figure};
+use crate::gate::rule::{Condition, GateError, Reader, did_you_mean, error};
+use crate::run::cell::CellHead;
+use crate::text::nearest::nearest;
+
+/// What is set against the base.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub enum Subject {
+    /// Violations of the kinds that count.
+    Violations,
+    /// A figure.
+    Figure {
+        /// Which.
+        figure: &'static Figure,
+        /// By how much it may change, in per cent of the base: -5 is five per cent less.
+        allowance: f64,
+    },
+}
+
+/// What a run is set against.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Base {
+    /// The cells of this variant of the same run.
+    Variant(String),
+    /// A saved run, by its folder or its name.
+    Baseline(String),
+}
+
+/// A rule that sets a run against a base.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Versus {
+    /// What is compared.
+    pub subject: Subject,
+    /// With what.
+    pub base: Base,
+    /// The candidate's cells must have all of these.
+    pub conditions: Vec<Condition>,
+}
+
+impl Versus {
+    /// Whether it can apply to `head`.
+    pub fn matches(&self, head: &CellHead) -> bool {
+        self.conditions.iter().all(|condition| condition.matches(head))
+    }
+
+    /// The same against the saved run `baseline`; `None` if it is about a variant.
+    pub fn against(&self, baseline: &str) -> Option<Self> {
+        let Base::Baseline(_) = self.base else { return None };
+        Some(Self { base: Base::Baseline(baseline.to_owned()), ..self.clone() })
+    }
+}
+
+/// Whether `text` means to be such a rule.
+pub fn is_meant(text: &str) -> bool {
+    text.split_whitespace().any(|word| word == "versus")
+}
+
+/// Reads a rule.
+///
+/// # Errors
+///
+/// [`GateError`] for the first thing that is not understood.
+pub fn parse(text: &str) -> Result<Versus, GateError> {
+    let mut reader = Reader::open(text)?;
+    let (offset, name) = reader.expect_word("what is compared")?;
+    let subject = match FIGURES.iter().find(|figure| figure.name == name) {
+        Some(figure) => Subject::Figure { figure, allowance: allowance(figure, &mut reader)? },
+        None if name == "violations" => Subject::Violations,
+        None => return Err(unknown(offset, name)),
+    };
+    let (offset, word) = reader.expect_word("`versus`")?;
+    if word != "versus" {
+        return Err(error(offset, format!("expected `versus`, found `{word}`"), None));
+    }
+    let base = base(&mut reader)?;
+    let (conditions, exposures) = reader.conditions()?;
+    if exposures.is_some() {
+        let remedy = Some("ask for them in a rule without a base".to_owned());
+        return Err(error(text.len(), "exposures go with a limit, not with a base", remedy));
+    }
+    Ok(Versus { subject, base, conditions })
+}
+
+fn unknown(offset: usize, name: &str) -> GateError {
+    let names: Vec<&str> = FIGURES.iter().map(|figure| figure.name).chain(["violations"]).collect();
+    let remedy = nearest(name, &names)
+        .map_or_else(|| format!("known are: {}", names.join(", ")), did_you_mean);
+    error(offset, format!("`{name}` is not compared with a base"), Some(remedy))
+}
+
+fn allowance(figure: &Figure, reader: &mut Reader<'_>) -> Result<f64, GateError> {
+    let (sign, example) = match figure.better {
+        Better::More => ('-', "-5%"),
+        Better::Less => ('+', "+10%"),
+    };
+    let (offset, word) = reader.expect_word("how much it may change")?;
+    let remedy = || Some(format!("write {} {example}", figure.name));
+    let number = word.strip_suffix('%').filter(|number| number.starts_with(sign));
+    let number = number.and_then(|number| number.parse().ok()).filter(|n: &f64| n.is_finite());
+    let allowance = number.filter(|allowance| figure.better == Better::Less || *allowance > -100.0);
+    allowance.ok_or_else(|| {
+        let message = format!("`{word}` is not how much worse {} may be", figure.name);
+        error(offset, message, remedy())
+    })
+}
+
+fn base(reader: &mut Reader<'_>) -> Result<Base, GateError> {
+    let (offset, word) = reader.expect_word("`variant` or `baseline`")?;
+    let (_, name) = reader.expect_word("the name of the base")?;
+    match word {
+        "variant" => Ok(Base::Variant(name.to_owned())),
+        "baseline" => Ok(Base::Baseline(name.to_owned())),
+        _ => {
+            let remedy = "write versus variant NAME or versus baseline RUN".to_owned();
+            Err(error(offset, format!("`{word}` is no kind of base"), Some(remedy)))
+        }
+    }
+}
+
+impl fmt::Display for Subject {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Violations => f.write_str("violations"),
+            Self::Figure { figure, allowance } => write!(f, "{} {allowance:+}%", figure.name),
+        }
+    }
+}
+
+impl fmt::Display for Versus {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} versus ", self.subject)?;
+        match &self.base {
+            Base::Variant(name) => write!(f, "variant {name}")?,
+            Base::Baseline(run) => write!(f, "baseline {run}")?,
+        }
+        for (place, condition) in self.conditions.iter().enumerate() {
+            write!(f, " {} {condition}", if place == 0 { "where" } else { "and" })?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,205 @@
+//! What was done to the clients and servers of a trial on purpose, and what proves that it had an effect.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::history::event::{Nanos, Released};
+use crate::history::hold::Hold;
+use crate::history::operation::Operation;
+
+/// One fault that was due in a trial.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Injection {
+    /// Which fault.
+    pub fault: String,
+    /// Whom it hit, in words; empty if it came to nobody.
+    pub target: String,
+    /// When it was due, nanoseconds of the monotonic clock.
+    pub planned: Nanos,
+    /// When its effect was seen; `None` if it never was.
+    pub begun: Option<Nanos>,
+    /// When it was undone; `None` if it never was, or cannot be.
+    pub ended: Option<Nanos>,
+    /// The workers that it hit, first and last of each range; `None` if it hit a server, and so all of them.
+    pub workers: Option<Vec<(u32, u32)>>,
+    /// Whether whom it hit served nobody until it ended: only who still works then can meet somebody else.
+    #[serde(default)]
+    pub away: bool,
+    /// When another served in its place, if that was before it ended.
+    #[serde(default)]
+    pub back: Option<Nanos>,
+    /// What proves its effect: one sentence.
+    pub proof: Option<String>,
+    /// Why nobody knows whether it had an effect.
+    pub unproved: Option<String>,
+    /// Why it certainly had none: nobody came to its point, or its turn never came.
+    pub missed: Option<String>,
+}
+
+impl Injection {
+    /// When it had its effect, if that is proved.
+    pub(crate) fn struck(&self) -> Option<Nanos> {
+        self.begun.filter(|_| self.proof.is_some())
+    }
+
+    /// From when to when it was at work, if it had its effect: for ever upon a client that it left dead, and for no time upon
+    /// a server that it did nothing lasting to.
+    pub(crate) fn at_work(&self) -> Option<(Nanos, Nanos)> {
+        let from = self.struck()?;
+        let for_ever = if self.workers.is_some() { Nanos::MAX } else { from };
+        Some((from, self.ended.unwrap_or(for_ever).max(from)))
+    }
+
+    /// Whether it hit this worker.
+    pub(crate) fn concerns(&self, worker: u32) -> bool {
+        self.workers.as_ref().is_none_or(|ranges| {
+            ranges.iter().any(|(first, last)| (*first..=*last).contains(&worker))
+        })
+    }
+
+    /// From when on somebody else could be granted what a holder whom it struck still works under; `None` if never.
+    pub(crate) fn lets_in(&self) -> Option<Nanos> {
+        if self.away { self.back.or(self.ended) } else { self.struck() }
+    }
+
+    /// Whether it struck while `hold` lasted, and hit its holder.
+    pub(crate) fn hits(&self, hold: &Hold, at: Nanos) -> bool {
+        // Who gives it back has it until he is told so; who never is, until its lease has run out.
+        let over = hold.release_return().unwrap_or(hold.end().max(hold.valid_until()));
+        hold.start <= at && at <= over && self.concerns(hold.op.worker())
+    }
+}
+
+/// How faults went, in numbers.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Injections {
+    /// How many were due.
+    pub planned: u64,
+    /// How many provably had their effect.
+    pub proved: u64,
+    /// Of these, how many struck a holder who could then meet another: the chances that a lock had to fail.
+    pub hit: u64,
+    /// The locks that those whom they struck held then, all together.
+    #[serde(default)]
+    pub locks: u64,
+    /// The application instances that held them. Where the callers of an instance share a session, these are the sessions
+    /// that were struck with something to lose: `locks / sessions` goes with each.
+    #[serde(default)]
+    pub sessions: u64,
+    /// Keys that were held then, and were never granted again although somebody wanted them.
+    #[serde(default)]
+    pub stuck: u64,
+    /// Holders who were struck and learned only from their release that the lock was gone.
+    #[serde(default)]
+    pub untold: u64,
+}
+
+impl Injections {
+    /// The sum over trials; `None` if nothing was due in any.
+    pub(crate) fn sum(trials: impl Iterator<Item = Self>) -> Option<Self> {
+        trials.reduce(|sum, trial| Self {
+            planned: sum.planned.saturating_add(trial.planned),
+            proved: sum.proved.saturating_add(trial.proved),
+            hit: sum.hit.saturating_add(trial.hit),
+            locks: sum.locks.saturating_add(trial.locks),
+            sessions: sum.sessions.saturating_add(trial.sessions),
+            stuck: sum.stuck.saturating_add(trial.stuck),
+            untold: sum.untold.saturating_add(trial.untold),
+        })
+    }
+}
+
+/// How long after the last fault that struck it a holder was told that its lock is gone; `None` if none did.
+pub(crate) fn notice(injections: &[Injection], operation: &Operation) -> Option<Nanos> {
+    let told = operation.told_of_loss;
+    last_struck(injections, operation, told).map(|at| told - at)
+}
+
+/// Whether a fault struck a holder who learned only from its release that its lock is gone.
+pub(crate) fn untold(injections: &[Injection], operation: &Operation) -> bool {
+    operation.told_of_loss == 0
+        && operation.release == Some(Released::NotHeld)
+        && last_struck(injections, operation, operation.release_call).is_some()
+}
+
+/// When the last fault struck the caller of `operation`, from its grant to `until`.
+fn last_struck(injections: &[Injection], operation: &Operation, until: Nanos) -> Option<Nanos> {
+    let held = operation.acquire_return..=until;
+    injections
+        .iter()
+        .filter(|injection| injection.concerns(operation.op.worker()))
+        .filter_map(Injection::struck)
+        .filter(|at| operation.acquire_return != 0 && held.contains(at))
+        .max()
+}
+
+/// Why the verdicts of a trial are in doubt, if nobody knows whether a fault had its effect.
+pub(crate) fn doubt(injections: &[Injection]) -> Option<String> {
+    let why = |injection: &Injection| injection.unproved.clone();
+    let unproved: Vec<String> = injections.iter().filter_map(why).collect();
+    let (count, due) = (unproved.len(), injections.len());
+    let first = unproved.into_iter().next()?;
+    Some(match due {
+        1 => format!("the fault that was due is not proved: {first}"),
+        due => format!("{count} of {due} faults that were due are not proved: {first}"),
+    })
+}
+
+/// Why nobody was tried, if no fault struck a holder who could then meet another; it struck so many `locks` that were held.
+pub(crate) fn idle(injections: &[Injection], locks: u64) -> String {
+    let outage = |it: &Injection| Some(it.lets_in()?.saturating_sub(it.struck()?));
+    let away = injections.iter().filter(|it| it.away && it.struck().is_some());
+    if let Some(outage) = away.filter_map(outage).min() {
+        let outage = outage.div_ceil(1_000_000);
+        return format!(
+            "whoever held a lock was done with it before anybody was granted one again, {outage} ms later, or nobody else wanted it; let the work last longer than that"
+        );
+    }
+    if locks > 0 {
+        return "whoever a fault struck was done with his lock, or nobody else wanted it; let the work last longer, or more callers want the same key".to_owned();
+    }
+    let missed = injections.iter().find_map(|injection| injection.missed.as_deref());
+    let why = missed.map(|missed| format!(": {missed}")).unwrap_or_default();
+    let of_servers = injections.iter().any(|it| it.workers.is_none() && it.struck().is_some());
+    let point = if of_servers { "" } else { ", and `point: after-grant` whoever has just got it" };
+    format!("no fault struck while a lock was held{why}; `every` strikes more often{point}")
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use super::*;
+
+    pub(crate) fn pause(at: Nanos, workers: Option<Vec<(u32, u32)>>) -> Injection {
+        Injection {
+            fault: "pause-client".into(),
+            target: "agent 0".into(),
+            planned: at,
+            begun: Some(at),
+            ended: Some(at + 50),
+            workers,
+            away: false,
+            back: None,
+            proof: Some("it stood still".into()),
+            unproved: None,
+            missed: None,
+        }
+    }
+
+    #[test]
+    fn what_is_not_proved_casts_doubt() {
+        let silent =
+            Injection { proof: None, unproved: Some("it ran on".into()), ..pause(100, None) };
+        let told = doubt(&[pause(10, None), silent]);
+        let expected = "1 of 2 faults that were due are not proved: it ran on";
+        assert_eq!(told.as_deref(), Some(expected));
+        assert_eq!(doubt(&[pause(10, None)]), None);
+        let missed =
+            Injection { proof: None, missed: Some("nobody came".into()), ..pause(5, None) };
+        assert_eq!(doubt(std::slice::from_ref(&missed)), None, "it certainly did nothing");
+        assert_eq!(
+            idle(&[missed], 0),
+            "no fault struck while a lock was held: nobody came; `every` strikes more often, and `point: after-grant` whoever has just got it"
+        );
+    }
+}

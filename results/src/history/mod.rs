@@ -1,0 +1,304 @@
+//! The history format: what a recording of one process looks like on disk, and what can be wrong with it.
+//!
+//! A binary history (`.lbh`; every number little-endian):
+//!
+//! | bytes | what |
+//! | --- | --- |
+//! | 0..8 | the magic `LBHIST02` |
+//! | 8..12 | length of the header text |
+//! | 12..16 | CRC-32C of the header text |
+//! | 16..4096 | the [`Header`] as JSON, padded with zeros |
+//! | 65536..131072 | the *slot*: the block that is being filled |
+//! | then, every 65,536 bytes | a full block, from number 1 on |
+//!
+//! Blocks lie at multiples of their size because the system takes them faster there. In an older history, with the magic
+//! `LBHIST01`, the slot follows the header at once, and the blocks the slot; the rest is the same.
+//!
+//! A block is a head of 40 bytes and up to [`BLOCK_RECORDS`] records of 40 bytes:
+//!
+//! | bytes | head of a block | | bytes | record |
+//! | --- | --- | --- | --- | --- |
+//! | 0..4 | length of its records, or [`END_MARK`] | | 0..8 | at |
+//! | 4..8 | CRC-32C of all that follows, up to that length | | 8..16 | op |
+//! | 8..16 | number of the block, from 1 | | 16..20 | key |
+//! | 16..20 | number of records | | 20 | kind |
+//! | 20..24 | zero | | 21 | outcome |
+//! | 24..32 | time of the first record | | 22..24 | flags |
+//! | 32..40 | zero | | 24..32 and 32..40 | arg and seq |
+//!
+//! The block in the slot is *open* while length and CRC are zero: its records are good up to the first whose kind is
+//! zero, because the kind is written last. When it is full it gets its length and CRC, is appended to the file, and
+//! the slot becomes an empty block with the next number. A reader that finds no good block with the next number looks
+//! whether it is in the slot: that is what makes the last events of a killed process readable.
+//! A history that was finished ends, in the place of the next block, with a head whose length is [`END_MARK`] and
+//! whose bytes 24..32 hold the number of all records. The number of its slot is [`NO_BLOCK`].
+//!
+//! The same in JSON lines (`.jsonl`): the header, one [`Event`] per line, and at last `{"end": N}`.
+
+pub mod aftermath;
+pub mod books;
+pub mod event;
+pub mod hold;
+pub mod host;
+pub mod injection;
+pub(crate) mod merge;
+pub mod operation;
+pub mod reader;
+pub mod request_errors;
+pub mod session_timeout;
+pub mod trial;
+pub(crate) mod trial_files;
+pub mod verdict;
+pub mod wake_ups;
+pub mod writer;
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use zerocopy::TryFromBytes;
+
+use crate::history::event::{Event, EventKind};
+
+/// The version of the format that this build writes and reads.
+pub const FORMAT: u32 = 1;
+/// First bytes of a binary history.
+pub const MAGIC: [u8; 8] = *b"LBHIST02";
+/// First bytes of an older one.
+pub const OLDER_MAGIC: [u8; 8] = *b"LBHIST01";
+/// Bytes of the header, padding included.
+pub const HEADER_BYTES: usize = 4096;
+/// Bytes of a block.
+pub const BLOCK_BYTES: usize = 64 * 1024;
+/// Bytes of the head of a block.
+pub const BLOCK_HEAD_BYTES: usize = 40;
+/// Bytes of a record.
+pub const RECORD_BYTES: usize = 40;
+/// The number in the slot of a finished history.
+pub const NO_BLOCK: u64 = u64::MAX;
+/// Where the block that is being filled lies.
+pub(crate) const SLOT_START: u64 = BLOCK_BYTES as u64;
+/// Where it lies in an older history.
+pub(crate) const OLDER_SLOT_START: u64 = HEADER_BYTES as u64;
+/// How many records a block holds at most.
+pub const BLOCK_RECORDS: usize = (BLOCK_BYTES - BLOCK_HEAD_BYTES) / RECORD_BYTES;
+/// The length that marks the end of a finished history: `LBEN`.
+pub const END_MARK: u32 = u32::from_le_bytes(*b"LBEN");
+/// Larger files are refused: a terabyte is no history, but a mistake.
+pub const FILE_BYTES_MAX: u64 = 1 << 40;
+
+/// Whose history it is, and where its times come from.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Header {
+    /// Version of the format: 1.
+    pub format: u32,
+    /// Id of the run.
+    pub run: String,
+    /// Id of the cell.
+    pub cell: String,
+    /// Which repetition, from 1.
+    pub trial: u32,
+    /// Number of the agent, from 0.
+    pub agent: u32,
+    /// Number of the instance within the trial, from 0.
+    pub instance: u32,
+    /// Boot of the kernel whose clock was read.
+    pub boot_id: String,
+    /// Inode of the time namespace whose clock was read.
+    pub time_namespace: u64,
+    /// Name of the clock: `monotonic`.
+    pub clock: String,
+    /// Largest backward step seen between the processors of the host, in nanoseconds; 0 if the process did not look. The
+    /// judge takes the largest that anybody tells.
+    pub epsilon_ns: u64,
+    /// Process that recorded.
+    pub pid: u32,
+    /// Name of the strategy.
+    pub strategy: String,
+    /// Version of the tool that recorded.
+    pub tool_version: String,
+}
+
+/// What a [`Header`] names besides the process and its clock.
+#[derive(Debug, Clone, Copy)]
+pub struct Origin<'a> {
+    /// Id of the run.
+    pub run: &'a str,
+    /// Id of the cell.
+    pub cell: &'a str,
+    /// Which repetition, from 1.
+    pub trial: u32,
+    /// Number of the agent, from 0.
+    pub agent: u32,
+    /// Number of the instance within the trial, from 0.
+    pub instance: u32,
+    /// Name of the strategy.
+    pub strategy: &'a str,
+}
+
+impl Header {
+    /// The header of a history that this process is about to write: its pid, boot and time namespace.
+    ///
+    /// # Errors
+    ///
+    /// [`HistoryError::File`] where `/proc` does not tell the boot or the time namespace.
+    pub fn of_this_process(origin: &Origin<'_>) -> Result<Self, HistoryError> {
+        Ok(Self {
+            format: FORMAT,
+            run: origin.run.to_owned(),
+            cell: origin.cell.to_owned(),
+            trial: origin.trial,
+            agent: origin.agent,
+            instance: origin.instance,
+            boot_id: boot_id()?,
+            time_namespace: time_namespace()?,
+            clock: "monotonic".to_owned(),
+            epsilon_ns: 0,
+            pid: std::process::id(),
+            strategy: origin.strategy.to_owned(),
+            tool_version: env!("CARGO_PKG_VERSION").to_owned(),
+        })
+    }
+
+    /// Whether times under both headers are points on the same clock.
+    pub fn shares_clock_with(&self, other: &Self) -> bool {
+        self.boot_id == other.boot_id
+            && self.time_namespace == other.time_namespace
+            && self.clock == other.clock
+    }
+}
+
+fn boot_id() -> Result<String, HistoryError> {
+    let path = Path::new("/proc/sys/kernel/random/boot_id");
+    let text = std::fs::read_to_string(path).map_err(|e| HistoryError::file("read", path, e))?;
+    Ok(text.trim().to_owned())
+}
+
+fn time_namespace() -> Result<u64, HistoryError> {
+    use std::os::unix::fs::MetadataExt;
+    let path = Path::new("/proc/self/ns/time");
+    std::fs::metadata(path).map(|m| m.ino()).map_err(|e| HistoryError::file("read", path, e))
+}
+
+/// Why a history could not be written, read or put together.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum HistoryError {
+    /// The file system refused.
+    #[error("could not {action} {}", path.display())]
+    File {
+        /// What was tried: `create`, `extend`, `read`.
+        action: &'static str,
+        /// Which file.
+        path: PathBuf,
+        /// What it said.
+        source: io::Error,
+    },
+    /// The file is no history, or its header is damaged.
+    #[error("{} is no history: byte {offset}: {problem}", path.display())]
+    Malformed {
+        /// Which file.
+        path: PathBuf,
+        /// Where, in bytes from its begin.
+        offset: u64,
+        /// What is wrong there.
+        problem: String,
+    },
+    /// Recording stopped before the end: the file holds what was recorded until then.
+    #[error("{} stopped recording after {recorded} events: {reason}", path.display())]
+    Stopped {
+        /// Which file.
+        path: PathBuf,
+        /// How many events it holds.
+        recorded: u64,
+        /// Why.
+        reason: String,
+    },
+    /// The header does not fit into its place.
+    #[error("the header of {} takes {length} bytes, at most {} fit", path.display(), HEADER_BYTES - 16)]
+    HeaderTooLong {
+        /// Which file.
+        path: PathBuf,
+        /// Its length as JSON.
+        length: usize,
+    },
+    /// Two histories whose times cannot be compared.
+    #[error(
+        "{} and {} were recorded on different clocks (another boot, host or time namespace); judge them apart",
+        first.display(), second.display()
+    )]
+    ClocksDiffer {
+        /// One file.
+        first: PathBuf,
+        /// The other.
+        second: PathBuf,
+    },
+    /// The history of another trial.
+    #[error("{} was recorded in {found}, not in {expected}: put the right file back", path.display())]
+    OtherTrial {
+        /// Which file.
+        path: PathBuf,
+        /// Where it was recorded.
+        found: String,
+        /// Which trial names it.
+        expected: String,
+    },
+    /// A name in the facts of a trial that leads out of its directory.
+    #[error("the history `{name}` is not a file name within the trial directory")]
+    Outside {
+        /// The name.
+        name: String,
+    },
+}
+
+impl HistoryError {
+    pub(crate) fn file(action: &'static str, path: &Path, source: io::Error) -> Self {
+        Self::File { action, path: path.to_owned(), source }
+    }
+
+    pub(crate) fn malformed(path: &Path, offset: u64, problem: impl Into<String>) -> Self {
+        Self::Malformed { path: path.to_owned(), offset, problem: problem.into() }
+    }
+}
+
+const _: () = assert!(
+    cfg!(target_endian = "little") && size_of::<Event>() == RECORD_BYTES,
+    "events are stored as they lie in memory"
+);
+
+/// The record of `event`, word by word; its kind is in the third.
+#[inline]
+pub(crate) const fn words(event: Event) -> [u64; RECORD_BYTES / 8] {
+    let Event { at, op, key, kind, outcome, flags, arg, seq } = event;
+    let what = key as u64 | (kind as u64) << 32 | (outcome as u64) << 40 | (flags as u64) << 48;
+    [at, op.0, what, arg, seq]
+}
+
+/// Where the block with this number lies once it is full, in a history whose slot is at `slot_start`.
+pub(crate) const fn block_start(slot_start: u64, number: u64) -> u64 {
+    slot_start + number * BLOCK_BYTES as u64
+}
+
+/// Where in a record its kind is.
+pub(crate) const KIND_AT: usize = 20;
+
+/// The event in `record`; what is unknown about it otherwise.
+pub(crate) fn decode(record: &[u8]) -> Result<Event, String> {
+    Event::try_read_from_bytes(record).map_err(|_| match EventKind::from_code(record[KIND_AT]) {
+        None => format!("unknown kind {}", record[KIND_AT]),
+        Some(_) => format!("unknown outcome {}", record[KIND_AT + 1]),
+    })
+}
+
+/// The eight-byte number at `at`, which must lie within `bytes`.
+#[inline]
+pub(crate) fn number(bytes: &[u8], at: usize) -> u64 {
+    u64::from_le_bytes(bytes[at..at + 8].try_into().expect("a slice of 8 bytes has 8 bytes"))
+}
+
+/// The four-byte number at `at`, which must lie within `bytes`.
+#[inline]
+pub(crate) fn short_number(bytes: &[u8], at: usize) -> u32 {
+    u32::from_le_bytes(bytes[at..at + 4].try_into().expect("a slice of 4 bytes has 4 bytes"))
+}

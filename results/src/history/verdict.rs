@@ -1,0 +1,254 @@
+//! What the judge may say, and the kinds of violation it knows.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::history::event::{Event, Nanos};
+
+/// Three-valued: a violation is proved, none was seen, or nobody can tell.
+///
+/// Ordered so that `max` merges: violated beats unknown beats valid.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub enum Verdict {
+    /// No violation in a complete history with enough exposures.
+    Valid,
+    /// The history cannot decide; the finding says why.
+    Unknown,
+    /// At least one violation is proved.
+    Violated,
+}
+
+/// A kind of violation (the codes A1 to A20 are those of `docs/correctness.md`).
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub enum ViolationKind {
+    /// A1: two definite holds of one key intersect.
+    MutualExclusion,
+    /// A2: a write was applied after a later grant's.
+    StaleWriteAccepted,
+    /// A3: a later grant carries no higher token.
+    TokenNotMonotonic,
+    /// A4: a release removed somebody else's grant.
+    NonOwnerRelease,
+    /// A5: a lost lease was used without notice.
+    LossUnnoticed,
+    /// A6: something of a lock outlived its users.
+    Leak,
+    /// A7: more sold than there was.
+    Oversell,
+    /// A8: an acknowledged change is gone.
+    LostUpdate,
+    /// A9: rebuilt more than once.
+    DuplicateRebuild,
+    /// A10: admitted more than the rule allows.
+    OverAdmission,
+    /// A11: served out of order.
+    FifoInversion,
+    /// A12: a writer beside somebody else.
+    ReaderWriterOverlap,
+    /// A13: more holders than permits.
+    PermitOverIssue,
+    /// A14: passed over too often.
+    Starvation,
+    /// A15: a job ran twice.
+    DoubleRun,
+    /// A16: a grant that nobody believes in.
+    PhantomHold,
+    /// A17: a release that reported what it did not do.
+    FalseRelease,
+    /// A18: free, wanted, and nobody woken.
+    LostWakeUp,
+    /// A19: owned on two servers at once.
+    SplitGrant,
+    /// A20: the lease had ended before it was handed out.
+    GrantBornDead,
+}
+
+/// What kind of promise a violation breaks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Promise {
+    /// Nothing bad happens: always counted.
+    Safety,
+    /// Something good happens in the end: counted where the strategy claims it.
+    Liveness,
+    /// The lock is honest and tidy: counted where the strategy claims it.
+    Hygiene,
+}
+
+impl ViolationKind {
+    /// Every kind, in the order of its code.
+    pub const ALL: [Self; 20] = [
+        Self::MutualExclusion,
+        Self::StaleWriteAccepted,
+        Self::TokenNotMonotonic,
+        Self::NonOwnerRelease,
+        Self::LossUnnoticed,
+        Self::Leak,
+        Self::Oversell,
+        Self::LostUpdate,
+        Self::DuplicateRebuild,
+        Self::OverAdmission,
+        Self::FifoInversion,
+        Self::ReaderWriterOverlap,
+        Self::PermitOverIssue,
+        Self::Starvation,
+        Self::DoubleRun,
+        Self::PhantomHold,
+        Self::FalseRelease,
+        Self::LostWakeUp,
+        Self::SplitGrant,
+        Self::GrantBornDead,
+    ];
+
+    /// The name used in YAML, gates, reports and run.json.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::MutualExclusion => "mutual-exclusion",
+            Self::StaleWriteAccepted => "stale-write-accepted",
+            Self::TokenNotMonotonic => "token-not-monotonic",
+            Self::NonOwnerRelease => "non-owner-release",
+            Self::LossUnnoticed => "loss-unnoticed",
+            Self::Leak => "leak",
+            Self::Oversell => "oversell",
+            Self::LostUpdate => "lost-update",
+            Self::DuplicateRebuild => "duplicate-rebuild",
+            Self::OverAdmission => "over-admission",
+            Self::FifoInversion => "fifo-inversion",
+            Self::ReaderWriterOverlap => "reader-writer-overlap",
+            Self::PermitOverIssue => "permit-over-issue",
+            Self::Starvation => "starvation",
+            Self::DoubleRun => "double-run",
+            Self::PhantomHold => "phantom-hold",
+            Self::FalseRelease => "false-release",
+            Self::LostWakeUp => "lost-wake-up",
+            Self::SplitGrant => "split-grant",
+            Self::GrantBornDead => "grant-born-dead",
+        }
+    }
+
+    /// What a violation of this kind breaks, as a sentence without its full stop.
+    pub const fn demand(self) -> &'static str {
+        match self {
+            Self::MutualExclusion => "A lock has one holder at a time",
+            Self::StaleWriteAccepted => "The register must not take a write of an older grant",
+            Self::TokenNotMonotonic => "A later grant must carry a higher fencing token",
+            Self::NonOwnerRelease => "A release must remove no grant but its own",
+            Self::LossUnnoticed => "A holder that lost its lock must be told",
+            Self::Leak => {
+                "Whatever a lock leaves on its server must go away by itself; what is left here stays for \
+                 ever, and may bar a key for ever"
+            }
+            Self::Oversell => "Nothing can be sold more often than it was there",
+            Self::LostUpdate => {
+                "What a caller was told had been written must not be undone by another"
+            }
+            Self::DuplicateRebuild => {
+                "A value that expired is rebuilt once, by whoever has the lock"
+            }
+            Self::OverAdmission => "A limiter must let in no more than its rule allows",
+            Self::FifoInversion => "A queue must serve those first who came first",
+            Self::ReaderWriterOverlap => "A writer must be alone",
+            Self::PermitOverIssue => {
+                "There must be no more holders than permits, and as many permits in the end as in the beginning"
+            }
+            Self::Starvation => "A waiter must not be passed over for ever",
+            Self::DoubleRun => "A job takes effect once for each tick",
+            Self::PhantomHold => "The server must not keep a lock that no client believes it holds",
+            Self::FalseRelease => "A release must not report what it did not do",
+            Self::LostWakeUp => "A lock that is free and wanted must be handed over",
+            Self::SplitGrant => "A lock must not be owned on two servers at once",
+            Self::GrantBornDead => "A grant must be good when it arrives",
+        }
+    }
+
+    /// What a violation of this kind breaks.
+    pub const fn promise(self) -> Promise {
+        match self {
+            Self::MutualExclusion
+            | Self::StaleWriteAccepted
+            | Self::TokenNotMonotonic
+            | Self::NonOwnerRelease
+            | Self::Oversell
+            | Self::LostUpdate
+            | Self::DuplicateRebuild
+            | Self::OverAdmission
+            | Self::ReaderWriterOverlap
+            | Self::PermitOverIssue
+            | Self::DoubleRun
+            | Self::SplitGrant
+            | Self::GrantBornDead => Promise::Safety,
+            Self::Leak | Self::Starvation | Self::LostWakeUp => Promise::Liveness,
+            Self::LossUnnoticed | Self::FifoInversion | Self::PhantomHold | Self::FalseRelease => {
+                Promise::Hygiene
+            }
+        }
+    }
+
+    /// Whether this build looks for violations of this kind.
+    pub const fn is_judged(self) -> bool {
+        !matches!(self, Self::SplitGrant)
+    }
+
+    /// Whether a violation of this kind is two or more that hold a lock at the same time and must not.
+    pub const fn is_overlap(self) -> bool {
+        matches!(self, Self::MutualExclusion | Self::ReaderWriterOverlap | Self::PermitOverIssue)
+    }
+
+    /// Whether a violation of this kind is harm done to the register, rather than to the lock.
+    pub const fn is_damage(self) -> bool {
+        matches!(
+            self,
+            Self::StaleWriteAccepted
+                | Self::Oversell
+                | Self::LostUpdate
+                | Self::DuplicateRebuild
+                | Self::OverAdmission
+                | Self::DoubleRun
+        )
+    }
+}
+
+/// One proved breach.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Violation {
+    /// What was breached.
+    pub kind: ViolationKind,
+    /// For overlaps: both holders rightly believed in their lease at the same instant. `None` if nobody knows when one ended.
+    pub within_lease: Option<bool>,
+    /// One sentence for a human, with names and figures.
+    pub what: String,
+    /// The events that prove it, in order of time; a few at most.
+    pub evidence: Vec<Event>,
+}
+
+/// What one checker found in one trial.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Finding {
+    /// What was looked for.
+    pub kind: ViolationKind,
+    /// The answer.
+    pub verdict: Verdict,
+    /// How often it was breached.
+    pub count: u64,
+    /// Of these, with both leases good (overlaps only; 0 elsewhere).
+    pub within_lease: u64,
+    /// Of these, after a lease had ended (overlaps only; 0 elsewhere).
+    pub past_lease: u64,
+    /// How often it could have been breached.
+    pub exposures: u64,
+    /// Why the verdict is `unknown`, in words.
+    pub reason: Option<String>,
+    /// Whether all was seen, and the case in which it could have been breached never came up: then it decides nothing.
+    #[serde(default)]
+    pub untried: bool,
+    /// The first few breaches.
+    pub violations: Vec<Violation>,
+    /// When each breach came about that did so at an instant. Not saved.
+    #[serde(skip)]
+    pub instants: Vec<Nanos>,
+}

@@ -1,0 +1,204 @@
+//! Writes a history so that a killed process loses nothing it recorded.
+
+use std::fs::{File, OpenOptions};
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering, compiler_fence};
+
+use memmap2::{MmapMut, MmapOptions};
+use nix::fcntl::posix_fallocate;
+use zerocopy::FromBytes;
+
+use crate::history::event::Event;
+use crate::history::{
+    BLOCK_BYTES, BLOCK_HEAD_BYTES, BLOCK_RECORDS, END_MARK, HEADER_BYTES, Header, HistoryError,
+    MAGIC, NO_BLOCK, RECORD_BYTES, SLOT_START, block_start, words,
+};
+
+/// Appends events to a history file.
+///
+/// The open block lies in a shared mapping of one place in the file, so the page cache keeps what was pushed when the
+/// process is killed; a full block is appended with one write. Mapping the whole file instead would cost a page fault
+/// every hundred events, in the middle of what is measured.
+#[derive(Debug)]
+pub struct HistoryWriter {
+    path: PathBuf,
+    file: File,
+    /// The place of the open block.
+    slot: MmapMut,
+    /// Records in the open block.
+    records: usize,
+    /// Number of the open block, from 1.
+    number: u64,
+    recorded: u64,
+    stopped: Option<String>,
+}
+
+impl HistoryWriter {
+    /// Creates the file, which must not exist yet, and writes its header.
+    ///
+    /// # Errors
+    ///
+    /// [`HistoryError::File`] if the file cannot be created, given space or mapped,
+    /// [`HistoryError::HeaderTooLong`] if the header does not fit.
+    pub fn create(path: &Path, header: &Header) -> Result<Self, HistoryError> {
+        let text = header_text(path, header)?;
+        let file = OpenOptions::new()
+            .read(true)
+            .write(true)
+            .create_new(true)
+            .open(path)
+            .map_err(|e| HistoryError::file("create", path, e))?;
+        write_header(&file, &text).map_err(|e| HistoryError::file("write", path, e))?;
+        let slot =
+            map_slot(&file).map_err(|e| HistoryError::file("allocate space for", path, e))?;
+        let path = path.to_owned();
+        let mut writer =
+            Self { path, file, slot, records: 0, number: 0, recorded: 0, stopped: None };
+        writer.open_block();
+        Ok(writer)
+    }
+
+    /// Records `event`. After the first failure it records nothing more; [`stopped`](Self::stopped) then says why.
+    #[inline]
+    pub fn push(&mut self, event: Event) {
+        if self.records == BLOCK_RECORDS {
+            self.next_block();
+            if self.stopped.is_some() {
+                return;
+            }
+        }
+        let [at, op, what, arg, seq] = words(event);
+        let place = &places(&mut self.slot)[self.records];
+        for (word, value) in [(0, at), (1, op), (3, arg), (4, seq)] {
+            place[word].store(value, Ordering::Relaxed);
+        }
+        // The kind is in this word and makes the record good: it must not become visible before the rest.
+        place[2].store(what, Ordering::Release);
+        self.records += 1;
+        self.recorded += 1;
+    }
+
+    /// How many events the file holds.
+    pub const fn recorded(&self) -> u64 {
+        self.recorded
+    }
+
+    /// Why recording stopped, if it did.
+    pub fn stopped(&self) -> Option<&str> {
+        self.stopped.as_deref()
+    }
+
+    /// Appends the last block and marks the end. Returns the number of events.
+    ///
+    /// # Errors
+    ///
+    /// [`HistoryError::Stopped`] if recording had stopped before, [`HistoryError::File`] if the end cannot be written.
+    pub fn finish(mut self) -> Result<u64, HistoryError> {
+        if self.records > 0 {
+            self.next_block();
+        }
+        if let Some(reason) = self.stopped.take() {
+            return Err(HistoryError::Stopped { path: self.path, recorded: self.recorded, reason });
+        }
+        let mut end = [0; BLOCK_HEAD_BYTES];
+        write_head(&mut end, END_MARK, self.number, self.recorded);
+        self.file
+            .write_all_at(&end, block_start(SLOT_START, self.number))
+            .map_err(|e| HistoryError::file("finish", &self.path, e))?;
+        self.slot[8..16].copy_from_slice(&NO_BLOCK.to_le_bytes());
+        Ok(self.recorded)
+    }
+
+    /// Closes the open block, appends it to the file, and opens the next.
+    #[cold]
+    fn next_block(&mut self) {
+        if self.stopped.is_some() {
+            return;
+        }
+        let length = self.records * RECORD_BYTES;
+        let first = crate::history::number(&self.slot, BLOCK_HEAD_BYTES);
+        let block = &mut self.slot[..BLOCK_HEAD_BYTES + length];
+        let length = u32::try_from(length).expect("a block is shorter than 4 GiB");
+        write_head(block, length, self.number, first);
+        // With the zeros behind its records it fills its place: the system takes whole pages faster.
+        if let Err(error) = self.file.write_all_at(&self.slot, block_start(SLOT_START, self.number))
+        {
+            self.stopped = Some(format!("could not append a block: {error}"));
+            return;
+        }
+        self.open_block();
+    }
+
+    /// Makes the slot an empty block with the next number. Its number changes last: until then a reader finds the
+    /// block before in the file, and looks no further.
+    fn open_block(&mut self) {
+        self.slot[0..8].fill(0);
+        compiler_fence(Ordering::Release);
+        self.slot[16..].fill(0);
+        compiler_fence(Ordering::Release);
+        self.number += 1;
+        self.slot[8..16].copy_from_slice(&self.number.to_le_bytes());
+        self.records = 0;
+    }
+}
+
+/// The places for records in `slot`, each as words. These are stored one by one: a copy of the whole would have to wait until
+/// the words that the caller has just put together are out of the processor's store buffer.
+#[inline]
+fn places(slot: &mut [u8]) -> &[[AtomicU64; RECORD_BYTES / 8]] {
+    let records = &mut slot[BLOCK_HEAD_BYTES..][..BLOCK_RECORDS * RECORD_BYTES];
+    <[[AtomicU64; RECORD_BYTES / 8]]>::mut_from_bytes(records)
+        .expect("a page begins at a whole word")
+}
+
+/// Writes the head of `block`, its checksum and then its length, which closes it.
+fn write_head(block: &mut [u8], length: u32, number: u64, first: u64) {
+    let records = u32::try_from((block.len() - BLOCK_HEAD_BYTES) / RECORD_BYTES)
+        .expect("a block has few records");
+    block[8..16].copy_from_slice(&number.to_le_bytes());
+    block[16..20].copy_from_slice(&records.to_le_bytes());
+    block[24..32].copy_from_slice(&first.to_le_bytes());
+    let checksum = crc32c::crc32c(&block[8..]);
+    // One store of eight bytes: a process killed in between leaves an open block or a closed one.
+    let closing = (u64::from(checksum) << 32) | u64::from(length);
+    compiler_fence(Ordering::Release);
+    block[0..8].copy_from_slice(&closing.to_le_bytes());
+}
+
+fn header_text(path: &Path, header: &Header) -> Result<Vec<u8>, HistoryError> {
+    let text = serde_json::to_vec(header)
+        .map_err(|e| HistoryError::file("write the header of", path, e.into()))?;
+    if text.len() > HEADER_BYTES - 16 {
+        return Err(HistoryError::HeaderTooLong { path: path.to_owned(), length: text.len() });
+    }
+    Ok(text)
+}
+
+fn write_header(file: &File, text: &[u8]) -> std::io::Result<()> {
+    let mut header = vec![0; HEADER_BYTES];
+    header[0..8].copy_from_slice(&MAGIC);
+    let length = u32::try_from(text.len()).expect("the header fits into 4096 bytes");
+    header[8..12].copy_from_slice(&length.to_le_bytes());
+    header[12..16].copy_from_slice(&crc32c::crc32c(text).to_le_bytes());
+    header[16..16 + text.len()].copy_from_slice(text);
+    file.write_all_at(&header, 0)
+}
+
+/// Gives the place of the open block its space, then maps it: a full disk is an error here, not a signal later.
+fn map_slot(file: &File) -> std::io::Result<MmapMut> {
+    let offset = i64::try_from(SLOT_START).map_err(std::io::Error::other)?;
+    let length = i64::try_from(BLOCK_BYTES).map_err(std::io::Error::other)?;
+    posix_fallocate(file, offset, length)?;
+    map(file)
+}
+
+#[allow(
+    unsafe_code,
+    reason = "only a shared mapping keeps the last events of a killed process, and mapping a file is unsafe"
+)]
+fn map(file: &File) -> std::io::Result<MmapMut> {
+    // SAFETY: the file was created by this process under a name that did not exist, and the range was allocated
+    // just before. Nobody cuts the file, and nobody else writes to it; a reader of a live file copies its bytes.
+    unsafe { MmapOptions::new().offset(SLOT_START).len(BLOCK_BYTES).map_mut(file) }
+}

@@ -1,0 +1,172 @@
+//! How much was granted before, during and after the faults of a trial.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::analysis::window::Window;
+use crate::history::event::Nanos;
+use crate::history::injection::Injection;
+
+/// Grants before the first fault had its effect, while any was at work, and at all other times.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Availability {
+    /// Until the first fault had its effect.
+    pub before: Phase,
+    /// While a fault was at work. One that does not last takes no time.
+    pub during: Phase,
+    /// Since then, faults that came later apart.
+    pub after: Phase,
+}
+
+/// What was granted in a part of the windows.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Phase {
+    /// Grants.
+    pub grants: u64,
+    /// How long that part was, nanoseconds, over all trials.
+    pub ns: u64,
+}
+
+impl Phase {
+    /// Grants per second; `None` for a part that took no time.
+    pub fn rate(self) -> Option<f64> {
+        (self.ns > 0).then(|| self.grants as f64 / (self.ns as f64 / 1e9))
+    }
+
+    const fn plus(self, other: Self) -> Self {
+        Self {
+            grants: self.grants.saturating_add(other.grants),
+            ns: self.ns.saturating_add(other.ns),
+        }
+    }
+}
+
+impl Availability {
+    /// The sum over trials; `None` if no fault had its effect in any.
+    pub(crate) fn sum(trials: impl Iterator<Item = Self>) -> Option<Self> {
+        trials.reduce(|sum, trial| Self {
+            before: sum.before.plus(trial.before),
+            during: sum.during.plus(trial.during),
+            after: sum.after.plus(trial.after),
+        })
+    }
+}
+
+/// Counts grants by the phase in which they happened.
+#[derive(Debug)]
+pub(crate) struct Phases {
+    /// When a fault was at work, within the window: in order, apart from each other.
+    at_work: Vec<(Nanos, Nanos)>,
+    counts: Availability,
+}
+
+impl Phases {
+    /// The phases of a trial; `None` if no fault had its effect in its window.
+    pub(crate) fn of(injections: &[Injection], window: Window) -> Option<Self> {
+        let mut all: Vec<(Nanos, Nanos)> =
+            injections.iter().filter_map(Injection::at_work).collect();
+        all.retain(|(from, _)| window.holds(*from));
+        all.sort_unstable();
+        let first = all.first()?.0;
+        let mut at_work: Vec<(Nanos, Nanos)> = Vec::with_capacity(all.len());
+        for (from, to) in all {
+            let to = to.min(window.end);
+            match at_work.last_mut() {
+                Some(last) if from <= last.1 => last.1 = last.1.max(to),
+                _ => at_work.push((from, to)),
+            }
+        }
+        let before = first - window.start;
+        let during = at_work.iter().map(|(from, to)| to - from).sum();
+        let phase = |ns| Phase { grants: 0, ns };
+        let counts = Availability {
+            before: phase(before),
+            during: phase(during),
+            after: phase(window.length().saturating_sub(before).saturating_sub(during)),
+        };
+        Some(Self { at_work, counts })
+    }
+
+    /// Counts a grant of the window.
+    pub(crate) fn count(&mut self, at: Nanos) {
+        let next = self.at_work.partition_point(|(from, _)| *from <= at);
+        let phase = match next.checked_sub(1).map(|last| self.at_work[last]) {
+            None => &mut self.counts.before,
+            Some((_, to)) if at < to => &mut self.counts.during,
+            Some(_) => &mut self.counts.after,
+        };
+        phase.grants += 1;
+    }
+
+    /// What was counted.
+    pub(crate) const fn finish(&self) -> Availability {
+        self.counts
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const WINDOW: Window = Window { start: 100, end: 1_100 };
+
+    fn injection(begun: Option<Nanos>, ended: Option<Nanos>) -> Injection {
+        Injection {
+            fault: "pause-server".into(),
+            target: "redis".into(),
+            planned: 0,
+            begun,
+            ended,
+            workers: None,
+            proof: begun.map(|_| "it stood still".into()),
+            unproved: None,
+            missed: None,
+            away: false,
+            back: None,
+        }
+    }
+
+    fn counted(injections: &[Injection], grants: &[Nanos]) -> Option<Availability> {
+        let mut phases = Phases::of(injections, WINDOW)?;
+        for at in grants {
+            phases.count(*at);
+        }
+        Some(phases.finish())
+    }
+
+    fn phases(before: (u64, u64), during: (u64, u64), after: (u64, u64)) -> Availability {
+        let phase = |(grants, ns)| Phase { grants, ns };
+        Availability { before: phase(before), during: phase(during), after: phase(after) }
+    }
+
+    #[test]
+    fn grants_count_where_they_happened() {
+        let pause = injection(Some(300), Some(500));
+        let found = counted(&[pause], &[100, 299, 300, 499, 500, 1_099]);
+        assert_eq!(found, Some(phases((2, 200), (2, 200), (2, 600))));
+    }
+
+    #[test]
+    fn faults_side_by_side_are_one_time_and_those_apart_are_not() {
+        let faults = [(700, 800), (300, 500), (400, 600)];
+        let faults = faults.map(|(from, to)| injection(Some(from), Some(to)));
+        let found = counted(&faults, &[350, 550, 650, 750, 900]);
+        assert_eq!(found, Some(phases((0, 200), (3, 400), (2, 400))));
+    }
+
+    #[test]
+    fn one_that_outlasts_the_window_ends_with_it_and_one_that_does_not_last_takes_no_time() {
+        let found = counted(&[injection(Some(600), Some(5_000))], &[600]);
+        assert_eq!(found, Some(phases((0, 500), (1, 500), (0, 0))));
+        let found = counted(&[injection(Some(600), None)], &[600]).expect("it had its effect");
+        assert_eq!(found, phases((0, 500), (0, 0), (1, 500)));
+        assert_eq!((found.during.rate(), found.after.rate()), (None, Some(2e6)));
+    }
+
+    #[test]
+    fn what_had_no_effect_in_the_window_makes_no_phases() {
+        assert_eq!(counted(&[], &[]), None);
+        assert_eq!(counted(&[injection(None, Some(400))], &[]), None);
+        assert_eq!(counted(&[injection(Some(50), Some(90))], &[]), None);
+    }
+}

@@ -1,0 +1,9 @@
+//! Latency, cost and availability.
+
+pub mod availability;
+pub(crate) mod cell_metrics;
+pub mod cost;
+pub mod latency;
+pub mod per_outcome;
+pub(crate) mod saturation;
+pub(crate) mod trial_series;

@@ -1,0 +1,220 @@
+//! `openmetrics`: figures, violations and gates for Prometheus and whatever reads its format.
+//!
+//! Durations are seconds, shares 0 to 1. What was not measured is absent.
+
+use std::io;
+
+use crate::report::exposition::{head, label, sample};
+use crate::report::reporter::{Entry, Reporter};
+use crate::run::cell::CellHead;
+use crate::run::metric::{Latency, Metric};
+use crate::run::{CellResult, GateOutcome, RunResult};
+use crate::stats::percentiles::Percentile;
+
+/// The entry in the catalogue.
+pub(super) const ENTRY: Entry = Entry {
+    name: "openmetrics",
+    summary: "figures, violations and gates in the text format of Prometheus",
+    extension: "prom",
+    reporter: &OpenMetrics,
+};
+
+struct OpenMetrics;
+
+/// A figure of a cell: name, unit, help, and where it is found.
+struct Family {
+    name: &'static str,
+    unit: &'static str,
+    help: &'static str,
+    value: fn(&CellResult) -> Option<f64>,
+}
+
+const FAMILIES: [Family; 9] = [
+    Family {
+        name: "lockbench_violations",
+        unit: "",
+        help: "Violations of the kinds that count for the cell.",
+        value: |cell| cell.violation_count().map(|count| count as f64),
+    },
+    Family {
+        name: "lockbench_exposures",
+        unit: "",
+        help: "How often a violation could have happened.",
+        value: |cell| cell.exposures().map(|count| count as f64),
+    },
+    Family {
+        name: "lockbench_throughput",
+        unit: "",
+        help: "Grants per second, median of the trials.",
+        value: |cell| cell.throughput.as_ref().map(|spread| spread.median),
+    },
+    Family {
+        name: "lockbench_goodput_ratio",
+        unit: "ratio",
+        help: "Share of the offered operations that were granted and carried out within the service level.",
+        value: |cell| cell.goodput,
+    },
+    Family {
+        name: "lockbench_cost_commands",
+        unit: "",
+        help: "Commands of the server of the lock per grant.",
+        value: |cell| cell.cost?.commands_per_grant,
+    },
+    Family {
+        name: "lockbench_trials",
+        unit: "",
+        help: "Trials that the figures are made of.",
+        value: |cell| Some(f64::from(cell.trials)),
+    },
+    Family {
+        name: "lockbench_error_ratio",
+        unit: "ratio",
+        help: "Share of the operations that failed, or whose release failed.",
+        value: |cell| Metric::ErrorShare.measure(cell),
+    },
+    Family {
+        name: "lockbench_uncontended",
+        unit: "",
+        help: "Whether safety was not exercised for lack of contention.",
+        value: |cell| Some(f64::from(u8::from(cell.uncontended))),
+    },
+    Family {
+        name: "lockbench_host_cpu_ratio",
+        unit: "ratio",
+        help: "CPU utilisation of the host in the busiest trial.",
+        value: |cell| Some(cell.host_cpu_percent? as f64 / 100.0),
+    },
+];
+
+/// Latencies that are shown, and what of them.
+const LATENCIES: [(Latency, &str, &str); 4] = [
+    (
+        Latency::Response,
+        "response",
+        "Intended start to release acknowledged, of granted operations.",
+    ),
+    (Latency::Wait, "wait", "Acquire called to granted."),
+    (Latency::HandOver, "hand_over", "Release sent to the grant of a waiter."),
+    (Latency::Recovery, "recovery", "Fault begins to the next grant."),
+];
+
+const POINTS: [(Percentile, &str); 5] = [
+    (Percentile::P50, "0.5"),
+    (Percentile::P90, "0.9"),
+    (Percentile::P99, "0.99"),
+    (Percentile::P999, "0.999"),
+    (Percentile::Max, "1"),
+];
+
+impl Reporter for OpenMetrics {
+    fn render(&self, run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
+        standing(run, out)?;
+        let cells: Vec<(&CellResult, String)> = run
+            .cells
+            .iter()
+            .filter(|cell| cell.head.applicable)
+            .map(|cell| (cell, labels(&run.run, &cell.head)))
+            .collect();
+        for family in &FAMILIES {
+            head(family.name, ("gauge", family.unit), family.help, out)?;
+            for (cell, labels) in &cells {
+                sample(family.name, labels, (family.value)(cell), out)?;
+            }
+        }
+        latencies(&cells, false, out)?;
+        latencies(&cells, true, out)?;
+        errors(&cells, out)?;
+        gates(run, out)?;
+        writeln!(out, "# EOF")
+    }
+}
+
+/// The exact percentiles, or under names of their own those that are lower `bounds`.
+fn latencies(
+    cells: &[(&CellResult, String)],
+    bounds: bool,
+    out: &mut dyn io::Write,
+) -> io::Result<()> {
+    for (latency, name, help) in LATENCIES {
+        let name = format!("lockbench_{name}{}_seconds", if bounds { "_lower_bound" } else { "" });
+        head(&name, ("gauge", "seconds"), help, out)?;
+        for (cell, labels) in cells {
+            let Some(points) = latency.of(cell) else { continue };
+            for (percentile, quantile) in POINTS {
+                if latency.endless(percentile, cell).is_some() == bounds {
+                    let labels = format!("{labels},quantile=\"{quantile}\"");
+                    sample(&name, &labels, points.at(percentile).map(|us| us / 1e6), out)?;
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+fn errors(cells: &[(&CellResult, String)], out: &mut dyn io::Write) -> io::Result<()> {
+    let name = "lockbench_request_errors";
+    head(name, ("gauge", ""), "Failed requests in all trials, by kind of request.", out)?;
+    for (cell, labels) in cells {
+        for error in cell.request_errors.by_request() {
+            let labels = format!("{labels},request=\"{}\"", label(&error.request));
+            sample(name, &labels, Some(error.count as f64), out)?;
+        }
+    }
+    Ok(())
+}
+
+fn standing(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
+    let text = |value: &serde_json::Value, key: &str| {
+        label(value.get(key).and_then(serde_json::Value::as_str).unwrap_or_default())
+    };
+    let id = format!("run=\"{}\"", label(&run.run));
+    head("lockbench_run", ("info", ""), "The run.", out)?;
+    let (scenario, version) = (text(&run.scenario, "name"), text(&run.environment, "lockbench"));
+    writeln!(out, "lockbench_run_info{{{id},scenario=\"{scenario}\",version=\"{version}\"}} 1")?;
+    let flags = [
+        ("lockbench_trusted", run.trusted, "Whether every control gave the right answer."),
+        ("lockbench_partial", run.partial, "Whether something planned was not measured."),
+    ];
+    for (name, flag, help) in flags {
+        head(name, ("gauge", ""), help, out)?;
+        sample(name, &id, Some(f64::from(u8::from(flag))), out)?;
+    }
+    Ok(())
+}
+
+fn gates(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
+    head("lockbench_gate", ("stateset", ""), "What became of a rule; only pass is green.", out)?;
+    let states = [
+        (GateOutcome::Pass, "pass"),
+        (GateOutcome::NoData, "no-data"),
+        (GateOutcome::Fail, "fail"),
+    ];
+    for (place, gate) in run.gates.iter().enumerate() {
+        let (id, rule) = (label(&run.run), label(&gate.rule));
+        for (outcome, state) in states {
+            // The place tells rules apart that stand there twice.
+            let labels = format!(
+                "run=\"{id}\",place=\"{place}\",rule=\"{rule}\",lockbench_gate=\"{state}\""
+            );
+            let value = f64::from(u8::from(gate.outcome == outcome));
+            sample("lockbench_gate", &labels, Some(value), out)?;
+        }
+    }
+    Ok(())
+}
+
+fn labels(run: &str, head: &CellHead) -> String {
+    let none = String::new();
+    let names = [
+        ("cell", &head.id),
+        ("strategy", &head.strategy),
+        ("workload", &head.workload),
+        ("load", &head.load),
+        ("caller", &head.caller),
+        ("guard", &head.guard),
+        ("fault", &head.fault),
+        ("variant", head.variant.as_ref().unwrap_or(&none)),
+    ];
+    let pairs = names.map(|(name, value)| format!(",{name}=\"{}\"", label(value)));
+    format!("run=\"{}\"{}", label(run), pairs.concat())
+}

@@ -1,0 +1,279 @@
+use super::*;
+use crate::history::verdict::{Verdict, ViolationKind};
+use crate::run::RunResult;
+use crate::run::sample;
+
+fn render(name: &str, run: &RunResult) -> String {
+    let entry = REPORTERS.iter().find(|entry| entry.name == name).unwrap();
+    let mut out = Vec::new();
+    entry.reporter.render(run, &mut out).unwrap();
+    String::from_utf8(out).unwrap()
+}
+
+#[test]
+fn names_are_unique() {
+    let mut names: Vec<&str> = REPORTERS.iter().map(|entry| entry.name).collect();
+    names.sort_unstable();
+    names.dedup();
+    assert_eq!(names.len(), REPORTERS.len());
+}
+
+#[test]
+fn text_of_the_sample() {
+    insta::assert_snapshot!(render("text", &sample::run()));
+}
+
+#[test]
+fn markdown_of_the_sample() {
+    insta::assert_snapshot!(render("markdown", &sample::run()));
+}
+
+#[test]
+fn csv_of_the_sample() {
+    insta::assert_snapshot!(render("csv", &sample::run()));
+}
+
+#[test]
+fn json_of_the_sample() {
+    let json = render("json", &sample::run());
+    assert_eq!(crate::run::file::parse(json.as_bytes()).unwrap(), sample::run());
+    insta::assert_snapshot!(json);
+}
+
+#[test]
+fn junit_of_the_sample() {
+    insta::assert_snapshot!(render("junit", &sample::run()));
+}
+
+#[test]
+fn openmetrics_of_the_sample() {
+    insta::assert_snapshot!(render("openmetrics", &sample::run()));
+}
+
+#[test]
+fn junit_is_as_green_as_the_run() {
+    let mut run = sample::run();
+    (run.partial, run.controls, run.gates) = (false, Vec::new(), Vec::new());
+    assert!(render("junit", &run).contains("tests=\"1\" failures=\"0\" errors=\"0\""));
+    run.trusted = false;
+    assert!(render("junit", &run).contains("tests=\"1\" failures=\"0\" errors=\"1\""));
+    // Details that say less than the outcome of their rule do not make it green.
+    run.gates = sample::run().gates;
+    run.gates[0].details.clear();
+    assert!(render("junit", &run).contains("failures=\"1\" errors=\"2\""));
+}
+
+#[test]
+fn hostile_names_are_no_markup_in_junit_and_no_samples_in_openmetrics() {
+    let count = |format, text, c: char| render(format, &hostile(text)).matches(c).count();
+    for text in HOSTILE {
+        for (format, c) in [("junit", '\n'), ("junit", '<'), ("openmetrics", '\n')] {
+            assert_eq!(count(format, text, c), count(format, "x", c), "{format} of {text:?}");
+        }
+    }
+}
+
+#[test]
+fn text_stays_within_the_page() {
+    let text = render("text", &sample::run());
+    let rows = text.lines().filter(|line| line.starts_with("redis-"));
+    for line in rows {
+        assert!(line.chars().count() <= 120, "{line}");
+    }
+}
+
+#[test]
+fn cells_of_one_name_are_told_apart_by_their_options() {
+    let mut run = sample::run();
+    run.cells.truncate(2);
+    run.gates.clear();
+    for (cell, id) in run.cells.iter_mut().zip(["x+lease-1s.seckill+a-1", "x+lease-2s.seckill+a-2"])
+    {
+        cell.head.strategy = "x".to_owned();
+        cell.head.id = format!("{id}.closed.naive.none.none");
+    }
+    let text = render("text", &run);
+    assert_eq!(text.lines().filter(|line| line.starts_with("x+lease-")).count(), 2, "{text}");
+    assert_eq!(text.matches("seckill+a-").count(), 3, "two titles and the evidence\n{text}");
+}
+
+#[test]
+fn what_is_violated_and_meant_by_no_gate_is_named() {
+    let line = "no gate is about these cells, which are violated: ";
+    let mut run = sample::run();
+    assert!(!render("text", &run).contains(line));
+    run.gates[0].cells.clear();
+    let violated = run.cells.iter().find(|cell| cell.verdict == Some(Verdict::Violated));
+    let named = format!("{line}{}", violated.unwrap().head.id);
+    assert!(render("text", &run).contains(&named));
+    run.gates.clear();
+    assert!(
+        !render("text", &run).contains(line),
+        "there is nothing that could be taken for an acquittal"
+    );
+}
+
+#[test]
+fn commands_name_the_folder_in_which_the_run_is() {
+    let run = RunResult { folder: Some("there/it-is".to_owned()), ..sample::run() };
+    for (name, commands) in [("text", 2), ("markdown", 2), ("junit", 1)] {
+        let shown = render(name, &run);
+        assert_eq!(shown.matches("lockbench history there/it-is ").count(), commands, "{shown}");
+        assert!(!shown.contains(&format!("lockbench history {}", run.run)), "{shown}");
+    }
+}
+
+#[test]
+fn an_untrusted_run_says_so_first() {
+    let mut run = sample::run();
+    run.trusted = false;
+    assert_eq!(run.distrust(), Some("not every control gave an answer"));
+    run.controls[1].verdict = Some(Verdict::Violated);
+    for name in ["text", "markdown"] {
+        let head: String = render(name, &run).lines().take(4).collect();
+        assert!(head.contains("UNTRUSTED") && head.contains("a control gave the wrong"), "{head}");
+    }
+    run.controls.clear();
+    assert_eq!(run.distrust(), Some("its recordings do not hold what its agents did"));
+}
+
+const HOSTILE: &[&str] = &[
+    "\u{1b}[2J\u{1b}]0;owned\u{7}",
+    "a\rb\nc\td",
+    "\u{9b}31mred",
+    "left\u{202e}right\u{2066}x",
+    "zero\u{200b}width\u{feff}",
+    "line\u{2028}par\u{2029}",
+    "<img src=x onerror=alert(1)></script><!--",
+    "`code` | cell | [link](javascript:alert(1)) ![i](http://x) **b** @everyone",
+    "=1+1",
+    "+SUM(A1)",
+    "-2+3",
+    "@cmd",
+    "\t=1",
+    "\"quoted\",'field'",
+];
+
+/// A run whose every name and message is `text`.
+fn hostile(text: &str) -> RunResult {
+    let mut run = sample::run();
+    let all = |field: &mut String| text.clone_into(field);
+    all(&mut run.run);
+    run.warnings = vec![text.to_owned()];
+    run.scenario = serde_json::json!({ "name": text });
+    run.environment =
+        serde_json::json!({ "cpu_model": text, "servers": { text: { "version": text } } });
+    for cell in &mut run.cells {
+        let head = &mut cell.head;
+        for field in [
+            &mut head.id,
+            &mut head.strategy,
+            &mut head.workload,
+            &mut head.load,
+            &mut head.caller,
+            &mut head.guard,
+            &mut head.fault,
+        ] {
+            all(field);
+        }
+        head.reason = head.reason.as_ref().map(|_| text.to_owned());
+        cell.notes = vec![text.to_owned()];
+        if let Some(Some(finding)) = cell.violations.get_mut(&ViolationKind::MutualExclusion) {
+            finding.examples = vec![text.to_owned()];
+            finding.reason = Some(text.to_owned());
+        }
+    }
+    for control in &mut run.controls {
+        all(&mut control.workload);
+        all(&mut control.control);
+        control.reason = Some(text.to_owned());
+    }
+    for gate in &mut run.gates {
+        all(&mut gate.rule);
+        for detail in &mut gate.details {
+            all(&mut detail.cell);
+            all(&mut detail.measured);
+        }
+    }
+    run
+}
+
+#[test]
+fn hostile_names_are_harmless_everywhere() {
+    for text in HOSTILE {
+        let run = hostile(text);
+        for entry in REPORTERS {
+            let shown = render(entry.name, &run);
+            for c in shown.chars() {
+                let bad = c != '\n' && c.is_control()
+                    || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}');
+                assert!(!bad, "{} shows {c:?} of {text:?}", entry.name);
+            }
+        }
+        let lines = |run| render("text", run).lines().count();
+        assert!(lines(&run) < lines(&sample::run()) + 80, "{text:?} adds lines");
+    }
+}
+
+#[test]
+fn hostile_names_are_no_markup_in_markdown() {
+    for text in HOSTILE {
+        let shown = render("markdown", &hostile(text));
+        let tag = |(place, _): (usize, &str)| {
+            shown[place + 1..].starts_with(|c: char| c.is_alphabetic() || "/!?".contains(c))
+        };
+        assert!(!shown.match_indices('<').any(tag), "{shown}");
+        for raw in ["](javascript", "`code`", "| cell |", "**b**", "http://x"] {
+            assert!(!shown.contains(raw), "{raw} of {text:?}");
+        }
+    }
+}
+
+#[test]
+fn hostile_names_are_no_markup_inside_a_page_around_the_json() {
+    let run = hostile("</script><!--&");
+    let shown = render("json", &run);
+    assert!(!shown.contains(['<', '>', '&']));
+    assert_eq!(crate::run::file::parse(shown.as_bytes()).unwrap(), run);
+}
+
+#[test]
+fn hostile_names_are_no_formulas_in_csv() {
+    for text in ["=1+1", "+SUM(A1)", "-2+3", "@cmd", " =x"] {
+        let shown = render("csv", &hostile(text));
+        let mut reader = ::csv::Reader::from_reader(shown.as_bytes());
+        for record in reader.records() {
+            for value in &record.unwrap() {
+                let formula = value.trim_start().starts_with(['=', '+', '-', '@']);
+                assert!(!formula, "{value:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn absurd_figures_are_rendered() {
+    let mut run = sample::run();
+    for (place, value) in
+        [f64::NAN, f64::INFINITY, -1e300, 1e300, f64::MIN_POSITIVE].into_iter().enumerate()
+    {
+        let cell = &mut run.cells[place % 5];
+        if let Some(spread) = &mut cell.throughput {
+            spread.median = value;
+            spread.max = value;
+        }
+        cell.goodput = Some(value);
+        if let Some(latency) = &mut cell.response_us {
+            latency.granted.as_mut().unwrap().p50 = Some(value);
+        }
+        for finding in cell.violations.values_mut().flatten() {
+            finding.count = u64::MAX;
+            finding.within_lease = u64::MAX;
+            finding.past_lease = u64::MAX;
+            finding.exposures = u64::MAX;
+        }
+    }
+    for entry in REPORTERS {
+        render(entry.name, &run);
+    }
+}

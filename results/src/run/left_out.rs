@@ -1,0 +1,60 @@
+//! What a run left out because only a part of its scenario was asked for.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::text::quantity::quantity;
+
+/// What was left out on purpose: nobody misses its data.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LeftOut {
+    /// What the ids of cells had to match.
+    pub only: String,
+    /// Ids of those that did not.
+    pub cells: Vec<String>,
+    /// Rules that can say nothing without them, as they were written.
+    pub gates: Vec<String>,
+}
+
+impl LeftOut {
+    /// It in one line.
+    pub fn words(&self) -> String {
+        let Self { only, cells, gates } = self;
+        let cells = quantity(cells.len(), "cell");
+        let gates: Vec<String> = gates.iter().map(|rule| format!("; gate {rule}")).collect();
+        format!("left out, because only `{only}` was asked for: {cells}{}", gates.concat())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::gate::Gate;
+    use crate::gate::versus::Baselines;
+    use crate::run::left_out::LeftOut;
+    use crate::run::sample::run;
+    use crate::run::{GateOutcome, GateResult};
+
+    #[test]
+    fn a_baseline_may_have_more_cells_only_if_they_were_left_out_on_purpose() {
+        let mut whole = run();
+        (whole.trusted, whole.partial) = (true, false);
+        whole.scenario["trials"] = 5.into();
+        whole.cells.truncate(2);
+        whole.cells[1].head.id.push_str(".other");
+        whole.cells[1].head.caller = "deadline".to_owned();
+        let mut part = whole.clone();
+        "part".clone_into(&mut part.run);
+        let gone = part.cells.pop().expect("two cells").head.id;
+        let baselines = Baselines::from([("main".to_owned(), Ok(whole))]);
+        let gate = Gate::parse("violations versus baseline main").expect("a rule");
+        let missing = |result: &GateResult| result.details.iter().any(|one| one.cell == gone);
+        let lost = gate.evaluate(&part, &baselines);
+        assert!(missing(&lost) && lost.outcome == GateOutcome::NoData, "{lost:?}");
+
+        let (only, cells) = ("*naive*".to_owned(), vec![gone.clone()]);
+        part.left_out = Some(LeftOut { only, cells, gates: Vec::new() });
+        let left_out = gate.evaluate(&part, &baselines);
+        assert!(!missing(&left_out), "{left_out:?}");
+        assert_eq!(left_out.outcome, GateOutcome::Pass, "{left_out:?}");
+    }
+}

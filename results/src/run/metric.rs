@@ -1,0 +1,313 @@
+//! What a gate can ask about: names, units, and where a result says it.
+
+use crate::history::event::Outcome;
+use crate::history::verdict::{Verdict, ViolationKind};
+use crate::run::CellResult;
+use crate::run::censoring::PER_TRIAL;
+use crate::run::finding_summary::{FindingSummary, Place};
+use crate::stats::percentiles::{Percentile, Percentiles};
+
+/// A quantity that a gate compares.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Metric {
+    /// Violations of the kinds that count for the cell.
+    Violations,
+    /// Violations of one kind.
+    Kind(ViolationKind),
+    /// Trials with a violation of this kind, or else of any that counts.
+    BrokenTrials(Option<ViolationKind>),
+    /// Harm done to the register.
+    Damage,
+    /// Grants per second, median of the trials.
+    Throughput,
+    /// Share of offered operations granted and carried out within the service level.
+    Goodput,
+    /// A point of a latency.
+    Latency(Latency, Percentile),
+    /// Commands of the lock's server per grant.
+    CostCommands,
+    /// Operations that ended with an error or unknown, or whose release failed, as a share of all.
+    ErrorShare,
+}
+
+/// A latency that a gate can ask about; those kept by outcome are those of granted operations.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Latency {
+    /// Intended start to release acknowledged.
+    Response,
+    /// Acquire called to granted.
+    Wait,
+    /// Granted to release sent.
+    Hold,
+    /// Release sent to acknowledged.
+    Release,
+    /// Intended start to released by the pacer.
+    PacerLag,
+    /// Released by the pacer to taken by a worker.
+    Queue,
+    /// Release sent to the grant of a waiter.
+    HandOver,
+    /// Fault begins to the next grant.
+    Recovery,
+    /// Lease lost to the holder being told.
+    LossNotice,
+}
+
+impl Latency {
+    /// Every latency.
+    pub const ALL: [Self; 9] = [
+        Self::Response,
+        Self::Wait,
+        Self::Hold,
+        Self::Release,
+        Self::PacerLag,
+        Self::Queue,
+        Self::HandOver,
+        Self::Recovery,
+        Self::LossNotice,
+    ];
+
+    /// The name used in gates.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Response => "response",
+            Self::Wait => "wait",
+            Self::Hold => "hold",
+            Self::Release => "release",
+            Self::PacerLag => "pacer-lag",
+            Self::Queue => "queue",
+            Self::HandOver => "hand-over",
+            Self::Recovery => "recovery",
+            Self::LossNotice => "loss-notice",
+        }
+    }
+
+    /// What `cell` says of it.
+    pub fn of(self, cell: &CellResult) -> Option<&Percentiles> {
+        let by_outcome = match self {
+            Self::Response => &cell.response_us,
+            Self::Wait => &cell.wait_us,
+            Self::Hold => &cell.hold_us,
+            Self::Release => &cell.release_us,
+            Self::PacerLag => return cell.pacer_lag_us.as_ref(),
+            Self::Queue => return cell.queue_us.as_ref(),
+            Self::HandOver => return cell.hand_over_us.as_ref(),
+            Self::Recovery => return cell.recovery_us.as_ref(),
+            Self::LossNotice => return cell.loss_notice_us.as_ref(),
+        };
+        by_outcome.as_ref()?.get(Outcome::Granted).as_ref()
+    }
+
+    /// What had not ended when its trial did, so that nobody knows how long it would have taken, if it matters at
+    /// `percentile`.
+    pub(crate) fn endless(self, percentile: Percentile, cell: &CellResult) -> Option<String> {
+        let (what, count) = match self {
+            Self::Recovery => ("keys that never recovered", cell.injections?.stuck),
+            Self::LossNotice => ("holders who were never told", cell.injections?.untold),
+            _ if cell.is_lower_bound(self.name(), percentile) => {
+                ("operations unfinished when the trial ended", cell.outcomes?.cancelled)
+            }
+            _ => return None,
+        };
+        (count > 0).then(|| format!("{what}: {count}"))
+    }
+}
+
+/// How values of a metric are written.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Unit {
+    /// A whole number.
+    Count,
+    /// A number per second; `/s` may follow it.
+    Rate,
+    /// A number between 0 and 1, or a percentage.
+    Share,
+    /// A duration with its unit, kept in microseconds.
+    Micros,
+    /// A plain number.
+    Number,
+}
+
+/// What follows the kind in the name of a number of trials.
+const TRIALS: &str = "trials";
+
+impl Metric {
+    /// The metric called `name`.
+    pub fn named(name: &str) -> Option<Self> {
+        match name {
+            "violations" => return Some(Self::Violations),
+            "damage" => return Some(Self::Damage),
+            "throughput" => return Some(Self::Throughput),
+            "goodput" => return Some(Self::Goodput),
+            "cost.commands" => return Some(Self::CostCommands),
+            "error-share" => return Some(Self::ErrorShare),
+            _ => {}
+        }
+        let kind = |name| ViolationKind::ALL.into_iter().find(|kind| kind.name() == name);
+        if let Some(kind) = kind(name) {
+            return Some(Self::Kind(kind));
+        }
+        let (latency, percentile) = name.split_once('.')?;
+        if percentile == TRIALS {
+            let any = latency == "violations";
+            return if any {
+                Some(Self::BrokenTrials(None))
+            } else {
+                kind(latency).map(Some).map(Self::BrokenTrials)
+            };
+        }
+        let percentile = if percentile == "p99.9" { "p999" } else { percentile };
+        Some(Self::Latency(
+            Latency::ALL.into_iter().find(|known| known.name() == latency)?,
+            Percentile::ALL.into_iter().find(|known| known.name() == percentile)?,
+        ))
+    }
+
+    /// Every name that [`named`](Self::named) understands.
+    pub fn names() -> Vec<String> {
+        let single =
+            ["violations", "damage", "throughput", "goodput", "cost.commands", "error-share"];
+        let kinds = ViolationKind::ALL.into_iter().map(ViolationKind::name);
+        let broken = kinds.clone().chain(["violations"]).map(|name| format!("{name}.{TRIALS}"));
+        let latencies = Latency::ALL.into_iter().flat_map(|latency| {
+            Percentile::ALL
+                .into_iter()
+                .map(move |percentile| format!("{}.{}", latency.name(), percentile.name()))
+        });
+        single.into_iter().chain(kinds).map(str::to_owned).chain(broken).chain(latencies).collect()
+    }
+
+    /// How its values are written.
+    pub const fn unit(self) -> Unit {
+        match self {
+            Self::Violations | Self::Kind(_) | Self::BrokenTrials(_) | Self::Damage => Unit::Count,
+            Self::Throughput => Unit::Rate,
+            Self::Goodput | Self::ErrorShare => Unit::Share,
+            Self::Latency(..) => Unit::Micros,
+            Self::CostCommands => Unit::Number,
+        }
+    }
+
+    /// A value of it for a human.
+    pub fn show(self, value: f64) -> String {
+        match self.unit() {
+            Unit::Count => format!("{value:.0}"),
+            Unit::Rate => format!("{value:.1}/s"),
+            Unit::Share => format!("{:.3}%", value * 100.0),
+            Unit::Number => format!("{value:.2}"),
+            Unit::Micros if value >= 1e6 => format!("{:.3}s", value / 1e6),
+            Unit::Micros if value >= 1e3 => format!("{:.2}ms", value / 1e3),
+            Unit::Micros => format!("{value:.0}µs"),
+        }
+    }
+
+    /// What `cell` says; `None` if it was not measured.
+    pub fn measure(self, cell: &CellResult) -> Option<f64> {
+        match self {
+            Self::Violations => cell.violation_count().map(|count| count as f64),
+            Self::Kind(kind) => cell.finding(kind).map(|finding| finding.count as f64),
+            Self::BrokenTrials(None) => cell.broken_trials.map(|rate| f64::from(rate.seen)),
+            Self::BrokenTrials(Some(kind)) => {
+                cell.finding(kind)?.trials.map(|rate| f64::from(rate.seen))
+            }
+            Self::Damage => cell.damage.map(|damage| damage as f64),
+            Self::Throughput => cell.throughput.as_ref().map(|spread| spread.median),
+            Self::Goodput => cell.goodput,
+            Self::Latency(latency, percentile) => latency.of(cell)?.at(percentile),
+            Self::CostCommands => cell.cost?.commands_per_grant,
+            Self::ErrorShare => {
+                let outcomes = cell.outcomes?;
+                let bad = outcomes.error.saturating_add(outcomes.unknown);
+                let bad = bad.saturating_add(cell.failed_releases.unwrap_or(0));
+                (outcomes.total() > 0).then(|| bad as f64 / outcomes.total() as f64)
+            }
+        }
+    }
+
+    /// Why `cell` says nothing about a percentile although it was measured, if that is so.
+    pub fn scarcity(self, cell: &CellResult) -> Option<String> {
+        let Self::Latency(latency, percentile) = self else { return None };
+        let (name, needed) = (percentile.name(), percentile.samples_needed());
+        let seen = latency.of(cell)?.count;
+        let scarce = seen > 0 && seen < needed * u64::from(cell.trials.max(1));
+        scarce.then(|| format!("too few samples for {name}, which needs {needed}"))
+    }
+
+    /// Why what `cell` says about a latency is not what its callers felt, if it is not.
+    pub fn distrust(self, cell: &CellResult) -> Option<String> {
+        let Self::Latency(latency, percentile) = self else { return None };
+        let names = [latency.name().to_owned(), format!("{PER_TRIAL}{}", latency.name())];
+        let bound = names.iter().any(|name| cell.is_lower_bound(name, percentile));
+        self.saturation(cell).or_else(|| {
+            bound.then(|| {
+                let share = 100.0 * cell.unanswered();
+                format!("only a lower bound: {share:.1}% of the operations were unfinished")
+            })
+        })
+    }
+
+    /// Why a latency of `cell` measures the load generator, if it does.
+    pub(crate) fn saturation(self, cell: &CellResult) -> Option<String> {
+        let saturated = matches!(self, Self::Latency(..)) && cell.saturated?.generator?;
+        saturated.then(|| "the load generator was saturated".to_owned())
+    }
+
+    /// Why what `cell` says is no more than a lower bound, if it is: a kind that the metric counts was not judged in every
+    /// trial, or what it times had not ended when its trial did.
+    pub fn doubt(self, cell: &CellResult) -> Option<String> {
+        if let Self::Latency(latency, percentile) = self {
+            return latency.endless(percentile, cell);
+        }
+        if cell.trials == 0 {
+            return Some("no trial was judged".to_owned());
+        }
+        let undecided = self.kinds(cell).into_iter().find_map(|kind| match cell.finding(kind) {
+            None if self == Self::Damage => None,
+            None => Some(format!("{} was not looked for", kind.name())),
+            Some(FindingSummary { verdict: Verdict::Unknown, reason, .. }) => Some(format!(
+                "{} is unknown: {}",
+                kind.name(),
+                reason.as_deref().unwrap_or("the history cannot decide")
+            )),
+            Some(FindingSummary { incomplete: true, .. }) => {
+                Some(format!("{} was not decided in every trial", kind.name()))
+            }
+            Some(_) => None,
+        });
+        undecided.or_else(|| match self {
+            Self::Violations | Self::BrokenTrials(None) if cell.counted.is_empty() => {
+                Some("no kind counts".to_owned())
+            }
+            _ => None,
+        })
+    }
+
+    /// The chances that stand behind what `cell` says; `None` if there were none to count.
+    pub fn exposures(self, cell: &CellResult) -> Option<u64> {
+        match self {
+            Self::Kind(_) | Self::BrokenTrials(Some(_)) | Self::Damage => {
+                let of = |kind| Some(cell.finding(kind)?.exposures);
+                self.kinds(cell).into_iter().filter_map(of).min()
+            }
+            _ => cell.exposures(),
+        }
+    }
+
+    /// Where the first violation is that it counts.
+    pub(crate) fn first_violation(self, cell: &CellResult) -> Option<Place> {
+        let mut kinds = self.kinds(cell).into_iter();
+        kinds.find_map(|kind| cell.finding(kind)?.places.first().copied())
+    }
+
+    /// The kinds of violation that it counts.
+    fn kinds(self, cell: &CellResult) -> Vec<ViolationKind> {
+        match self {
+            Self::Violations | Self::BrokenTrials(None) => cell.counted.clone(),
+            Self::Kind(kind) | Self::BrokenTrials(Some(kind)) => vec![kind],
+            Self::Damage => {
+                ViolationKind::ALL.into_iter().filter(|kind| kind.is_damage()).collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+}

@@ -1,0 +1,353 @@
+//! From the trials of a cell to its entry in `run.json`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::check::judgement::Judgement;
+use crate::check::trial_result::TrialFigures;
+use crate::comparison::FIGURES;
+use crate::history::event::Outcome;
+use crate::history::injection::Injections;
+use crate::history::session_timeout::SessionTimeout;
+use crate::history::trial::SlowCommand;
+use crate::history::verdict::ViolationKind;
+use crate::history::wake_ups::WakeUps;
+use crate::metrics::availability::Availability;
+use crate::metrics::latency::{LatencyKind, LatencySet, Tag};
+use crate::metrics::saturation;
+use crate::run::cell::CellHead;
+use crate::run::censoring::{PER_TRIAL, ranked};
+use crate::run::wording;
+use crate::run::{
+    CellResult, Cost, Fairness, HandOvers, LatencyByOutcome, NeighbourLatency, PerOutcome,
+    Saturation, SerialCeiling, Spread, TimeSplit,
+};
+use crate::stats::median::median;
+use crate::summary::cell_verdict;
+use crate::summary::steadiness;
+use crate::summary::trial_costs::add_counts;
+use crate::text::quantity::quantity;
+use crate::workload::admission::Admission;
+use crate::workload::business::Business;
+use crate::workload::cache::Cache;
+use crate::workload::sale::Sale;
+
+/// Slow commands that are kept per server and cell.
+const SLOW_MAX: usize = 10;
+
+/// The entry of a cell: counts are added, histograms merged, rates shown with their spread.
+///
+/// `counted` are the kinds that decide its verdict, `cores` how many cores the agents may use, if that is known.
+/// Without trials, or for a cell that makes no sense, nothing is measured and everything is `None`.
+pub fn cell_result(
+    head: &CellHead,
+    counted: &[ViolationKind],
+    cores: Option<f64>,
+    trials: &[Judgement],
+) -> CellResult {
+    let mut summary = CellSummary::new(head, counted, cores);
+    for trial in trials {
+        summary.add(trial.clone());
+    }
+    summary.finish()
+}
+
+/// Builds the same result as [`cell_result`] from one trial at a time, without keeping their histograms.
+#[derive(Debug)]
+pub struct CellSummary<'a> {
+    head: &'a CellHead,
+    counted: &'a [ViolationKind],
+    cores: Option<f64>,
+    trials: Vec<Judgement>,
+    latencies: LatencySet,
+    per_trial: BTreeMap<String, Vec<Option<f64>>>,
+    per_trial_bounds: BTreeSet<String>,
+}
+
+impl<'a> CellSummary<'a> {
+    /// A summary of no trials.
+    pub fn new(head: &'a CellHead, counted: &'a [ViolationKind], cores: Option<f64>) -> Self {
+        Self {
+            head,
+            counted,
+            cores,
+            trials: Vec::new(),
+            latencies: LatencySet::default(),
+            per_trial: FIGURES.iter().map(|figure| (figure.name.to_owned(), Vec::new())).collect(),
+            per_trial_bounds: BTreeSet::new(),
+        }
+    }
+
+    /// Adds the next trial.
+    pub fn add(&mut self, mut trial: Judgement) {
+        let latencies = std::mem::take(&mut trial.latencies);
+        let alone = summary_of(
+            self.head,
+            self.counted,
+            self.cores,
+            std::slice::from_ref(&trial),
+            &latencies,
+        );
+        for figure in &FIGURES {
+            self.per_trial
+                .entry(figure.name.to_owned())
+                .or_default()
+                .push(figure.metric.measure(&alone));
+            if alone.lower_bounds.iter().flatten().any(|name| name == figure.name) {
+                self.per_trial_bounds.insert(format!("{PER_TRIAL}{}", figure.name));
+            }
+        }
+        self.latencies.merge(&latencies);
+        self.trials.push(trial);
+    }
+
+    /// The result of the cell.
+    pub fn finish(self) -> CellResult {
+        let mut cell =
+            summary_of(self.head, self.counted, self.cores, &self.trials, &self.latencies);
+        if let Some(bounds) = &mut cell.lower_bounds {
+            bounds.extend(self.per_trial_bounds);
+        }
+        CellResult { per_trial: self.per_trial, ..cell }
+    }
+}
+
+/// The entry without what single trials said.
+fn summary_of(
+    head: &CellHead,
+    counted: &[ViolationKind],
+    cores: Option<f64>,
+    trials: &[Judgement],
+    latencies: &LatencySet,
+) -> CellResult {
+    let mut cell = CellResult::empty(head.clone(), counted.to_vec());
+    if !head.applicable || trials.is_empty() {
+        return cell;
+    }
+    cell.trials = u32::try_from(trials.len()).unwrap_or(u32::MAX);
+    cell_verdict::judge(&mut cell, trials);
+    let figures: Vec<&TrialFigures> = trials.iter().map(|trial| &trial.result.figures).collect();
+    measure(&mut cell, &figures);
+    let whole = trials.iter().filter(|trial| trial.result.partial.is_none());
+    let whole: Vec<&TrialFigures> = whole.map(|trial| &trial.result.figures).collect();
+    rate_by_time(&mut cell, &whole);
+    show_latencies(&mut cell, latencies);
+    cell.host_cpu_percent = figures.iter().filter_map(|f| f.host_cpu_percent).max();
+    cell.saturated = Some(saturated(&figures, cores));
+    annotate(&mut cell, trials, cores);
+    cell.notes.extend(steadiness::remark(head, &whole));
+    cell.notes.extend(steadiness::drift(head, &whole));
+    cell
+}
+
+fn measure(cell: &mut CellResult, figures: &[&TrialFigures]) {
+    let sum = |field: fn(&TrialFigures) -> u64| saturating_sum(figures.iter().map(|f| field(f)));
+    let offered = sum(|f| f.offered);
+    cell.outcomes = Some(PerOutcome::build(|outcome| {
+        saturating_sum(figures.iter().map(|f| *f.outcomes.get(outcome)))
+    }));
+    cell.goodput =
+        total(figures, |f| f.good).filter(|_| offered > 0).map(|good| good as f64 / offered as f64);
+    cell.hand_overs = Some(HandOvers {
+        to_waiter: sum(|f| f.hand_overs.to_waiter),
+        barged: sum(|f| f.hand_overs.barged),
+        idle: sum(|f| f.hand_overs.idle),
+        overlapped: sum(|f| f.hand_overs.overlapped),
+    });
+    cell.fairness = Some(Fairness {
+        jain: figures.iter().filter_map(|f| f.jain).min_by(f64::total_cmp),
+        overtakes: Some(sum(|f| f.overtakes)),
+        longest_wait_us: figures
+            .iter()
+            .filter_map(|f| f.longest_wait_ns)
+            .max()
+            .map(|wait| wait as f64 / 1e3),
+    });
+    cell.cost = Some(cost(figures));
+    let woken = WakeUps::sum(figures.iter().map(|f| f.wake_ups));
+    cell.wake_ups = woken.filter(|woken| *woken != WakeUps::default());
+    cell.session_timeout = figures.iter().filter_map(|f| f.session_timeout).max();
+    cell.sale = Sale::sum(figures.iter().filter_map(|f| f.sale.as_ref()));
+    cell.business = Business::sum(figures.iter().map(|f| &f.business));
+    cell.admission = Admission::sum(figures.iter().filter_map(|f| f.admission.as_ref()));
+    let failed = figures.iter().filter_map(|f| f.neighbour_failed).reduce(u64::saturating_add);
+    cell.neighbour_us =
+        failed.map(|failed| NeighbourLatency { failed, ..NeighbourLatency::default() });
+    cell.injections = Injections::sum(figures.iter().filter_map(|f| f.injections));
+    cell.cache = Cache::sum(figures.iter().filter_map(|f| f.cache.as_ref()));
+    cell.series = figures.iter().map(|f| f.series.clone()).collect();
+    for figures in figures {
+        add_counts(&mut cell.errors, &figures.errors);
+        cell.request_errors.merge(&figures.request_errors);
+    }
+    cell.failed_releases =
+        figures.iter().filter_map(|f| f.failed_releases).reduce(u64::saturating_add);
+    cell.slowlog = slowlog(figures);
+}
+
+/// What is so much in so much time, from trials of which the `whole` window was measured.
+fn rate_by_time(cell: &mut CellResult, whole: &[&TrialFigures]) {
+    let seconds: f64 = whole.iter().map(|f| f.window_ns as f64 / 1e9).sum();
+    let offered = saturating_sum(whole.iter().map(|f| f.offered));
+    cell.throughput = spread(whole.iter().map(|f| f.throughput).collect());
+    cell.offered = (seconds > 0.0).then(|| offered as f64 / seconds);
+    cell.time_split = time_split(whole);
+    cell.ceiling = ceiling(whole);
+    cell.availability = Availability::sum(whole.iter().filter_map(|f| f.availability));
+    if let Some(sale) = &mut cell.sale {
+        let whole = Sale::sum(whole.iter().filter_map(|f| f.sale.as_ref()));
+        sale.orders_per_second = whole.and_then(|sale| sale.orders_per_second);
+    }
+}
+
+fn show_latencies(cell: &mut CellResult, latencies: &LatencySet) {
+    let mut bounds = Vec::new();
+    let mut rank = |kind| ranked(latencies, kind, &mut bounds);
+    let mut by_outcome = |kind| -> Option<LatencyByOutcome> {
+        let points = |outcome| latencies.percentiles(Tag::new(kind, outcome));
+        let any = Outcome::ALL.into_iter().any(|outcome| points(outcome).is_some());
+        any.then(|| PerOutcome { granted: rank(kind), ..PerOutcome::build(points) })
+    };
+    cell.response_us = by_outcome(LatencyKind::Response);
+    cell.wait_us = by_outcome(LatencyKind::Wait);
+    cell.hold_us = by_outcome(LatencyKind::Hold);
+    cell.release_us = by_outcome(LatencyKind::Release);
+    cell.pacer_lag_us = latencies.percentiles(Tag::whole(LatencyKind::PacerLag));
+    cell.queue_us = rank(LatencyKind::Queue);
+    cell.recovery_us = latencies.percentiles(Tag::whole(LatencyKind::Recovery));
+    cell.loss_notice_us = latencies.percentiles(Tag::whole(LatencyKind::LossNotice));
+    cell.hand_over_us = latencies.percentiles(Tag::whole(LatencyKind::HandOver));
+    if let Some(neighbour) = &mut cell.neighbour_us {
+        neighbour.loaded = latencies.percentiles(Tag::whole(LatencyKind::Neighbour));
+        neighbour.quiet = latencies.percentiles(Tag::whole(LatencyKind::NeighbourQuiet));
+    }
+    if let Some(cache) = &mut cell.cache {
+        cache.reader_wait_us = rank(LatencyKind::ReaderWait);
+    }
+    if let Some(reading) = &mut cell.business.reading {
+        reading.reader_wait_us = rank(LatencyKind::ReaderWait);
+        reading.writer_wait_us = rank(LatencyKind::WriterWait);
+    }
+    if let Some(reentry) = &mut cell.business.reentry {
+        reentry.wait_us = latencies.percentiles(Tag::whole(LatencyKind::Again));
+    }
+    cell.lower_bounds = Some(bounds);
+}
+
+fn cost(figures: &[&TrialFigures]) -> Cost {
+    let locks = |seen: fn(&TrialFigures) -> Option<u64>| {
+        saturating_sum(figures.iter().map(|f| seen(f).unwrap_or(f.grants)))
+    };
+    let (own, of_servers) = (locks(|f| f.locks), locks(|f| f.locks_seen));
+    let per = |locks: u64, field: fn(&TrialFigures) -> Option<u64>| {
+        total(figures, field).filter(|_| locks > 0).map(|sum| sum as f64 / locks as f64)
+    };
+    let per_grant = |field| per(of_servers, field);
+    Cost {
+        commands_per_grant: per_grant(|f| f.commands),
+        bytes_per_grant: per_grant(|f| f.bytes),
+        agent_cpu_us_per_grant: per(own, |f| f.agent_cpu_us),
+        server_cpu_us_per_grant: per_grant(|f| f.server_cpu_us),
+        syncs_per_grant: per_grant(|f| f.syncs),
+        sync_us_per_grant: per_grant(|f| f.sync_us),
+        watches_per_grant: per_grant(|f| f.watches),
+    }
+}
+
+fn time_split(figures: &[&TrialFigures]) -> Option<TimeSplit> {
+    let mean = |part: fn(&TimeSplit) -> f64| {
+        mean(figures.iter().filter_map(|f| f.time_split.as_ref().map(part)))
+    };
+    Some(TimeSplit {
+        work: mean(|split| split.work)?,
+        hand_over: mean(|split| split.hand_over)?,
+        idle: mean(|split| split.idle)?,
+    })
+}
+
+fn ceiling(figures: &[&TrialFigures]) -> Option<SerialCeiling> {
+    let per_second = mean(figures.iter().filter_map(|f| Some(f.ceiling?.0)))?;
+    let achieved = mean(figures.iter().filter_map(|f| Some(f.ceiling?.1)))?;
+    Some(SerialCeiling { per_second, achieved, efficiency: achieved / per_second })
+}
+
+fn saturated(figures: &[&TrialFigures], cores: Option<f64>) -> Saturation {
+    let by_machine =
+        |f: &TrialFigures| saturation::machine(f.agent_cpu_us, f.window_ns, cores).is_some();
+    let witness: Vec<bool> = figures.iter().filter_map(|f| f.witness_saturated).collect();
+    Saturation {
+        generator: Some(figures.iter().any(|f| !f.generator_saturated.is_empty() || by_machine(f))),
+        witness: (!witness.is_empty()).then(|| witness.contains(&true)),
+    }
+}
+
+fn annotate(cell: &mut CellResult, trials: &[Judgement], cores: Option<f64>) {
+    for Judgement { result, .. } in trials {
+        let figures = &result.figures;
+        let trial = result.trial;
+        if let Some(partial) = &result.partial {
+            cell.notes.push(format!("trial {trial} is partial: {partial}"));
+        }
+        if let Some(imbalance) = &result.imbalance {
+            cell.notes.push(format!("trial {trial} is a bug of lockbench: {imbalance}"));
+        }
+        let machine = saturation::machine(figures.agent_cpu_us, figures.window_ns, cores);
+        for reason in figures.generator_saturated.iter().chain(&machine) {
+            cell.notes.push(format!("trial {trial}: generator saturated: {reason}"));
+        }
+        if figures.scripts_reloaded > 0 {
+            let times = quantity(figures.scripts_reloaded, "time");
+            cell.notes.push(format!(
+                "trial {trial}: {times} a server did not know a script, and it was loaded"
+            ));
+        }
+        if let Some(channel) = figures.channels_left.first() {
+            let count = figures.channels_left.len();
+            cell.notes.push(format!("trial {trial}: after all clients had gone, somebody still listened to {count} channels of the lock, such as {channel}"));
+        }
+    }
+    cell.notes.extend(cell.session_timeout.and_then(other_than_asked));
+}
+
+/// What is to be known of sessions that last for another time than their clients asked for.
+fn other_than_asked(timeout: SessionTimeout) -> Option<String> {
+    let SessionTimeout { granted_us, asked_us } = timeout;
+    let [granted, asked] = [granted_us, asked_us].map(|us| wording::duration(us as f64));
+    (granted_us != asked_us).then(|| {
+        format!("the servers granted sessions of {granted} where {asked} was asked for: so long, a dead client keeps its locks")
+    })
+}
+
+fn slowlog(figures: &[&TrialFigures]) -> BTreeMap<String, Vec<SlowCommand>> {
+    let mut slow: BTreeMap<String, Vec<SlowCommand>> = BTreeMap::new();
+    for (server, commands) in figures.iter().flat_map(|f| &f.slowlog) {
+        slow.entry(server.clone()).or_default().extend(commands.iter().cloned());
+    }
+    for commands in slow.values_mut() {
+        commands.sort_by_key(|command| std::cmp::Reverse(command.micros));
+        commands.truncate(SLOW_MAX);
+    }
+    slow
+}
+
+/// The sum over all trials; `None` if one of them does not know.
+fn total(figures: &[&TrialFigures], field: fn(&TrialFigures) -> Option<u64>) -> Option<u64> {
+    figures.iter().map(|f| field(f)).reduce(|sum, more| Some(sum?.saturating_add(more?))).flatten()
+}
+
+fn saturating_sum(values: impl Iterator<Item = u64>) -> u64 {
+    values.fold(0, u64::saturating_add)
+}
+
+fn mean(values: impl Iterator<Item = f64>) -> Option<f64> {
+    let values: Vec<f64> = values.collect();
+    (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)
+}
+
+fn spread(per_trial: Vec<f64>) -> Option<Spread> {
+    let min = per_trial.iter().copied().min_by(f64::total_cmp)?;
+    let max = per_trial.iter().copied().max_by(f64::total_cmp)?;
+    Some(Spread { median: median(per_trial.clone())?, min, max, per_trial })
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,142 @@
+//! What all trials of a cell found, and the verdict that follows.
+
+use crate::check::judgement::Judgement;
+use crate::history::verdict::{Finding, Verdict, Violation, ViolationKind};
+use crate::run::CellResult;
+use crate::run::finding_summary::{FindingSummary, Place};
+use crate::run::wording;
+use crate::stats::rate::Rate;
+use crate::text::quantity::quantity;
+use crate::workload::stale_writes::StaleWrites;
+
+/// Breaches that are put into words per kind and cell.
+const EXAMPLES_MAX: usize = 3;
+/// The guard under which a register turns late holders away.
+const FENCE: &str = "fence";
+/// With 95 % confidence, nothing in `n` independent trials means a rate below 3 / n.
+const RULE_OF_THREE: f64 = 3.0;
+
+/// Sets what was found of each kind, and the verdict that follows from the counted ones.
+pub(crate) fn judge(cell: &mut CellResult, trials: &[Judgement]) {
+    for kind in ViolationKind::ALL {
+        let summary = summary(kind, trials).map(|found| with_examples(found, kind, trials));
+        cell.violations.insert(kind, summary);
+    }
+    let never: Vec<(ViolationKind, String)> =
+        cell.counted.iter().filter_map(|kind| Some((*kind, untried(*kind, trials)?))).collect();
+    cell.counted.retain(|kind| !never.iter().any(|(untried, _)| untried == kind));
+    let never = wording::by_reason(never.into_iter());
+    cell.notes.extend(never.map(|(kinds, why)| {
+        let were = if kinds.contains(',') { "were" } else { "was" };
+        format!("{kinds} {were} not tried: {why}")
+    }));
+    let verdicts: Vec<Verdict> = trials.iter().map(|trial| verdict(&cell.counted, trial)).collect();
+    cell.verdict = verdicts.iter().copied().max();
+    let mut undecided = trials.iter().zip(&verdicts).filter(|(_, it)| **it != Verdict::Valid);
+    cell.uncontended = cell.verdict == Some(Verdict::Unknown)
+        && undecided.all(|(trial, _)| trial.result.figures.uncontended);
+    cell.broken_trials = broken(verdicts.into_iter());
+    let damage: Vec<u64> = ViolationKind::ALL
+        .into_iter()
+        .filter(|kind| kind.is_damage())
+        .filter_map(|kind| Some(cell.finding(kind)?.count))
+        .collect();
+    let accepted = cell.finding(ViolationKind::StaleWriteAccepted).map(|finding| finding.count);
+    let rejected = || sum(trials.iter().map(|trial| trial.result.figures.turned_away));
+    cell.stale_writes = accepted.map(|accepted| StaleWrites {
+        accepted,
+        rejected: (cell.head.guard == FENCE).then(rejected),
+    });
+    cell.damage = (!damage.is_empty()).then(|| sum(damage.into_iter()));
+}
+
+/// The worst of the kinds that are `counted`. One that was not looked for leaves the trial undecided; one whose case never
+/// came up says nothing.
+fn verdict(counted: &[ViolationKind], trial: &Judgement) -> Verdict {
+    let of = |kind: &ViolationKind| match finding(*kind, trial) {
+        Some(finding) if finding.untried => None,
+        Some(finding) => Some(finding.verdict),
+        None => Some(Verdict::Unknown),
+    };
+    counted.iter().filter_map(of).max().unwrap_or(Verdict::Unknown)
+}
+
+/// How many trials were violated, of those that were decided.
+fn broken(verdicts: impl Iterator<Item = Verdict>) -> Option<Rate> {
+    let decided: Vec<Verdict> = verdicts.filter(|verdict| *verdict != Verdict::Unknown).collect();
+    let broken = decided.iter().filter(|verdict| **verdict == Verdict::Violated).count();
+    Rate::new(u32::try_from(broken).ok()?, u32::try_from(decided.len()).ok()?)
+}
+
+fn finding(kind: ViolationKind, trial: &Judgement) -> Option<&Finding> {
+    trial.result.findings.iter().find(|finding| finding.kind == kind)
+}
+
+/// Why the case of `kind` came up in none of the trials, all of which looked for it; `None` if it did, or nobody knows.
+fn untried(kind: ViolationKind, trials: &[Judgement]) -> Option<String> {
+    let reasons = trials.iter().map(|trial| {
+        finding(kind, trial).filter(|finding| finding.untried).map(|finding| finding.reason.clone())
+    });
+    reasons.collect::<Option<Vec<_>>>()?.into_iter().next()?
+}
+
+/// What all trials found of one kind in which its case came up; `None` if it did in none, or none looked for it.
+fn summary(kind: ViolationKind, trials: &[Judgement]) -> Option<FindingSummary> {
+    let looked = || trials.iter().filter_map(|trial| finding(kind, trial));
+    let missing = trials.len() - looked().count();
+    let found: Vec<&Finding> = looked().filter(|finding| !finding.untried).collect();
+    let all = |field: fn(&Finding) -> u64| sum(found.iter().map(|f| field(f)));
+    let mut verdict = found.iter().map(|finding| finding.verdict).max()?;
+    let undecided = found.iter().filter(|finding| finding.verdict == Verdict::Unknown);
+    let mut reason = undecided.clone().find_map(|finding| finding.reason.clone());
+    let how_many = undecided.clone().count();
+    if how_many < found.len() {
+        reason = reason
+            .map(|reason| format!("in {how_many} of {}, {reason}", quantity(found.len(), "trial")));
+    }
+    if missing > 0 {
+        verdict = verdict.max(Verdict::Unknown);
+        reason = reason.or_else(|| Some("not every trial was looked at".to_owned()));
+    }
+    let (count, exposures) = (all(|f| f.count), all(|f| f.exposures));
+    let trials_broken = broken(found.iter().map(|finding| finding.verdict));
+    let whole = trials.iter().all(|trial| trial.result.partial.is_none());
+    let all_decided = trials_broken.is_some_and(|rate| rate.of as usize == found.len() + missing);
+    let bounded = verdict == Verdict::Valid && count == 0 && exposures > 0;
+    Some(FindingSummary {
+        count,
+        within_lease: all(|f| f.within_lease),
+        past_lease: all(|f| f.past_lease),
+        exposures,
+        trials: trials_broken,
+        incomplete: !(whole && all_decided),
+        upper_bound: bounded.then(|| (RULE_OF_THREE / exposures as f64).min(1.0)),
+        verdict,
+        reason: if verdict == Verdict::Unknown { reason } else { None },
+        examples: Vec::new(),
+        places: Vec::new(),
+    })
+}
+
+/// The same, with the first few breaches of its `kind` in words and where they are.
+fn with_examples(
+    found: FindingSummary,
+    kind: ViolationKind,
+    trials: &[Judgement],
+) -> FindingSummary {
+    let told = trials.iter().flat_map(|trial| {
+        let violations = trial.result.violations();
+        violations.map(|(violation, it)| (Place { trial: trial.result.trial, violation }, it))
+    });
+    let shown: Vec<(Place, &Violation)> =
+        told.filter(|(_, violation)| violation.kind == kind).take(EXAMPLES_MAX).collect();
+    FindingSummary {
+        examples: shown.iter().map(|(_, violation)| violation.what.clone()).collect(),
+        places: shown.iter().map(|(place, _)| *place).collect(),
+        ..found
+    }
+}
+
+fn sum(values: impl Iterator<Item = u64>) -> u64 {
+    values.fold(0, u64::saturating_add)
+}

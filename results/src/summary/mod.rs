@@ -1,0 +1,6 @@
+//! Combines the trials of a cell into its result.
+
+pub mod cell_summary;
+pub(crate) mod cell_verdict;
+pub(crate) mod steadiness;
+pub(crate) mod trial_costs;

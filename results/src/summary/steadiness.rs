@@ -1,0 +1,146 @@
+//! Whether a cell was still changing while it was measured: the first seconds of its windows beside the last.
+
+use crate::analysis::window::SECOND;
+use crate::check::trial_result::TrialFigures;
+use crate::run::cell::CellHead;
+use crate::run::wording;
+use crate::stats::median::median;
+
+/// Loads under which nothing is meant to change.
+const EVEN: [&str; 2] = ["closed", "constant"];
+/// The fewest seconds on each side that say anything.
+const SECONDS_MIN: usize = 5;
+/// A smaller part of the rate is not worth a word.
+const PART_MIN: f64 = 0.1;
+/// So many standard errors apart, two means are hardly those of the same thing.
+const ERRORS_MIN: f64 = 4.0;
+
+/// A remark if the grants per second of the first third of the windows are others than those of the last; `None` with a
+/// fault, under a load that changes, and where the windows are too short to tell.
+pub(crate) fn remark(head: &CellHead, trials: &[&TrialFigures]) -> Option<String> {
+    if head.fault != "none" || !EVEN.contains(&head.load.as_str()) {
+        return None;
+    }
+    let (mut first, mut last) = (Vec::new(), Vec::new());
+    for trial in trials {
+        // The last second may be a part of one.
+        let whole = usize::try_from(trial.window_ns / SECOND).ok()?;
+        let seconds = trial.series.granted.get(..whole)?;
+        let third = whole / 3;
+        first.extend(seconds[..third].iter().map(|grants| *grants as f64));
+        last.extend(seconds[whole - third..].iter().map(|grants| *grants as f64));
+    }
+    if first.len() < SECONDS_MIN {
+        return None;
+    }
+    let ((early, early_error), (late, late_error)) = (mean(&first), mean(&last));
+    let apart = (early - late).abs();
+    let noise = ERRORS_MIN * early_error.hypot(late_error);
+    (apart > noise && apart > PART_MIN * early.max(late)).then(|| {
+        format!(
+            "not steady: {} grants/s in the first third of the windows, {} in the last; give it a longer warmup, unless something runs out",
+            wording::number(early),
+            wording::number(late)
+        )
+    })
+}
+
+/// A smaller change across trials is not reported.
+const DRIFT_MIN: f64 = 0.2;
+
+/// The threshold when a third is a single trial, which is noisier than a median.
+const DRIFT_MIN_SINGLE: f64 = 1.0 / 3.0;
+
+/// Trials with fewer acquisitions differ by chance.
+const GRANTS_MIN: u64 = 100;
+
+/// A remark if throughput moved in one direction across the trials: the first and the last third do not overlap, and
+/// their medians are far apart.
+pub(crate) fn drift(head: &CellHead, trials: &[&TrialFigures]) -> Option<String> {
+    if head.fault != "none" || trials.iter().all(|trial| trial.grants < GRANTS_MIN) {
+        return None;
+    }
+    let rates: Vec<f64> = trials.iter().map(|trial| trial.throughput).collect();
+    let (first, rest) = rates.split_at(rates.len() / 3);
+    let (middle, last) = rest.split_at(rest.len() - first.len());
+    let (early, late) = (median(first.to_vec())?, median(last.to_vec())?);
+    let ahead = |one: f64, other: f64| (other - one) * (late - early) > 0.0;
+    let apart = first.iter().all(|one| last.iter().all(|other| ahead(*one, *other)));
+    let trend = apart && ahead(early, median(middle.to_vec())?);
+    let threshold = if first.len() == 1 { DRIFT_MIN_SINGLE } else { DRIFT_MIN };
+    (trend && (early - late).abs() > threshold * early.max(late)).then(|| format!("throughput drifted from {}/s in the first trials to {}/s in the last; raise server-warmup, or check for other load on the host", wording::number(early), wording::number(late)))
+}
+
+/// The mean of some values, and its standard error.
+fn mean(values: &[f64]) -> (f64, f64) {
+    let count = values.len() as f64;
+    let mean = values.iter().sum::<f64>() / count;
+    let squares: f64 = values.iter().map(|value| (value - mean).powi(2)).sum();
+    (mean, (squares / (count - 1.0) / count).sqrt())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::TrialSeries;
+    use crate::run::sample::head;
+
+    fn trial(granted: &[u64]) -> TrialFigures {
+        let series = TrialSeries { granted: granted.to_vec(), ..TrialSeries::default() };
+        TrialFigures { window_ns: granted.len() as u64 * SECOND, series, ..TrialFigures::default() }
+    }
+
+    fn told(load: &str, trials: &[TrialFigures]) -> Option<String> {
+        remark(&head("redis-lua", load, "none"), &trials.iter().collect::<Vec<_>>())
+    }
+
+    #[test]
+    fn what_changes_by_more_than_its_noise_is_told() {
+        let rising = [200, 210, 205, 300, 310, 300, 405, 400, 395];
+        let trials = [trial(&rising), trial(&rising)];
+        let words = told("closed", &trials).expect("it doubled");
+        assert!(
+            words.contains("205 grants/s in the first third of the windows, 400 in"),
+            "{words}"
+        );
+        assert_eq!(told("ramp", &trials), None, "it is meant to rise");
+        assert_eq!(told("closed", &trials[..1]), None, "three seconds a side are too few");
+        let mut paused = head("redis-lua", "closed", "none");
+        paused.fault = "pause-client".to_owned();
+        assert_eq!(remark(&paused, &trials.iter().collect::<Vec<_>>()), None);
+    }
+
+    #[test]
+    fn noise_is_no_change() {
+        let noisy = [200, 900, 250, 0, 0, 0, 700, 300, 100];
+        assert_eq!(told("closed", &[trial(&noisy), trial(&noisy)]), None);
+        let almost = [400, 401, 399, 0, 0, 0, 420, 421, 419];
+        assert_eq!(told("constant", &[trial(&almost), trial(&almost)]), None);
+        let nothing = [0; 9];
+        assert_eq!(told("closed", &[trial(&nothing), trial(&nothing)]), None);
+    }
+
+    #[test]
+    fn a_second_that_was_cut_off_does_not_count() {
+        let mut cut =
+            trial(&[300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 1]);
+        cut.window_ns -= SECOND / 2;
+        assert_eq!(told("closed", &[cut]), None);
+    }
+
+    #[test]
+    fn a_trend_across_trials_is_drift_and_scatter_is_not() {
+        let drifts = |rates: &[f64]| {
+            let trials: Vec<_> = rates
+                .iter()
+                .map(|rate| TrialFigures { grants: 1_000, throughput: *rate, ..trial(&[]) })
+                .collect();
+            drift(&head("redis-lua", "closed", "none"), &trials.iter().collect::<Vec<_>>())
+        };
+        assert!(drifts(&[459.0, 664.0, 745.0]).unwrap().contains("from 459/s"));
+        assert!(drifts(&[900.0, 880.0, 700.0, 710.0, 500.0, 520.0]).is_some());
+        for steady in [&[541.0, 590.0, 709.0][..], &[550.0, 400.0, 745.0], &[459.0, 745.0]] {
+            assert_eq!(drifts(steady), None);
+        }
+    }
+}

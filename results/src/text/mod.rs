@@ -1,0 +1,8 @@
+//! Parsing, escaping and layout of text.
+
+pub mod duration;
+pub mod escape;
+pub(crate) mod grid;
+pub mod nearest;
+pub mod quantity;
+pub(crate) mod svg;

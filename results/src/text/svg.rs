@@ -1,0 +1,112 @@
+//! A writer of SVG: elements and text, escaped.
+
+use std::fmt::{Display, Write as _};
+
+use crate::text::escape::xml;
+
+/// The attributes of an element; numbers as they are, text escaped.
+pub(crate) type Attributes<'a> = &'a [(&'a str, &'a dyn Display)];
+
+/// A picture while it is being drawn.
+#[derive(Default)]
+pub(crate) struct Svg {
+    text: String,
+    depth: usize,
+}
+
+impl Svg {
+    /// An element without content.
+    pub(crate) fn empty(&mut self, name: &str, attributes: Attributes<'_>) {
+        self.begin(name, attributes);
+        self.text.push_str("/>\n");
+    }
+
+    /// An element that holds `words`.
+    pub(crate) fn words(&mut self, name: &str, attributes: Attributes<'_>, words: &str) {
+        self.begin(name, attributes);
+        let words = xml(words);
+        let _ = writeln!(self.text, ">{words}</{name}>"); // A string takes everything.
+    }
+
+    /// An element that holds what `content` draws.
+    pub(crate) fn group(
+        &mut self,
+        name: &str,
+        attributes: Attributes<'_>,
+        content: impl FnOnce(&mut Self),
+    ) {
+        self.begin(name, attributes);
+        self.text.push_str(">\n");
+        self.depth += 1;
+        content(self);
+        self.depth -= 1;
+        self.indent();
+        let _ = writeln!(self.text, "</{name}>");
+    }
+
+    /// A straight line.
+    pub(crate) fn line(&mut self, class: &str, from: (f64, f64), to: (f64, f64)) {
+        let (x1, y1, x2, y2) = (Px(from.0), Px(from.1), Px(to.0), Px(to.1));
+        let ends: Attributes<'_> =
+            &[("class", &class), ("x1", &x1), ("y1", &y1), ("x2", &x2), ("y2", &y2)];
+        self.empty("line", ends);
+    }
+
+    /// A rectangle from its upper left corner, with round corners.
+    pub(crate) fn rect(&mut self, class: &str, at: (f64, f64), size: (f64, f64), round: u32) {
+        let (x, y, width, height) = (Px(at.0), Px(at.1), Px(size.0), Px(size.1));
+        let place: Attributes<'_> = &[
+            ("class", &class),
+            ("x", &x),
+            ("y", &y),
+            ("width", &width),
+            ("height", &height),
+            ("rx", &round),
+        ];
+        self.empty("rect", place);
+    }
+
+    /// A circle.
+    pub(crate) fn circle(&mut self, class: &str, (x, y): (f64, f64), radius: u32) {
+        self.empty("circle", &[("class", &class), ("cx", &Px(x)), ("cy", &Px(y)), ("r", &radius)]);
+    }
+
+    /// A line of text that begins, has its middle or ends at a point, as its class says.
+    pub(crate) fn text(&mut self, class: &str, (x, y): (f64, f64), words: &str) {
+        self.words("text", &[("class", &class), ("x", &Px(x)), ("y", &Px(y))], words);
+    }
+
+    /// Text of ours that is written as it stands.
+    pub(crate) fn verbatim(&mut self, text: &str) {
+        self.text.push_str(text);
+    }
+
+    /// What was drawn.
+    pub(crate) fn finish(self) -> String {
+        self.text
+    }
+
+    fn begin(&mut self, name: &str, attributes: Attributes<'_>) {
+        self.indent();
+        let _ = write!(self.text, "<{name}");
+        for (attribute, value) in attributes {
+            let value = xml(&value.to_string());
+            let _ = write!(self.text, " {attribute}=\"{value}\"");
+        }
+    }
+
+    fn indent(&mut self) {
+        self.text.extend(std::iter::repeat_n("  ", self.depth));
+    }
+}
+
+/// A place in a picture, to a tenth of a unit.
+pub(crate) struct Px(pub(crate) f64);
+
+impl Display for Px {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let tenths = (self.0 * 10.0).round() / 10.0;
+        // No negative zero.
+        write!(f, "{}", tenths + 0.0)
+    }
+}

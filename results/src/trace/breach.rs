@@ -1,0 +1,120 @@
+//! The instant at which a violation came about.
+
+use crate::history::event::{Event, EventKind, Nanos};
+use crate::history::hold::UNIT;
+use crate::history::verdict::{Violation, ViolationKind};
+use crate::trace::lane::{Lane, collision, harmful};
+
+/// When, and in a few words what was wrong from then on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Breach {
+    /// The first instant at which something was wrong.
+    pub from: Nanos,
+    /// The last, if it lasted; otherwise the same.
+    pub to: Nanos,
+    /// In which lane that happened, from 0.
+    pub lane: usize,
+    /// What was wrong.
+    pub words: &'static str,
+}
+
+impl Breach {
+    /// Whether what happened `at` an instant in a lane is the breach itself. Evidence keeps times to about a microsecond.
+    pub fn is(&self, at: Nanos, lane: usize) -> bool {
+        self.lane == lane && at.abs_diff(self.from) <= UNIT
+    }
+
+    /// When `violation`, of which `lanes` are the operations, came about; `None` if it is no matter of an instant.
+    pub(crate) fn of(violation: &Violation, lanes: &[Lane]) -> Option<Self> {
+        let evidence = violation.evidence.as_slice();
+        let at = |event: &Event| lanes.iter().position(|lane| lane.op == event.op);
+        let last = |kind| evidence.iter().rev().find(|event| event.kind == kind);
+        let (begin, to, words) = match violation.kind {
+            kind if kind.is_overlap() => return overlap(evidence, lanes),
+            ViolationKind::NonOwnerRelease => {
+                let called = last(EventKind::ReleaseCall)?;
+                let answered = last(EventKind::ReleaseReturn).unwrap_or(called);
+                (called, answered.at, "a release removes the grant of another")
+            }
+            ViolationKind::GrantBornDead => {
+                let granted = last(EventKind::AcquireReturn)?;
+                (granted, granted.at, "granted when its lease was over")
+            }
+            ViolationKind::LostWakeUp => {
+                let waiter = last(EventKind::AcquireCall)?;
+                (
+                    waiter,
+                    woken(waiter, evidence, lanes, true)?,
+                    "free and wanted, and nobody is woken",
+                )
+            }
+            ViolationKind::Starvation => {
+                let waiter = last(EventKind::AcquireCall)?;
+                (
+                    waiter,
+                    woken(waiter, evidence, lanes, false)?,
+                    "waits while later ones are served",
+                )
+            }
+            ViolationKind::Leak => return None,
+            kind if kind.is_damage() => return damage(kind, lanes),
+            _ => {
+                let event = evidence.last()?;
+                (event, event.at, "here it was proved")
+            }
+        };
+        Some(Self { from: begin.at, to: to.max(begin.at), lane: at(begin)?, words })
+    }
+}
+
+/// Two holds of one lock at once, or a write after another had entered.
+fn overlap(evidence: &[Event], lanes: &[Lane]) -> Option<Breach> {
+    let mut grants = evidence.iter().filter(|event| event.kind == EventKind::AcquireReturn);
+    let (earlier, later) = (grants.next()?, grants.next()?);
+    let ends = evidence.iter().filter(|event| event.kind != EventKind::AcquireReturn);
+    let end = ends.map(|event| event.at).min().unwrap_or(later.at);
+    let lane = |op| lanes.iter().position(|lane| lane.op == op);
+    if end > later.at {
+        let words = "two certainly hold one lock";
+        return Some(Breach { from: later.at, to: end, lane: lane(later.op)?, words });
+    }
+    let place = lane(earlier.op)?;
+    let at = lanes[place].wrote()?.at;
+    Some(Breach { from: at, to: at, lane: place, words: "a write after another had entered" })
+}
+
+/// The last write that the register should not have had, or else the last grant that should not have been.
+fn damage(kind: ViolationKind, lanes: &[Lane]) -> Option<Breach> {
+    if let Some(lane) = harmful(lanes) {
+        let collided = collision(lanes, lane).map(|(stretch, _, _)| stretch.at);
+        let at = collided.or_else(|| Some(lanes[lane].wrote()?.at))?;
+        let words = match kind {
+            _ if collided.is_some() => "a write made from what was no longer so",
+            _ if lanes[lane].writes() > 1 => "the last of the writes one of which went wrong",
+            ViolationKind::LostUpdate => "a write that was lost, or undid another",
+            _ => "the write that went wrong",
+        };
+        return Some(Breach { from: at, to: at, lane, words });
+    }
+    let named = lanes.iter().enumerate().filter(|(_, lane)| lane.named && !lane.holds.is_empty());
+    let (at, lane) = named.map(|(place, lane)| (lane.begin(), place)).max()?;
+    let words = "one grant too many";
+    Some(Breach { from: at, to: at, lane, words })
+}
+
+/// Until when a waiter waited: its own grant, or else the next one that the evidence shows, or else its own answer. A
+/// lock is free until the request is `sent` that the grant answers.
+fn woken(waiter: &Event, evidence: &[Event], lanes: &[Lane], sent: bool) -> Option<Nanos> {
+    let is_answer = |event: &&Event| {
+        event.kind == EventKind::AcquireReturn && event.key == waiter.key && event.at >= waiter.at
+    };
+    let grants = || evidence.iter().filter(is_answer);
+    if let Some(grant) =
+        grants().find(|event| event.op == waiter.op).or_else(|| grants().next_back())
+    {
+        return Some(if sent && grant.arg > waiter.at { grant.arg } else { grant.at });
+    }
+    let lane = lanes.iter().find(|lane| lane.op == waiter.op)?;
+    let answer = lane.events.iter().find(is_answer);
+    Some(answer.map_or_else(|| lane.end(), |event| event.at))
+}

@@ -1,0 +1,107 @@
+//! The faults that concern a violation: when each was at work, and upon whom.
+
+use crate::history::event::Nanos;
+use crate::history::injection::Injection;
+use crate::trace::lane::Lane;
+
+/// A fault whose effect is proved, as far as it concerns a trace.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FaultWindow {
+    /// Which fault.
+    pub fault: String,
+    /// Whom it hit, in words.
+    pub target: String,
+    /// When its effect was seen.
+    pub from: Nanos,
+    /// When it was undone; `None` if it never was.
+    pub to: Option<Nanos>,
+    /// The lanes that it hit; `None` if it hit a server, and so all of them.
+    pub lanes: Option<Vec<usize>>,
+}
+
+impl FaultWindow {
+    /// Those of `injections` that were at work within `span` and hit a server, or somebody in `lanes`.
+    pub(crate) fn of(injections: &[Injection], lanes: &[Lane], span: (Nanos, Nanos)) -> Vec<Self> {
+        injections.iter().filter_map(|injection| Self::one(injection, lanes, span)).collect()
+    }
+
+    fn one(injection: &Injection, lanes: &[Lane], (first, last): (Nanos, Nanos)) -> Option<Self> {
+        let (from, over) = injection.at_work()?;
+        let hit = injection.workers.as_ref().map(|ranges| {
+            let hit = |lane: &Lane| {
+                let worker = lane.op.worker();
+                ranges.iter().any(|(from, to)| (*from..=*to).contains(&worker))
+            };
+            (0..lanes.len()).filter(|place| hit(&lanes[*place])).collect::<Vec<usize>>()
+        });
+        let at_work = from <= last && first <= over;
+        let concerns = hit.as_ref().is_none_or(|lanes| !lanes.is_empty());
+        (at_work && concerns).then(|| Self {
+            fault: injection.fault.clone(),
+            target: injection.target.clone(),
+            from,
+            to: injection.ended,
+            lanes: hit,
+        })
+    }
+
+    /// Whether it was something of an instant.
+    pub fn is_instant(&self) -> bool {
+        self.to == Some(self.from)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::event::{Event, EventKind, OpId, StepOutcome};
+
+    fn injection(workers: Option<Vec<(u32, u32)>>, from: Nanos, to: Option<Nanos>) -> Injection {
+        Injection {
+            fault: "a-fault".into(),
+            target: "somebody".into(),
+            planned: from,
+            begun: Some(from),
+            ended: to,
+            workers,
+            proof: Some("seen".into()),
+            unproved: None,
+            missed: None,
+            away: false,
+            back: None,
+        }
+    }
+
+    #[test]
+    fn a_fault_is_told_where_it_hit_somebody_who_is_there() {
+        let lane = |worker| {
+            let event = Event {
+                at: 10,
+                op: OpId::new(worker, 1),
+                key: 0,
+                kind: EventKind::AcquireCall,
+                outcome: StepOutcome::Ok,
+                flags: 0,
+                arg: 0,
+                seq: 0,
+            };
+            Lane::of((0, 0), true, vec![event]).expect("it did something")
+        };
+        let lanes = [lane(3), lane(9)];
+        let told = |injection: Injection| FaultWindow::of(&[injection], &lanes, (100, 200));
+        let hit = |injection| told(injection).remove(0).lanes;
+        assert_eq!(hit(injection(Some(vec![(8, 9)]), 50, Some(150))), Some(vec![1]));
+        assert_eq!(hit(injection(None, 120, Some(120))), None);
+        assert_eq!(hit(injection(Some(vec![(3, 3)]), 50, None)), Some(vec![0]), "it stays dead");
+        let elsewhere = [
+            injection(Some(vec![(4, 5)]), 120, Some(150)),
+            injection(None, 10, Some(90)),
+            injection(None, 10, None),
+            injection(None, 210, None),
+            Injection { proof: None, ..injection(None, 120, Some(150)) },
+        ];
+        for injection in elsewhere {
+            assert_eq!(told(injection), []);
+        }
+    }
+}

@@ -1,0 +1,288 @@
+//! One thing that happened in a trace, in plain words.
+
+use crate::history::event::{Event, EventKind, Nanos, Outcome, Released, StepOutcome, flags};
+use crate::history::verdict::{Violation, ViolationKind};
+use crate::trace::breach::Breach;
+use crate::trace::lane::Lane;
+use crate::trace::ruler::Ruler;
+
+/// What a moment looks like in a picture.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Sign {
+    /// The lock was asked for.
+    Asked,
+    /// The lock was granted.
+    Granted,
+    /// A step that was refused, or failed.
+    Refused,
+    /// The register was read.
+    Read,
+    /// The register was written.
+    Write,
+    /// A look at the lease, or what the lock said about it.
+    Look,
+    /// The lease ended.
+    LeaseEnd,
+    /// The lock was given back.
+    Release,
+    /// Anything else.
+    Other,
+}
+
+/// One thing that happened.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Moment {
+    /// When.
+    pub at: Nanos,
+    /// In which lane, from 0.
+    pub lane: usize,
+    /// Which lock it was about.
+    pub key: u32,
+    /// What it looks like.
+    pub sign: Sign,
+    /// What happened, for a line.
+    pub words: String,
+    /// The same for a picture, in a word or two.
+    pub label: String,
+    /// How much it explains, from 0: what explains least is left out first.
+    pub weight: u8,
+}
+
+impl Moment {
+    /// The breach itself, where nothing else was recorded at its instant.
+    pub(crate) fn of_breach(breach: &Breach, violation: &Violation) -> Self {
+        Self {
+            at: breach.from,
+            lane: breach.lane,
+            key: violation.evidence.first().map_or(0, |event| event.key),
+            sign: Sign::Other,
+            words: match violation.kind {
+                ViolationKind::LostWakeUp => "waits on".to_owned(),
+                _ => "from here on".to_owned(),
+            },
+            label: String::new(),
+            weight: 10,
+        }
+    }
+}
+
+/// What happened in `lanes`, in order of time, up to `last`.
+pub(crate) fn moments(lanes: &[Lane], ruler: &Ruler, last: Nanos) -> Vec<Moment> {
+    let mut moments = Vec::new();
+    for (place, lane) in lanes.iter().enumerate() {
+        for (number, event) in lane.events.iter().enumerate() {
+            let (before, rest) = lane.events.split_at(number);
+            let told = Told { event, before, after: &rest[1..], ruler };
+            moments.extend(told.moment(place));
+        }
+        moments.extend(lease_ends(lane, place, last));
+    }
+    moments.sort_by_key(|moment| (moment.at, moment.lane));
+    moments
+}
+
+/// The ends of the leases of a lane that came before `last`.
+fn lease_ends(lane: &Lane, place: usize, last: Nanos) -> impl Iterator<Item = Moment> {
+    let given_back = |key| {
+        let removed = |event: &&Event| event.kind == EventKind::ReleaseReturn && event.key == key;
+        lane.events.iter().find(removed).map(|event| event.at)
+    };
+    let over = lane.holds.iter().filter(move |hold| {
+        (hold.start..last).contains(&hold.valid_until())
+            && given_back(hold.key).is_none_or(|at| at > hold.valid_until())
+    });
+    over.map(move |hold| Moment {
+        at: hold.valid_until(),
+        lane: place,
+        key: hold.key,
+        sign: Sign::LeaseEnd,
+        words: "its lease is over".to_owned(),
+        label: "lease over".to_owned(),
+        weight: 9,
+    })
+}
+
+/// An event among those of its operation.
+struct Told<'a> {
+    event: &'a Event,
+    before: &'a [Event],
+    after: &'a [Event],
+    ruler: &'a Ruler,
+}
+
+impl Told<'_> {
+    fn moment(&self, lane: usize) -> Option<Moment> {
+        let (sign, weight, label, words) = match self.event.kind {
+            EventKind::AcquireCall | EventKind::AcquireReturn | EventKind::Renew => {
+                self.of_lock()?
+            }
+            EventKind::Enter | EventKind::Read | EventKind::Write | EventKind::Exit => {
+                self.of_register()?
+            }
+            EventKind::ReleaseCall | EventKind::ReleaseReturn | EventKind::Lapse => {
+                self.of_release()
+            }
+            _ => self.of_others()?,
+        };
+        let (at, key) = (self.event.at, self.event.key);
+        Some(Moment { at, lane, key, sign, words, label: label.to_owned(), weight })
+    }
+
+    fn of_lock(&self) -> Option<(Sign, u8, &'static str, String)> {
+        let (event, key) = (self.event, self.event.key);
+        Some(match (event.kind, event.outcome) {
+            (EventKind::AcquireCall, _) => (Sign::Asked, 6, "asks", format!("asks for key {key}")),
+            (EventKind::AcquireReturn, StepOutcome::Ok) => {
+                (Sign::Granted, 10, "granted", self.granted())
+            }
+            (EventKind::AcquireReturn, StepOutcome::Fail) => {
+                (Sign::Refused, 8, "denied", format!("is denied key {key}"))
+            }
+            (EventKind::AcquireReturn, StepOutcome::Info) => {
+                let words = format!("gets no answer: perhaps key {key} was granted to it");
+                (Sign::Refused, 8, "no answer", words)
+            }
+            (EventKind::Renew, StepOutcome::Info) => {
+                (Sign::Look, 3, "renews", "sends a renewal of its lease".to_owned())
+            }
+            (EventKind::Renew, StepOutcome::Ok) => {
+                (Sign::Look, 4, "renewed", "its lease was renewed".to_owned())
+            }
+            (EventKind::Renew, StepOutcome::Fail) => {
+                (Sign::Refused, 8, "not renewed", "its lease was not renewed".to_owned())
+            }
+            _ => return None,
+        })
+    }
+
+    fn granted(&self) -> String {
+        let Event { at, key, seq: until, .. } = *self.event;
+        let lease = match until {
+            0 => "without an end".to_owned(),
+            until if until > at => {
+                format!("with {} of its lease left", self.ruler.length(until - at))
+            }
+            until => format!("{} after its lease had ended", self.ruler.length(at - until)),
+        };
+        format!("is granted key {key}, {lease}")
+    }
+
+    fn of_register(&self) -> Option<(Sign, u8, &'static str, String)> {
+        let event = self.event;
+        let step = match event.seq {
+            0 => String::new(),
+            step => format!(" (step {step} of the register)"),
+        };
+        Some(match (event.kind, event.outcome) {
+            (EventKind::Enter, StepOutcome::Ok) if self.next_is(EventKind::Read) => return None,
+            (EventKind::Enter, StepOutcome::Ok) => {
+                let words = format!("enters{}{step}", inside(event.arg));
+                (Sign::Read, 6, "enters", words)
+            }
+            (EventKind::Read, StepOutcome::Ok) => {
+                let entered = self
+                    .before
+                    .last()
+                    .filter(|last| last.kind == EventKind::Enter && last.seq == event.seq);
+                let entry =
+                    entered.map_or_else(String::new, |e| format!("enters{}, and ", inside(e.arg)));
+                (Sign::Read, 7, "reads", format!("{entry}reads {}{step}", event.arg))
+            }
+            (EventKind::Write, StepOutcome::Ok) => {
+                (Sign::Write, 10, "writes", format!("writes, and the register takes it{step}"))
+            }
+            (EventKind::Write, StepOutcome::Fail) => {
+                let words = format!("tries to write, and the register refuses it{step}");
+                (Sign::Refused, 9, "write refused", words)
+            }
+            (EventKind::Write, StepOutcome::Info) => {
+                let words = "writes and gets no answer: perhaps it was taken".to_owned();
+                (Sign::Refused, 9, "write unanswered", words)
+            }
+            (EventKind::Exit, StepOutcome::Ok)
+                if self.before.last().is_some_and(|last| last.seq == event.seq) =>
+            {
+                return None;
+            }
+            (EventKind::Exit, StepOutcome::Ok) => {
+                (Sign::Other, 3, "leaves", format!("leaves{step}"))
+            }
+            _ if event.flags & flags::STALE != 0 => {
+                let words =
+                    format!("is turned away by the register, which saw a later token{step}");
+                (Sign::Refused, 9, "turned away", words)
+            }
+            _ => (Sign::Refused, 7, "no answer", "gets no answer of the register".to_owned()),
+        })
+    }
+
+    fn next_is(&self, kind: EventKind) -> bool {
+        self.after.first().is_some_and(|next| next.kind == kind && next.seq == self.event.seq)
+    }
+
+    fn of_release(&self) -> (Sign, u8, &'static str, String) {
+        let event = self.event;
+        let (label, words) = match (event.kind, event.outcome) {
+            (EventKind::ReleaseCall, _) => ("releases", "sends its release"),
+            (EventKind::Lapse, _) => {
+                ("lets it lapse", "is done, and lets its lease run out on purpose")
+            }
+            (_, StepOutcome::Info) => {
+                ("release unanswered", "gets no answer to its release: perhaps it took effect")
+            }
+            (_, StepOutcome::Fail) => ("release failed", "its release failed, without effect"),
+            (_, StepOutcome::Ok) => match Released::from_code(event.arg) {
+                Some(Released::Removed) => {
+                    ("removed", "its release is answered: a grant was removed")
+                }
+                Some(Released::NotHeld) => {
+                    ("not held", "its release is answered: nothing of its own was there")
+                }
+                _ => ("answered", "its release is answered, without a word on what it removed"),
+            },
+        };
+        (Sign::Release, 8, label, words.to_owned())
+    }
+
+    fn of_others(&self) -> Option<(Sign, u8, &'static str, String)> {
+        let event = self.event;
+        Some(match event.kind {
+            EventKind::Start => (Sign::Other, 1, "", "takes up its operation".to_owned()),
+            EventKind::Token => {
+                (Sign::Other, 5, "token", format!("has fencing token {}", event.arg))
+            }
+            EventKind::Check if event.outcome == StepOutcome::Ok => {
+                (Sign::Look, 7, "looks: good", "looks at its lease: good".to_owned())
+            }
+            EventKind::Check => {
+                (Sign::Look, 9, "looks: gone", "looks at its lease: gone".to_owned())
+            }
+            EventKind::LostSignal => {
+                (Sign::Look, 9, "told of loss", "is told that its lock is lost".to_owned())
+            }
+            EventKind::Finish => {
+                let outcome =
+                    Outcome::from_code(event.arg).map_or("in no known way", Outcome::name);
+                (Sign::Other, 2, "", format!("ends: {outcome}"))
+            }
+            EventKind::Enqueued => {
+                (Sign::Other, 4, "queued", format!("is number {} of the queue", event.arg))
+            }
+            EventKind::PoolWait => {
+                let words = format!("waited {} for a connection", self.ruler.length(event.arg));
+                (Sign::Other, 2, "", words)
+            }
+            EventKind::Point => (Sign::Other, 1, "", format!("passes point {}", event.arg)),
+            _ => return None,
+        })
+    }
+}
+
+/// Who else is in the section.
+fn inside(others: u64) -> String {
+    match others {
+        0 => String::new(),
+        1 => " while 1 other is inside".to_owned(),
+        others => format!(" while {others} others are inside"),
+    }
+}

@@ -1,0 +1,119 @@
+//! Instants and lengths of a trace in words, and the marks of its axis.
+
+use crate::history::event::Nanos;
+
+/// Marks of an axis at most.
+const MARKS_MAX: u64 = 12;
+
+/// Where the times of a trace count from, and in which unit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Ruler {
+    zero: Nanos,
+    unit: Unit,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Unit {
+    Micros,
+    Millis,
+    Seconds,
+}
+
+impl Unit {
+    const fn nanos(self) -> Nanos {
+        match self {
+            Self::Micros => 1_000,
+            Self::Millis => 1_000_000,
+            Self::Seconds => 1_000_000_000,
+        }
+    }
+
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Micros => "µs",
+            Self::Millis => "ms",
+            Self::Seconds => "s",
+        }
+    }
+}
+
+impl Ruler {
+    /// Counts from `zero`, in the unit that suits a stretch of `length`.
+    pub const fn new(zero: Nanos, length: Nanos) -> Self {
+        let unit = match length {
+            0..1_000_000 => Unit::Micros,
+            1_000_000..20_000_000_000 => Unit::Millis,
+            _ => Unit::Seconds,
+        };
+        Self { zero, unit }
+    }
+
+    /// Where times count from.
+    pub const fn zero(&self) -> Nanos {
+        self.zero
+    }
+
+    /// An instant: `+12.345 ms`.
+    pub fn instant(&self, at: Nanos) -> String {
+        let sign = if at < self.zero { '−' } else { '+' };
+        format!("{sign}{}", self.length(at.abs_diff(self.zero)))
+    }
+
+    /// A length: `12.345 ms`.
+    pub fn length(&self, length: Nanos) -> String {
+        let decimals = if self.unit == Unit::Micros { 1 } else { 3 };
+        let amount = length as f64 / self.unit.nanos() as f64;
+        format!("{amount:.decimals$} {}", self.unit.name())
+    }
+
+    /// Round instants between two, with what to write at them.
+    pub fn marks(&self, from: Nanos, to: Nanos) -> Vec<(Nanos, String)> {
+        let step = step((to - from).max(1));
+        let (zero, unit) = (i128::from(self.zero), self.unit.nanos());
+        let first = (i128::from(from) - zero).div_euclid(i128::from(step)) * i128::from(step);
+        let places = (0_u64..).map(|place| first + i128::from(place * step));
+        let instants = places.map(|offset| (offset, Nanos::try_from(zero + offset).ok()));
+        let inside = instants.take_while(|(_, at)| at.is_none_or(|at| at <= to));
+        let shown = inside.filter_map(|(offset, at)| Some((offset, at.filter(|at| *at >= from)?)));
+        shown
+            .map(|(offset, at)| {
+                let decimals =
+                    (0..3).find(|digits| step.is_multiple_of(unit / 10_u64.pow(*digits)));
+                let decimals = decimals.unwrap_or(3) as usize;
+                let amount = offset.unsigned_abs() as f64 / unit as f64;
+                let sign = if offset < 0 { "−" } else { "" };
+                (at, format!("{sign}{amount:.decimals$} {}", self.unit.name()))
+            })
+            .collect()
+    }
+}
+
+/// The smallest of 1, 2, 5, 10, 20, ... nanoseconds of which no more than [`MARKS_MAX`] fit into `length`.
+fn step(length: Nanos) -> Nanos {
+    let steps = (0..19).flat_map(|power| [1, 2, 5].map(|digit| digit * 10_u64.pow(power)));
+    steps.into_iter().find(|step| length / step <= MARKS_MAX).unwrap_or(Nanos::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Ruler;
+
+    #[test]
+    fn instants_count_from_zero_to_both_sides() {
+        let ruler = Ruler::new(5_000_000, 30_000_000);
+        assert_eq!(ruler.instant(17_345_600), "+12.346 ms");
+        assert_eq!(ruler.instant(4_500_000), "−0.500 ms");
+    }
+
+    #[test]
+    fn marks_are_round_and_few() {
+        let ruler = Ruler::new(5_000_000, 30_000_000);
+        let words: Vec<String> =
+            ruler.marks(3_000_000, 30_000_000).into_iter().map(|mark| mark.1).collect();
+        assert_eq!(words, ["0 ms", "5 ms", "10 ms", "15 ms", "20 ms", "25 ms"]);
+        let words: Vec<String> =
+            Ruler::new(1_000, 900).marks(900, 1_300).into_iter().map(|mark| mark.1).collect();
+        assert_eq!(words[0], "−0.10 µs");
+        assert!(words.len() < 14, "{words:?}");
+    }
+}

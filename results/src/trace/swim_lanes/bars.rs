@@ -1,0 +1,74 @@
+//! The bars of a lane: waiting, perhaps held, certainly held, and how long the lease was good.
+
+use crate::history::event::Nanos;
+use crate::history::hold::Hold;
+use crate::text::svg::Svg;
+use crate::trace::lane::Lane;
+use crate::trace::ruler::Ruler;
+
+use super::frame::{BAR, Frame, LEFT, RIGHT, width_of};
+
+/// Where bars are drawn.
+pub(super) struct Bars<'a> {
+    pub(super) svg: &'a mut Svg,
+    pub(super) frame: &'a Frame,
+    pub(super) ruler: &'a Ruler,
+    pub(super) lane: &'a Lane,
+}
+
+impl Bars<'_> {
+    /// A hold at the height `top`, with the wait before it and the lease below it.
+    pub(super) fn hold(&mut self, hold: &Hold, top: f64) {
+        self.wait(hold.key, hold.start, top);
+        let begun = hold.request_sent().max(self.lane.asked(hold.key).unwrap_or(0));
+        // Without an answer to its release nobody knows: at the latest when its lease was over.
+        let over = hold.release_return().unwrap_or(hold.valid_until().max(hold.last_seen()));
+        self.bar("perhaps", (begun, over), top);
+        self.bar("certain", (hold.start, hold.end()), top);
+        self.lease(hold, top + BAR + 6.0);
+    }
+
+    /// A wait for the lock `key` that ended at `until`.
+    pub(super) fn wait(&mut self, key: u32, until: Nanos, top: f64) {
+        let Some(asked) = self.lane.asked(key).filter(|asked| *asked < until) else { return };
+        let (from, to) = (self.frame.x(asked), self.frame.x(until));
+        let level = top + BAR / 2.0;
+        if to - from >= 1.0 {
+            self.svg.line("wait", (from, level), (to, level));
+        }
+        let words = format!("waits since {}", self.ruler.instant(asked));
+        if !self.frame.shows(asked) && width_of(&words) < to - from {
+            self.svg.text("label faint", (LEFT, level + 16.0), &words);
+        }
+    }
+
+    fn bar(&mut self, class: &str, (from, to): (Nanos, Nanos), top: f64) {
+        let (from, to) = (self.frame.x(from), self.frame.x(to));
+        self.svg.rect(class, (from, top), ((to - from).max(2.0), BAR), 3);
+    }
+
+    /// The lease of `hold`, up to its end or to when the lock was given back.
+    fn lease(&mut self, hold: &Hold, level: f64) {
+        let given_back = hold.release_return().filter(|at| *at < hold.valid_until());
+        let over = given_back.unwrap_or(hold.valid_until());
+        let (from, to) = (self.frame.x(hold.request_sent()), self.frame.x(over));
+        self.svg.line("lease", (from, level), (to.max(from + 1.0), level));
+        if given_back.is_some() {
+            return;
+        }
+        let ends = self.frame.shows(over);
+        if ends {
+            self.svg.line("lease-end", (to, level - 6.0), (to, level + 6.0));
+        }
+        let words = match over {
+            Nanos::MAX => "lease without end".to_owned(),
+            until => format!("lease until {}", self.ruler.instant(until)),
+        };
+        if ends && to + 6.0 + width_of(&words) <= RIGHT {
+            self.svg.text("lease-word", (to + 6.0, level + 4.0), &words);
+        } else {
+            let end = to.max(LEFT + width_of(&words));
+            self.svg.text("lease-word end", (end, level + 13.0), &words);
+        }
+    }
+}

@@ -1,0 +1,73 @@
+//! The faults in the picture: a row with a bar for each, and a shade over the lanes that it hit.
+
+use crate::text::svg::Svg;
+use crate::trace::Trace;
+use crate::trace::fault_window::FaultWindow;
+
+use super::frame::{Frame, LEFT, MARGIN, RIGHT, WIDTH, width_of};
+
+/// Height of a row.
+const ROW: f64 = 22.0;
+/// Height of its bar.
+const BAR: f64 = 12.0;
+/// The least width of a bar: what was over in an instant is seen, too.
+const LEAST: f64 = 4.0;
+
+/// How high the rows of `trace` are together.
+pub(super) fn height(trace: &Trace<'_>) -> f64 {
+    match trace.faults.len() {
+        0 => 0.0,
+        rows => rows as f64 * ROW + 8.0,
+    }
+}
+
+/// What lies behind the rows, from `top` on.
+pub(super) fn ground(svg: &mut Svg, trace: &Trace<'_>, top: f64) {
+    let height = height(trace);
+    if height > 0.0 {
+        svg.rect("lane", (MARGIN - 8.0, top), (WIDTH - 2.0 * MARGIN + 16.0, height), 6);
+        svg.text("strong", (MARGIN, top + 19.0), "faults");
+    }
+}
+
+/// Draws the rows from `top` on.
+pub(super) fn rows(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, mut top: f64) {
+    for window in &trace.faults {
+        top += ROW;
+        row(svg, window, frame, top - 4.0);
+    }
+}
+
+fn row(svg: &mut Svg, window: &FaultWindow, frame: &Frame, level: f64) {
+    let (from, width) = extent(window, frame);
+    svg.rect("fault", (from, level - BAR + 1.0), (width, BAR), 2);
+    let words = format!("{}: {}", window.fault, window.target);
+    let room = width_of(&words) * 1.1;
+    let after = from + width + 8.0;
+    if after + room <= RIGHT {
+        svg.text("fault-word", (after, level), &words);
+    } else if from - 8.0 - room >= LEFT {
+        svg.text("fault-word end", (from - 8.0, level), &words);
+    } else {
+        svg.text("fault-word", (from + 6.0, level), &words);
+    }
+}
+
+/// Shades the lanes that a fault hit; `lanes` are the top and the height of each.
+pub(super) fn shades(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, lanes: &[(f64, f64)]) {
+    for window in &trace.faults {
+        let (from, width) = extent(window, frame);
+        for (place, (top, height)) in lanes.iter().enumerate() {
+            if window.lanes.as_ref().is_none_or(|hit| hit.contains(&place)) {
+                svg.rect("fault-shade", (from, *top), (width, *height), 0);
+            }
+        }
+    }
+}
+
+/// Where a window begins, and how wide it is.
+fn extent(window: &FaultWindow, frame: &Frame) -> (f64, f64) {
+    let from = frame.x(window.from);
+    let to = window.to.map_or(RIGHT, |to| frame.x(to));
+    (from.min(RIGHT - LEAST), (to - from).max(LEAST))
+}

@@ -1,0 +1,99 @@
+//! Where things lie in the picture.
+
+use crate::history::event::Nanos;
+
+/// Width of the picture.
+pub(super) const WIDTH: f64 = 1200.0;
+/// Space around everything.
+pub(super) const MARGIN: f64 = 28.0;
+/// Where the names of the lanes end and time begins.
+pub(super) const LEFT: f64 = 196.0;
+/// Where time ends.
+pub(super) const RIGHT: f64 = WIDTH - MARGIN;
+/// Height of the bar of a hold.
+pub(super) const BAR: f64 = 22.0;
+/// Height of a hold, lease included.
+pub(super) const HOLD: f64 = 46.0;
+/// Height of a row of labels.
+pub(super) const ROW: f64 = 15.0;
+/// Rows of labels above the bars of a lane at most.
+pub(super) const ROWS: u32 = 4;
+/// Width of a letter of a label, about.
+const LETTER: f64 = 6.1;
+
+/// From when to when the picture goes, and where that lies.
+#[derive(Clone, Copy)]
+pub(super) struct Frame {
+    from: Nanos,
+    to: Nanos,
+}
+
+impl Frame {
+    /// A little more than `span`.
+    pub(super) fn around((from, to): (Nanos, Nanos)) -> Self {
+        let more = ((to - from) / 24).max(1_000);
+        Self { from: from.saturating_sub(more), to: to.saturating_add(more) }
+    }
+
+    /// Its first and last instant.
+    pub(super) const fn span(&self) -> (Nanos, Nanos) {
+        (self.from, self.to)
+    }
+
+    /// Whether an instant is in the picture.
+    pub(super) fn shows(&self, at: Nanos) -> bool {
+        (self.from..=self.to).contains(&at)
+    }
+
+    /// Where an instant lies, or the edge beyond which it is.
+    pub(super) fn x(&self, at: Nanos) -> f64 {
+        let at = at.clamp(self.from, self.to);
+        LEFT + (at - self.from) as f64 / (self.to - self.from) as f64 * (RIGHT - LEFT)
+    }
+}
+
+/// How wide `text` is about, in small letters.
+pub(super) fn width_of(text: &str) -> f64 {
+    letters(text) as f64 * LETTER
+}
+
+/// `text` in lines of at most `most` letters, broken at spaces where there are any.
+pub(super) fn wrapped(text: &str, most: usize) -> Vec<String> {
+    let mut lines = vec![String::new()];
+    for word in text.split(' ') {
+        let mut rest = word;
+        loop {
+            let line = lines.last_mut().expect("there is a line from the beginning on");
+            let gap = usize::from(!line.is_empty());
+            if letters(line) + gap + letters(rest) <= most {
+                line.extend(std::iter::repeat_n(' ', gap));
+                line.push_str(rest);
+                break;
+            }
+            if line.is_empty() {
+                let fits = rest.char_indices().nth(most / 2).map_or(rest.len(), |(at, _)| at);
+                line.push_str(&rest[..fits]);
+                rest = &rest[fits..];
+            }
+            lines.push(String::new());
+        }
+    }
+    lines
+}
+
+/// Letters of the width of Latin ones.
+fn letters(text: &str) -> usize {
+    text.chars().map(|c| if u32::from(c) < 0x1100 { 1 } else { 2 }).sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::wrapped;
+
+    #[test]
+    fn lines_break_at_spaces_and_long_words_anywhere() {
+        assert_eq!(wrapped("one two three", 7), ["one two", "three"]);
+        assert_eq!(wrapped("abcdefghij", 8), ["abcd", "efghij"]);
+        assert_eq!(wrapped("", 8), [""]);
+    }
+}

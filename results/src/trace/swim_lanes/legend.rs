@@ -1,0 +1,41 @@
+//! What the shapes of the picture mean.
+
+use crate::text::svg::Svg;
+use crate::trace::Sign;
+
+use super::frame::{MARGIN, width_of};
+use super::signs::shape;
+
+/// Width of a shape, and of the space after it.
+const SHAPE: f64 = 24.0;
+
+enum Shape {
+    Line(&'static str),
+    Bar(&'static str),
+    Sign(Sign),
+}
+
+const SHAPES: [(Shape, &str); 8] = [
+    (Shape::Line("wait"), "waits"),
+    (Shape::Bar("perhaps"), "perhaps holds"),
+    (Shape::Bar("certain"), "certainly holds"),
+    (Shape::Line("lease"), "lease is good"),
+    (Shape::Sign(Sign::Read), "reads, or looks at its lease"),
+    (Shape::Sign(Sign::Write), "writes"),
+    (Shape::Sign(Sign::Refused), "refused, or unanswered"),
+    (Shape::Bar("breach"), "went wrong"),
+];
+
+/// Draws it on the line at `y`.
+pub(super) fn draw(svg: &mut Svg, y: f64) {
+    let mut x = MARGIN;
+    for (shown, words) in &SHAPES {
+        match shown {
+            Shape::Line(class) => svg.line(class, (x, y - 4.0), (x + SHAPE, y - 4.0)),
+            Shape::Bar(class) => svg.rect(class, (x, y - 10.0), (SHAPE, 12.0), 2),
+            Shape::Sign(sign) => shape(svg, *sign, (x + SHAPE / 2.0, y - 4.0)),
+        }
+        svg.text("faint", (x + SHAPE + 7.0, y), words);
+        x += SHAPE + 7.0 + width_of(words) * 1.1 + 20.0;
+    }
+}

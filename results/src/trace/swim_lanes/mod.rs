@@ -1,0 +1,150 @@
+//! A trace as a picture: a lane for each operation, with what it held, its lease, what it did at the register, and
+//! the instant at which things went wrong.
+//!
+//! The picture is one SVG without scripts and without references to anything outside. The same trace always gives the
+//! same bytes.
+
+use crate::text::escape::plain;
+use crate::text::svg::{Attributes, Px, Svg};
+use crate::trace::Trace;
+
+use frame::{Frame, MARGIN, RIGHT, WIDTH, width_of, wrapped};
+use strip::Strip;
+
+mod bars;
+mod faults;
+mod frame;
+mod labels;
+mod legend;
+mod signs;
+mod strip;
+mod style;
+
+/// Letters in a line of text across the picture.
+const LINE: usize = 150;
+/// Letters in a line of smaller text.
+const SMALL_LINE: usize = 165;
+/// Height of a line of text.
+const TEXT: f64 = 20.0;
+/// Between two lanes.
+const BETWEEN: f64 = 10.0;
+
+/// Draws `trace`.
+pub fn svg(trace: &Trace<'_>) -> String {
+    let mut drawing = Svg::default();
+    let mut y = head(&mut drawing, trace, MARGIN + 14.0);
+    if !trace.lanes.is_empty() {
+        y = body(&mut drawing, trace, y + 26.0);
+    }
+    let height = foot(&mut drawing, trace, y + 42.0);
+    page(trace, height, &drawing.finish())
+}
+
+fn page(trace: &Trace<'_>, height: f64, drawn: &str) -> String {
+    let mut svg = Svg::default();
+    let (width, height) = (Px(WIDTH), Px(height));
+    let view = format!("0 0 {width} {height}");
+    let space = "http://www.w3.org/2000/svg";
+    let attributes: Attributes<'_> = &[
+        ("xmlns", &space),
+        ("viewBox", &view),
+        ("width", &width),
+        ("height", &height),
+        ("role", &"img"),
+    ];
+    svg.group("svg", attributes, |svg| {
+        svg.words("title", &[], &trace.title());
+        svg.words("desc", &[], &trace.subject.violation.what);
+        svg.verbatim(style::STYLE);
+        svg.empty("rect", &[("class", &"page"), ("width", &width), ("height", &height)]);
+        svg.verbatim(drawn);
+    });
+    svg.finish()
+}
+
+/// What it is about; where that ends.
+fn head(svg: &mut Svg, trace: &Trace<'_>, y: f64) -> f64 {
+    svg.text("title", (MARGIN, y), &trace.title());
+    let y = lines(svg, "faint", (y + 4.0, SMALL_LINE), &trace.place());
+    let y = lines(svg, "what", (y + 8.0, LINE), &trace.subject.violation.what);
+    y + 18.0
+}
+
+/// Why it is a violation, and the commands that tell it and repeat its trial; the height of the picture.
+fn foot(svg: &mut Svg, trace: &Trace<'_>, y: f64) -> f64 {
+    svg.text("why strong", (MARGIN, y), "Why this is a violation");
+    let y = lines(svg, "why", (y + 2.0, LINE), &trace.why);
+    let mut y = lines(svg, "command", (y + 6.0, SMALL_LINE), &trace.command());
+    if let Some(replay) = trace.subject.replay {
+        y = lines(svg, "command", (y, SMALL_LINE), replay);
+    }
+    y + MARGIN - 6.0
+}
+
+/// Writes `words` below `y`, in lines of at most so many letters; where the last one is.
+fn lines(svg: &mut Svg, class: &str, (mut y, letters): (f64, usize), words: &str) -> f64 {
+    for line in wrapped(&plain(words), letters) {
+        y += TEXT;
+        svg.text(class, (MARGIN, y), &line);
+    }
+    y
+}
+
+/// The lanes from `top` on, with their axis and what the shapes mean; where that ends.
+fn body(svg: &mut Svg, trace: &Trace<'_>, top: f64) -> f64 {
+    let frame = Frame::around(trace.span);
+    let line = trace.breach.map(|breach| frame.x(breach.from));
+    let strips: Vec<Strip<'_>> =
+        (0..trace.lanes.len()).map(|place| Strip::of(trace, place, &frame, line)).collect();
+    let mut bottom = top + faults::height(trace);
+    if trace.faults.is_empty() {
+        bottom -= BETWEEN;
+    }
+    let mut places = Vec::new();
+    for strip in &strips {
+        places.push((bottom + BETWEEN, strip.height()));
+        bottom += BETWEEN + strip.height();
+    }
+    faults::ground(svg, trace, top);
+    for (strip, (top, _)) in strips.iter().zip(&places) {
+        strip.ground(svg, *top);
+    }
+    faults::shades(svg, trace, &frame, &places);
+    axis(svg, trace, &frame, (top, bottom));
+    faults::rows(svg, trace, &frame, top);
+    for (strip, (top, _)) in strips.iter().zip(&places) {
+        strip.draw(svg, trace, &frame, *top);
+    }
+    breach(svg, trace, &frame, (top, bottom));
+    legend::draw(svg, bottom + 54.0);
+    bottom + 54.0
+}
+
+fn axis(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, (top, bottom): (f64, f64)) {
+    let (from, to) = frame.span();
+    for (at, words) in trace.ruler.marks(from, to) {
+        let x = frame.x(at);
+        svg.line("grid", (x, top), (x, bottom + 6.0));
+        svg.text("mark middle", (x, bottom + 20.0), &words);
+    }
+    svg.text("faint", (MARGIN, bottom + 20.0), "since the first grant");
+}
+
+/// The instant at which it went wrong, and for how long it was.
+fn breach(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, (top, bottom): (f64, f64)) {
+    let Some(breach) = &trace.breach else { return };
+    let (from, to) = (frame.x(breach.from), frame.x(breach.to));
+    let top = top - 8.0;
+    if to - from > 1.0 {
+        svg.rect("breach", (from, top), (to - from, bottom - top), 0);
+    }
+    svg.line("breach-line", (from, top), (from, bottom));
+    let mut words = format!("{}: {}", trace.ruler.instant(breach.from), breach.words);
+    if breach.to > breach.from {
+        words += ", for ";
+        words += &trace.ruler.length(breach.to - breach.from);
+    }
+    let beyond = from + width_of(&words) * 1.3 > RIGHT;
+    let class = if beyond { "breach-word end" } else { "breach-word" };
+    svg.text(class, (from, top - 6.0), &words);
+}

@@ -1,0 +1,104 @@
+//! One lane of the picture: whose it is, its bars, and its signs.
+
+use crate::text::svg::Svg;
+use crate::trace::Trace;
+use crate::trace::lane::{Lane, letter};
+
+use super::bars::Bars;
+use super::frame::{Frame, HOLD, MARGIN, ROW, WIDTH};
+use super::signs::Signs;
+
+/// Above the labels of a lane, and below its leases.
+const PADDING: f64 = 12.0;
+/// Height of a line of the name of a lane.
+const LINE: f64 = 16.0;
+
+/// A lane with what is drawn in it.
+pub(super) struct Strip<'t> {
+    place: usize,
+    lane: &'t Lane,
+    signs: Signs<'t>,
+    /// What stands at its beginning, line by line, with the class of each.
+    name: Vec<(&'static str, String)>,
+}
+
+impl<'t> Strip<'t> {
+    /// The lane in this place of `trace`; no label lies on the upright line at `avoid`.
+    pub(super) fn of(
+        trace: &'t Trace<'_>,
+        place: usize,
+        frame: &Frame,
+        avoid: Option<f64>,
+    ) -> Self {
+        let lane = &trace.lanes[place];
+        let moments = trace.moments.iter().filter(|moment| moment.lane == place);
+        Self { place, lane, signs: Signs::of(frame, moments, avoid), name: name(lane) }
+    }
+
+    /// Where its first bar begins.
+    fn first(&self) -> f64 {
+        PADDING + ROW * f64::from(self.signs.rows().max(1))
+    }
+
+    /// How high it is.
+    pub(super) fn height(&self) -> f64 {
+        let bars = self.lane.holds.len().max(1) as f64;
+        let named = PADDING + self.name.len() as f64 * LINE;
+        (self.first() + bars * HOLD).max(named) + PADDING
+    }
+
+    /// What lies behind everything.
+    pub(super) fn ground(&self, svg: &mut Svg, top: f64) {
+        let size = (WIDTH - 2.0 * MARGIN + 16.0, self.height());
+        svg.rect("lane", (MARGIN - 8.0, top), size, 6);
+    }
+
+    /// Draws it from `top` on.
+    pub(super) fn draw(&self, svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, top: f64) {
+        self.draw_name(svg, top + PADDING);
+        let first = top + self.first();
+        let ruler = &trace.ruler;
+        let mut bars = Bars { svg: &mut *svg, frame, ruler, lane: self.lane };
+        let mut tops = Vec::new();
+        for (row, hold) in self.lane.holds.iter().enumerate() {
+            let top = first + HOLD * row as f64;
+            bars.hold(hold, top);
+            tops.push((hold.key, top));
+        }
+        if tops.is_empty() {
+            let key = self.lane.events.first().map_or(0, |event| event.key);
+            bars.wait(key, self.lane.end(), first);
+            tops.push((key, first));
+        }
+        self.signs.draw(svg, ruler, &tops);
+    }
+
+    fn draw_name(&self, svg: &mut Svg, top: f64) {
+        let badge = if self.lane.named { "badge" } else { "badge between" };
+        let (x, y) = (MARGIN + 13.0, top + 13.0);
+        svg.circle(badge, (x, y), 13);
+        svg.text("letter middle", (x, y + 4.5), &letter(self.place));
+        let mut y = top + 12.0;
+        for (class, words) in &self.name {
+            svg.text(class, (MARGIN + 36.0, y), words);
+            y += LINE;
+        }
+    }
+}
+
+/// Whose lane it is.
+fn name(lane: &Lane) -> Vec<(&'static str, String)> {
+    let mut lines = vec![
+        ("strong", format!("worker {}", lane.op.worker())),
+        ("plain", format!("operation {}", lane.op.sequence())),
+        ("faint", format!("agent {}, instance {}", lane.agent, lane.instance)),
+    ];
+    let keys: Vec<String> = lane.holds.iter().map(|hold| hold.key.to_string()).collect();
+    if !keys.is_empty() {
+        lines.push(("faint", format!("key {}", keys.join(", "))));
+    }
+    if !lane.named {
+        lines.push(("faint", "came in between".to_owned()));
+    }
+    lines
+}

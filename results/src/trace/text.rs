@@ -1,0 +1,118 @@
+//! A trace as text, for a terminal: at most 25 lines.
+
+use crate::history::event::Nanos;
+use crate::history::verdict::Violation;
+use crate::text::escape::plain;
+use crate::trace::lane::letter;
+use crate::trace::{Moment, Trace};
+
+/// Lines of a trace at most.
+const LINES_MAX: usize = 25;
+/// Faults that are told at most.
+const FAULTS_MAX: usize = 3;
+
+/// The trace in words: who, what happened when, and why it is a violation.
+pub fn text(trace: &Trace<'_>) -> String {
+    let subject = &trace.subject;
+    let mut lines =
+        vec![trace.title(), trace.place(), plain(&subject.violation.what), String::new()];
+    lines.extend(people(trace));
+    let replay = subject.replay.map(|command| format!("replay: {}", plain(command)));
+    let closing: Vec<String> =
+        [String::new(), format!("why: {}", trace.why)].into_iter().chain(replay).collect();
+    let room = LINES_MAX - lines.len() - closing.len() - 2;
+    lines.extend(story(trace, room));
+    lines.extend(closing);
+    lines.join("\n") + "\n"
+}
+
+/// A violation in one line, for a list.
+pub fn headline(violation: &Violation) -> String {
+    format!("{}: {}", violation.kind.name(), plain(&violation.what))
+}
+
+/// Who was there.
+fn people(trace: &Trace<'_>) -> Vec<String> {
+    let mut lines: Vec<String> = (0..)
+        .zip(&trace.lanes)
+        .map(|(place, lane)| {
+            format!(
+                "{}  operation {} of worker {} (agent {}, instance {}){}",
+                letter(place),
+                lane.op.sequence(),
+                lane.op.worker(),
+                lane.agent,
+                lane.instance,
+                if lane.named { "" } else { ", which came in between" }
+            )
+        })
+        .collect();
+    if lines.is_empty() {
+        lines.push("no operation is known to stand behind it".to_owned());
+    }
+    lines
+}
+
+/// A line of the story.
+struct Told {
+    at: Nanos,
+    who: String,
+    words: String,
+}
+
+/// What happened, in at most `room` lines and one more that says what was left out.
+fn story(trace: &Trace<'_>, room: usize) -> Vec<String> {
+    if trace.moments.is_empty() {
+        return Vec::new();
+    }
+    let mut told = faults(trace);
+    let shown = weightiest(trace, room - 1 - told.len());
+    let left = trace.moments.len() - shown.len();
+    let broken = shown.iter().position(|moment| is_breach(trace, moment));
+    told.extend(shown.iter().enumerate().map(|(place, moment)| {
+        let mark = match trace.breach {
+            Some(breach) if broken == Some(place) => format!("   <-- {}", breach.words),
+            _ => String::new(),
+        };
+        let words = format!("{}{mark}", moment.words);
+        Told { at: moment.at, who: letter(moment.lane), words }
+    }));
+    told.sort_by_key(|line| line.at);
+    let instants: Vec<String> = told.iter().map(|line| trace.ruler.instant(line.at)).collect();
+    let width = instants.iter().map(|instant| instant.chars().count()).max().unwrap_or(0);
+    let lines = told.iter().zip(&instants);
+    let lines = lines.map(|(line, at)| format!("  {at:>width$}  {}  {}", line.who, line.words));
+    let mut lines: Vec<String> = std::iter::once(String::new()).chain(lines).collect();
+    if left > 0 {
+        lines.push(format!("  ({left} more events that explain less are left out)"));
+    }
+    lines
+}
+
+/// What was done on purpose, and when it was undone.
+fn faults(trace: &Trace<'_>) -> Vec<Told> {
+    let told = trace.faults.iter().take(FAULTS_MAX).flat_map(|window| {
+        let line = |at, words| Told { at, who: "!".to_owned(), words };
+        let undone = window.to.filter(|_| !window.is_instant());
+        let over = undone.map(|at| line(at, format!("{} is over", window.fault)));
+        let words = format!("{} strikes {}", window.fault, plain(&window.target));
+        std::iter::once(line(window.from, words)).chain(over)
+    });
+    told.collect()
+}
+
+/// The `most` moments that explain most, in order of time.
+fn weightiest<'t>(trace: &'t Trace<'_>, most: usize) -> Vec<&'t Moment> {
+    let mut places: Vec<usize> = (0..trace.moments.len()).collect();
+    places.sort_by_key(|&place| {
+        let moment = &trace.moments[place];
+        (!is_breach(trace, moment), !trace.lanes[moment.lane].named, u8::MAX - moment.weight)
+    });
+    places.truncate(most);
+    places.sort_unstable();
+    places.into_iter().map(|place| &trace.moments[place]).collect()
+}
+
+fn is_breach(trace: &Trace<'_>, moment: &Moment) -> bool {
+    trace.breach.is_some_and(|breach| breach.is(moment.at, moment.lane))
+}

@@ -1,0 +1,64 @@
+//! Whom a limiter let in and whom it turned away, from the state of its register.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::analysis::checker::History;
+use crate::history::books::Admissions;
+use crate::workload::allowance::{Decision, replay};
+use crate::workload::lapse::denials;
+
+/// Whom a limiter let in and whom it turned away, over all trials.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Admission {
+    /// Users that were asked for, added over the trials.
+    pub users: u64,
+    /// Operations that were let in.
+    pub admitted: u64,
+    /// Operations that were turned away.
+    pub refused: u64,
+    /// Of these, although the rule had room. A loss, not a violation; `null` if the witness's clock was set back.
+    pub wrongly_refused: Option<u64>,
+}
+
+impl Admission {
+    /// What all of `parts` did together; `None` without any.
+    pub(crate) fn sum<'a>(parts: impl Iterator<Item = &'a Self>) -> Option<Self> {
+        parts.copied().reduce(|sum, more| Self {
+            users: sum.users.saturating_add(more.users),
+            admitted: sum.admitted.saturating_add(more.admitted),
+            refused: sum.refused.saturating_add(more.refused),
+            wrongly_refused: sum
+                .wrongly_refused
+                .zip(more.wrongly_refused)
+                .map(|(one, other)| one.saturating_add(other)),
+        })
+    }
+}
+
+/// What a limiter did; `None` for a workload that limits nothing, or if the register could not be read.
+pub(crate) fn admission(history: &History) -> Option<Admission> {
+    let sets = history.aftermath.admissions.as_ref().filter(|sets| !sets.is_empty())?;
+    let admitted = sets.iter().map(|set| set.admitted.len() as u64).sum();
+    let users = sets.len() as u64;
+    if sets[0].lapse {
+        let (refused, wrongly) = denials(history, sets[0].rule.window_us.saturating_mul(1_000));
+        return Some(Admission { users, admitted, refused, wrongly_refused: Some(wrongly) });
+    }
+    let known = !sets.iter().any(|set| set.clock_set_back);
+    Some(Admission {
+        users,
+        admitted,
+        refused: sets.iter().map(|set| set.refused.len() as u64).sum(),
+        wrongly_refused: known.then(|| sets.iter().map(wrongly_refused).sum()),
+    })
+}
+
+/// Refusals at a time when the rule had room.
+fn wrongly_refused(set: &Admissions) -> u64 {
+    let mut count = 0;
+    replay(set, |decision, left| {
+        count += u64::from(matches!(decision, Decision::Refused) && left >= 1);
+    });
+    count
+}

@@ -1,0 +1,163 @@
+//! How many a limiter may let in: the three usual rules, replayed over the stamps of its decisions.
+
+use std::collections::VecDeque;
+
+use crate::history::books::{Admissions, Admitted, Algorithm, Rule};
+
+/// A decision of a limiter.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Decision<'a> {
+    /// Let in.
+    Admitted(&'a Admitted),
+    /// Turned away.
+    Refused,
+}
+
+/// Goes through the decisions of `set` in order of their stamps, and tells with each how many more the rule allowed
+/// just before it: below 1, there was no room. Of equal stamps, admissions come first: that accuses no refusal.
+pub(crate) fn replay(set: &Admissions, mut each: impl FnMut(Decision<'_>, i64)) {
+    let mut admitted: Vec<&Admitted> = set.admitted.iter().collect();
+    admitted.sort_by_key(|one| one.stamp_us);
+    let mut refused = set.refused.clone();
+    refused.sort_unstable();
+    let mut refused = refused.into_iter().peekable();
+    let mut allowance = Allowance::new(set.rule);
+    for one in admitted {
+        while let Some(at) = refused.next_if(|at| *at < one.stamp_us) {
+            each(Decision::Refused, allowance.left(at));
+        }
+        each(Decision::Admitted(one), allowance.left(one.stamp_us));
+        allowance.admit(one.stamp_us);
+    }
+    for at in refused {
+        each(Decision::Refused, allowance.left(at));
+    }
+}
+
+/// What is left of what a rule allows. Asked in order of time; everybody who was let in counts, rightly or not.
+struct Allowance {
+    rule: Rule,
+    /// Fixed: the window, and how many it has let in.
+    window: (u64, i64),
+    /// Sliding log: stamps within the last window.
+    recent: VecDeque<u64>,
+    /// Token bucket: tokens times the length of a window, and when that was so.
+    level: (i128, u64),
+}
+
+impl Allowance {
+    fn new(rule: Rule) -> Self {
+        let full = i128::from(rule.limit) * i128::from(rule.window_us);
+        Self { rule, window: (0, 0), recent: VecDeque::new(), level: (full, 0) }
+    }
+
+    /// How many more may come in at `at`.
+    fn left(&mut self, at: u64) -> i64 {
+        let Rule { algorithm, limit, window_us } = self.rule;
+        let window_us = window_us.max(1);
+        match algorithm {
+            Algorithm::Fixed => {
+                if self.window.0 != at / window_us {
+                    self.window = (at / window_us, 0);
+                }
+                i64::from(limit) - self.window.1
+            }
+            Algorithm::SlidingLog => {
+                while self.recent.front().is_some_and(|first| at - first >= window_us) {
+                    self.recent.pop_front();
+                }
+                i64::from(limit) - i64::try_from(self.recent.len()).unwrap_or(i64::MAX)
+            }
+            Algorithm::TokenBucket => {
+                let (level, since) = self.level;
+                let full = i128::from(limit) * i128::from(window_us);
+                let filled = level + i128::from(at - since) * i128::from(limit);
+                self.level = (filled.min(full), at);
+                i64::try_from(self.level.0.div_euclid(i128::from(window_us))).unwrap_or(i64::MIN)
+            }
+        }
+    }
+
+    /// One came in at the time that [`Allowance::left`] was asked for last.
+    fn admit(&mut self, at: u64) {
+        match self.rule.algorithm {
+            Algorithm::Fixed => self.window.1 += 1,
+            Algorithm::SlidingLog => self.recent.push_back(at),
+            Algorithm::TokenBucket => self.level.0 -= i128::from(self.rule.window_us.max(1)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::event::OpId;
+
+    fn left(algorithm: Algorithm, limit: u32, admitted: &[u64], refused: &[u64]) -> Vec<i64> {
+        let set = Admissions {
+            name: "user 0".to_owned(),
+            key: 0,
+            rule: Rule { algorithm, limit, window_us: 10 },
+            lapse: false,
+            admitted: admitted.iter().map(|&stamp_us| Admitted { op: OpId(0), stamp_us }).collect(),
+            refused: refused.to_vec(),
+            clock_set_back: false,
+        };
+        let mut left = Vec::new();
+        replay(&set, |_, before| left.push(before));
+        left
+    }
+
+    #[test]
+    fn fixed_windows_begin_anew() {
+        // Twice the limit around an edge is what a fixed window allows.
+        assert_eq!(left(Algorithm::Fixed, 2, &[8, 9, 10, 11, 12], &[9]), [2, 1, 0, 2, 1, 0]);
+    }
+
+    #[test]
+    fn a_sliding_log_forgets_after_one_whole_window() {
+        assert_eq!(left(Algorithm::SlidingLog, 2, &[8, 9, 17, 18, 19], &[]), [2, 1, 0, 0, 0]);
+        assert_eq!(left(Algorithm::SlidingLog, 2, &[8, 9, 18, 19], &[17]), [2, 1, 0, 1, 1]);
+    }
+
+    #[test]
+    fn a_bucket_is_refilled_steadily() {
+        // Two tokens in 10 µs: one every 5 µs.
+        assert_eq!(left(Algorithm::TokenBucket, 2, &[0, 0, 5, 9, 10], &[4]), [2, 1, 0, 1, 0, 0]);
+        assert_eq!(left(Algorithm::TokenBucket, 2, &[0, 0, 100, 100, 100], &[]), [2, 1, 2, 1, 0]);
+    }
+
+    /// Every stretch that begins and ends with an admission, counted by hand.
+    #[test]
+    fn sliding_log_and_bucket_agree_with_counting_every_stretch() {
+        let mut seed = 7_u64;
+        for _ in 0..300 {
+            let mut next = |bound: u64| {
+                seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+                (seed >> 33) % bound
+            };
+            let limit = 1 + u32::try_from(next(4)).unwrap();
+            let mut stamps: Vec<u64> = (0..12).map(|_| 1_000 + next(60)).collect();
+            stamps.sort_unstable();
+            for algorithm in [Algorithm::SlidingLog, Algorithm::TokenBucket] {
+                let replayed: Vec<bool> =
+                    left(algorithm, limit, &stamps, &[]).iter().map(|left| *left < 1).collect();
+                let counted: Vec<bool> = (0..stamps.len())
+                    .map(|last| {
+                        (0..=last).any(|first| exceeds(algorithm, limit, &stamps[first..=last]))
+                    })
+                    .collect();
+                assert_eq!(replayed, counted, "{algorithm:?} {limit} {stamps:?}");
+            }
+        }
+    }
+
+    fn exceeds(algorithm: Algorithm, limit: u32, stamps: &[u64]) -> bool {
+        let (count, limit) = (stamps.len() as u64, u64::from(limit));
+        let length = stamps[stamps.len() - 1] - stamps[0];
+        match algorithm {
+            Algorithm::TokenBucket => count * 10 > limit * 10 + limit * length,
+            _ => length < 10 && count > limit,
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! How well a cache served, from its operations and the state of its register.
+
+use std::collections::HashSet;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::analysis::checker::History;
+use crate::analysis::window::Window;
+use crate::history::event::{Nanos, OpId, Outcome};
+use crate::history::operation::Operation;
+use crate::stats::percentiles::Percentiles;
+use crate::workload::rebuilds::{Kind, duplicates};
+
+/// How well a cache served its readers, over all trials. Reads are those of the windows, rebuilds those of whole trials.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Cache {
+    /// Reads that found the value fresh.
+    pub hits: u64,
+    /// Reads that did not, and asked for the lock.
+    pub missed: u64,
+    /// Hits / reads.
+    pub hit_ratio: Option<f64>,
+    /// Of the missed ones: served with the expired value, while another reader rebuilt it.
+    pub served_stale: u64,
+    /// Acquire called to granted, of readers that then found the value rebuilt by another one.
+    pub reader_wait_us: Option<Percentiles>,
+    /// Rebuilds that began.
+    pub rebuilds: u64,
+    /// Of these, while another one of the same epoch was certainly still being made.
+    pub concurrent_duplicates: u64,
+    /// Of these, after another one of the same epoch had been written.
+    pub serial_duplicates: u64,
+    /// Of these, after others of the same epoch that had ended without a value or were never heard of again: no breach.
+    pub excused_duplicates: u64,
+    /// Values that were written over a newer one.
+    pub stale_overwrites: u64,
+}
+
+/// Reads, while operations come in. What they mean only a cache knows.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Reads {
+    /// Served without asking for the lock.
+    hits: u64,
+    /// Asked for the lock.
+    missed: u64,
+    /// Served although the lock was denied.
+    stale: u64,
+}
+
+impl Reads {
+    pub(crate) fn count(&mut self, operation: &Operation) {
+        let served = operation.outcome == Outcome::Granted;
+        if operation.acquire_call == 0 {
+            self.hits += u64::from(served);
+        } else {
+            self.missed += 1;
+            self.stale += u64::from(served && operation.did_without());
+        }
+    }
+}
+
+/// What a cache did, and how long each reader waited that found the value rebuilt by another one, within `window`;
+/// `None` for a workload that is no cache, or if the register could not be read.
+pub(crate) fn cache(
+    history: &History,
+    reads: Reads,
+    window: Window,
+) -> Option<(Cache, Vec<Nanos>)> {
+    let entries = history.aftermath.cache.as_ref()?;
+    let rebuilds = || entries.iter().flat_map(|entry| &entry.rebuilds);
+    let rebuilders: HashSet<OpId> = rebuilds().map(|rebuild| rebuild.op).collect();
+    let readers = history.holds.iter().filter(|hold| !rebuilders.contains(&hold.op));
+    let waits: Vec<Nanos> = readers
+        .filter(|hold| window.holds(hold.wait_start()))
+        .map(|hold| hold.start - hold.wait_start())
+        .collect();
+    let duplicates = entries.iter().flat_map(|entry| duplicates(entry, history));
+    let kinds: Vec<Kind> = duplicates.map(|duplicate| duplicate.kind).collect();
+    let of = |kind| kinds.iter().filter(|one| **one == kind).count() as u64;
+    let cache = Cache {
+        hits: reads.hits,
+        missed: reads.missed,
+        served_stale: reads.stale,
+        rebuilds: rebuilds().count() as u64,
+        concurrent_duplicates: of(Kind::Concurrent),
+        serial_duplicates: of(Kind::Serial),
+        excused_duplicates: of(Kind::Excused),
+        stale_overwrites: rebuilds().filter(|rebuild| rebuild.overwrote).count() as u64,
+        ..Cache::default()
+    };
+    Some((cache, waits))
+}
+
+impl Cache {
+    /// All of `caches` together; rates are not known yet.
+    pub(crate) fn sum<'a>(caches: impl Iterator<Item = &'a Self>) -> Option<Self> {
+        let sum = caches.copied().reduce(|sum, more| Self {
+            hits: sum.hits.saturating_add(more.hits),
+            missed: sum.missed.saturating_add(more.missed),
+            served_stale: sum.served_stale.saturating_add(more.served_stale),
+            rebuilds: sum.rebuilds.saturating_add(more.rebuilds),
+            concurrent_duplicates: sum
+                .concurrent_duplicates
+                .saturating_add(more.concurrent_duplicates),
+            serial_duplicates: sum.serial_duplicates.saturating_add(more.serial_duplicates),
+            excused_duplicates: sum.excused_duplicates.saturating_add(more.excused_duplicates),
+            stale_overwrites: sum.stale_overwrites.saturating_add(more.stale_overwrites),
+            ..sum
+        })?;
+        let reads = sum.hits.saturating_add(sum.missed);
+        let hit_ratio = (reads > 0).then(|| sum.hits as f64 / reads as f64);
+        Some(Self { hit_ratio, ..sum })
+    }
+}

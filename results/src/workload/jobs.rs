@@ -1,0 +1,127 @@
+//! Runs of scheduled jobs: which ticks were run, more than once, or by nobody.
+
+use std::collections::{BTreeMap, HashSet};
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::analysis::checker::History;
+use crate::history::books::{Job, Run};
+
+/// What became of the ticks of all jobs.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Runs {
+    /// Ticks for which a run took effect.
+    pub ticks: u64,
+    /// Ticks between the first and the last that anybody began to run for which no run took effect.
+    pub missed: u64,
+    /// Runs that took effect beyond the first of their tick.
+    pub doubled: u64,
+    /// Of these, begun before another of the same tick had ended.
+    pub overlapping: u64,
+    /// Ticks that a caller began which was then cut short, and that another ran.
+    pub retried: u64,
+}
+
+impl Runs {
+    /// One for all of `parts`; `None` without any.
+    pub(crate) fn sum(parts: impl Iterator<Item = Self>) -> Option<Self> {
+        parts.reduce(|sum, part| Self {
+            ticks: sum.ticks.saturating_add(part.ticks),
+            missed: sum.missed.saturating_add(part.missed),
+            doubled: sum.doubled.saturating_add(part.doubled),
+            overlapping: sum.overlapping.saturating_add(part.overlapping),
+            retried: sum.retried.saturating_add(part.retried),
+        })
+    }
+}
+
+/// What became of the ticks; `None` for a workload without any, or if the register could not be read.
+pub(crate) fn runs(history: &History) -> Option<Runs> {
+    let jobs = history.aftermath.jobs.as_ref()?;
+    Runs::sum(jobs.iter().map(|job| {
+        let review = Review::of(job, history);
+        Runs {
+            ticks: review.ticks,
+            missed: review.missed,
+            doubled: review.doubled.len() as u64,
+            overlapping: review.doubled.iter().filter(|doubled| doubled.overlapping).count() as u64,
+            retried: review.retried,
+        }
+    }))
+}
+
+/// A look at one job.
+#[derive(Default)]
+pub(crate) struct Review {
+    /// Ticks for which a run took effect.
+    pub(crate) ticks: u64,
+    missed: u64,
+    retried: u64,
+    /// Runs beyond the first of their tick.
+    pub(crate) doubled: Vec<Doubled>,
+}
+
+/// A run too many.
+pub(crate) struct Doubled {
+    /// One that ran before.
+    pub(crate) first: Run,
+    /// The one too many.
+    pub(crate) again: Run,
+    /// Whether both ran at once.
+    pub(crate) overlapping: bool,
+}
+
+impl Review {
+    pub(crate) fn of(job: &Job, history: &History) -> Self {
+        let mut by_tick: BTreeMap<u64, Vec<Run>> = BTreeMap::new();
+        for run in &job.runs {
+            by_tick.entry(run.tick).or_default().push(*run);
+        }
+        let mut marks: Vec<&Run> = job.runs.iter().filter(|run| run.ended.is_some()).collect();
+        marks.sort_by_key(|run| run.ended);
+        let mut review = Self::default();
+        for runs in by_tick.values() {
+            review.tick(runs, history, |run| set_back(run, &marks, history));
+        }
+        let span = by_tick.first_key_value().zip(by_tick.last_key_value());
+        let span = span.map_or(0, |((first, _), (last, _))| (last - first).saturating_add(1));
+        review.missed = span.saturating_sub(review.ticks);
+        review
+    }
+
+    /// Judges the runs of one tick. Those of callers that were cut short may have taken effect, and accuse nobody; nor
+    /// does a run that is `excused`.
+    fn tick(&mut self, runs: &[Run], history: &History, excused: impl Fn(&Run) -> bool) {
+        let effective: Vec<&Run> = runs.iter().filter(|run| run.ended.is_some()).collect();
+        self.ticks += u64::from(!effective.is_empty());
+        let cut_short = |run: &&Run| history.interrupted(run.op);
+        self.retried += u64::from(
+            !effective.is_empty() && runs.iter().any(|run| run.ended.is_none() && cut_short(&run)),
+        );
+        let mut seen = HashSet::new();
+        let certain: Vec<&Run> =
+            effective.into_iter().filter(|run| !cut_short(run) && seen.insert(run.op)).collect();
+        for (place, again) in certain.iter().enumerate().skip(1) {
+            let together = certain[..place].iter().find(|earlier| overlap(earlier, again));
+            if together.is_none() && excused(again) {
+                continue;
+            }
+            let first = **together.unwrap_or(&certain[0]);
+            self.doubled.push(Doubled { first, again: **again, overlapping: together.is_some() });
+        }
+    }
+}
+
+/// Whether `again`, which began later, did so before `earlier` had ended.
+fn overlap(earlier: &Run, again: &Run) -> bool {
+    earlier.ended.is_some_and(|ended| again.begun < ended)
+}
+
+/// Whether the mark that `run` read had been set back by a caller that was cut short, whose write may have been under
+/// way for any length of time. `marks` are the runs in the order in which they marked their ticks done.
+fn set_back(run: &Run, marks: &[&Run], history: &History) -> bool {
+    let before = marks.partition_point(|mark| mark.ended.is_some_and(|ended| ended < run.begun));
+    let read = before.checked_sub(1).and_then(|place| marks.get(place));
+    read.is_some_and(|mark| mark.tick < run.tick && history.interrupted(mark.op))
+}

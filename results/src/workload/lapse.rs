@@ -1,0 +1,120 @@
+//! Locks that are let lapse on purpose, so that the lock itself is a limit: one grant per key and window.
+
+use std::collections::HashMap;
+
+use crate::analysis::checker::{History, Wait};
+use crate::analysis::wait::latest_ends;
+use crate::history::books::Admissions;
+use crate::history::event::{Nanos, OpId};
+use crate::history::hold::Hold;
+
+/// How much later than told a server may end a key: it counts in milliseconds, and looks when it is asked.
+const SLACK: Nanos = 2_000_000;
+
+/// Two grants of one key that were certainly less than a window apart.
+pub(crate) struct Pair<'a> {
+    pub(crate) earlier: &'a Hold,
+    pub(crate) later: &'a Hold,
+    /// At most so far apart, nanoseconds.
+    pub(crate) apart: Nanos,
+}
+
+/// Each admission of `set` whose grant was certainly less than a window away from that of an earlier one, with that
+/// one. A grant was given between its request and its answer, whatever any clock but the callers' says.
+pub(crate) fn too_close<'a>(history: &'a History, set: &Admissions) -> Vec<Pair<'a>> {
+    let window = set.rule.window_us.saturating_mul(1_000);
+    // The clocks of two processors may differ by as much.
+    let step = history.host.clock_step_back_ns;
+    let mut admitted = admitted(history, set);
+    admitted.sort_by_key(|hold| (hold.request_sent(), hold.op));
+    let mut pairs = Vec::new();
+    for (place, later) in admitted.iter().copied().enumerate() {
+        let near = admitted[..place].iter().copied().rev();
+        let found = near
+            .take_while(|earlier| later.request_sent() - earlier.request_sent() < window)
+            .find(|earlier| apart(earlier, later).saturating_add(step) < window);
+        pairs.extend(found.map(|earlier| Pair { earlier, later, apart: apart(earlier, later) }));
+    }
+    pairs
+}
+
+/// How far two grants were apart at most.
+fn apart(one: &Hold, other: &Hold) -> Nanos {
+    let forth = other.start.saturating_sub(one.request_sent());
+    forth.max(one.start.saturating_sub(other.request_sent()))
+}
+
+/// The grants behind the admissions of `set`.
+fn admitted<'a>(history: &'a History, set: &Admissions) -> Vec<&'a Hold> {
+    let holds = history.holds_of(set.key);
+    let by_op: HashMap<OpId, &Hold> = holds.iter().map(|hold| (hold.op, hold)).collect();
+    set.admitted.iter().filter_map(|one| by_op.get(&one.op).copied()).collect()
+}
+
+/// Grants of the key of `set` that somebody else asked for while they were in force.
+pub(crate) fn wanted(history: &History, set: &Admissions) -> u64 {
+    history.holds_of(set.key).iter().filter(|hold| hold.contended).count() as u64
+}
+
+/// Denials, and how many of them came although no grant of their key, certain or perhaps, could still be in force.
+pub(crate) fn denials(history: &History, window: Nanos) -> (u64, u64) {
+    let (mut denied, mut wrongly) = (0, 0);
+    for waits in history.waits.chunk_by(|a, b| a.key == b.key) {
+        let in_force = in_force(history.holds_of(waits[0].key), waits, window);
+        let ends = latest_ends(&in_force);
+        for wait in waits.iter().filter(|wait| !wait.perhaps) {
+            denied += 1;
+            let before = in_force.partition_point(|one| one.from <= wait.to);
+            wrongly += u64::from(before == 0 || ends[before - 1] < wait.from);
+        }
+    }
+    (denied, wrongly)
+}
+
+/// When grants of one key were perhaps in force, by begin.
+fn in_force(holds: &[Hold], waits: &[Wait], window: Nanos) -> Vec<Wait> {
+    let until = |answered: Nanos| answered.saturating_add(window).saturating_add(SLACK);
+    let granted = holds.iter().map(|hold| Wait {
+        op: hold.op,
+        key: hold.key,
+        from: hold.request_sent(),
+        to: until(hold.start),
+        flags: hold.flags,
+        perhaps: false,
+        unanswered: false,
+    });
+    let perhaps = waits.iter().filter(|wait| wait.perhaps);
+    let perhaps = perhaps.map(|wait| Wait { to: until(wait.at_latest()), ..*wait });
+    let mut in_force: Vec<Wait> = granted.chain(perhaps).collect();
+    in_force.sort_by_key(|one| one.from);
+    in_force
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_denial_is_wrong_if_nothing_could_be_in_force() {
+        let wait = |from, to, perhaps| Wait {
+            op: OpId(0),
+            key: 0,
+            from,
+            to,
+            flags: 0,
+            perhaps,
+            unanswered: false,
+        };
+        let ms = 1_000_000;
+        // Perhaps granted at 0 to 1 ms for 10 ms; denied at 5, 12 and 20 ms.
+        let waits =
+            vec![wait(0, ms, true), wait(5 * ms, 6 * ms, false), wait(12 * ms, 13 * ms, false)];
+        let mut history = History { waits, ..History::default() };
+        assert_eq!(denials(&history, 10 * ms), (2, 0));
+        history.waits.push(wait(20 * ms, 21 * ms, false));
+        assert_eq!(denials(&history, 10 * ms), (3, 1));
+        // One that died unheard may have been granted the lock much later.
+        history.waits[0].unanswered = true;
+        assert_eq!(denials(&history, 10 * ms), (3, 0));
+    }
+}

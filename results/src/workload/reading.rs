@@ -1,0 +1,111 @@
+//! Documents that many read and few write: how readers and writers fared, and what they spoilt for each other.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::analysis::checker::History;
+use crate::analysis::window::Window;
+use crate::history::books::{Document, Revision};
+use crate::history::event::{Nanos, flags};
+use crate::stats::percentiles::Percentiles;
+use crate::workload::late_write::Current;
+
+/// How readers and writers of documents fared. Rates are means of the trials, counts are added over them.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Reading {
+    /// Locks granted to readers per second.
+    pub reads_per_second: f64,
+    /// Locks granted to writers per second.
+    pub writes_per_second: f64,
+    /// Readers under whose eyes the document changed.
+    pub torn: u64,
+    /// Revisions that were made from one that was no longer current, and undid another.
+    pub overwritten: u64,
+    /// Acquire called to granted or given up, of readers.
+    pub reader_wait_us: Option<Percentiles>,
+    /// The same of writers.
+    pub writer_wait_us: Option<Percentiles>,
+}
+
+impl Reading {
+    /// One for all of `parts`, one per trial; `None` without any. Waits are not known yet.
+    pub(crate) fn sum(parts: impl Iterator<Item = Self> + Clone) -> Option<Self> {
+        let trials = parts.clone().count() as f64;
+        let sum = parts.reduce(|sum, part| Self {
+            reads_per_second: sum.reads_per_second + part.reads_per_second,
+            writes_per_second: sum.writes_per_second + part.writes_per_second,
+            torn: sum.torn.saturating_add(part.torn),
+            overwritten: sum.overwritten.saturating_add(part.overwritten),
+            ..sum
+        })?;
+        Some(Self {
+            reads_per_second: sum.reads_per_second / trials,
+            writes_per_second: sum.writes_per_second / trials,
+            ..sum
+        })
+    }
+}
+
+/// How long readers and writers waited, each in vain or not.
+#[derive(Debug, Default)]
+pub(crate) struct Waits {
+    pub(crate) readers: Vec<Nanos>,
+    pub(crate) writers: Vec<Nanos>,
+}
+
+impl Waits {
+    fn note(&mut self, marks: u16, wait: Nanos) {
+        let reads = marks & flags::READER != 0;
+        if reads { &mut self.readers } else { &mut self.writers }.push(wait);
+    }
+}
+
+/// How readers and writers fared within `window`; `None` for a workload without documents, or if they could not be read.
+pub(crate) fn reading(history: &History, window: Window) -> Option<(Reading, Waits)> {
+    let documents = history.aftermath.documents.as_ref()?;
+    let granted = || history.holds.iter().filter(|hold| window.holds(hold.start));
+    let rate = |reads: bool| {
+        let count = granted().filter(|hold| hold.has(flags::READER) == reads).count();
+        count as f64 / window.seconds()
+    };
+    let mut waits = Waits::default();
+    for hold in history.holds.iter().filter(|hold| window.holds(hold.wait_start())) {
+        waits.note(hold.flags, hold.start - hold.wait_start());
+    }
+    for wait in
+        history.waits.iter().filter(|wait| window.holds(wait.from) && !history.was_cancelled(wait))
+    {
+        waits.note(wait.flags, wait.to.saturating_sub(wait.from));
+    }
+    let overwritten = documents.iter().map(|document| undone(document, history).len() as u64);
+    let reading = Reading {
+        reads_per_second: rate(true),
+        writes_per_second: rate(false),
+        torn: documents.iter().map(|document| document.torn.len() as u64).sum(),
+        overwritten: overwritten.sum(),
+        ..Reading::default()
+    };
+    Some((reading, waits))
+}
+
+/// A revision that was made from one that was no longer current, and the one that had replaced that.
+pub(crate) struct Undone {
+    /// The later one.
+    pub(crate) revision: Revision,
+    /// The one that it undid; `None` if it was made from what never was.
+    pub(crate) before: Option<Revision>,
+}
+
+/// The revisions of `document` that undid another, by operations that came to their own end.
+pub(crate) fn undone(document: &Document, history: &History) -> Vec<Undone> {
+    let (mut current, mut before) = (Current::new(0), None);
+    let mut undone = Vec::new();
+    for revision in &document.revisions {
+        let step = (revision.seen, revision.seen + 1);
+        if !current.follows(step, history.interrupted(revision.op)) {
+            undone.push(Undone { revision: *revision, before });
+        }
+        before = Some(*revision);
+    }
+    undone
+}

@@ -1,0 +1,110 @@
+//! Rebuilds of cached values beyond the first of their epoch, and what excuses them.
+
+use std::collections::BTreeMap;
+
+use crate::analysis::checker::History;
+use crate::history::books::{CacheEntry, Rebuild};
+
+/// How a rebuild stands to those of the same epoch that began before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    /// One of them was certainly still being made.
+    Concurrent,
+    /// One of them had been written.
+    Serial,
+    /// They had ended without a value, or nobody knows how or when they ended.
+    Excused,
+}
+
+/// A rebuild that was not the first.
+pub(crate) struct Duplicate<'a> {
+    pub(crate) kind: Kind,
+    pub(crate) first: &'a Rebuild,
+    pub(crate) again: &'a Rebuild,
+}
+
+/// Every rebuild of `entry` beyond the first of its epoch, in order. Those of callers that were cut short may have been under
+/// way for any length of time: they accuse nobody, and where one set the value back, its epochs come again.
+pub(crate) fn duplicates<'a>(entry: &'a CacheEntry, history: &History) -> Vec<Duplicate<'a>> {
+    let late = |rebuild: &Rebuild| history.interrupted(rebuild.op);
+    let set_back = entry.rebuilds.iter().filter(|one| one.overwrote && late(one));
+    let set_back: Vec<u64> = set_back.filter_map(|one| one.ended).collect();
+    let mut by_epoch: BTreeMap<u64, Vec<&Rebuild>> = BTreeMap::new();
+    for rebuild in &entry.rebuilds {
+        by_epoch.entry(rebuild.epoch).or_default().push(rebuild);
+    }
+    let mut duplicates = Vec::new();
+    for rebuilds in by_epoch.values_mut() {
+        rebuilds.sort_by_key(|rebuild| rebuild.began);
+        for (place, again) in rebuilds.iter().copied().enumerate().skip(1) {
+            let before = rebuilds[..place].iter().copied();
+            let certain = before.filter(|one| !late(one) && !late(again));
+            let under_way = certain.clone().find(|one| one.ended.is_some_and(|e| e > again.began));
+            let stands = |from| !set_back.iter().any(|at| (from..again.began).contains(at));
+            let written = certain.clone().find(|one| one.written && one.ended.is_some_and(stands));
+            let (kind, first) = match (under_way, written) {
+                (Some(first), _) => (Kind::Concurrent, first),
+                (None, Some(first)) => (Kind::Serial, first),
+                (None, None) => (Kind::Excused, rebuilds[0]),
+            };
+            duplicates.push(Duplicate { kind, first, again });
+        }
+    }
+    duplicates
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::event::OpId;
+
+    /// Each operation has the number of the step in which it began; that of 9 was cut short.
+    fn kinds(rebuilds: &[(u64, u64, Option<u64>, bool)]) -> Vec<Kind> {
+        let rebuild = |&(epoch, began, ended, written)| Rebuild {
+            op: OpId(began),
+            epoch,
+            began,
+            ended,
+            written,
+            overwrote: began == 9,
+            missed: 2,
+        };
+        let history = History { cut_short: vec![OpId(9)], ..History::default() };
+        let entry = CacheEntry {
+            name: "entry 0".to_owned(),
+            key: 0,
+            rebuilds: rebuilds.iter().map(rebuild).collect(),
+        };
+        duplicates(&entry, &history).iter().map(|duplicate| duplicate.kind).collect()
+    }
+
+    #[test]
+    fn one_rebuild_per_epoch_is_no_duplicate() {
+        assert_eq!(kinds(&[(0, 1, Some(2), true), (1, 3, Some(4), true), (2, 5, None, false)]), []);
+    }
+
+    #[test]
+    fn duplicates_are_told_apart() {
+        let (first, again) = ((0, 1, Some(4), true), (0, 3, Some(6), true));
+        assert_eq!(kinds(&[first, again]), [Kind::Concurrent]);
+        assert_eq!(kinds(&[(0, 1, Some(2), true), again]), [Kind::Serial]);
+    }
+
+    #[test]
+    fn a_rebuild_after_one_without_a_value_is_excused() {
+        let again = (0, 3, Some(6), true);
+        assert_eq!(kinds(&[(0, 1, Some(2), false), again]), [Kind::Excused], "it gave up");
+        assert_eq!(kinds(&[(0, 1, None, false), again]), [Kind::Excused], "it died");
+        // It gave up only when the other one was at it.
+        assert_eq!(kinds(&[(0, 1, Some(4), false), again]), [Kind::Concurrent]);
+    }
+
+    #[test]
+    fn what_arrives_late_of_one_that_was_cut_short_accuses_nobody() {
+        let late = (0, 9, Some(14), true);
+        assert_eq!(kinds(&[late, (0, 12, Some(16), true)]), [Kind::Excused], "it had left");
+        let again = |began| [(1, 10, Some(12), true), late, (1, began, Some(20), true)];
+        assert_eq!(kinds(&again(15)), [Kind::Excused], "the value was set back");
+        assert_eq!(kinds(&again(13)), [Kind::Serial], "not yet");
+    }
+}

@@ -1,0 +1,113 @@
+//! What a workload sold, from the state of its register.
+
+use std::collections::HashSet;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::history::aftermath::Aftermath;
+use crate::history::books::Pool;
+use crate::history::event::{Outcome, flags};
+use crate::history::operation::Operation;
+use crate::stats::median::median;
+
+const NANOS_PER_MICRO: f64 = 1e3;
+
+/// What was sold, over all trials.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Sale {
+    /// Distinct orders that the register holds.
+    pub sold: u64,
+    /// Stocks that were opened: items times rounds.
+    pub rounds: u64,
+    /// Orders per second of the window that were made: buyers who found their lock gone made none.
+    pub orders_per_second: Option<f64>,
+    /// First look to sold out, median of the stocks that sold out.
+    pub sell_out_us: Option<f64>,
+    /// Buyers were turned away although so many pieces were never sold.
+    pub undersold: u64,
+    /// Orders that the register holds more than once.
+    pub duplicates: u64,
+    /// Operations of the window with which a buyer came back after it had been denied the lock.
+    #[serde(default)]
+    pub retries: Option<u64>,
+    /// Operations of the window that submitted an order for the second time.
+    #[serde(default)]
+    pub doubles: Option<u64>,
+    /// Operations of the window that were refused before they asked for the lock.
+    #[serde(default)]
+    pub refused_before_lock: Option<u64>,
+}
+
+impl Sale {
+    /// What was sold in all of `parts` together, with medians of their rates; `None` without any.
+    pub(crate) fn sum<'a>(parts: impl Iterator<Item = &'a Self>) -> Option<Self> {
+        let sales: Vec<&Self> = parts.collect();
+        let all = |field: fn(&Self) -> u64| {
+            sales.iter().fold(0_u64, |sum, sale| sum.saturating_add(field(sale)))
+        };
+        // Known only if it is known of every sale.
+        let known = |field: fn(&Self) -> Option<u64>| {
+            sales.iter().try_fold(0_u64, |sum, sale| Some(sum.saturating_add(field(sale)?)))
+        };
+        let middle = |field: fn(&Self) -> Option<f64>| {
+            median(sales.iter().filter_map(|sale| field(sale)).collect())
+        };
+        (!sales.is_empty()).then(|| Self {
+            sold: all(|sale| sale.sold),
+            rounds: all(|sale| sale.rounds),
+            orders_per_second: middle(|sale| sale.orders_per_second),
+            sell_out_us: middle(|sale| sale.sell_out_us),
+            undersold: all(|sale| sale.undersold),
+            duplicates: all(|sale| sale.duplicates),
+            retries: known(|sale| sale.retries),
+            doubles: known(|sale| sale.doubles),
+            refused_before_lock: known(|sale| sale.refused_before_lock),
+        })
+    }
+}
+
+/// What was sold; `None` for a workload that sells nothing, or if the register could not be read.
+pub(crate) fn sale(aftermath: &Aftermath) -> Option<Sale> {
+    let pools = aftermath.pools.as_ref().filter(|pools| !pools.is_empty())?;
+    let mut sale = Sale { rounds: pools.len() as u64, ..Sale::default() };
+    for pool in pools {
+        let distinct = pool.takings.iter().collect::<HashSet<_>>().len() as u64;
+        sale.sold += distinct;
+        let orders = pool.orders.iter().collect::<HashSet<_>>().len();
+        let repeated = pool.orders.len().saturating_sub(orders) as u64;
+        sale.duplicates += (pool.takings.len() as u64 - distinct).max(repeated);
+        if pool.exhausted {
+            sale.undersold += u64::try_from(pool.initial).unwrap_or(0).saturating_sub(distinct);
+        }
+    }
+    sale.sell_out_us = median_sell_out(pools);
+    Some(sale)
+}
+
+/// How the buyers behaved within the window.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Crowd {
+    /// Tries after a denial.
+    pub(crate) retries: u64,
+    /// Orders submitted for the second time.
+    pub(crate) doubles: u64,
+    /// Turned away before the lock.
+    pub(crate) refused_before_lock: u64,
+}
+
+impl Crowd {
+    /// Takes one operation into account.
+    pub(crate) fn count(&mut self, operation: &Operation) {
+        let has = |flag: u16| u64::from(operation.flags & flag != 0);
+        self.retries += has(flags::RETRY);
+        self.doubles += has(flags::DOUBLE);
+        let early = operation.outcome == Outcome::Refused && operation.acquire_call == 0;
+        self.refused_before_lock += u64::from(early);
+    }
+}
+
+fn median_sell_out(pools: &[Pool]) -> Option<f64> {
+    let times = pools.iter().filter_map(|pool| pool.sold_out_after);
+    median(times.map(|time| time as f64 / NANOS_PER_MICRO).collect())
+}

@@ -1,0 +1,73 @@
+//! Transitions of orders: which left a state that was not current.
+
+use std::collections::HashMap;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::analysis::checker::History;
+use crate::history::books::{OrderFile, Transition};
+use crate::workload::late_write::Current;
+
+/// What became of the orders of all files.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Transitions {
+    /// Orders that made a transition.
+    pub orders: u64,
+    /// Transitions that were made.
+    pub made: u64,
+    /// Of these, from a state that was no longer current.
+    pub stale: u64,
+}
+
+impl Transitions {
+    /// One for all of `parts`; `None` without any.
+    pub(crate) fn sum(parts: impl Iterator<Item = Self>) -> Option<Self> {
+        parts.reduce(|sum, part| Self {
+            orders: sum.orders.saturating_add(part.orders),
+            made: sum.made.saturating_add(part.made),
+            stale: sum.stale.saturating_add(part.stale),
+        })
+    }
+}
+
+/// What became of the orders; `None` for a workload without any, or if the register could not be read.
+pub(crate) fn transitions(history: &History) -> Option<Transitions> {
+    let files = history.aftermath.orders.as_ref()?;
+    Transitions::sum(files.iter().map(|file| {
+        let review = Review::of(file, history);
+        let (made, stale) = (file.transitions.len() as u64, review.stale.len() as u64);
+        Transitions { orders: review.orders, made, stale }
+    }))
+}
+
+/// A look at one file.
+pub(crate) struct Review {
+    orders: u64,
+    /// Transitions from a state that was not current, by operations that came to their end.
+    pub(crate) stale: Vec<Stale>,
+}
+
+/// A transition from a state that was not current.
+pub(crate) struct Stale {
+    /// The transition.
+    pub(crate) step: Transition,
+    /// The transition that had made another state current; `None` if there was none yet.
+    pub(crate) before: Option<Transition>,
+}
+
+impl Review {
+    pub(crate) fn of(file: &OrderFile, history: &History) -> Self {
+        let mut orders: HashMap<u64, (Current<u64>, Option<Transition>)> = HashMap::new();
+        let mut stale = Vec::new();
+        for step in &file.transitions {
+            let (current, last) =
+                orders.entry(step.order).or_insert_with(|| (Current::new(0), None));
+            let before = last.replace(*step);
+            if !current.follows((step.from, step.to), history.interrupted(step.op)) {
+                stale.push(Stale { step: *step, before });
+            }
+        }
+        Self { orders: orders.len() as u64, stale }
+    }
+}

@@ -1,0 +1,7 @@
+//! Building blocks of the etcd lock.
+
+pub mod connection;
+pub mod errors;
+pub(crate) mod options;
+pub(crate) mod session;
+pub(crate) mod watches;

@@ -1,0 +1,4 @@
+//! Building blocks of the PostgreSQL lock.
+
+pub mod connection;
+pub(crate) mod session;

@@ -1,0 +1,344 @@
+//! The masters of a Redis Cluster, among whom the slots are dealt out, and with them the keys.
+//!
+//! A command goes to the master that has its key, as far as we know. One that does not have it has done nothing and says
+//! who has: `MOVED` for good, and then it is asked anew where all slots are; `ASK` for this command alone, because the
+//! slot is on its way. The command is then sent there. Whatever else a server refuses with is told as it is, such as that
+//! the Cluster is down (`CLUSTERDOWN`) or that the keys of one command are apart for a moment (`TRYAGAIN`).
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::rc::Rc;
+
+use redis::{Arg, Cmd, FromRedisValue, Pipeline, Value};
+
+use crate::lock::LockError;
+use crate::redis::client::errors::Speaker;
+use crate::redis::client::script::Script;
+use crate::redis::client::server_link::{ServerLink, Transport};
+use crate::redis::client::slot::slot_of;
+use crate::strategy::{CLUSTER, RedisAddress};
+
+/// How often one command is sent elsewhere before the last answer is told as it is.
+const MOST_TURNS: u32 = 16;
+
+/// The way to all masters.
+#[derive(Debug)]
+pub(crate) struct RedisCluster {
+    address: RedisAddress,
+    transport: Transport,
+    speaker: Speaker,
+    /// A link to each server that we have heard of, by host and port. The first command opens it.
+    servers: RefCell<BTreeMap<String, Rc<ServerLink>>>,
+    /// Who has which slots, as far as we know.
+    shares: RefCell<Vec<Share>>,
+    /// Whether that may be wrong, because a master was not reached.
+    doubtful: Cell<bool>,
+    /// How many commands were sent elsewhere.
+    turns: Cell<u64>,
+}
+
+/// Slots that one master has.
+#[derive(Debug)]
+struct Share {
+    slots: RangeInclusive<u16>,
+    master: Rc<ServerLink>,
+}
+
+impl RedisCluster {
+    /// Finds out where the slots are.
+    pub(crate) async fn open(
+        address: &RedisAddress,
+        transport: Transport,
+    ) -> Result<Self, LockError> {
+        let cluster = Self::unopened(address, transport)?;
+        cluster.learn().await?;
+        Ok(cluster)
+    }
+
+    /// One that finds that out with the first command.
+    pub(crate) fn unopened(
+        address: &RedisAddress,
+        transport: Transport,
+    ) -> Result<Self, LockError> {
+        let cluster = Self {
+            address: address.clone(),
+            transport,
+            speaker: Speaker { server: address.to_string(), secrets: Vec::new() },
+            servers: RefCell::default(),
+            shares: RefCell::default(),
+            doubtful: Cell::new(true),
+            turns: Cell::new(0),
+        };
+        let (_, hosts) = cluster.login_and_hosts();
+        for at in hosts.split(',') {
+            cluster.server(at)?;
+        }
+        Ok(cluster)
+    }
+
+    /// Its name, without user and password.
+    pub(crate) fn name(&self) -> &str {
+        &self.speaker.server
+    }
+
+    /// Changes whenever a connection broke or a key was found elsewhere.
+    pub(crate) fn generation(&self) -> u64 {
+        let servers = self.servers.borrow();
+        self.turns.get() + servers.values().map(|link| link.generation()).sum::<u64>()
+    }
+
+    /// Sends one command to the master that has its key.
+    pub(crate) async fn query<T: FromRedisValue>(&self, command: &Cmd) -> Result<T, LockError> {
+        self.at(slot_of_command(command), async |link| link.query(command).await).await
+    }
+
+    /// Sends all commands to the master that has the key of the first.
+    pub(crate) async fn pipeline<T: FromRedisValue>(
+        &self,
+        pipeline: &Pipeline,
+    ) -> Result<T, LockError> {
+        let slot = pipeline.cmd_iter().next().and_then(slot_of_command);
+        self.at(slot, async |link| link.pipeline(pipeline).await).await
+    }
+
+    /// Runs a script by its hash where its first key is; `None` when that master does not know it.
+    pub(crate) async fn run_known<T: FromRedisValue>(
+        &self,
+        script: &Script,
+        keys: &[&str],
+        arguments: &[&str],
+    ) -> Result<Option<T>, LockError> {
+        let slot = keys.first().map(|key| slot_of(key));
+        self.at(slot, async |link| link.run_known(script, keys, arguments).await).await
+    }
+
+    /// Makes every master know `script` that can be reached; another learns it when it needs it.
+    ///
+    /// # Errors
+    ///
+    /// That of the last master, if none was reached.
+    pub(crate) async fn load(&self, script: &Script) -> Result<(), LockError> {
+        self.master_of(None).await?;
+        let mut loaded = Err(self.without_slots());
+        for master in self.masters() {
+            let answer = master.load(script).await;
+            if loaded.is_err() {
+                loaded = answer;
+            }
+        }
+        loaded
+    }
+
+    /// Does `work` at the master that has `slot`, or at any for `None`; again elsewhere if it is told to go there.
+    pub(crate) async fn at<T>(
+        &self,
+        slot: Option<u16>,
+        work: impl AsyncFn(&ServerLink) -> Result<T, LockError>,
+    ) -> Result<T, LockError> {
+        let mut answer = work(&*self.master_of(slot).await?).await;
+        for _ in 0..MOST_TURNS {
+            let Some(turn) = answer.as_ref().err().and_then(Turn::told_by) else { break };
+            self.turns.set(self.turns.get() + 1);
+            let server = self.server(&turn.to)?;
+            match turn.lasts {
+                // If it cannot tell where the others are, somebody else is asked next time.
+                Lasts::ForGood => self.doubtful.set(self.learn_from(&server).await.is_err()),
+                Lasts::ThisTime => {
+                    let asking = server.query::<()>(&redis::cmd("ASKING")).await;
+                    asking.map_err(before_anything)?;
+                }
+            }
+            answer = work(&server).await;
+        }
+        if let Err(LockError::Lost { .. } | LockError::Unreachable { .. }) = answer {
+            self.doubtful.set(true);
+        }
+        answer
+    }
+
+    /// The error for an answer that the caller's protocol does not know.
+    pub(crate) fn unexpected(&self, answer: &Value) -> LockError {
+        self.speaker.unexpected(answer)
+    }
+
+    /// What stands in the address before the hosts, and these.
+    fn login_and_hosts(&self) -> (&str, &str) {
+        let url = self.address.reveal();
+        let rest = url.strip_prefix(CLUSTER).unwrap_or(url);
+        rest.rsplit_once('@').unwrap_or(("", rest))
+    }
+
+    /// The link to the server at this host and port, whom we tell the same as all others.
+    fn server(&self, at: &str) -> Result<Rc<ServerLink>, LockError> {
+        if let Some(known) = self.servers.borrow().get(at) {
+            return Ok(Rc::clone(known));
+        }
+        let url = match self.login_and_hosts() {
+            ("", _) => format!("redis://{at}"),
+            (login, _) => format!("redis://{login}@{at}"),
+        };
+        let link = Rc::new(ServerLink::unopened(&RedisAddress::new(url), self.transport)?);
+        self.servers.borrow_mut().insert(at.to_owned(), Rc::clone(&link));
+        Ok(link)
+    }
+
+    /// The master that has `slot`, or any.
+    async fn master_of(&self, slot: Option<u16>) -> Result<Rc<ServerLink>, LockError> {
+        if self.doubtful.get() {
+            self.learn().await?;
+        }
+        let shares = self.shares.borrow();
+        let has = |share: &&Share| slot.is_none_or(|slot| share.slots.contains(&slot));
+        // Where nobody has it, any of them says so.
+        let share = shares.iter().find(has).or_else(|| shares.first());
+        share.map(|share| Rc::clone(&share.master)).ok_or_else(|| self.without_slots())
+    }
+
+    /// Each master once.
+    fn masters(&self) -> Vec<Rc<ServerLink>> {
+        let mut masters: Vec<Rc<ServerLink>> = Vec::new();
+        for Share { master, .. } in self.shares.borrow().iter() {
+            if masters.iter().all(|known| !Rc::ptr_eq(known, master)) {
+                masters.push(Rc::clone(master));
+            }
+        }
+        masters
+    }
+
+    /// Asks one server after the other where the slots are until one tells; those that were not reached just now last.
+    async fn learn(&self) -> Result<(), LockError> {
+        let mut servers: Vec<_> = self.servers.borrow().values().cloned().collect();
+        servers.sort_by_key(|server| server.resting().is_some());
+        let mut learned = Err(self.without_slots());
+        for server in servers {
+            learned = self.learn_from(&server).await;
+            if learned.is_ok() {
+                self.doubtful.set(false);
+                break;
+            }
+        }
+        learned.map_err(before_anything)
+    }
+
+    async fn learn_from(&self, server: &ServerLink) -> Result<(), LockError> {
+        let answer: Value = server.query(redis::cmd("CLUSTER").arg("SLOTS")).await?;
+        let mut shares = Vec::new();
+        for (slots, at) in read_slots(&answer).ok_or_else(|| server.unexpected(&answer))? {
+            shares.push(Share { slots, master: self.server(&at)? });
+        }
+        if shares.is_empty() {
+            return Err(self.without_slots());
+        }
+        self.shares.replace(shares);
+        Ok(())
+    }
+
+    fn without_slots(&self) -> LockError {
+        let reason = "none of its servers says who has the slots".to_owned();
+        LockError::Unreachable { server: self.name().to_owned(), reason }
+    }
+}
+
+/// Where a command is to be sent instead.
+#[derive(Debug, PartialEq, Eq)]
+struct Turn {
+    to: String,
+    lasts: Lasts,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+enum Lasts {
+    ForGood,
+    ThisTime,
+}
+
+impl Turn {
+    /// What a server said, if it was that: `MOVED 3999 127.0.0.1:7002`.
+    fn told_by(error: &LockError) -> Option<Self> {
+        let LockError::Refused { reason, .. } = error else { return None };
+        let mut words = reason.split(' ');
+        let lasts = match words.next()? {
+            "MOVED" => Lasts::ForGood,
+            "ASK" => Lasts::ThisTime,
+            _ => return None,
+        };
+        Some(Self { to: words.nth(1)?.to_owned(), lasts })
+    }
+}
+
+/// The error of a question of our own: whatever became of it, the caller's command has not left yet.
+fn before_anything(error: LockError) -> LockError {
+    match error {
+        LockError::Lost { server, reason } => LockError::Unreachable { server, reason },
+        error => error,
+    }
+}
+
+/// Where the key of a command is; `None` for a command that names none.
+fn slot_of_command(command: &Cmd) -> Option<u16> {
+    let mut words = command.args_iter().map(|word| match word {
+        Arg::Simple(word) => std::str::from_utf8(word).unwrap_or_default(),
+        _ => "",
+    });
+    let key = match words.next()? {
+        // Before the keys stand the script and how many they are.
+        "EVAL" | "EVALSHA" => words.nth(2),
+        "COMMAND" | "INFO" | "PING" | "SCRIPT" | "TIME" => None,
+        _ => words.next(),
+    };
+    key.map(slot_of)
+}
+
+/// The answer to `CLUSTER SLOTS`: first and last slot, the master as host, port and more, and replicas.
+fn read_slots(answer: &Value) -> Option<Vec<(RangeInclusive<u16>, String)>> {
+    let Value::Array(shares) = answer else { return None };
+    let read = |share: &Value| {
+        let Value::Array(share) = share else { return None };
+        let [Value::Int(first), Value::Int(last), Value::Array(master), ..] = &share[..] else {
+            return None;
+        };
+        let [Value::BulkString(host), Value::Int(port), ..] = &master[..] else { return None };
+        let slots = u16::try_from(*first).ok()?..=u16::try_from(*last).ok()?;
+        Some((slots, format!("{}:{port}", std::str::from_utf8(host).ok()?)))
+    };
+    shares.iter().map(read).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn refused(reason: &str) -> LockError {
+        LockError::Refused { server: "redis://h:1".to_owned(), reason: reason.to_owned() }
+    }
+
+    #[test]
+    fn a_server_says_who_has_a_key() {
+        let turn = |to: &str, lasts| Some(Turn { to: to.to_owned(), lasts });
+        assert_eq!(Turn::told_by(&refused("MOVED 3999 h:2")), turn("h:2", Lasts::ForGood));
+        assert_eq!(Turn::told_by(&refused("ASK 3999 h:3")), turn("h:3", Lasts::ThisTime));
+        for other in ["CLUSTERDOWN The cluster is down", "TRYAGAIN Multiple keys", "MOVED"] {
+            assert_eq!(Turn::told_by(&refused(other)), None, "{other}");
+        }
+    }
+
+    #[test]
+    fn a_command_goes_where_its_key_is() {
+        let script = Script::new("return 1");
+        let slot = Some(slot_of("key"));
+        assert_eq!(slot_of_command(redis::cmd("SET").arg("key").arg("owner")), slot);
+        assert_eq!(slot_of_command(&script.by_hash(&["key"], &["owner"])), slot);
+        assert_eq!(slot_of_command(&script.load()), None);
+    }
+
+    #[test]
+    fn slots_are_read_with_their_masters() {
+        let bulk = |text: &str| Value::BulkString(text.as_bytes().to_vec());
+        let server = |port| Value::Array(vec![bulk("h"), Value::Int(port), bulk("id")]);
+        let share = Value::Array(vec![Value::Int(0), Value::Int(99), server(1), server(2)]);
+        let read = read_slots(&Value::Array(vec![share])).unwrap();
+        assert_eq!(read, [(0..=99, "h:1".to_owned())]);
+        assert_eq!(read_slots(&Value::Okay), None);
+    }
+}

@@ -1,0 +1,77 @@
+//! The way to a connection of a Redis server that hears messages and does nothing else.
+
+use std::rc::Rc;
+
+use redis::aio::{PubSubSink, PubSubStream};
+use redis::{AsyncConnectionConfig, Client, RedisError};
+
+use crate::lock::LockError;
+use crate::probe::{Probe, Request};
+use crate::redis::client::errors::{Phase, Speaker};
+use crate::redis::client::link::Transport;
+use crate::redis::client::route::Route;
+use crate::strategy::RedisAddress;
+
+/// Opens connections for messages to one server.
+pub(crate) struct Messages {
+    route: Route,
+    transport: Transport,
+    speaker: Speaker,
+    probe: Rc<dyn Probe>,
+}
+
+impl std::fmt::Debug for Messages {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.speaker.fmt(f)
+    }
+}
+
+impl Messages {
+    /// Connections to `address`; none is opened yet.
+    ///
+    /// # Errors
+    ///
+    /// [`LockError::Unreachable`] when the URL is none.
+    pub(crate) fn new(
+        address: &RedisAddress,
+        transport: Transport,
+        probe: Rc<dyn Probe>,
+    ) -> Result<Self, LockError> {
+        let mut speaker = Speaker { server: address.to_string(), secrets: Vec::new() };
+        let route = Route::of(address, transport.nodelay)
+            .map_err(|error| speaker.explain(&error, Phase::Connecting))?;
+        speaker.secrets.extend(route.login().password().map(str::to_owned));
+        Ok(Self { route, transport, speaker, probe })
+    }
+
+    /// Connects: what subscribes, and what hears. Both end together.
+    pub(crate) async fn connect(&self) -> Result<(PubSubSink, PubSubStream), LockError> {
+        let limit = self.transport.connect_timeout;
+        let attempt = async {
+            let config = AsyncConnectionConfig::new().set_connection_timeout(Some(limit));
+            let server = Box::pin(self.route.find(&config)).await?;
+            Client::open(server)?.get_async_pubsub().await
+        };
+        match tokio::time::timeout(limit, attempt).await {
+            Ok(Ok(connection)) => Ok(connection.split()),
+            Ok(Err(error)) => Err(self.speaker.explain(&error, Phase::Connecting)),
+            Err(_) => Err(self.late("no connection for messages", limit)),
+        }
+    }
+
+    /// Reports a failure in the background.
+    pub(crate) fn report(&self, error: &LockError) {
+        self.probe.failed(Request::Subscription, error);
+    }
+
+    /// The error for a subscription that failed: whatever became of it, no lock was taken by it.
+    pub(crate) fn failed(&self, error: &RedisError) -> LockError {
+        self.speaker.explain(error, Phase::Connecting)
+    }
+
+    /// The error for something that did not come in time.
+    pub(crate) fn late(&self, what: &str, limit: std::time::Duration) -> LockError {
+        let reason = format!("{what} within {}", humantime::format_duration(limit));
+        LockError::Unreachable { server: self.speaker.server.clone(), reason }
+    }
+}

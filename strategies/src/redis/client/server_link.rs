@@ -1,0 +1,346 @@
+//! One connection to a Redis server that keeps errors errors.
+//!
+//! It multiplexes: callers on one thread may use it at the same time. What it does not do is retry: a command is sent
+//! at most once, and who sent it learns whether it may have had an effect. After a connection broke, the next
+//! operation connects anew; attempts that fail are spaced by up to 100 ms, which the operation that comes too early
+//! waits out. A time-out also drops the connection, as most clients do: a late answer then belongs to nobody.
+
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use std::time::Duration;
+
+use redis::{
+    AsyncConnectionConfig, Client, Cmd, ConnectionAddr, ConnectionInfo, FromRedisValue, Pipeline,
+    ProtocolVersion, RedisConnectionInfo, RedisError, RedisResult,
+};
+use tokio::sync::Mutex;
+
+use crate::clock::Moment;
+use crate::cryptography;
+use crate::lock::LockError;
+use crate::redis::client::connection::Connection;
+use crate::redis::client::errors::{Phase, Speaker};
+use crate::redis::client::login::Login;
+use crate::redis::client::route::Route;
+use crate::redis::client::script::Script;
+use crate::redis::client::socket::RedisSocket;
+use crate::strategy::RedisAddress;
+
+/// How a connection behaves. Every value is explicit, because the defaults of client libraries differ and change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Transport {
+    /// `TCP_NODELAY`: send small packets at once.
+    pub nodelay: bool,
+    /// How long to wait for the answer to a command before the outcome is unknown.
+    pub response_timeout: Duration,
+    /// How long resolving, connecting, TLS and authentication may take together.
+    pub connect_timeout: Duration,
+}
+
+impl Default for Transport {
+    /// No delay, 2 s for an answer, 2 s to connect.
+    fn default() -> Self {
+        Self {
+            nodelay: true,
+            response_timeout: Duration::from_secs(2),
+            connect_timeout: Duration::from_secs(2),
+        }
+    }
+}
+
+/// One connection. Lives on one thread; share it through an `Rc`.
+#[derive(Debug)]
+pub(crate) struct ServerLink {
+    route: Route,
+    transport: Transport,
+    login: Login,
+    speaker: Speaker,
+    /// The living connection, if there is one.
+    connection: RefCell<Option<Connection>>,
+    /// Counts connections that broke, so that a late error of an old one does no harm to its successor.
+    generation: Cell<u64>,
+    reconnecting: Mutex<BackOff>,
+    /// Attempts to connect so far.
+    attempts: Cell<u64>,
+    /// Replicas that the server at the other end of the living connection is known to have.
+    replicas: Cell<Option<u32>>,
+}
+
+impl ServerLink {
+    /// Connects, authenticates and hears the server answer.
+    ///
+    /// `rediss://` verifies the certificate against the roots of the system; `#insecure` at the end of the URL does not.
+    ///
+    /// # Errors
+    ///
+    /// [`LockError::Unreachable`] when there is no connection in time or the URL is none, [`LockError::Refused`] with
+    /// the server's words when it does not let us in.
+    pub(crate) async fn open(
+        address: &RedisAddress,
+        transport: Transport,
+    ) -> Result<Self, LockError> {
+        let link = Self::unopened(address, transport)?;
+        let connection = link.connect().await?;
+        link.connection.replace(Some(connection));
+        Ok(link)
+    }
+
+    /// A connection that the first operation opens.
+    ///
+    /// # Errors
+    ///
+    /// [`LockError::Unreachable`] when the URL is none.
+    pub(crate) fn unopened(
+        address: &RedisAddress,
+        transport: Transport,
+    ) -> Result<Self, LockError> {
+        cryptography::choose();
+        let mut speaker = Speaker { server: address.to_string(), secrets: Vec::new() };
+        let route = Route::of(address, transport.nodelay)
+            .map_err(|error| speaker.explain(&error, Phase::Connecting))?;
+        let login = Login::of(route.login());
+        speaker.secrets.extend(login.password.clone());
+        Ok(Self {
+            route,
+            transport,
+            login,
+            speaker,
+            connection: RefCell::default(),
+            generation: Cell::new(0),
+            reconnecting: Mutex::new(BackOff::default()),
+            attempts: Cell::new(0),
+            replicas: Cell::new(None),
+        })
+    }
+
+    /// Why there is no connection, while the next attempt to connect is not due: for callers that have another server to
+    /// ask and would rather not wait for this one.
+    pub(crate) fn resting(&self) -> Option<LockError> {
+        if self.is_connected() {
+            return None;
+        }
+        let back_off = self.reconnecting.try_lock().ok()?;
+        let rests = Moment::now() < back_off.not_before;
+        rests.then(|| back_off.error.clone()).flatten()
+    }
+
+    /// Whether there is a connection, as far as is known.
+    pub(crate) fn is_connected(&self) -> bool {
+        self.connection.borrow().is_some()
+    }
+
+    /// Connects, unless there is a connection.
+    pub(crate) async fn reach(&self) -> Result<(), LockError> {
+        self.connected().await.map(drop)
+    }
+
+    /// The name of the server, without user and password.
+    pub(crate) fn server(&self) -> &str {
+        &self.speaker.server
+    }
+
+    /// Changes whenever a connection broke: what two commands had in between only if it is the same before and after.
+    pub(crate) fn generation(&self) -> u64 {
+        self.generation.get()
+    }
+
+    /// Whether it leads to whoever is the master of several servers.
+    pub(crate) const fn leads_to_master(&self) -> bool {
+        self.route.leads_to_master()
+    }
+
+    /// How many replicas the server has, if somebody found out since it was connected to.
+    pub(crate) fn replicas(&self) -> Option<u32> {
+        self.replicas.get()
+    }
+
+    /// Notes how many replicas the server has.
+    pub(crate) fn set_replicas(&self, replicas: Option<u32>) {
+        self.replicas.set(replicas);
+    }
+
+    /// The lock's error for what the server said to one command of a pipeline.
+    pub(crate) fn refused(&self, error: &RedisError) -> LockError {
+        self.failed(error, self.generation.get())
+    }
+
+    /// Sends one command and converts its answer.
+    ///
+    /// # Cancellation
+    ///
+    /// Dropping the future does not take back a command that was sent.
+    pub(crate) async fn query<T: FromRedisValue>(&self, command: &Cmd) -> Result<T, LockError> {
+        let (connection, generation) = self.connected().await?;
+        connection.query(command).await.map_err(|error| self.failed(&error, generation))
+    }
+
+    /// Sends the commands of `pipeline` together and converts the answers.
+    ///
+    /// # Errors
+    ///
+    /// When the server refused some commands and carried out others, that is [`LockError::Unexpected`], whose
+    /// certainty is unknown.
+    pub(crate) async fn pipeline<T: FromRedisValue>(
+        &self,
+        pipeline: &Pipeline,
+    ) -> Result<T, LockError> {
+        let (connection, generation) = self.connected().await?;
+        let answers = connection.pipeline(pipeline).await;
+        answers.map_err(|error| self.pipeline_failed(&error, pipeline, generation))
+    }
+
+    /// Runs a script by its hash, one round trip; `None` when the server does not know it.
+    pub(crate) async fn run_known<T: FromRedisValue>(
+        &self,
+        script: &Script,
+        keys: &[&str],
+        arguments: &[&str],
+    ) -> Result<Option<T>, LockError> {
+        let (connection, generation) = self.connected().await?;
+        match connection.query(&script.by_hash(keys, arguments)).await {
+            Ok(answer) => Ok(Some(answer)),
+            Err(error) if error.code() == Some("NOSCRIPT") => Ok(None),
+            Err(error) => Err(self.failed(&error, generation)),
+        }
+    }
+
+    /// Makes the server know `script`.
+    pub(crate) async fn load(&self, script: &Script) -> Result<(), LockError> {
+        self.query(&script.load()).await
+    }
+
+    /// The error for an answer that the caller's protocol does not know.
+    pub(crate) fn unexpected(&self, answer: &redis::Value) -> LockError {
+        self.speaker.unexpected(answer)
+    }
+
+    /// The living connection, or a new one, and its generation.
+    async fn connected(&self) -> Result<(Connection, u64), LockError> {
+        match self.current() {
+            Some(current) => Ok(current),
+            // Boxed, because whoever sends a command would carry its state around: kilobytes, moved for each command.
+            None => Box::pin(self.connect_anew()).await,
+        }
+    }
+
+    fn current(&self) -> Option<(Connection, u64)> {
+        Some((self.connection.borrow().clone()?, self.generation.get()))
+    }
+
+    async fn connect_anew(&self) -> Result<(Connection, u64), LockError> {
+        let seen = self.attempts.get();
+        let mut back_off = self.reconnecting.lock().await;
+        // Somebody else may have tried while we waited for our turn: his result is ours.
+        if let Some(current) = self.current() {
+            return Ok(current);
+        }
+        if self.attempts.get() != seen
+            && let Some(error) = &back_off.error
+        {
+            return Err(error.clone());
+        }
+        tokio::time::sleep(back_off.not_before.since(Moment::now())).await;
+        self.attempts.set(self.attempts.get() + 1);
+        match self.connect().await {
+            Ok(connection) => {
+                *back_off = BackOff::default();
+                self.replicas.set(None);
+                self.connection.replace(Some(connection.clone()));
+                Ok((connection, self.generation.get()))
+            }
+            Err(error) => {
+                back_off.failed(&error);
+                Err(error)
+            }
+        }
+    }
+
+    async fn connect(&self) -> Result<Connection, LockError> {
+        let limit = self.transport.connect_timeout;
+        let attempt = async {
+            let connection = Box::pin(self.dial()).await?;
+            self.login.greet(&connection).await?;
+            Ok(connection)
+        };
+        match tokio::time::timeout(limit, attempt).await {
+            Ok(Ok(connection)) => Ok(connection),
+            Ok(Err(error)) if !RedisError::is_timeout(&error) => {
+                Err(self.speaker.explain(&error, Phase::Connecting))
+            }
+            _ => Err(LockError::Unreachable {
+                server: self.speaker.server.clone(),
+                reason: format!("no connection within {}", humantime::format_duration(limit)),
+            }),
+        }
+    }
+
+    async fn dial(&self) -> RedisResult<Connection> {
+        let Transport { nodelay, response_timeout, connect_timeout } = self.transport;
+        let config = AsyncConnectionConfig::new()
+            .set_response_timeout(Some(response_timeout))
+            .set_connection_timeout(Some(connect_timeout));
+        let server: ConnectionInfo = self.route.find(&config).await?;
+        if let ConnectionAddr::Tcp(host, port) = server.addr() {
+            let socket = RedisSocket::connect((host, *port), nodelay, response_timeout).await?;
+            return Ok(Connection::Plain(Rc::new(socket)));
+        }
+        // The login is sent by us, because the client keeps the server's words about it to itself.
+        let bare = RedisConnectionInfo::default()
+            .set_protocol(ProtocolVersion::RESP2)
+            .set_skip_set_lib_name();
+        let client = Client::open(server.set_redis_settings(bare))?;
+        let dialled = client.get_multiplexed_async_connection_with_config(&config).await;
+        dialled.map(Connection::Encrypted)
+    }
+
+    fn failed(&self, error: &RedisError, generation: u64) -> LockError {
+        let told = if error.is_timeout() {
+            let limit = humantime::format_duration(self.transport.response_timeout);
+            let reason = format!("nothing within {limit}");
+            LockError::Lost { server: self.speaker.server.clone(), reason }
+        } else {
+            self.speaker.explain(error, Phase::Asking)
+        };
+        // Who was the master and is not any more is the wrong server.
+        let demoted = self.route.leads_to_master() && error.code() == Some("READONLY");
+        let broken = demoted || error.is_io_error() || error.is_unrecoverable_error();
+        if broken && generation == self.generation.get() {
+            self.generation.set(generation + 1);
+            self.connection.take();
+        }
+        told
+    }
+
+    fn pipeline_failed(&self, error: &RedisError, sent: &Pipeline, generation: u64) -> LockError {
+        let refused = error.clone().into_server_errors().map_or(0, |errors| errors.len());
+        match self.failed(error, generation) {
+            LockError::Refused { server, reason } if refused < sent.len() => {
+                LockError::Unexpected { server, answer: reason }
+            }
+            told => told,
+        }
+    }
+}
+
+/// Spaces attempts to connect: the first after a break comes at once, the next ones after 10, 20, 40, 80, 100 ms.
+#[derive(Debug)]
+struct BackOff {
+    failures: u32,
+    not_before: Moment,
+    error: Option<LockError>,
+}
+
+impl Default for BackOff {
+    fn default() -> Self {
+        Self { failures: 0, not_before: Moment(0), error: None }
+    }
+}
+
+impl BackOff {
+    fn failed(&mut self, error: &LockError) {
+        let pause = Duration::from_millis((10 << self.failures.min(4)).min(100));
+        self.failures += 1;
+        self.not_before = Moment::now() + pause;
+        self.error = Some(error.clone());
+    }
+}

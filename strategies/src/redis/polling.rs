@@ -1,0 +1,327 @@
+//! What all locks of one Redis server that poll have in common: options, the waiting loop, owner values.
+//!
+//! A lock of this kind is a [`Wire`]: which commands take, extend and release it. The rest is here.
+
+use std::cell::Cell;
+use std::fmt::Write;
+use std::rc::Rc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::clock::Moment;
+use crate::lock::{
+    AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
+    LockInstance, Mode, Modes, Release,
+};
+use crate::probe::Probe;
+use crate::redis::client::link::{RedisLink, Transport};
+use crate::redis::client::links::{Connections, LinkOptions, Links, WorkerLink};
+use crate::redis::client::script::Script;
+use crate::redis::line::{Line, millis};
+use crate::retry::{Pauses, Retry};
+use crate::strategy::{BackendKind, Claims, InstanceSetup, OptionError, Strategy};
+use crate::units::Period;
+
+/// What every lock of the ladder promises: exclusion, an end of every lease, and a look at the lock every so often. The
+/// order of waiters is left to chance.
+pub(crate) const CLAIMS: Claims = Claims {
+    mutual_exclusion: true,
+    no_leak: true,
+    fifo: false,
+    no_starvation: false,
+    wake_up: true,
+    tokens: false,
+};
+
+/// Options of a lock that polls one Redis server.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
+pub(crate) struct PollingOptions {
+    /// The pause between two tries; `fixed: 5ms` if left out.
+    pub(crate) retry: Retry,
+    /// Connections of an instance: `per-worker`, `{ shared: n }` or `{ pool: n }`; `per-worker` if left out.
+    pub(crate) connections: Connections,
+    /// `TCP_NODELAY`; true if left out.
+    pub(crate) nodelay: bool,
+    /// How long to wait for an answer before the outcome is unknown; 2s if left out.
+    pub(crate) response_timeout: Period,
+    /// How long connecting may take; 2s if left out.
+    pub(crate) connect_timeout: Period,
+}
+
+impl Default for PollingOptions {
+    fn default() -> Self {
+        let Transport { nodelay, response_timeout, connect_timeout } = Transport::default();
+        Self {
+            retry: Retry::default(),
+            connections: Connections::default(),
+            nodelay,
+            response_timeout: Period(response_timeout),
+            connect_timeout: Period(connect_timeout),
+        }
+    }
+}
+
+impl PollingOptions {
+    /// Whether the numbers make sense.
+    pub(crate) fn validate(&self) -> Result<(), OptionError> {
+        self.retry.validate("retry")?;
+        let timeouts = [
+            ("response-timeout", self.response_timeout),
+            ("connect-timeout", self.connect_timeout),
+        ];
+        match timeouts.into_iter().find(|(_, period)| period.0.is_zero()) {
+            Some((name, _)) => Err(OptionError {
+                path: name.to_owned(),
+                message: "a time-out of 0 would fail every command: write 2s or so".to_owned(),
+            }),
+            None => Ok(()),
+        }
+    }
+
+    /// How an instance with these options connects.
+    pub(crate) fn links(&self) -> LinkOptions {
+        LinkOptions {
+            connections: self.connections,
+            transport: Transport {
+                nodelay: self.nodelay,
+                response_timeout: self.response_timeout.0,
+                connect_timeout: self.connect_timeout.0,
+            },
+        }
+    }
+}
+
+/// What one try wants.
+pub(crate) struct Ask {
+    pub(crate) key: Rc<str>,
+    pub(crate) owner: Rc<str>,
+    pub(crate) ttl: Duration,
+    pub(crate) mode: Mode,
+}
+
+/// The commands of one lock.
+pub(crate) trait Wire: Clone + 'static {
+    /// Where its server is found.
+    const BACKEND: BackendKind;
+
+    /// Whether a lease ends by itself, so that nothing but a fixed one can be had.
+    const NEEDS_FIXED_LEASE: bool = true;
+
+    /// The modes in which it can be had.
+    const MODES: Modes = Modes::EXCLUSIVE;
+
+    /// Scripts that the server is made to know when a connection opens.
+    fn scripts(&self) -> Vec<Script> {
+        Vec::new()
+    }
+
+    /// Whether the server can do what this lock needs.
+    async fn check(&self, _link: &RedisLink) -> Result<(), LockError> {
+        Ok(())
+    }
+
+    /// The names of what a grant of `key` may leave on the server.
+    fn objects(&self, key: &str) -> Vec<String> {
+        vec![key.to_owned()]
+    }
+
+    /// Of these, what stays by design.
+    fn keeps(&self, _key: &str) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// One try; `None` if the lock is somebody else's.
+    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError>;
+
+    /// Makes the lease last `ttl` from now.
+    async fn extend(
+        &self,
+        line: &Line<'_>,
+        lease: &mut Lease,
+        ttl: Duration,
+    ) -> Result<Extension, LockError>;
+
+    /// Gives the lock back.
+    async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError>;
+}
+
+/// A strategy made of a wire and options.
+pub(crate) struct PollingStrategy<W> {
+    pub(crate) wire: W,
+    pub(crate) polling: PollingOptions,
+    /// All options, with those of the wire.
+    pub(crate) options: Value,
+}
+
+#[async_trait(?Send)]
+impl<W: Wire> Strategy for PollingStrategy<W> {
+    async fn open(
+        &self,
+        setup: &InstanceSetup,
+        probe: Rc<dyn Probe>,
+    ) -> Result<Box<dyn LockInstance>, LockError> {
+        let address = match W::BACKEND {
+            BackendKind::Redis => setup.endpoints.redis.as_ref(),
+            BackendKind::Witness => setup.endpoints.witness.as_ref(),
+            _ => None,
+        };
+        let address = address.ok_or(LockError::Unsupported("no address of its Redis was given"))?;
+        let links = Links::open(address, self.polling.links(), self.wire.scripts()).await?;
+        Ok(Box::new(PollingInstance {
+            wire: self.wire.clone(),
+            retry: self.polling.retry,
+            links,
+            checked: Cell::new(false),
+            identity: Rc::clone(&setup.identity),
+            seed: setup.seed,
+            probe,
+        }))
+    }
+
+    fn options(&self) -> Value {
+        self.options.clone()
+    }
+
+    fn modes(&self) -> Modes {
+        W::MODES
+    }
+
+    fn objects(&self, key: &str) -> Vec<String> {
+        self.wire.objects(key)
+    }
+
+    fn keeps(&self, key: &str) -> Vec<String> {
+        self.wire.keeps(key)
+    }
+
+    fn lapses(&self) -> bool {
+        W::NEEDS_FIXED_LEASE
+    }
+
+    fn wake_bound(&self, _lease: LeasePolicy) -> Option<Duration> {
+        Some(self.polling.retry.longest())
+    }
+}
+
+struct PollingInstance<W> {
+    wire: W,
+    retry: Retry,
+    links: Links,
+    checked: Cell<bool>,
+    identity: Rc<str>,
+    seed: u64,
+    probe: Rc<dyn Probe>,
+}
+
+#[async_trait(?Send)]
+impl<W: Wire> LockInstance for PollingInstance<W> {
+    async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
+        let link = self.links.worker().await?;
+        if !self.checked.replace(true) {
+            let borrowed = link.borrow(&*self.probe).await;
+            self.wire.check(&borrowed).await?;
+        }
+        Ok(Box::new(PollingClient {
+            wire: self.wire.clone(),
+            link,
+            probe: Rc::clone(&self.probe),
+            pauses: Pauses::new(self.retry, self.seed, worker),
+            owners: Owners::new(format!("{}:{worker}", self.identity)),
+        }))
+    }
+
+    async fn close(self: Box<Self>) -> Result<(), LockError> {
+        // Connections end when their last user drops them; there is nobody to say goodbye to.
+        Ok(())
+    }
+}
+
+struct PollingClient<W> {
+    wire: W,
+    link: WorkerLink,
+    probe: Rc<dyn Probe>,
+    pauses: Pauses,
+    owners: Owners,
+}
+
+/// Owner values of one worker: its name and a number.
+pub(crate) struct Owners {
+    text: String,
+    name: usize,
+    asked: u64,
+}
+
+impl Owners {
+    pub(crate) fn new(name: String) -> Self {
+        Self { name: name.len(), text: name, asked: 0 }
+    }
+
+    /// A value that no other acquire of any instance uses.
+    pub(crate) fn next(&mut self) -> Rc<str> {
+        self.asked += 1;
+        self.text.truncate(self.name);
+        let _ = write!(self.text, ":{}", self.asked);
+        self.text.as_str().into()
+    }
+}
+
+#[async_trait(?Send)]
+impl<W: Wire> LockClient for PollingClient<W> {
+    async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
+        W::MODES.admit(request.mode)?;
+        let ttl = lease_of(request, W::NEEDS_FIXED_LEASE)?;
+        let (key, owner) = (Rc::clone(&request.key), self.owners.next());
+        let ask = Ask { key, owner, ttl, mode: request.mode };
+        let began = Moment::now();
+        for tries in 0.. {
+            // Lent for one try only: nobody keeps a connection while it sleeps.
+            let borrowed = self.link.borrow(&*self.probe).await;
+            let line = Line { link: &borrowed, probe: &*self.probe };
+            if let Some(lease) = self.wire.take(&line, &ask).await? {
+                return Ok(Acquisition::Granted(lease));
+            }
+            drop(borrowed);
+            match self.pauses.next(tries, began, request.patience) {
+                Some(pause) => tokio::time::sleep(pause).await,
+                None => break,
+            }
+        }
+        Ok(Acquisition::Denied)
+    }
+
+    async fn extend(&mut self, lease: &mut Lease, ttl: Duration) -> Result<Extension, LockError> {
+        let borrowed = self.link.borrow(&*self.probe).await;
+        let line = Line { link: &borrowed, probe: &*self.probe };
+        self.wire.extend(&line, lease, ttl).await
+    }
+
+    async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
+        let borrowed = self.link.borrow(&*self.probe).await;
+        let line = Line { link: &borrowed, probe: &*self.probe };
+        self.wire.release(&line, &lease).await
+    }
+}
+
+/// One try with `SET key owner NX PX ms`: the way in of most locks.
+pub(crate) async fn set_nx(line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
+    let mut command = redis::Cmd::with_capacity(6, 32 + ask.key.len() + ask.owner.len());
+    command.arg("SET").arg(&*ask.key).arg(&*ask.owner).arg("NX").arg("PX").arg(millis(ask.ttl));
+    let sent = Moment::now();
+    let won = line.set(&command).await?;
+    Ok(won.then(|| Lease::new(ask.key.clone(), ask.owner.clone(), sent, ask.ttl)))
+}
+
+/// The length of the lease, if it is one that the lock knows.
+pub(crate) fn lease_of(request: &AcquireRequest, needs_fixed: bool) -> Result<Duration, LockError> {
+    match request.lease {
+        LeasePolicy::Renewed(_) if needs_fixed => Err(LockError::Unsupported(
+            "this lock does not renew its leases: ask for a fixed lease",
+        )),
+        lease => Ok(lease.ttl()),
+    }
+}

@@ -1,0 +1,63 @@
+//! One call of a Redisson client: a script by its hash, loaded on first use.
+
+use std::cell::Cell;
+use std::time::Duration;
+
+use redis::FromRedisValue;
+
+use super::options::RedissonOptions;
+use super::replicas;
+use crate::lock::LockError;
+use crate::probe::Probe;
+use crate::redis::client::link::RedisLink;
+use crate::redis::client::script::Script;
+use crate::redis::client::server_link::ServerLink;
+
+/// A connection for the next commands, and who hears of them.
+pub(crate) struct Call<'a> {
+    pub(crate) link: &'a RedisLink,
+    pub(crate) probe: &'a dyn Probe,
+    /// How long replicas may take, where there are any.
+    pub(crate) sync_timeout: Duration,
+    /// Set when a release replied that the lock is still held.
+    pub(crate) still_held: Cell<bool>,
+}
+
+impl<'a> Call<'a> {
+    pub(crate) fn new(
+        link: &'a RedisLink,
+        probe: &'a dyn Probe,
+        options: &RedissonOptions,
+    ) -> Self {
+        Self {
+            link,
+            probe,
+            sync_timeout: options.slaves_sync_timeout.0,
+            still_held: Cell::new(false),
+        }
+    }
+
+    /// Runs a script by its hash, one round trip; three when the server does not know it (any more): it is loaded, and
+    /// run by its hash again. Where the master has replicas it waits for them.
+    pub(crate) async fn run<T: FromRedisValue>(
+        &self,
+        script: &Script,
+        keys: &[&str],
+        arguments: &[&str],
+    ) -> Result<T, LockError> {
+        if self.link.leads_to_master() {
+            let reloaded = || self.probe.script_reloaded();
+            let run = async |link: &ServerLink| {
+                replicas::run(link, script, (keys, arguments), self.sync_timeout, reloaded).await
+            };
+            let first = keys.first().copied().unwrap_or_default();
+            return Box::pin(self.link.at(first, run)).await;
+        }
+        if let Some(answer) = self.link.run_known(script, keys, arguments).await? {
+            return Ok(answer);
+        }
+        self.probe.script_reloaded();
+        self.link.load(script).await?;
+        self.link.query(&script.by_hash(keys, arguments)).await
+    }
+}

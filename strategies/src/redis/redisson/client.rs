@@ -1,0 +1,374 @@
+//! One Redisson client and its callers: trying, waiting for a message, giving back.
+
+use std::cell::Cell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+
+use super::channels::{Channels, Subscription};
+use super::errands::Errands;
+use super::hash_lock::{Answer, Ask, Ending, GiveBack, Waiting, Wire};
+use super::names;
+use super::options::RedissonOptions;
+use super::renewal::Renewal;
+use super::shared::Core;
+use super::spin::Spin;
+use super::watchdog::Watchdog;
+use crate::clock::Moment;
+use crate::lock::{
+    AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
+    LockInstance, Release,
+};
+use crate::probe::{Probe, Request, WakeUp};
+use crate::redis::client::links::{Links, WorkerLink};
+use crate::redis::client::messages::Messages;
+use crate::redis::client::script::Script;
+use crate::strategy::RedisAddress;
+
+/// One Redisson client.
+pub(crate) struct RedissonInstance<W> {
+    links: Links,
+    core: Rc<Core<W>>,
+}
+
+impl<W: Wire> RedissonInstance<W> {
+    /// Connects: for commands, and for messages.
+    pub(crate) async fn open(
+        address: &RedisAddress,
+        wire: W,
+        options: RedissonOptions,
+        probe: Rc<dyn Probe>,
+    ) -> Result<Self, LockError> {
+        let links = Links::open(address, options.links(address), Vec::new()).await?;
+        let link = links.worker().await?;
+        let watchdog =
+            |renewal| Rc::new(Watchdog::new(renewal, link.clone(), &options, Rc::clone(&probe)));
+        let (watchdog, readers) = (watchdog(Renewal::Owners), watchdog(Renewal::Readers));
+        let services = Errands::default();
+        let messages = Messages::new(address, options.transport(), Rc::clone(&probe))?;
+        let most = options.channels();
+        let channels = Channels::open(messages, W::TIDINGS, most, &services).await?;
+        let core = Core {
+            wire,
+            options,
+            id: names::client_id(),
+            probe,
+            channels,
+            watchdog,
+            readers,
+            services,
+            errands: Errands::default(),
+        };
+        Ok(Self { links, core: Rc::new(core) })
+    }
+}
+
+impl<W: Wire> RedissonInstance<W> {
+    /// A caller of its own.
+    pub(crate) async fn caller(&self, worker: u32) -> Result<RedissonClient<W>, LockError> {
+        Ok(RedissonClient {
+            owner: format!("{}:{worker}", self.core.id).into(),
+            link: self.links.worker().await?,
+            core: Rc::clone(&self.core),
+            still_held: Cell::new(false),
+        })
+    }
+}
+
+#[async_trait(?Send)]
+impl<W: Wire> LockInstance for RedissonInstance<W> {
+    async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
+        Ok(Box::new(self.caller(worker).await?))
+    }
+
+    async fn close(self: Box<Self>) -> Result<(), LockError> {
+        self.core.errands.finish().await;
+        Ok(())
+    }
+}
+
+/// One caller, which is a thread to the original.
+pub(crate) struct RedissonClient<W> {
+    owner: Rc<str>,
+    link: WorkerLink,
+    core: Rc<Core<W>>,
+    /// Whether the server replied to the last release that the lock is still held.
+    still_held: Cell<bool>,
+}
+
+/// What one try came to.
+enum Tried {
+    Granted(Lease),
+    Taken { for_now: Option<Duration> },
+}
+
+impl<W: Wire> RedissonClient<W> {
+    /// The lease that a grant of `request` would bring.
+    pub(crate) fn claim(&self, request: &AcquireRequest) -> Lease {
+        let (key, owner) = (Rc::clone(&request.key), Rc::clone(&self.owner));
+        match request.lease {
+            LeasePolicy::Fixed(ttl) => Lease::new(key, owner, Moment::now(), ttl),
+            LeasePolicy::Renewed(_) => Lease::endless(key, owner, Moment::now()),
+        }
+    }
+
+    /// This caller's part in a lease that he has together with others of his kind.
+    pub(crate) fn part_of(&self, lease: &Lease) -> Lease {
+        let (key, owner) = (Rc::clone(&lease.key), Rc::clone(&self.owner));
+        let mut part = Lease::endless(key, owner, lease.request_sent);
+        part.valid_until = lease.valid_until;
+        part
+    }
+
+    /// Runs a script.
+    pub(crate) async fn run(
+        &self,
+        script: &Script,
+        keys: &[&str],
+        arguments: &[&str],
+    ) -> Result<redis::Value, LockError> {
+        self.core.send(&self.link, async |call| call.run(script, keys, arguments).await).await
+    }
+
+    /// Releases one hold and stops renewing it.
+    pub(crate) async fn unlock(&self, lease: &Lease) -> Result<Release, LockError> {
+        let _parting = Parting { watchdogs: [&self.core.watchdog, &self.core.readers], lease };
+        self.give_back(lease, self.core.options.retry_attempts).await
+    }
+
+    /// Whether the server replied to the last release that the lock is still held.
+    pub(crate) fn still_held(&self) -> bool {
+        self.still_held.get()
+    }
+
+    pub(crate) fn probe(&self) -> &dyn Probe {
+        &*self.core.probe
+    }
+
+    /// One try, and the next after each that no replica confirmed; those are taken back.
+    async fn attempt(&self, ask: &Ask) -> Result<Tried, LockError> {
+        let mut left = self.core.options.retry_attempts;
+        loop {
+            let tried = self.once(ask).await;
+            if !W::LATCHED || !matches!(tried, Err(LockError::NoQuorum { .. })) {
+                return tried;
+            }
+            let (key, owner) = (Rc::clone(&ask.key), Rc::clone(&ask.owner));
+            // It fails for the same reason, and has done its work on the master.
+            let undone = self.give_back(&Lease::new(key, owner, Moment::now(), ask.ttl), 0).await;
+            Request::Cleanup.report(self.probe(), &undone);
+            if left == 0 {
+                return tried;
+            }
+            left -= 1;
+            Request::Retried.report(self.probe(), &tried);
+            tokio::time::sleep(self.core.options.retry_pause()).await;
+        }
+    }
+
+    /// One try; a grant of a renewed lease is entered with the watchdog.
+    async fn once(&self, ask: &Ask) -> Result<Tried, LockError> {
+        let taking = self.core.send(&self.link, async |call| {
+            Ok((Moment::now(), self.core.wire.take(call, ask).await?))
+        });
+        let (sent, answer) = taking.await?;
+        let token = match answer {
+            Answer::Granted { token } => token,
+            Answer::Taken { for_now } => return Ok(Tried::Taken { for_now }),
+        };
+        let (key, owner) = (Rc::clone(&ask.key), Rc::clone(&ask.owner));
+        let mut lease = if ask.renewed || W::ENDING == Ending::Never {
+            Lease::endless(key, owner, sent)
+        } else {
+            Lease::new(key, owner, sent, ask.ttl)
+        };
+        lease.token = token;
+        if ask.renewed && W::ENDING == Ending::Watched {
+            self.core.watchdog(ask.mode).enter(&lease, &self.core.services);
+        }
+        Ok(Tried::Granted(lease))
+    }
+
+    /// Waits as the lock has it until `give_up`.
+    async fn wait(&self, ask: &Ask, give_up: Moment) -> Result<Acquisition, LockError> {
+        if W::QUEUED {
+            // The reply does not include the position.
+            self.core.probe.enqueued(0);
+        }
+        let answer = match self.core.wire.waiting(&ask.key, &ask.owner) {
+            Waiting::Message(channel) => self.wait_for_message(ask, &channel, give_up).await?,
+            Waiting::Pauses => self.wait_in_pauses(ask, give_up).await?,
+        };
+        Ok(answer.map_or(Acquisition::Denied, Acquisition::Granted))
+    }
+
+    /// Tries after each message, and when the lease that was seen has ended.
+    async fn wait_for_message(
+        &self,
+        ask: &Ask,
+        channel: &str,
+        give_up: Moment,
+    ) -> Result<Option<Lease>, LockError> {
+        let subscription = self.subscribe(channel, give_up).await?;
+        let mut woken = None;
+        while let Some(subscription) = &subscription
+            && !left(give_up).is_zero()
+        {
+            let for_now = match self.attempt(ask).await? {
+                Tried::Granted(lease) => {
+                    if let Some(by) = woken {
+                        self.core.probe.woken(by);
+                    }
+                    return Ok(Some(lease));
+                }
+                Tried::Taken { for_now } => for_now,
+            };
+            let left = left(give_up);
+            let message = subscription.message(for_now.map_or(left, |ttl| ttl.min(left))).await;
+            woken = Some(if message { WakeUp::Message } else { WakeUp::LeaseEnd });
+        }
+        self.leave(ask).await?;
+        Ok(None)
+    }
+
+    /// Tries after pauses that grow; the last one may end after `give_up`.
+    async fn wait_in_pauses(&self, ask: &Ask, give_up: Moment) -> Result<Option<Lease>, LockError> {
+        let mut spin = Spin::default();
+        while !left(give_up).is_zero() {
+            tokio::time::sleep(spin.pause()).await;
+            if let Tried::Granted(lease) = self.attempt(ask).await? {
+                return Ok(Some(lease));
+            }
+        }
+        Ok(None)
+    }
+
+    /// `None` if patience ends first.
+    async fn subscribe(
+        &self,
+        channel: &str,
+        give_up: Moment,
+    ) -> Result<Option<Subscription>, LockError> {
+        let (longest, left) = (self.core.options.subscription_timeout.0, left(give_up));
+        match self.core.channels.subscribe(channel, left.min(longest)).await? {
+            None if left > longest => Err(self.core.channels.late(longest)),
+            subscription => Ok(subscription),
+        }
+    }
+
+    /// Says that this caller waits no longer.
+    async fn leave(&self, ask: &Ask) -> Result<(), LockError> {
+        self.core.send(&self.link, async |call| self.core.wire.give_up(call, ask).await).await
+    }
+
+    /// Gives one hold back; so many times more if no replica confirms it, which the latch makes harmless.
+    async fn give_back(&self, lease: &Lease, mut again: u32) -> Result<Release, LockError> {
+        let latch = names::latch(&lease.key, rand::random());
+        let renewed = lease.valid_until == Moment::NEVER;
+        let renewal = self.core.watchdog.timeout().filter(|_| renewed);
+        let ask = GiveBack {
+            lease,
+            ttl: renewal.unwrap_or_else(|| lease.valid_until.since(lease.request_sent)),
+            latch: &latch,
+            latch_ttl: self.core.options.latch_ttl(),
+        };
+        let released = loop {
+            let releasing = self.core.send(&self.link, async |call| {
+                let released = self.core.wire.give_back(call, &ask).await;
+                self.still_held.set(call.still_held.get());
+                released
+            });
+            match releasing.await {
+                Err(error @ LockError::NoQuorum { .. }) if W::LATCHED && again > 0 => {
+                    self.core.probe.failed(Request::Retried, &error);
+                }
+                answer => break answer,
+            }
+            again -= 1;
+            tokio::time::sleep(self.core.options.retry_pause()).await;
+        };
+        if W::LATCHED && released.is_ok() {
+            self.forget(latch);
+        }
+        released
+    }
+
+    /// Takes the latch of a release away, without anybody waiting for it.
+    fn forget(&self, latch: String) {
+        let (link, probe) = (self.link.clone(), Rc::clone(&self.core.probe));
+        self.core.errands.send(async move {
+            let link = link.borrow(&*probe).await;
+            // Where it fails the latch ends by itself.
+            let deleted = link.query::<redis::Value>(redis::cmd("DEL").arg(latch)).await;
+            Request::Cleanup.report(&*probe, &deleted);
+        });
+    }
+}
+
+#[async_trait(?Send)]
+impl<W: Wire> LockClient for RedissonClient<W> {
+    async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
+        W::MODES.admit(request.mode)?;
+        let ask = Ask {
+            key: Rc::clone(&request.key),
+            owner: self.core.wire.owner(&self.owner, request.mode),
+            mode: request.mode,
+            ttl: request.lease.ttl(),
+            patience: request.patience,
+            renewed: matches!(request.lease, LeasePolicy::Renewed(_)),
+        };
+        if ask.renewed {
+            self.core.agree(ask.ttl, W::ENDING)?;
+        }
+        let give_up = Moment::now() + request.patience;
+        let answer = match self.attempt(&ask).await {
+            Ok(Tried::Granted(lease)) => return Ok(Acquisition::Granted(lease)),
+            Ok(Tried::Taken { .. }) if left(give_up).is_zero() => {
+                self.leave(&ask).await?;
+                return Ok(Acquisition::Denied);
+            }
+            Ok(Tried::Taken { .. }) => Box::pin(self.wait(&ask, give_up)).await,
+            Err(error) => Err(error),
+        };
+        if answer.is_err() {
+            // Whoever stays in the queue of a fair lock keeps those behind out until his time is up, as he does if this fails.
+            Request::Cleanup.report(self.probe(), &self.leave(&ask).await);
+        }
+        answer
+    }
+
+    async fn extend(&mut self, _: &mut Lease, _: Duration) -> Result<Extension, LockError> {
+        Err(LockError::Unsupported(
+            "this lock is not extended by its holder: ask for a renewed lease",
+        ))
+    }
+
+    async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
+        let released = self.unlock(&lease).await?;
+        if self.still_held() {
+            self.core.probe.still_held();
+        }
+        Ok(released)
+    }
+}
+
+/// A lease on its way back. Its renewal ends with this: when the answer is here, whatever it is, or nobody waits for it any
+/// more.
+struct Parting<'a> {
+    watchdogs: [&'a Watchdog; 2],
+    lease: &'a Lease,
+}
+
+impl Drop for Parting<'_> {
+    fn drop(&mut self) {
+        for watchdog in self.watchdogs {
+            watchdog.strike(&self.lease.key, &self.lease.owner);
+        }
+    }
+}
+
+/// What is left until `give_up`.
+fn left(give_up: Moment) -> Duration {
+    give_up.since(Moment::now())
+}

@@ -1,0 +1,368 @@
+//! One lock made of the locks of several clients, each on a server of its own, taken one after the other.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use serde_json::Value;
+
+use super::client::{RedissonClient, RedissonInstance};
+use super::hash_lock::{COMMANDS, Wire};
+use super::names;
+use super::options::RedissonOptions;
+use super::plain_lock::PlainLock;
+use super::strategy::CLAIMS;
+use crate::clock::Moment;
+use crate::lock::{
+    AcquireRequest, Acquisition, Certainty, Extension, Lease, LeasePolicy, LockClient, LockError,
+    LockInstance, LossNotice, Release,
+};
+use crate::options;
+use crate::probe::{Probe, Request};
+use crate::redis::client::script::Script;
+use crate::redis::line::millis;
+use crate::redis::redlock::quorum::{Answer, undecided};
+use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Role, Strategy};
+
+/// How many of the locks it takes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Needed {
+    /// Every one.
+    All,
+    /// More than half.
+    Majority,
+}
+
+impl Needed {
+    /// How many of so many may be missing.
+    const fn spare(self, locks: usize) -> usize {
+        match self {
+            Self::All => 0,
+            Self::Majority => locks - (locks / 2 + 1),
+        }
+    }
+
+    /// How long one of so many may be waited for, where the caller has this much patience.
+    fn patience(self, whole: Duration, locks: usize) -> Duration {
+        match self {
+            Self::All => whole,
+            Self::Majority if whole.is_zero() => whole,
+            Self::Majority => {
+                let locks = u32::try_from(locks).unwrap_or(u32::MAX);
+                (whole / locks).max(Duration::from_millis(1))
+            }
+        }
+    }
+}
+
+/// The entry of such a lock.
+pub(crate) const fn entry(
+    name: &'static str,
+    summary: &'static str,
+    page: &'static str,
+    build: fn(&Value) -> Result<Box<dyn Strategy>, OptionError>,
+) -> Entry {
+    Entry {
+        name,
+        summary,
+        page,
+        role: Role::Lock,
+        // Who waits for one of the locks hears nothing of the others.
+        claims: Claims { wake_up: false, ..CLAIMS },
+        renews: true,
+        needs: &[BackendKind::RedisQuorum],
+        commands: |_| &COMMANDS,
+        one_process: false,
+        calibration: None,
+        schema: options::schema::<RedissonOptions>,
+        build,
+    }
+}
+
+/// Such a lock with the options in `block`.
+pub(crate) fn build(needed: Needed, block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
+    let options: RedissonOptions = options::read(block)?;
+    options.validate()?;
+    Ok(Box::new(MultiLock { needed, options }))
+}
+
+struct MultiLock {
+    needed: Needed,
+    options: RedissonOptions,
+}
+
+#[async_trait(?Send)]
+impl Strategy for MultiLock {
+    async fn open(
+        &self,
+        setup: &InstanceSetup,
+        probe: Rc<dyn Probe>,
+    ) -> Result<Box<dyn LockInstance>, LockError> {
+        if setup.endpoints.redis_quorum.is_empty() {
+            return Err(LockError::Unsupported("no address of its Redis nodes was given"));
+        }
+        let (lock, mut nodes) = (PlainLock::new(), Vec::new());
+        for address in &setup.endpoints.redis_quorum {
+            let node =
+                RedissonInstance::open(address, lock.clone(), self.options, Rc::clone(&probe));
+            nodes.push(node.await?);
+        }
+        Ok(Box::new(MultiLockInstance { needed: self.needed, nodes }))
+    }
+
+    fn needs_every_server(&self) -> bool {
+        self.needed == Needed::All
+    }
+
+    fn connections_aside(&self) -> u32 {
+        2
+    }
+
+    fn options(&self) -> Value {
+        options::filled(&self.options)
+    }
+
+    fn objects(&self, key: &str) -> Vec<String> {
+        vec![key.to_owned()]
+    }
+
+    fn passing(&self, key: &str) -> Vec<String> {
+        vec![names::latches(key)]
+    }
+
+    fn channels(&self, key: &str) -> Vec<String> {
+        vec![names::channel(key)]
+    }
+
+    fn suits(&self, lease: LeasePolicy) -> Result<(), OptionError> {
+        self.options.suits(lease)
+    }
+
+    fn wake_bound(&self, _lease: LeasePolicy) -> Option<Duration> {
+        None
+    }
+}
+
+/// One client for each server.
+struct MultiLockInstance {
+    needed: Needed,
+    nodes: Vec<RedissonInstance<PlainLock>>,
+}
+
+#[async_trait(?Send)]
+impl LockInstance for MultiLockInstance {
+    async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
+        let mut nodes = Vec::new();
+        for node in &self.nodes {
+            nodes.push(node.caller(worker).await?);
+        }
+        Ok(Box::new(MultiLockClient { needed: self.needed, nodes, expire: Script::new(EXPIRE) }))
+    }
+
+    async fn close(self: Box<Self>) -> Result<(), LockError> {
+        for node in self.nodes {
+            Box::new(node).close().await?;
+        }
+        Ok(())
+    }
+}
+
+/// Gives each of these keys a new time to live: 1 if one of them was there.
+const EXPIRE: &str = "local there = 0 \
+     for _, key in ipairs(KEYS) do \
+     if redis.call('PEXPIRE', key, ARGV[1]) == 1 then there = 1 end end \
+     return there";
+
+/// Under which condition, as `PEXPIRE` knows some: none.
+const ALWAYS: &str = "";
+
+struct MultiLockClient {
+    needed: Needed,
+    /// In the order in which they are asked, which is the same for all callers.
+    nodes: Vec<RedissonClient<PlainLock>>,
+    expire: Script,
+}
+
+/// What came of asking one lock after the other.
+enum Round {
+    /// Enough are held: the leases of these, by their places.
+    Won(Vec<(usize, Lease)>),
+    /// Too many could not be had, and nothing is held any more.
+    Lost(Refusals),
+}
+
+/// Those who did not give their lock.
+#[derive(Default)]
+struct Refusals {
+    count: usize,
+    /// Whether one of them said that it is somebody else's.
+    denied: bool,
+    /// What was wrong with the first of those that could not be asked.
+    error: Option<LockError>,
+    /// Whether one of them may have given it, and could not be told to take it back.
+    doubt: bool,
+}
+
+#[async_trait(?Send)]
+impl LockClient for MultiLockClient {
+    async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
+        PlainLock::MODES.admit(request.mode)?;
+        let (give_up, mut doubt) = (Moment::now() + request.patience, None);
+        loop {
+            let in_vain = match self.round(request, give_up).await {
+                Round::Won(held) => return self.won(request, held).await.map(Acquisition::Granted),
+                Round::Lost(refusals) => refusals.answer(self.nodes.len()),
+            };
+            if left(give_up).is_zero() {
+                return doubt.map_or(in_vain, Err);
+            }
+            // What one round may have left behind is not undone by a later one.
+            doubt = doubt.or(in_vain.err().filter(|error| error.certainty() == Certainty::Unknown));
+        }
+    }
+
+    async fn extend(&mut self, _: &mut Lease, _: Duration) -> Result<Extension, LockError> {
+        Err(LockError::Unsupported(
+            "this lock is not extended by its holder: ask for a renewed lease",
+        ))
+    }
+
+    async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
+        let mut answers: Vec<Answer> = Vec::new();
+        for node in &self.nodes {
+            // Also where it is not believed to be held: the answer to a grant may have been lost.
+            let part = node.part_of(&lease);
+            let released = node.unlock(&part).await;
+            Request::Node.report(node.probe(), &released);
+            answers.push(released.map(|release| release == Release::Removed));
+        }
+        let spare = self.needed.spare(answers.len());
+        let gone = answers.iter().filter(|answer| matches!(answer, Ok(false))).count();
+        let removed = answers.iter().filter(|answer| matches!(answer, Ok(true))).count();
+        if removed + spare >= answers.len() {
+            if self.nodes.iter().filter(|node| node.still_held()).count() > spare {
+                self.nodes[0].probe().still_held();
+            }
+            Ok(Release::Removed)
+        } else if gone > spare {
+            Ok(Release::NotHeld)
+        } else {
+            Err(undecided(&answers, Certainty::Unknown))
+        }
+    }
+}
+
+impl MultiLockClient {
+    /// Asks one lock after the other until enough are held, or too many cannot be had.
+    async fn round(&mut self, request: &AcquireRequest, give_up: Moment) -> Round {
+        let count = self.nodes.len();
+        let (spare, longest) =
+            (self.needed.spare(count), self.needed.patience(request.patience, count));
+        let (mut held, mut refusals) = (Vec::new(), Refusals::default());
+        for (place, node) in self.nodes.iter_mut().enumerate() {
+            let patience = longest.min(left(give_up));
+            let wanted =
+                AcquireRequest { patience, lease: while_asking(request), ..request.clone() };
+            match node.acquire(&wanted).await {
+                Ok(Acquisition::Granted(lease)) => held.push((place, lease)),
+                refusal => {
+                    refusals.note(node, &wanted, refusal).await;
+                    if count - held.len() == spare {
+                        return Round::Won(held);
+                    }
+                }
+            }
+            let late = !request.patience.is_zero() && left(give_up).is_zero();
+            if late || refusals.count > spare {
+                self.give_back(held).await;
+                return Round::Lost(refusals);
+            }
+        }
+        Round::Won(held)
+    }
+
+    /// The lease for what is held. While the locks were asked for they had another, which now gets its real length.
+    async fn won(
+        &mut self,
+        request: &AcquireRequest,
+        held: Vec<(usize, Lease)>,
+    ) -> Result<Lease, LockError> {
+        let (key, owner) = (Rc::clone(&request.key), Rc::clone(&held[0].1.owner));
+        let sent = Moment::now();
+        let LeasePolicy::Fixed(ttl) = request.lease else {
+            let spare = held.len() + self.needed.spare(self.nodes.len()) - self.nodes.len();
+            let parts = held.iter().map(|(_, lease)| lease.loss_notice()).collect();
+            return Ok(Lease::endless(key, owner, sent).watched_by(LossNotice::of(parts, spare)));
+        };
+        for (place, _) in &held {
+            let milliseconds = millis(ttl).to_string();
+            let told =
+                self.nodes[*place].run(&self.expire, &[&key], &[&milliseconds, ALWAYS]).await;
+            if let Err(error) = told {
+                self.give_back(held).await;
+                return Err(error);
+            }
+        }
+        Ok(Lease::new(key, owner, sent, ttl))
+    }
+
+    async fn give_back(&mut self, held: Vec<(usize, Lease)>) {
+        for (place, lease) in held {
+            // Where it fails the lock ends with its lease.
+            let node = &self.nodes[place];
+            Request::Cleanup.report(node.probe(), &node.unlock(&lease).await);
+        }
+    }
+}
+
+impl Refusals {
+    /// Counts one. A lock that may be ours without our knowing is given back.
+    async fn note(
+        &mut self,
+        node: &mut RedissonClient<PlainLock>,
+        wanted: &AcquireRequest,
+        refusal: Result<Acquisition, LockError>,
+    ) {
+        self.count += 1;
+        let Err(error) = refusal else {
+            self.denied = true;
+            return;
+        };
+        node.probe().failed(Request::Node, &error);
+        if error.certainty() == Certainty::Unknown {
+            let perhaps = node.claim(wanted);
+            let undone = node.unlock(&perhaps).await;
+            Request::Cleanup.report(node.probe(), &undone);
+            self.doubt |= undone.is_err();
+        }
+        self.error = self.error.take().or(Some(error));
+    }
+
+    /// What they come to: somebody else's, or too few of so many that could be asked, or that may still be ours.
+    fn answer(self, nodes: usize) -> Result<Acquisition, LockError> {
+        match self.error {
+            Some(error) if !self.denied || self.doubt => Err(LockError::NoQuorum {
+                answered: nodes - self.count,
+                nodes,
+                reason: error.to_string(),
+                certainty: if self.doubt { Certainty::Unknown } else { Certainty::NotApplied },
+            }),
+            _ => Ok(Acquisition::Denied),
+        }
+    }
+}
+
+/// The lease of each lock until all are held. One that is fixed has to outlast the waiting for the others.
+fn while_asking(request: &AcquireRequest) -> LeasePolicy {
+    match request.lease {
+        LeasePolicy::Fixed(_) if !request.patience.is_zero() => {
+            LeasePolicy::Fixed(request.patience * 2)
+        }
+        lease => lease,
+    }
+}
+
+/// What is left until `give_up`.
+fn left(give_up: Moment) -> Duration {
+    give_up.since(Moment::now())
+}

@@ -1,0 +1,181 @@
+//! Options of a Redisson client, named after the original's and with its defaults.
+
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use rand::RngExt;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::lock::LeasePolicy;
+use crate::redis::client::link::Transport;
+use crate::redis::client::links::{Connections, LinkOptions};
+use crate::retry::Jitter;
+use crate::strategy::{OptionError, RedisAddress};
+use crate::units::Period;
+
+/// Options of one Redisson client.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
+pub(crate) struct RedissonOptions {
+    /// Connections of an instance for commands: `per-worker`, `{ shared: n }` or `{ pool: n }`; `per-worker` if left out.
+    pub(crate) connections: Connections,
+    /// `TCP_NODELAY`; true if left out.
+    pub(crate) nodelay: bool,
+    /// How long to wait for an answer before the outcome is unknown; 3s if left out.
+    pub(crate) response_timeout: Period,
+    /// How long connecting may take; 10s if left out.
+    pub(crate) connect_timeout: Period,
+    /// How long subscribing may take; 7500ms if left out.
+    pub(crate) subscription_timeout: Period,
+    /// How many channels share one of the original's connections for messages; 5 if left out.
+    pub(crate) subscriptions_per_connection: NonZeroU32,
+    /// How many such connections it may have: a client waits on so many times as many locks at once; 50 if left out.
+    pub(crate) subscription_connection_pool_size: NonZeroU32,
+    /// How long replicas may take to have what a script did, on top of the time for an answer; 1s if left out. Only where the master has some.
+    pub(crate) slaves_sync_timeout: Period,
+    /// Retries after a retryable reply such as `TRYAGAIN`, an unanswered renewal, or a write that no replica confirmed; 4 if left out. Takes part in the time to live of latches.
+    pub(crate) retry_attempts: u32,
+    /// The pause before that, evenly drawn between two bounds; from 1s to 2s if left out.
+    pub(crate) retry_delay: Jitter,
+    /// How many locks one renewal script renews; 100 if left out.
+    pub(crate) watchdog_batch_size: u32,
+}
+
+impl Default for RedissonOptions {
+    fn default() -> Self {
+        Self {
+            connections: Connections::default(),
+            nodelay: true,
+            response_timeout: Period::millis(3_000),
+            connect_timeout: Period::millis(10_000),
+            subscription_timeout: Period::millis(7_500),
+            subscriptions_per_connection: const { NonZeroU32::new(5).unwrap() },
+            subscription_connection_pool_size: const { NonZeroU32::new(50).unwrap() },
+            slaves_sync_timeout: Period::millis(1_000),
+            retry_attempts: 4,
+            retry_delay: Jitter { from: Period::millis(1_000), to: Period::millis(2_000) },
+            watchdog_batch_size: 100,
+        }
+    }
+}
+
+impl RedissonOptions {
+    /// Whether the numbers make sense.
+    pub(crate) fn validate(&self) -> Result<(), OptionError> {
+        let complain = |path: &str, message: &str| {
+            Err(OptionError { path: path.to_owned(), message: message.to_owned() })
+        };
+        let timeouts = [
+            ("response-timeout", self.response_timeout),
+            ("connect-timeout", self.connect_timeout),
+            ("subscription-timeout", self.subscription_timeout),
+        ];
+        if let Some((name, _)) = timeouts.into_iter().find(|(_, period)| period.0.is_zero()) {
+            return complain(name, "a time-out of 0 would fail every command: write 3s or so");
+        }
+        if self.slaves_sync_timeout.0.is_zero() {
+            let message = "with 0 a dead replica would be waited for without end: write 1s or so";
+            return complain("slaves-sync-timeout", message);
+        }
+        if self.retry_delay.from > self.retry_delay.to {
+            return complain("retry-delay", "`from` must not be longer than `to`");
+        }
+        if self.watchdog_batch_size == 0 {
+            let message = "a batch of 0 would renew nothing: write 1 or more";
+            return complain("watchdog-batch-size", message);
+        }
+        Ok(())
+    }
+
+    /// Whether they go together with leases like this.
+    pub(crate) fn suits(&self, lease: LeasePolicy) -> Result<(), OptionError> {
+        let watched = matches!(lease, LeasePolicy::Renewed(_));
+        if watched || self.watchdog_batch_size == Self::default().watchdog_batch_size {
+            return Ok(());
+        }
+        Err(OptionError {
+            path: "watchdog-batch-size".to_owned(),
+            message:
+                "a fixed lease has no watchdog: leave this out, or write `lease: { renewed: 30s }`"
+                    .to_owned(),
+        })
+    }
+
+    /// How an instance with these options connects for its commands. The answer to one may come after that of replicas.
+    pub(crate) fn links(&self, address: &RedisAddress) -> LinkOptions {
+        let mut transport = self.transport();
+        if address.is_replicated() {
+            transport.response_timeout += self.slaves_sync_timeout.0;
+        }
+        LinkOptions { connections: self.connections, transport }
+    }
+
+    /// How each of its connections behaves where nobody waits for replicas.
+    pub(crate) fn transport(&self) -> Transport {
+        Transport {
+            nodelay: self.nodelay,
+            response_timeout: self.response_timeout.0,
+            connect_timeout: self.connect_timeout.0,
+        }
+    }
+
+    /// On how many channels it can listen at once.
+    pub(crate) fn channels(&self) -> usize {
+        let per_connection = self.subscriptions_per_connection.get() as usize;
+        per_connection.saturating_mul(self.subscription_connection_pool_size.get() as usize)
+    }
+
+    /// The pause before a command is sent again.
+    pub(crate) fn retry_pause(&self) -> Duration {
+        rand::rng().random_range(self.retry_delay.from.0..=self.retry_delay.to.0)
+    }
+
+    /// How long a release can be repeated: as long as a client may go on sending it.
+    pub(crate) fn latch_ttl(&self) -> Duration {
+        let whole = (self.response_timeout.0 + self.retry_pause()) * self.retry_attempts;
+        whole.max(Duration::from_millis(1))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::options;
+
+    fn read(block: &Value) -> Result<RedissonOptions, OptionError> {
+        let read: RedissonOptions = options::read(block)?;
+        read.validate().map(|()| read)
+    }
+
+    #[test]
+    fn what_is_sent_again_waits_for_as_long_as_the_options_say() {
+        let pauses = |options: RedissonOptions| [(); 100].map(|()| options.retry_pause());
+        let seconds = Duration::from_secs(1)..=Duration::from_secs(2);
+        assert!(pauses(read(&Value::Null).unwrap()).iter().all(|pause| seconds.contains(pause)));
+        let options = read(&json!({ "retry-delay": { "from": "7ms", "to": "7ms" } })).unwrap();
+        assert_eq!(pauses(options), [Duration::from_millis(7); 100]);
+        // Four times 3 s and the pause.
+        assert_eq!(options.latch_ttl(), Duration::from_millis(12_028));
+    }
+
+    #[test]
+    fn an_answer_that_replicas_hold_up_is_waited_for_longer() {
+        let options = read(&json!({ "slaves-sync-timeout": "5s" })).unwrap();
+        let limit = |url| options.links(&RedisAddress::new(url)).transport.response_timeout;
+        assert_eq!(limit("redis://h:1"), Duration::from_secs(3));
+        for url in ["redis-replicated://h:1", "redis-sentinel://h:1/m", "redis-cluster://h:1"] {
+            assert_eq!(limit(url), Duration::from_secs(8), "{url}");
+        }
+    }
+
+    #[test]
+    fn nonsense_is_refused_with_its_path() {
+        let path = |block| read(&block).unwrap_err().path;
+        assert_eq!(path(json!({ "slaves-sync-timeout": "0s" })), "slaves-sync-timeout");
+        assert_eq!(path(json!({ "retry-delay": { "from": "2s", "to": "1s" } })), "retry-delay");
+        assert_eq!(path(json!({ "watchdog-batch-size": 0 })), "watchdog-batch-size");
+    }
+}

@@ -1,0 +1,123 @@
+//! What both semaphores have in common: their options, and who lays out their permits.
+
+use std::cell::RefCell;
+use std::collections::HashSet;
+use std::num::NonZeroU32;
+use std::rc::Rc;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::call::Call;
+use super::hash_lock::{Ask, PUBLISH, Wire};
+use super::names;
+use super::options::RedissonOptions;
+use super::strategy::RedissonStrategy;
+use crate::lock::{LockError, Mode};
+use crate::options;
+use crate::redis::client::links::Connections;
+use crate::redis::client::script::Script;
+use crate::strategy::{OptionError, Strategy};
+use crate::units::Period;
+
+/// Options of a semaphore.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
+pub(crate) struct SemaphoreOptions {
+    /// Connections of an instance for commands: `per-worker`, `{ shared: n }` or `{ pool: n }`; `per-worker` if left out.
+    connections: Connections,
+    /// `TCP_NODELAY`; true if left out.
+    nodelay: bool,
+    /// How long to wait for an answer before the outcome is unknown; 3s if left out.
+    response_timeout: Period,
+    /// How long connecting may take; 10s if left out.
+    connect_timeout: Period,
+    /// How long subscribing may take; 7500ms if left out.
+    subscription_timeout: Period,
+    /// How many channels share one of the original's connections for messages; 5 if left out.
+    subscriptions_per_connection: NonZeroU32,
+    /// How many such connections it may have: a client waits on so many times as many semaphores at once; 50 if left out.
+    subscription_connection_pool_size: NonZeroU32,
+    /// How long replicas may take to have what a script did, on top of the time for an answer; 1s if left out. Only where the master has some.
+    slaves_sync_timeout: Period,
+}
+
+impl Default for SemaphoreOptions {
+    fn default() -> Self {
+        let client = RedissonOptions::default();
+        Self {
+            connections: client.connections,
+            nodelay: client.nodelay,
+            response_timeout: client.response_timeout,
+            connect_timeout: client.connect_timeout,
+            subscription_timeout: client.subscription_timeout,
+            subscriptions_per_connection: client.subscriptions_per_connection,
+            subscription_connection_pool_size: client.subscription_connection_pool_size,
+            slaves_sync_timeout: client.slaves_sync_timeout,
+        }
+    }
+}
+
+impl SemaphoreOptions {
+    const fn client(&self, others: RedissonOptions) -> RedissonOptions {
+        RedissonOptions {
+            connections: self.connections,
+            nodelay: self.nodelay,
+            response_timeout: self.response_timeout,
+            connect_timeout: self.connect_timeout,
+            subscription_timeout: self.subscription_timeout,
+            subscriptions_per_connection: self.subscriptions_per_connection,
+            subscription_connection_pool_size: self.subscription_connection_pool_size,
+            slaves_sync_timeout: self.slaves_sync_timeout,
+            ..others
+        }
+    }
+}
+
+/// The semaphore whose commands are `wire`, with the options in `block`.
+pub(crate) fn build<W: Wire>(block: &Value, wire: W) -> Result<Box<dyn Strategy>, OptionError> {
+    let semaphore: SemaphoreOptions = options::read(block)?;
+    let client = semaphore.client(RedissonOptions::default());
+    RedissonStrategy::with(wire, client, options::filled(&semaphore))
+}
+
+/// Lays out the permits of a semaphore that nobody has laid out: 1, or 0.
+const LAY_OUT: &str = "if redis.call('GET', KEYS[1]) ~= false then return 0 end \
+     redis.call('SET', KEYS[1], ARGV[1]) \
+     redis.call(ARGV[2], KEYS[2], ARGV[1]) \
+     return 1";
+
+/// Which semaphores a client has seen to.
+#[derive(Clone)]
+pub(crate) struct Permits {
+    lay_out: Script,
+    seen: Rc<RefCell<HashSet<Rc<str>>>>,
+}
+
+impl Permits {
+    pub(crate) fn new() -> Self {
+        Self { lay_out: Script::new(LAY_OUT), seen: Rc::default() }
+    }
+
+    /// Sees to it that a semaphore has its permits, once: an application does so when it starts.
+    pub(crate) async fn lay_out(&self, call: &Call<'_>, ask: &Ask) -> Result<(), LockError> {
+        let key = &ask.key;
+        if self.seen.borrow().contains(key) {
+            return Ok(());
+        }
+        let count = match ask.mode {
+            Mode::Permit { of } => of,
+            Mode::Exclusive | Mode::Shared => NonZeroU32::MIN,
+        };
+        let arguments = [&*count.to_string(), PUBLISH];
+        call.run::<redis::Value>(&self.lay_out, &[key, &channel(key)], &arguments).await?;
+        self.seen.borrow_mut().insert(Rc::clone(key));
+        Ok(())
+    }
+}
+
+/// The channel on which the permits of a semaphore are told.
+pub(crate) fn channel(key: &str) -> String {
+    names::prefixed("redisson_sc", key)
+}

@@ -1,0 +1,45 @@
+//! The reentrant lock itself, alone on one server or one of several that are held together.
+
+use super::call::Call;
+use super::hash_lock::{Answer, Ask, GiveBack, ToldRelease, Waiting, Wire, taken};
+use super::names;
+use crate::lock::{LockError, Release};
+use crate::redis::client::script::Script;
+
+/// Takes the lock or one more hold of it: nil; or how long it is taken for, in milliseconds.
+const TAKE: &str = "if redis.call('EXISTS', KEYS[1]) == 0 or redis.call('HEXISTS', KEYS[1], ARGV[2]) == 1 then \
+     redis.call('HINCRBY', KEYS[1], ARGV[2], 1) \
+     redis.call('PEXPIRE', KEYS[1], ARGV[1]) \
+     return nil end \
+     return redis.call('PTTL', KEYS[1])";
+
+/// A hash of the owner and how often he holds it.
+#[derive(Clone)]
+pub(crate) struct PlainLock {
+    take: Script,
+    release: ToldRelease,
+}
+
+impl PlainLock {
+    pub(crate) fn new() -> Self {
+        Self { take: Script::new(TAKE), release: ToldRelease::new() }
+    }
+}
+
+impl Wire for PlainLock {
+    fn waiting(&self, key: &str, _owner: &str) -> Waiting {
+        Waiting::Message(names::channel(key))
+    }
+
+    async fn take(&self, call: &Call<'_>, ask: &Ask) -> Result<Answer, LockError> {
+        let arguments = [&*ask.milliseconds(), &*ask.owner];
+        match call.run(&self.take, &[&ask.key], &arguments).await? {
+            redis::Value::Nil => Ok(Answer::Granted { token: None }),
+            answer => taken(call, &answer),
+        }
+    }
+
+    async fn give_back(&self, call: &Call<'_>, ask: &GiveBack<'_>) -> Result<Release, LockError> {
+        self.release.send(call, ask).await
+    }
+}

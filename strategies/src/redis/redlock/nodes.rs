@@ -1,0 +1,186 @@
+//! Independent Redis servers that one worker asks the same thing.
+//!
+//! A worker has one connection to each node and keeps it when an answer is late: what it sends next arrives after what
+//! it sent before, so that an unlock cannot overtake the request that it takes back.
+
+use std::pin::Pin;
+use std::rc::Rc;
+use std::task::Poll;
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use tokio::sync::Mutex;
+
+use crate::lock::LockError;
+use crate::probe::{Probe, Request};
+use crate::redis::client::link::{RedisLink, Transport};
+use crate::redis::client::script::Script;
+use crate::redis::redlock::quorum::Answer;
+use crate::strategy::RedisAddress;
+
+/// In which order nodes are asked.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum FanOut {
+    /// All at once: as slow as the slowest of them.
+    #[default]
+    Parallel,
+    /// One after the other: as slow as all of them together.
+    Sequential,
+}
+
+/// How nodes are asked.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Asking {
+    pub(crate) fan_out: FanOut,
+    /// How long a node may take for one answer. What is left of connecting then is done when it is asked again.
+    pub(crate) node_timeout: Duration,
+}
+
+/// The connections of one worker to all nodes.
+pub(crate) struct Nodes {
+    all: Vec<Node>,
+    probe: Rc<dyn Probe>,
+    asking: Asking,
+}
+
+/// The connection to one node.
+struct Node {
+    link: Rc<RedisLink>,
+    /// An attempt to connect that took longer than the node may: whoever asks next goes on with it.
+    connecting: Mutex<Option<Connecting>>,
+}
+
+type Connecting = Pin<Box<dyn Future<Output = Result<(), LockError>>>>;
+
+impl Nodes {
+    /// Connects to all nodes at once and makes them know `scripts`. Who does not answer is asked again later.
+    ///
+    /// # Errors
+    ///
+    /// That of the first node, if none can be reached.
+    pub(crate) async fn open(
+        addresses: &[RedisAddress],
+        asking: Asking,
+        transport: Transport,
+        scripts: &[Script],
+        probe: Rc<dyn Probe>,
+    ) -> Result<Self, LockError> {
+        let links: Result<Vec<_>, _> =
+            addresses.iter().map(|address| RedisLink::unopened(address, transport)).collect();
+        let links = links?;
+        let greeted = together(links.iter().map(|link| greet(link, scripts))).await;
+        if greeted.iter().all(Result::is_err) {
+            let none = LockError::Unsupported("no address of its Redis nodes was given");
+            return Err(greeted.into_iter().find_map(Result::err).unwrap_or(none));
+        }
+        for greeting in &greeted {
+            Request::Node.report(&*probe, greeting);
+        }
+        let node = |link| Node { link: Rc::new(link), connecting: Mutex::default() };
+        Ok(Self { all: links.into_iter().map(node).collect(), probe, asking })
+    }
+
+    /// Puts `question` to every node and waits for all answers, each for at most the time-out of a node. Whoever is too
+    /// late, or rests after a connection that failed, has not answered.
+    ///
+    /// # Cancellation
+    ///
+    /// Dropping the future takes back nothing that was sent.
+    pub(crate) async fn ask(
+        &self,
+        question: impl AsyncFn(&RedisLink) -> Result<bool, LockError>,
+    ) -> Vec<Answer> {
+        let asked = self.all.iter().map(|node| node.ask(self.asking.node_timeout, &question));
+        let answers = match self.asking.fan_out {
+            FanOut::Parallel => together(asked).await,
+            FanOut::Sequential => {
+                let mut answers = Vec::with_capacity(self.all.len());
+                for answer in asked {
+                    answers.push(answer.await);
+                }
+                answers
+            }
+        };
+        for answer in &answers {
+            Request::Node.report(&*self.probe, answer);
+        }
+        answers
+    }
+}
+
+impl Node {
+    async fn ask(
+        &self,
+        limit: Duration,
+        question: &impl AsyncFn(&RedisLink) -> Result<bool, LockError>,
+    ) -> Answer {
+        if let Some(error) = self.link.resting() {
+            return Err(error);
+        }
+        let asking = async {
+            self.connect().await?;
+            question(&self.link).await
+        };
+        tokio::time::timeout(limit, asking).await.unwrap_or_else(|_| {
+            let reason = format!("nothing within {}", humantime::format_duration(limit));
+            Err(LockError::Lost { server: self.link.server().to_owned(), reason })
+        })
+    }
+
+    async fn connect(&self) -> Result<(), LockError> {
+        if self.link.is_connected() {
+            return Ok(());
+        }
+        let mut connecting = self.connecting.lock().await;
+        let link = Rc::clone(&self.link);
+        let attempt = connecting.get_or_insert_with(|| Box::pin(async move { link.reach().await }));
+        let connected = attempt.await;
+        *connecting = None;
+        connected
+    }
+}
+
+async fn greet(link: &RedisLink, scripts: &[Script]) -> Result<(), LockError> {
+    for script in scripts {
+        link.load(script).await?;
+    }
+    Ok(())
+}
+
+/// Runs futures side by side, on this thread, until all have ended; their results in order.
+async fn together<F: Future>(futures: impl Iterator<Item = F>) -> Vec<F::Output> {
+    let mut running: Vec<Pin<Box<F>>> = futures.map(Box::pin).collect();
+    let mut results: Vec<Option<F::Output>> = running.iter().map(|_| None).collect();
+    std::future::poll_fn(|context| {
+        for (future, result) in running.iter_mut().zip(&mut results) {
+            if result.is_none()
+                && let Poll::Ready(output) = future.as_mut().poll(context)
+            {
+                *result = Some(output);
+            }
+        }
+        if results.iter().all(Option::is_some) { Poll::Ready(()) } else { Poll::Pending }
+    })
+    .await;
+    results.into_iter().flatten().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::sync::Barrier;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn what_runs_together_can_wait_for_each_other() {
+        let barrier = Barrier::new(3);
+        let ended = together((0..3).map(async |number| {
+            barrier.wait().await;
+            number
+        }))
+        .await;
+        assert_eq!(ended, [0, 1, 2]);
+    }
+}

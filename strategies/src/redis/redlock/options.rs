@@ -1,0 +1,162 @@
+//! Options of a lock on several independent Redis servers.
+
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::redis::client::link::Transport;
+use crate::redis::redlock::nodes::{Asking, FanOut};
+use crate::retry::{Jitter, Retry};
+use crate::strategy::OptionError;
+use crate::units::Period;
+
+/// Options of Redlock.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
+pub(crate) struct RedlockOptions {
+    /// In which order the nodes are asked: `parallel` or `sequential`; `parallel` if left out.
+    pub(crate) fan_out: FanOut,
+    /// How long a node may take for one answer; 50ms if left out, and far below the lease.
+    pub(crate) node_timeout: Period,
+    /// What the clocks of nodes and client may differ by during a lease, which is good for so much less; 1 % of it and 2ms if left out.
+    pub(crate) drift: Drift,
+    /// How often one lease may be extended; 3 if left out.
+    pub(crate) extensions: u32,
+    /// Whether extending also takes the key on nodes that have lost it; false if left out.
+    pub(crate) set_nx_on_extend: bool,
+    /// The pause between two tries; drawn between 1ms and 10ms if left out.
+    pub(crate) retry: Retry,
+    /// `TCP_NODELAY`; true if left out.
+    pub(crate) nodelay: bool,
+    /// How long connecting may take when an instance opens; 2s if left out.
+    pub(crate) connect_timeout: Period,
+}
+
+impl Default for RedlockOptions {
+    fn default() -> Self {
+        let Transport { nodelay, connect_timeout, .. } = Transport::default();
+        Self {
+            fan_out: FanOut::default(),
+            node_timeout: Period::millis(50),
+            drift: Drift::default(),
+            extensions: 3,
+            set_nx_on_extend: false,
+            retry: Retry::Jitter(Jitter { from: Period::millis(1), to: Period::millis(10) }),
+            nodelay,
+            connect_timeout: Period(connect_timeout),
+        }
+    }
+}
+
+/// An allowance for clocks that run at different speeds.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub(crate) struct Drift {
+    /// The part of the lease that grows with it; 0.01 if left out.
+    pub(crate) share: f64,
+    /// What is always added; 2ms if left out.
+    pub(crate) plus: Period,
+}
+
+impl Default for Drift {
+    fn default() -> Self {
+        Self { share: 0.01, plus: Period::millis(2) }
+    }
+}
+
+impl RedlockOptions {
+    /// Whether the numbers make sense.
+    pub(crate) fn validate(&self) -> Result<(), OptionError> {
+        self.retry.validate("retry")?;
+        let complain = |path: &str, message: &str| {
+            Err(OptionError { path: path.to_owned(), message: message.to_owned() })
+        };
+        if self.node_timeout.0.is_zero() {
+            return complain("node-timeout", "no node answers in no time: write 50ms or so");
+        }
+        if self.connect_timeout.0.is_zero() {
+            return complain("connect-timeout", "no connection opens in no time: write 2s or so");
+        }
+        if !(0.0..1.0).contains(&self.drift.share) {
+            return complain("drift.share", "a share of the lease is at least 0 and below 1");
+        }
+        Ok(())
+    }
+
+    /// Whether a lease of this length leaves any time after the nodes were asked.
+    pub(crate) fn suits(&self, lease: Duration) -> Result<(), OptionError> {
+        if self.node_timeout.0 < self.good_for(lease) {
+            return Ok(());
+        }
+        let (node_timeout, lease) = (self.node_timeout, Period(lease));
+        let message = format!(
+            "one silent node would use up the lease: a node may take {node_timeout}, and of a lease of {lease} \
+             the drift leaves {}; write a shorter time-out or a longer lease",
+            Period(self.good_for(lease.0))
+        );
+        Err(OptionError { path: "node-timeout".to_owned(), message })
+    }
+
+    /// How much of a lease its holder may count on.
+    pub(crate) fn good_for(&self, lease: Duration) -> Duration {
+        lease.saturating_sub(lease.mul_f64(self.drift.share) + self.drift.plus.0)
+    }
+
+    /// How nodes are asked.
+    pub(crate) fn asking(&self) -> Asking {
+        Asking { fan_out: self.fan_out, node_timeout: self.node_timeout.0 }
+    }
+
+    /// How connections to nodes behave. A node that is late is given up by who asked it; its connection stays.
+    pub(crate) fn transport(&self) -> Transport {
+        Transport {
+            nodelay: self.nodelay,
+            response_timeout: self.node_timeout.0 + Transport::default().response_timeout,
+            connect_timeout: self.connect_timeout.0,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::options;
+
+    fn read(block: &Value) -> Result<RedlockOptions, OptionError> {
+        let read: RedlockOptions = options::read(block)?;
+        read.validate().map(|()| read)
+    }
+
+    #[test]
+    fn a_lease_is_good_for_less_than_its_length() {
+        let good_for =
+            |block, lease| read(&block).unwrap().good_for(Duration::from_millis(lease)).as_micros();
+        assert_eq!(good_for(Value::Null, 10_000), 9_898_000);
+        assert_eq!(good_for(Value::Null, 2), 0);
+        assert_eq!(good_for(json!({ "drift": { "share": 0.0, "plus": "0ms" } }), 10), 10_000);
+        assert_eq!(good_for(json!({ "drift": { "plus": "5ms" } }), 1000), 985_000);
+    }
+
+    #[test]
+    fn nonsense_is_refused_with_its_path() {
+        let path = |block| read(&block).unwrap_err().path;
+        assert_eq!(path(json!({ "node-timeout": "0ms" })), "node-timeout");
+        assert_eq!(path(json!({ "connect-timeout": "0ms" })), "connect-timeout");
+        assert_eq!(path(json!({ "drift": { "share": 1.0 } })), "drift.share");
+        assert_eq!(path(json!({ "drift": { "share": -0.1 } })), "drift.share");
+        assert_eq!(path(json!({ "drift": { "much": "1ms" } })), "drift.much");
+        assert_eq!(path(json!({ "fan-out": "both" })), "fan-out");
+    }
+
+    #[test]
+    fn a_lease_that_one_silent_node_would_use_up_is_refused() {
+        let options = read(&json!({ "node-timeout": "97ms" })).unwrap();
+        assert_eq!(options.suits(Duration::from_millis(101)), Ok(()));
+        let error = options.suits(Duration::from_millis(100)).unwrap_err();
+        assert_eq!(error.path, "node-timeout");
+        assert!(error.message.contains("of a lease of 100ms the drift leaves 97ms"), "{error}");
+    }
+}

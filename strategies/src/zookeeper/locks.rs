@@ -1,0 +1,265 @@
+//! What all locks in ZooKeeper have in common: options, re-entry, a new session after a lost one, release.
+//!
+//! A lock of this kind is a [`Recipe`]: which nodes it makes and what it waits for. The rest is here.
+
+use std::cell::Cell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use serde_json::Value;
+use zookeeper_client::Error;
+
+use crate::clock::Moment;
+use crate::lock::{
+    AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
+    LockInstance, Mode, Modes, Release,
+};
+use crate::probe::Probe;
+use crate::strategy::{BackendKind, Claims, InstanceSetup, Strategy};
+use crate::zookeeper::errors::is_session_over;
+use crate::zookeeper::node::Node;
+use crate::zookeeper::options::SessionOptions;
+use crate::zookeeper::session::ZooKeeperSession;
+use crate::zookeeper::sessions::ZooKeeperSessions;
+use crate::zookeeper::turn::{Grant, Outcome, Turn};
+
+/// What every lock of this kind promises: a queue in order, each in it served, and nothing left behind by the dead.
+pub(crate) const CLAIMS: Claims = Claims {
+    mutual_exclusion: true,
+    no_leak: true,
+    fifo: true,
+    no_starvation: true,
+    wake_up: true,
+    tokens: true,
+};
+
+/// The way of one lock to the front of its queue.
+pub(crate) trait Recipe: Clone + 'static {
+    /// Whether a caller that holds the lock may take it again without asking.
+    const REENTRANT: bool;
+
+    /// The modes in which the lock can be had.
+    const MODES: Modes = Modes::EXCLUSIVE;
+
+    /// What stays below the path of a lock when nobody holds it, and the path itself.
+    fn containers(&self, path: &str) -> Vec<String> {
+        vec![path.to_owned()]
+    }
+
+    /// Queues up and waits.
+    async fn take(&self, turn: &Turn<'_>) -> Result<Outcome, Error>;
+}
+
+/// A strategy made of a recipe and options.
+pub(crate) struct ZooKeeperStrategy<R> {
+    pub(crate) recipe: R,
+    pub(crate) session: SessionOptions,
+    /// All options, with those of the recipe.
+    pub(crate) options: Value,
+}
+
+#[async_trait(?Send)]
+impl<R: Recipe> Strategy for ZooKeeperStrategy<R> {
+    async fn open(
+        &self,
+        setup: &InstanceSetup,
+        probe: Rc<dyn Probe>,
+    ) -> Result<Box<dyn LockInstance>, LockError> {
+        let address = setup.endpoints.service(BackendKind::ZooKeeper)?;
+        let sessions =
+            ZooKeeperSessions::open(address, self.session, setup.seed, Rc::clone(&probe)).await?;
+        Ok(Box::new(Instance { recipe: self.recipe.clone(), sessions: Rc::new(sessions), probe }))
+    }
+
+    fn options(&self) -> Value {
+        self.options.clone()
+    }
+
+    fn modes(&self) -> Modes {
+        R::MODES
+    }
+
+    fn session_option(&self) -> Option<&'static str> {
+        Some("session-timeout")
+    }
+
+    fn objects(&self, key: &str) -> Vec<String> {
+        self.recipe.containers(&path_of(key))
+    }
+
+    /// The server deletes empty containers, once a minute.
+    fn keeps(&self, key: &str) -> Vec<String> {
+        self.objects(key)
+    }
+
+    fn lapses(&self) -> bool {
+        false
+    }
+
+    /// A waiter behind one whose process died waits until the session of the dead ends.
+    fn wake_bound(&self, _lease: LeasePolicy) -> Option<Duration> {
+        // Servers look for sessions that have ended once in a tick, and no session is shorter than two of them.
+        Some(self.session.session_timeout.0 * 3 / 2)
+    }
+}
+
+/// The path of the lock called `key`.
+fn path_of(key: &str) -> String {
+    if key.starts_with('/') { key.to_owned() } else { format!("/{key}") }
+}
+
+struct Instance<R> {
+    recipe: R,
+    sessions: Rc<ZooKeeperSessions>,
+    probe: Rc<dyn Probe>,
+}
+
+#[async_trait(?Send)]
+impl<R: Recipe> LockInstance for Instance<R> {
+    async fn client(&self, _worker: u32) -> Result<Box<dyn LockClient>, LockError> {
+        Ok(Box::new(Caller {
+            recipe: self.recipe.clone(),
+            sessions: Rc::clone(&self.sessions),
+            probe: Rc::clone(&self.probe),
+            held: Vec::new(),
+        }))
+    }
+
+    fn session_timeout(&self) -> Option<Duration> {
+        Some(self.sessions.last().timeout())
+    }
+
+    async fn close(self: Box<Self>) -> Result<(), LockError> {
+        // Callers that still live end it when the last of them goes.
+        if let Some(sessions) = Rc::into_inner(self.sessions) {
+            sessions.close().await;
+        }
+        Ok(())
+    }
+}
+
+struct Caller<R> {
+    recipe: R,
+    sessions: Rc<ZooKeeperSessions>,
+    probe: Rc<dyn Probe>,
+    held: Vec<Held>,
+}
+
+/// A lock that a caller holds, as often as it took it.
+struct Held {
+    key: Rc<str>,
+    mode: Mode,
+    owner: Rc<str>,
+    session: Rc<ZooKeeperSession>,
+    grant: Grant,
+    times: u32,
+}
+
+impl Held {
+    fn lease(&self, sent: Moment) -> Lease {
+        let lease = Lease::endless(Rc::clone(&self.key), Rc::clone(&self.owner), sent);
+        let mut lease = lease.watched_by(self.grant.loss.clone());
+        lease.token = u64::try_from(self.grant.node.created).ok();
+        lease
+    }
+}
+
+impl<R: Recipe> Caller<R> {
+    fn enter_again(&mut self, request: &AcquireRequest) -> Option<Lease> {
+        let same = |held: &&mut Held| held.key == request.key && held.mode == request.mode;
+        let held = self.held.iter_mut().find(same).filter(|_| R::REENTRANT)?;
+        held.times += 1;
+        Some(held.lease(Moment::now()))
+    }
+
+    /// The node by which it has `key` for itself.
+    fn alone(&self, key: &str) -> Option<&Node> {
+        let alone = |held: &&Held| &*held.key == key && held.mode == Mode::Exclusive;
+        self.held.iter().find(alone).map(|held| &held.grant.node)
+    }
+
+    fn keep(
+        &mut self,
+        request: &AcquireRequest,
+        session: Rc<ZooKeeperSession>,
+        grant: Grant,
+    ) -> Lease {
+        let held = Held {
+            key: Rc::clone(&request.key),
+            mode: request.mode,
+            owner: grant.node.name.as_str().into(),
+            session,
+            grant,
+            times: 1,
+        };
+        let lease = held.lease(held.grant.sent);
+        self.held.push(held);
+        lease
+    }
+}
+
+#[async_trait(?Send)]
+impl<R: Recipe> LockClient for Caller<R> {
+    async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
+        R::MODES.admit(request.mode)?;
+        if let Some(lease) = self.enter_again(request) {
+            return Ok(Acquisition::Granted(lease));
+        }
+        let (parent, began, placed) = (path_of(&request.key), Moment::now(), Cell::new(false));
+        for losses in 0.. {
+            if placed.take() {
+                self.probe.dequeued();
+            }
+            let session = self.sessions.current().await?;
+            let turn = Turn {
+                session: &session,
+                parent: &parent,
+                mode: request.mode,
+                alone: self.alone(&request.key),
+                began,
+                patience: request.patience,
+                probe: &*self.probe,
+                placed: &placed,
+            };
+            let outcome = self.recipe.take(&turn).await;
+            let may_begin_again = losses < session.retries() && !turn.is_over();
+            match outcome {
+                Ok(Outcome::First(claim, view)) => {
+                    let grant = view.grant(claim);
+                    return Ok(Acquisition::Granted(self.keep(request, session, grant)));
+                }
+                Ok(Outcome::Displaced) if may_begin_again => session.pause(losses).await,
+                Ok(Outcome::Denied | Outcome::Displaced) => break,
+                // All that was asked for went with the session; the next one begins at the end of the queue.
+                Err(error) if is_session_over(&error) && may_begin_again => {
+                    session.retried(&error);
+                    session.pause(losses).await;
+                }
+                Err(error) => return Err(session.explain(&error)),
+            }
+        }
+        Ok(Acquisition::Denied)
+    }
+
+    async fn extend(&mut self, lease: &mut Lease, _ttl: Duration) -> Result<Extension, LockError> {
+        let ours = self.held.iter().any(|held| held.owner == lease.owner);
+        Ok(if ours && !lease.lost() { Extension::Extended } else { Extension::Gone })
+    }
+
+    async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
+        let Some(place) = self.held.iter().position(|held| held.owner == lease.owner) else {
+            return Ok(Release::NotHeld);
+        };
+        if self.held[place].times > 1 {
+            self.held[place].times -= 1;
+            return Ok(Release::Removed);
+        }
+        let Held { session, grant, .. } = self.held.swap_remove(place);
+        match session.delete(&grant.node.path).await {
+            Ok(true) => Ok(Release::Removed),
+            Ok(false) => Ok(Release::NotHeld),
+            Err(error) => Err(session.explain(&error)),
+        }
+    }
+}

@@ -1,0 +1,76 @@
+//! The session of an instance, and the next one when it has ended.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use tokio::sync::Mutex;
+
+use crate::lock::LockError;
+use crate::probe::Probe;
+use crate::strategy::ServerAddress;
+use crate::zookeeper::options::SessionOptions;
+use crate::zookeeper::session::ZooKeeperSession;
+
+/// One session at a time, shared by all workers of an instance.
+pub(crate) struct ZooKeeperSessions {
+    address: ServerAddress,
+    options: SessionOptions,
+    seed: u64,
+    probe: Rc<dyn Probe>,
+    current: RefCell<Rc<ZooKeeperSession>>,
+    opening: Mutex<()>,
+}
+
+impl ZooKeeperSessions {
+    /// Opens the first.
+    pub(crate) async fn open(
+        address: &ServerAddress,
+        options: SessionOptions,
+        seed: u64,
+        probe: Rc<dyn Probe>,
+    ) -> Result<Self, LockError> {
+        let first = ZooKeeperSession::open(address, options, seed, Rc::clone(&probe)).await?;
+        Ok(Self {
+            address: address.clone(),
+            options,
+            seed,
+            probe,
+            current: RefCell::new(Rc::new(first)),
+            opening: Mutex::new(()),
+        })
+    }
+
+    /// The one that lasts; opened anew if the last one has ended.
+    pub(crate) async fn current(&self) -> Result<Rc<ZooKeeperSession>, LockError> {
+        if let Some(session) = self.lasting() {
+            return Ok(session);
+        }
+        let _opening = self.opening.lock().await;
+        if let Some(session) = self.lasting() {
+            return Ok(session);
+        }
+        let next =
+            ZooKeeperSession::open(&self.address, self.options, self.seed, Rc::clone(&self.probe))
+                .await?;
+        let next = Rc::new(next);
+        self.current.replace(Rc::clone(&next));
+        Ok(next)
+    }
+
+    fn lasting(&self) -> Option<Rc<ZooKeeperSession>> {
+        let current = self.current.borrow();
+        (!current.is_over()).then(|| Rc::clone(&current))
+    }
+
+    /// The last one, whether it has ended or not.
+    pub(crate) fn last(&self) -> Rc<ZooKeeperSession> {
+        Rc::clone(&self.current.borrow())
+    }
+
+    /// Ends the session, once nobody uses it any more.
+    pub(crate) async fn close(self) {
+        if let Some(session) = Rc::into_inner(self.current.into_inner()) {
+            session.close().await;
+        }
+    }
+}

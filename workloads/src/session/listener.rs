@@ -1,0 +1,81 @@
+//! What a strategy tells through its probe, as events of the operation that it tells it for.
+
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use results::history::event::{Event, EventKind, StepOutcome};
+use results::history::wake_ups::WakeUps;
+use strategies::clock::Moment;
+use strategies::lock::LockError;
+use strategies::probe::{Halt, Point, Probe, Request, WakeUp};
+
+use crate::session::recorder::Recorder;
+use crate::session::trap::Trap;
+
+/// A probe that records. What is told outside any operation (by a watchdog's own task) has no operation to be
+/// recorded for and is passed over, except that failures are counted.
+#[derive(Debug)]
+pub struct Listener {
+    recorder: Rc<Recorder>,
+    trap: Arc<Trap>,
+}
+
+impl Listener {
+    /// A probe into `recorder` that leads callers over `trap`.
+    pub fn new(recorder: Rc<Recorder>, trap: Arc<Trap>) -> Self {
+        Self { recorder, trap }
+    }
+
+    fn record(&self, kind: EventKind, outcome: StepOutcome, arg: u64) {
+        let Some((op, key)) = self.recorder.current() else { return };
+        let at = Moment::now().0;
+        self.recorder.record(Event { at, op, key, kind, outcome, flags: 0, arg, seq: 0 });
+    }
+}
+
+impl Probe for Listener {
+    fn point(&self, point: Point) -> Halt<'_> {
+        self.trap.pass(point);
+        // It may have stood still there.
+        self.recorder.set_latest(None);
+        Halt::NONE
+    }
+
+    fn pool_wait(&self, waited: Duration) {
+        let waited = u64::try_from(waited.as_nanos()).unwrap_or(u64::MAX);
+        self.record(EventKind::PoolWait, StepOutcome::Ok, waited);
+    }
+
+    fn enqueued(&self, place: u64) {
+        self.record(EventKind::Enqueued, StepOutcome::Ok, place);
+    }
+
+    fn dequeued(&self) {
+        self.record(EventKind::Enqueued, StepOutcome::Fail, 0);
+    }
+
+    fn still_held(&self) {
+        self.recorder.still_held.set(true);
+    }
+
+    fn failed(&self, request: Request, error: &LockError) {
+        self.recorder.request_failed(request.name(), error);
+    }
+
+    fn woken(&self, by: WakeUp) {
+        self.recorder.woken(match by {
+            WakeUp::Message => WakeUps { message: 1, lease_end: 0 },
+            WakeUp::LeaseEnd => WakeUps { message: 0, lease_end: 1 },
+        });
+    }
+
+    fn renewed(&self, ours: bool) {
+        let outcome = if ours { StepOutcome::Ok } else { StepOutcome::Fail };
+        self.record(EventKind::Renew, outcome, 0);
+    }
+
+    fn script_reloaded(&self) {
+        self.recorder.script_reloaded();
+    }
+}
