@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use strategies::redis::client::link::{RedisLink, Transport};
 use strategies::redis::client::script::Script;
-use strategies::strategy::RedisAddress;
+use strategies::strategy::ServerAddress;
 use tokio::runtime::{Builder, LocalOptions};
 use tokio::task::JoinSet;
 
@@ -28,13 +28,13 @@ fn main() -> Result<()> {
     let connections: usize = arguments.next().context("third argument: connections")?.parse()?;
     let seconds: f64 = arguments.next().context("fourth argument: seconds")?.parse()?;
     let runtime = Builder::new_current_thread().enable_all().build_local(LocalOptions::default())?;
-    let pairs = runtime.block_on(run(&RedisAddress::new(url), (workers, connections), seconds))?;
+    let pairs = runtime.block_on(run(&ServerAddress::new(url), (workers, connections), seconds))?;
     anstream::println!("{pairs:.0}");
     Ok(())
 }
 
 async fn run(
-    address: &RedisAddress,
+    address: &ServerAddress,
     (workers, connections): (usize, usize),
     seconds: f64,
 ) -> Result<f64> {

@@ -1,4 +1,5 @@
-//! Keeps the paths of released versions compiling. Nothing in this workspace uses them.
+//! Keeps the paths of released versions compiling. The product does not use them.
+#![allow(missing_docs, reason = "hidden from the documentation")]
 
 pub use crate::agent::{driver, pool as agents, protocol as assignment};
 #[cfg(feature = "etcd")]
@@ -21,9 +22,7 @@ pub use crate::backends::zookeeper::{
     four_letter_words as zookeeper_words, managed as managed_zookeeper,
     preflight as zookeeper_preflight,
 };
-pub use crate::backends::{
-    backend, catalog as services, lock_objects, own_server, server_info, service, setup, several,
-};
+pub use crate::backends::{backend, lock_objects, own_server, server_info, service, several};
 pub use crate::cli::docs::{generated_docs, glossary, option_lines, scenario_schema};
 pub use crate::cli::{arguments, commands, usage, violations, which_violation};
 pub use crate::faults::network::{echo, link_fault};
@@ -46,3 +45,20 @@ pub use crate::trial::{
     barrier, host_clocks, monitor as view, names as trial_names, neighbour, partial as cut_short,
     permit_count, progress, schedule, status as standing,
 };
+
+pub mod setup {
+    pub use crate::backends::provider::Setup;
+    pub use crate::backends::redis::startup::Needs;
+}
+
+pub mod services {
+    pub use crate::backends::catalog::{OPTIONAL, find};
+
+    pub static SERVICES: &[&crate::backends::service::Entry] = &[
+        crate::backends::zookeeper::PROVIDER.entry,
+        #[cfg(feature = "etcd")]
+        crate::backends::etcd::PROVIDER.entry,
+        #[cfg(feature = "postgres")]
+        crate::backends::postgres::PROVIDER.entry,
+    ];
+}

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use load::{Hold, Load, median, rate};
 use original::Original;
-use strategies::strategy::{BackendKind, Endpoints, RedisAddress};
+use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use test_servers::{RedisServer, ZooKeeperEnsemble, cpu_us};
 
 const WORKERS: usize = 16;
@@ -185,7 +185,7 @@ fn redisson(rounds: usize) {
         let calls = calls.split(' ').filter_map(|call| call.split_once('='));
         calls.map(|(name, count)| (name.to_owned(), count.parse().unwrap())).collect()
     };
-    let redis = Some(RedisAddress::new(server.url()));
+    let redis = Some(ServerAddress::new(server.url()));
     let pair = Pair {
         strategy: "redisson-lock",
         kind: "lock",

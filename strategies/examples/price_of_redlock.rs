@@ -12,7 +12,7 @@ use serde_json::json;
 use strategies::catalog::find;
 use strategies::lock::{AcquireRequest, Acquisition, LeasePolicy, LockClient, Mode};
 use strategies::probe::Silent;
-use strategies::strategy::{Endpoints, InstanceSetup, RedisAddress};
+use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
 use test_servers::RedisServer;
 
 const ROUNDS: usize = 21;
@@ -68,7 +68,7 @@ fn median(values: &mut [f64]) -> f64 {
 #[tokio::main(flavor = "current_thread")]
 async fn main() {
     let servers = RedisServer::start_several(6);
-    let address = |server: &RedisServer| RedisAddress::new(server.url());
+    let address = |server: &RedisServer| ServerAddress::new(server.url());
     let endpoints = Endpoints {
         redis: Some(address(&servers[0])),
         redis_quorum: servers[1..].iter().map(address).collect(),

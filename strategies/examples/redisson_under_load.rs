@@ -17,7 +17,7 @@ use strategies::lock::{
     Release,
 };
 use strategies::probe::{Probe, WakeUp};
-use strategies::strategy::{Endpoints, InstanceSetup, RedisAddress};
+use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
 use test_servers::RedisServer;
 use tokio::runtime::LocalOptions;
 use tokio::task::JoinSet;
@@ -40,7 +40,7 @@ impl Probe for Heard {
 async fn instance(server: &RedisServer, probe: &Rc<Heard>) -> Box<dyn LockInstance> {
     let options = json!({ "connections": { "pool": 64 } });
     let strategy = (find("redisson-lock").unwrap().build)(&options).unwrap();
-    let redis = Some(RedisAddress::new(server.url()));
+    let redis = Some(ServerAddress::new(server.url()));
     let endpoints = Endpoints { redis, ..Endpoints::default() };
     let setup = InstanceSetup { endpoints, identity: "i".into(), workers: 1, seed: 42 };
     strategy.open(&setup, Rc::clone(probe) as _).await.unwrap()

@@ -47,7 +47,7 @@
 //!
 //! use strategies::lock::{AcquireRequest, Acquisition, LeasePolicy, LockError, Mode};
 //! use strategies::probe::Silent;
-//! use strategies::strategy::{Endpoints, InstanceSetup, RedisAddress};
+//! use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
 //!
 //! async fn sell() -> Result<(), LockError> {
 //!     let entry = strategies::catalog::find("redis-lua").expect("it is in the catalogue");
@@ -55,7 +55,7 @@
 //!     let strategy = (entry.build)(&options).expect("the options are right");
 //!     let setup = InstanceSetup {
 //!         endpoints: Endpoints {
-//!             redis: Some(RedisAddress::new("redis://127.0.0.1:6379")),
+//!             redis: Some(ServerAddress::new("redis://127.0.0.1:6379")),
 //!             ..Endpoints::default()
 //!         },
 //!         identity: "shop-1".into(),

@@ -97,11 +97,11 @@ pub enum Role {
 #[derive(Debug, Clone, Default)]
 pub struct Endpoints {
     /// The Redis under test: one server, whoever is the master of several, or a Cluster.
-    pub redis: Option<RedisAddress>,
+    pub redis: Option<ServerAddress>,
     /// The independent Redis servers under test, in the order in which they were given.
-    pub redis_quorum: Vec<RedisAddress>,
+    pub redis_quorum: Vec<ServerAddress>,
     /// The witness.
-    pub witness: Option<RedisAddress>,
+    pub witness: Option<ServerAddress>,
     /// A private folder on this host.
     pub folder: Option<PathBuf>,
     /// Servers of other kinds under test.
@@ -135,14 +135,19 @@ pub const SENTINEL: &str = "redis-sentinel://";
 /// How the address of a Redis Cluster begins, of which some servers are named.
 pub const CLUSTER: &str = "redis-cluster://";
 
-/// The URL of a Redis server, or of several with one master. `Debug` and `Display` show it without user and password.
+/// The URL of a server, or of several that serve together: `zookeeper://user:password@host:port,host:port/path`.
+///
+/// `Debug` and `Display` show it without user, password and options.
 #[derive(Clone, PartialEq, Eq)]
-pub struct RedisAddress {
+pub struct ServerAddress {
     url: String,
 }
 
-impl RedisAddress {
-    /// An address from a `redis://` or `rediss://` URL.
+#[doc(hidden)]
+pub type RedisAddress = ServerAddress;
+
+impl ServerAddress {
+    /// An address from a URL that may name several hosts.
     pub fn new(url: impl Into<String>) -> Self {
         Self { url: url.into() }
     }
@@ -160,43 +165,6 @@ impl RedisAddress {
     /// Whether it is that of masters that may have replicas.
     pub(crate) fn is_replicated(&self) -> bool {
         [REPLICATED, SENTINEL, CLUSTER].iter().any(|scheme| self.url.starts_with(scheme))
-    }
-}
-
-impl std::fmt::Display for RedisAddress {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Some((scheme, rest)) = self.url.split_once("://") else {
-            return f.write_str("(not a URL)");
-        };
-        let rest = rest.rsplit_once('@').map_or(rest, |(_, host)| host);
-        let host = rest.split(['?', '#']).next().unwrap_or_default();
-        write!(f, "{scheme}://{host}")
-    }
-}
-
-impl std::fmt::Debug for RedisAddress {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{self}")
-    }
-}
-
-/// Where servers of another kind than Redis listen: `zookeeper://user:password@host:port,host:port/path`.
-///
-/// `Debug` and `Display` show it without user, password and options.
-#[derive(Clone, PartialEq, Eq)]
-pub struct ServerAddress {
-    url: String,
-}
-
-impl ServerAddress {
-    /// An address from a URL that may name several hosts.
-    pub fn new(url: impl Into<String>) -> Self {
-        Self { url: url.into() }
-    }
-
-    /// The URL with its credentials: for connecting and for handing to our own processes, never for printing.
-    pub fn reveal(&self) -> &str {
-        &self.url
     }
 
     /// What stands before `://`.
@@ -229,7 +197,14 @@ impl ServerAddress {
 
 impl std::fmt::Display for ServerAddress {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}://{}", self.scheme(), self.servers())
+        match self.scheme() {
+            "" => f.write_str("(not a URL)"),
+            // Only Redis URLs have a fragment; elsewhere `#` may be part of the path.
+            scheme if scheme.starts_with("redis") => {
+                write!(f, "{scheme}://{}", self.servers().split('#').next().unwrap_or_default())
+            }
+            scheme => write!(f, "{scheme}://{}", self.servers()),
+        }
     }
 }
 

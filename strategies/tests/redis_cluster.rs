@@ -4,7 +4,7 @@ use redis::Cmd;
 use strategies::lock::Certainty;
 use strategies::redis::client::link::{RedisLink, Transport};
 use strategies::redis::client::script::Script;
-use strategies::strategy::RedisAddress;
+use strategies::strategy::ServerAddress;
 use test_servers::{ClusteredRedis, RedisServer};
 
 const KEY: &str = "item:17";
@@ -16,7 +16,7 @@ fn command(words: &[&str]) -> Cmd {
 }
 
 async fn open(url: &str) -> RedisLink {
-    RedisLink::open(&RedisAddress::new(url), Transport::default()).await.unwrap()
+    RedisLink::open(&ServerAddress::new(url), Transport::default()).await.unwrap()
 }
 
 #[tokio::test]
@@ -77,7 +77,7 @@ async fn keys_that_are_apart_are_refused_in_the_words_of_the_server() {
 async fn a_cluster_whose_slots_nobody_has_cannot_be_reached() {
     let node = RedisServer::start_in_cluster_mode();
     let url = node.url().replace("redis://", "redis-cluster://");
-    let opened = RedisLink::open(&RedisAddress::new(url), Transport::default()).await;
+    let opened = RedisLink::open(&ServerAddress::new(url), Transport::default()).await;
     let error = opened.unwrap_err();
     assert_eq!(error.certainty(), Certainty::NotApplied);
     assert!(error.to_string().contains("none of its servers says who has the slots"), "{error}");

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use strategies::lock::{Certainty, LockError};
 use strategies::probe::Silent;
 use strategies::redis::client::link::{RedisLink, Transport};
-use strategies::strategy::{Endpoints, RedisAddress};
+use strategies::strategy::{Endpoints, ServerAddress};
 use test_servers::{RedisServer, free_port};
 
 use crate::support;
@@ -25,7 +25,7 @@ fn ping() -> redis::Cmd {
 }
 
 async fn refused_words(url: String, command: &redis::Cmd) -> String {
-    let error = match RedisLink::open(&RedisAddress::new(url), Transport::default()).await {
+    let error = match RedisLink::open(&ServerAddress::new(url), Transport::default()).await {
         Ok(link) => link.query::<redis::Value>(command).await.unwrap_err(),
         Err(error) => error,
     };
@@ -47,7 +47,7 @@ async fn a_closed_port_is_unreachable() {
 #[tokio::test]
 async fn what_is_no_url_is_an_error_without_its_secrets() {
     for url in ["", "redis", "http://u:correct-horse@h", "redis://u:correct-horse@:x/9"] {
-        let error = RedisLink::open(&RedisAddress::new(url), quick()).await.unwrap_err();
+        let error = RedisLink::open(&ServerAddress::new(url), quick()).await.unwrap_err();
         assert_eq!(error.class(), "unreachable", "{url}: {error}");
         assert!(!format!("{error} {error:?}").contains(PASSWORD), "{error}");
     }
@@ -148,11 +148,11 @@ async fn logins_are_judged_in_the_words_of_the_server() {
     let ada = format!("redis://ada:{PASSWORD}@{host}");
     // She may neither ping nor touch other keys, and may lock all the same.
     assert!(refused_words(ada.clone(), &set).await.contains("NOPERM"));
-    let link = RedisLink::open(&RedisAddress::new(ada), Transport::default()).await.unwrap();
+    let link = RedisLink::open(&ServerAddress::new(ada), Transport::default()).await.unwrap();
     assert!(!format!("{link:?}").contains(PASSWORD), "{link:?}");
     assert!(!link.server().contains("ada"), "{}", link.server());
     link.query::<()>(redis::cmd("SET").arg("lock:1").arg(1)).await.unwrap();
-    let admin = RedisAddress::new(format!("redis://:{PASSWORD}@{host}/3"));
+    let admin = ServerAddress::new(format!("redis://:{PASSWORD}@{host}/3"));
     let link = RedisLink::open(&admin, Transport::default()).await.unwrap();
     link.query::<()>(&set).await.unwrap();
     let info: String = link.query(redis::cmd("INFO").arg("keyspace")).await.unwrap();
@@ -300,11 +300,11 @@ async fn certificates_are_verified_unless_told_otherwise() {
         certificate,
     ]);
     let url = format!("rediss://127.0.0.1:{port}");
-    let strict = RedisAddress::new(url.clone());
+    let strict = ServerAddress::new(url.clone());
     let error = RedisLink::open(&strict, Transport::default()).await.unwrap_err();
     assert_eq!(error.class(), "unreachable", "{error}");
     assert!(error.to_string().to_lowercase().contains("certificate"), "{error}");
-    let lax = RedisAddress::new(url + "#insecure");
+    let lax = ServerAddress::new(url + "#insecure");
     let link = RedisLink::open(&lax, Transport::default()).await.unwrap();
     assert_eq!(link.query::<String>(&ping()).await.unwrap(), "PONG");
 }

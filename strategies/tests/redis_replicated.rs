@@ -7,7 +7,7 @@ use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use strategies::lock::{Certainty, LockClient, LockError, Release};
 use strategies::probe::Silent;
-use strategies::strategy::{Endpoints, RedisAddress};
+use strategies::strategy::{Endpoints, ServerAddress};
 use test_servers::ReplicatedRedis;
 
 use crate::support;
@@ -15,7 +15,7 @@ use crate::support::{granted, is_denied, open, request, until};
 
 /// One worker of `strategy` that finds the master of `redis` by its role.
 async fn client(strategy: &str, options: Value, redis: &ReplicatedRedis) -> Box<dyn LockClient> {
-    let address = RedisAddress::new(redis.url());
+    let address = ServerAddress::new(redis.url());
     let endpoints = Endpoints { redis: Some(address), ..Endpoints::default() };
     let entry = support::entry(strategy);
     let instance = open(entry, &options, endpoints, "i", Rc::new(Silent)).await.unwrap();

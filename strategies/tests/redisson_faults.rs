@@ -7,7 +7,7 @@ use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use strategies::lock::{AcquireRequest, LockClient, Mode, Release};
 use strategies::probe::Request;
-use strategies::strategy::{Endpoints, RedisAddress};
+use strategies::strategy::{Endpoints, ServerAddress};
 use test_servers::ClusteredRedis;
 
 use crate::cable::{Cable, Cut};
@@ -16,7 +16,7 @@ use crate::support::{World, entry, granted, is_denied, open, request, until};
 
 /// One worker of `strategy` that finds its server at `url`.
 async fn client(strategy: &str, url: String, heard: &Rc<Heard>) -> Box<dyn LockClient> {
-    let endpoints = Endpoints { redis: Some(RedisAddress::new(url)), ..Endpoints::default() };
+    let endpoints = Endpoints { redis: Some(ServerAddress::new(url)), ..Endpoints::default() };
     let probe = Rc::clone(heard) as _;
     let opened = open(entry(strategy), &Value::Null, endpoints, "i", probe).await;
     opened.unwrap().client(0).await.unwrap()

@@ -8,7 +8,7 @@ use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use strategies::lock::{Acquisition, Certainty, LockClient, LockInstance, Release};
 use strategies::probe::{Silent, WakeUp};
-use strategies::strategy::{Endpoints, Entry, RedisAddress};
+use strategies::strategy::{Endpoints, Entry, ServerAddress};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Notify;
@@ -211,9 +211,9 @@ async fn no_hand_over_among_twelve_waits_for_a_lease_to_end() {
 }
 
 /// Passes bytes to `server`, but a `SUBSCRIBE` only when it `may_go_on`.
-async fn held_subscriptions(server: String, may_go_on: Rc<Notify>) -> RedisAddress {
+async fn held_subscriptions(server: String, may_go_on: Rc<Notify>) -> ServerAddress {
     let door = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = RedisAddress::new(format!("redis://{}", door.local_addr().unwrap()));
+    let address = ServerAddress::new(format!("redis://{}", door.local_addr().unwrap()));
     tokio::task::spawn_local(async move {
         while let Ok((client, _)) = door.accept().await {
             let server = TcpStream::connect(server.clone()).await.unwrap();

@@ -12,7 +12,7 @@ use strategies::lock::{
     Acquisition, Certainty, Extension, LeasePolicy, LockClient, LockError, Release,
 };
 use strategies::probe::Silent;
-use strategies::strategy::{Endpoints, RedisAddress};
+use strategies::strategy::{Endpoints, ServerAddress};
 use test_servers::RedisServer;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -223,7 +223,7 @@ async fn a_node_comes_back_that_takes_longer_to_connect_to_than_to_answer() {
     let far = far_away(&nodes[2], Duration::from_millis(1_200)).await;
     // It is greeted in two steps, of which the second selects the database.
     let mut redis_quorum: Vec<_> = nodes.iter().map(address).collect();
-    redis_quorum[2] = RedisAddress::new(format!("redis://{far}/1"));
+    redis_quorum[2] = ServerAddress::new(format!("redis://{far}/1"));
     let endpoints = Endpoints { redis_quorum, ..Endpoints::default() };
     let options = json!({ "node-timeout": "2s", "connect-timeout": "20s" });
     let opened = open(entry("redlock"), &options, endpoints, "i", Rc::new(Silent)).await;

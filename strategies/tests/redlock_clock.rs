@@ -12,7 +12,7 @@ use nix::sys::signal::Signal;
 use serde_json::json;
 use strategies::lock::Acquisition;
 use strategies::probe::Silent;
-use strategies::strategy::{Endpoints, RedisAddress};
+use strategies::strategy::{Endpoints, ServerAddress};
 use tempfile::TempDir;
 use test_servers::{RedisServer, eventually};
 
@@ -92,9 +92,9 @@ fn acquired_meanwhile(strategy: &str, seconds: i64) -> Option<i64> {
 
 /// What the process of its own does: acquires, and prints for how many milliseconds the lease is good.
 fn acquire_in_this_process(strategy: &str) {
-    let nodes: Vec<RedisAddress> =
-        std::env::var("NODES").unwrap().split(' ').map(RedisAddress::new).collect();
-    let ask = |node: &RedisAddress, words: &[&str]| {
+    let nodes: Vec<ServerAddress> =
+        std::env::var("NODES").unwrap().split(' ').map(ServerAddress::new).collect();
+    let ask = |node: &ServerAddress, words: &[&str]| {
         test_servers::ask::<Option<String>>(node.reveal(), words)
     };
     block_on(async {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use results::history::event::{Event, EventKind, OpId, Outcome, StepOutcome, flags};
 use results::history::verdict::Verdict;
 use serde_json::{Value, json};
-use strategies::strategy::RedisAddress;
+use strategies::strategy::ServerAddress;
 use test_servers::RedisServer;
 use workloads::catalog::WORKLOADS;
 use workloads::register::guard::Guard;
@@ -99,7 +99,7 @@ fn without_a_guard_nobody_is_turned_away() {
 
 /// A register with one value behind a fence.
 async fn register(redis: &RedisServer) -> (Register, Step) {
-    let setup = RegisterSetup { witness: RedisAddress::new(redis.url()), prefix: "f".into() };
+    let setup = RegisterSetup { witness: ServerAddress::new(redis.url()), prefix: "f".into() };
     let place = "local function leave() redis.call('INCR', P .. ':left') end ";
     let put = "redis.call('SET', P .. ':value', ARGV[2]) return answer(true, false, 0, arg(2), 0)";
     (Register::connect(&setup).await.expect("the witness answers"), Step::fenced(place, &[put]))

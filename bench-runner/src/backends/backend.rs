@@ -1,6 +1,7 @@
 //! The servers on which the locks of a trial live, whatever kind they are of: what a run reads from them and clears on
 //! them.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::time::Duration;
@@ -9,6 +10,7 @@ use anyhow::Result;
 use async_trait::async_trait;
 use results::history::aftermath::Leftover;
 use results::history::trial::ServerFacts;
+use strategies::strategy::ServerAddress;
 use strategies::strategy::{BackendKind, Endpoints};
 
 use crate::backends::lock_objects::LockObjects;
@@ -133,6 +135,21 @@ pub trait Backend: Debug {
 
     /// Where it is, for messages; without credentials.
     fn place(&self) -> String;
+
+    /// The servers that a proxy can stand in front of, by name.
+    fn nodes(&self) -> Vec<(String, ServerAddress)> {
+        Vec::new()
+    }
+
+    /// Its concrete type, for faults that are specific to one topology.
+    fn as_any(&self) -> Option<&dyn Any> {
+        None
+    }
+
+    /// The mutable form of [`Backend::as_any`].
+    fn as_any_mut(&mut self) -> Option<&mut dyn Any> {
+        None
+    }
 
     /// Its server `name` as a process, if it has one of that name that is ours.
     fn own_server(&mut self, _name: &str) -> Option<&mut dyn OwnServer> {

@@ -1,24 +1,45 @@
-//! Every service. To add one: a variant of `BackendKind`, a file here, and one pair of lines below.
+//! Every backend. To add one: a variant of `BackendKind`, a folder beside this file, and a line below.
 
 use strategies::strategy::BackendKind;
 
+use crate::backends::capability::Capability;
+use crate::backends::provider::Provider;
+use crate::backends::redis::provider::Redis;
 use crate::backends::service::Entry;
 
-/// The catalogue.
-pub static SERVICES: &[&Entry] = &[
-    &crate::backends::zookeeper::ENTRY,
+static PROVIDERS: &[&dyn Provider] = &[
+    &Redis::Standalone,
+    &Redis::Quorum,
+    &Redis::Replicated,
+    &Redis::Cluster,
+    &Redis::Witness,
+    &super::zookeeper::PROVIDER,
     #[cfg(feature = "etcd")]
-    &crate::backends::etcd::ENTRY,
+    &super::etcd::PROVIDER,
     #[cfg(feature = "postgres")]
-    &crate::backends::postgres::ENTRY,
+    &super::postgres::PROVIDER,
 ];
 
-/// Services that only a build has with the feature of cargo of the same name.
+/// Backends that need the cargo feature of the same name.
 pub const OPTIONAL: [&str; 2] = ["etcd", "postgres"];
 
-/// The entry of that kind.
+pub(crate) fn provider(kind: BackendKind) -> Option<&'static dyn Provider> {
+    PROVIDERS.iter().copied().find(|provider| provider.kind() == kind)
+}
+
+/// Whether backends of this `kind` have `capability`.
+pub(crate) fn supports(kind: BackendKind, capability: Capability) -> bool {
+    provider(kind).is_some_and(|provider| provider.capabilities().contains(&capability))
+}
+
+/// The backends with the usual scenario syntax.
+pub(crate) fn services() -> impl Iterator<Item = &'static Entry> {
+    PROVIDERS.iter().filter_map(|provider| provider.service())
+}
+
+/// The service of this `kind`.
 pub fn find(kind: BackendKind) -> Option<&'static Entry> {
-    SERVICES.iter().copied().find(|entry| entry.kind == kind)
+    provider(kind)?.service()
 }
 
 #[cfg(test)]
@@ -27,7 +48,7 @@ mod tests {
 
     #[test]
     fn keys_are_named_after_their_kind() {
-        for entry in SERVICES {
+        for entry in services() {
             assert_eq!(entry.key, format!("backends.{}", entry.kind.name()));
             assert!(entry.sizes.contains(&entry.size), "{}", entry.key);
         }

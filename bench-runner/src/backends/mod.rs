@@ -1,16 +1,17 @@
 //! The servers under test, one folder for each product.
 
 pub mod backend;
-pub mod catalog;
+pub(crate) mod capability;
+pub(crate) mod catalog;
 #[cfg(feature = "etcd")]
 pub(crate) mod etcd;
 pub mod lock_objects;
 pub mod own_server;
 #[cfg(feature = "postgres")]
 pub(crate) mod postgres;
+pub(crate) mod provider;
 pub(crate) mod redis;
 pub mod server_info;
 pub mod service;
-pub mod setup;
 pub mod several;
 pub(crate) mod zookeeper;

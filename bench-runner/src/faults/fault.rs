@@ -10,6 +10,7 @@ use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 
 use crate::agent::pool::Agents;
+use crate::backends::capability::Capability;
 use crate::backends::redis::replicated::RedisReplicated;
 use crate::plan;
 use crate::supervisor::client::SupervisorLink;
@@ -92,6 +93,27 @@ pub struct Entry {
     pub commands: &'static [&'static str],
     /// Makes one of what the plan says.
     pub build: fn(&plan::Fault) -> Box<dyn Fault>,
+}
+
+impl Entry {
+    /// What the backend under test must be capable of, if the fault is aimed at it.
+    pub(crate) fn needs(&self) -> &'static [Capability] {
+        use Capability as Can;
+        // A fault without the option `nodes` cannot choose among servers.
+        let chooses = self.options.iter().any(|option| option.name == NODES.name);
+        match self.target {
+            Target::Client => &[],
+            Target::Process if chooses => &[Can::Processes],
+            Target::Link if chooses => &[Can::Proxy],
+            Target::Process | Target::Link | Target::Data | Target::Scripts => &[Can::Standalone],
+            Target::Clock => &[Can::Clock],
+            Target::Ensemble => &[Can::Election, Can::Processes],
+            Target::Session => &[Can::Sessions, Can::SessionExpiry],
+            Target::Replicas => &[Can::Replication],
+            Target::Sentinels => &[Can::Replication, Can::Sentinels],
+            Target::Slots => &[Can::Slots],
+        }
+    }
 }
 
 /// What faults may lay their hands on.

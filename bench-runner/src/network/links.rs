@@ -10,7 +10,7 @@ use anyhow::{Context, Result, anyhow};
 use redis::{ConnectionAddr, IntoConnectionInfo, Value};
 use serde::Serialize;
 use strategies::clock::Moment;
-use strategies::strategy::RedisAddress;
+use strategies::strategy::ServerAddress;
 
 use crate::network::redis_connection::{ask, connect};
 use crate::plan::{Network, Plan};
@@ -81,8 +81,8 @@ impl fmt::Display for LinkId {
 #[derive(Debug)]
 pub struct Through {
     name: String,
-    server: RedisAddress,
-    address: RedisAddress,
+    server: ServerAddress,
+    address: ServerAddress,
     usual: Condition,
 }
 
@@ -93,12 +93,12 @@ impl Through {
     }
 
     /// Where its server really is.
-    pub const fn server(&self) -> &RedisAddress {
+    pub const fn server(&self) -> &ServerAddress {
         &self.server
     }
 
     /// Where callers find the server through it.
-    pub const fn address(&self) -> &RedisAddress {
+    pub const fn address(&self) -> &ServerAddress {
         &self.address
     }
 
@@ -148,7 +148,7 @@ impl Links {
     pub async fn open(
         supervisor: &mut SupervisorLink,
         plan: &Plan,
-        servers: Vec<(String, RedisAddress)>,
+        servers: Vec<(String, ServerAddress)>,
     ) -> Result<Self> {
         let networks = plan.networks();
         let Some(apart) = networks.first().map(|network| network.apart) else {
@@ -250,7 +250,7 @@ pub struct AgentLinks<'l> {
 
 impl AgentLinks<'_> {
     /// Where they find the server `name`, which really is at `real`.
-    pub fn address(&self, name: &str, real: &RedisAddress) -> RedisAddress {
+    pub fn address(&self, name: &str, real: &ServerAddress) -> ServerAddress {
         self.links.find(name, self.agent).map_or(real, Through::address).clone()
     }
 }
@@ -266,7 +266,7 @@ impl Through {
     async fn open(
         supervisor: &mut SupervisorLink,
         name: String,
-        server: RedisAddress,
+        server: ServerAddress,
         seed: u64,
     ) -> Result<Self> {
         let usual = Condition::default();
@@ -335,7 +335,7 @@ struct RoundTrips {
 }
 
 /// PINGs on a connection of their own. A server that forbids PING answers just as fast.
-async fn round_trips(address: &RedisAddress) -> Result<RoundTrips> {
+async fn round_trips(address: &ServerAddress) -> Result<RoundTrips> {
     let mut connection = connect(address).await.map_err(|error| anyhow!("{error}"))?;
     let (most, fewest) = SAMPLES;
     let give_up = Moment::now() + SAMPLING;
@@ -354,7 +354,7 @@ async fn round_trips(address: &RedisAddress) -> Result<RoundTrips> {
     Ok(RoundTrips { quick: samples[samples.len() / 4], median: samples[samples.len() / 2] })
 }
 
-fn host_and_port(address: &RedisAddress) -> Result<String> {
+fn host_and_port(address: &ServerAddress) -> Result<String> {
     // The parser's own words could repeat the credentials, so they are not passed on.
     let info = address.reveal().into_connection_info().ok();
     match info.as_ref().map(redis::ConnectionInfo::addr) {
@@ -367,12 +367,12 @@ fn host_and_port(address: &RedisAddress) -> Result<String> {
 }
 
 /// The same server, user, password and database at `port` of 127.0.0.1.
-fn redirected(address: &RedisAddress, port: u16) -> Result<RedisAddress> {
+fn redirected(address: &ServerAddress, port: u16) -> Result<ServerAddress> {
     let url = address.reveal();
     let (scheme, rest) = url.split_once("://").context("an address is a URL")?;
     let (authority, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
     let who = authority.rsplit_once('@').map_or(String::new(), |(who, _)| format!("{who}@"));
-    Ok(RedisAddress::new(format!("{scheme}://{who}127.0.0.1:{port}{path}")))
+    Ok(ServerAddress::new(format!("{scheme}://{who}127.0.0.1:{port}{path}")))
 }
 
 fn micros(duration: Duration) -> f64 {
@@ -394,7 +394,7 @@ mod tests {
                 "redis://:pw@127.0.0.1:9/?protocol=resp3",
             ),
         ] {
-            let address = RedisAddress::new(url);
+            let address = ServerAddress::new(url);
             assert_eq!(host_and_port(&address).unwrap(), server);
             assert_eq!(redirected(&address, 9).unwrap().reveal(), through);
         }
@@ -402,7 +402,7 @@ mod tests {
 
     #[test]
     fn errors_name_the_real_server() {
-        let real = RedisAddress::new("redis://me:secret@redis.example.com:6379");
+        let real = ServerAddress::new("redis://me:secret@redis.example.com:6379");
         let link = redirected(&real, 40_123).unwrap();
         let through = Through {
             name: "redis".into(),

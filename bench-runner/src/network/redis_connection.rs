@@ -6,7 +6,7 @@ use std::time::Duration;
 use redis::aio::MultiplexedConnection;
 use redis::{AsyncConnectionConfig, Client, Cmd, FromRedisValue, RedisError, RedisResult};
 use strategies::cryptography;
-use strategies::strategy::RedisAddress;
+use strategies::strategy::ServerAddress;
 use tokio::time::timeout;
 
 /// The longest time to wait for a connection, and for each answer on it.
@@ -32,7 +32,7 @@ impl fmt::Display for ConnectError {
 }
 
 /// Connects, signs in, and gives up after [`PATIENCE`].
-pub async fn connect(address: &RedisAddress) -> Result<MultiplexedConnection, ConnectError> {
+pub async fn connect(address: &ServerAddress) -> Result<MultiplexedConnection, ConnectError> {
     cryptography::choose();
     let client = Client::open(address.reveal()).map_err(ConnectError::Refused)?;
     let config = AsyncConnectionConfig::new()

@@ -5,22 +5,18 @@ use std::time::Duration;
 use results::text::quantity::quantity;
 use strategies::strategy::BackendKind;
 
-use crate::backends::catalog::SERVICES;
-use crate::backends::redis::replicated_setup;
-use crate::backends::service::Entry;
+use crate::backends::capability::Capability;
+use crate::backends::catalog::supports;
 use crate::faults::fault::{NODES, Target, nodes_meant};
 use crate::faults::network::link_fault::{AGENTS, LINK, ONE, REGISTER};
 use crate::faults::redis::replication_links::{RESET, SILENT};
 use crate::faults::{CLIENT, OF};
-use crate::plan::{Fault, RedisBackend, ReplicatedBackend, ServiceBackend, Setting, server_name};
+use crate::plan::backend_spec::BackendSpec;
+use crate::plan::{Fault, Setting, server_name};
 use crate::planning::matrix::pairs::Pair;
 use crate::scenario::Scenario;
-use crate::scenario::backends::redis::{self as redis_backends, MANAGED};
-use crate::scenario::backends::replicated;
-use crate::scenario::backends::services::wanted_or_managed;
 use crate::scenario::faults::{FaultAt, Lasting, WantedFault, WantedSetting};
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
-use crate::scenario::syntax::fields::Placed;
 use crate::scenario::syntax::values::{Length, show};
 
 /// The faults of the cells of `pair`, their multiples resolved, with their places in the axis. What cannot be injected
@@ -126,72 +122,35 @@ fn setting_of(
     })
 }
 
-/// The service of which `pair` needs servers, if there can be several that elect a leader.
-fn ensemble(pair: &Pair) -> Option<&'static Entry> {
-    SERVICES.iter().copied().find(|entry| pair.needs(entry.kind) && entry.sizes.len() > 1)
+/// The backend under test of `pair`, if it has one with `capability`.
+fn backend_with(
+    scenario: &Scenario,
+    pair: &Pair,
+    capability: Capability,
+) -> Option<(BackendKind, BackendSpec)> {
+    let kind = *pair.needs.iter().find(|kind| kind.under_test() && supports(**kind, capability))?;
+    Some((kind, scenario.backends.resolve(|it| it == kind).spec(kind)?))
 }
 
-/// Of what kind the servers under test of `pair` are.
-fn kind_of(pair: &Pair) -> BackendKind {
-    match ensemble(pair) {
-        Some(entry) => entry.kind,
-        None if pair.needs(BackendKind::RedisQuorum) => BackendKind::RedisQuorum,
-        None => BackendKind::Redis,
-    }
-}
-
-/// The names of the servers under test of the cells of `pair`.
+/// The names of the servers among which a fault chooses.
 fn servers_of(scenario: &Scenario, pair: &Pair) -> Vec<String> {
-    if pair.needs(BackendKind::RedisCluster) {
-        let nodes = 1..=replicated_setup::NODES;
-        return nodes.map(|number| server_name(BackendKind::RedisCluster, number)).collect();
-    }
-    let kind = kind_of(pair);
-    let count = match (ensemble(pair), kind) {
-        (Some(entry), _) => match wanted_or_managed(&scenario.backends.services, entry) {
-            ServiceBackend::Managed { nodes } => nodes,
-            ServiceBackend::Address { .. } => 1,
-        },
-        (None, BackendKind::RedisQuorum) => match scenario.backends.redis_quorum.len() {
-            0 => redis_backends::NODES,
-            given => given,
-        },
-        _ => 1,
-    };
-    (1..=count).map(|number| server_name(kind, number)).collect()
-}
-
-/// Whether any of them is somebody's.
-fn foreign(scenario: &Scenario, pair: &Pair) -> bool {
-    let of_others =
-        |backend: &Placed<RedisBackend>| matches!(backend.value, RedisBackend::Address { .. });
-    match (ensemble(pair), kind_of(pair)) {
-        (Some(entry), _) => {
-            matches!(
-                wanted_or_managed(&scenario.backends.services, entry),
-                ServiceBackend::Address { .. }
-            )
-        }
-        (None, BackendKind::RedisQuorum) => scenario.backends.redis_quorum.iter().any(of_others),
-        _ => scenario.backends.redis.as_ref().is_some_and(of_others),
-    }
-}
-
-/// Why a fault does not reach the servers of `pair`: there are none, or ours to do.
-fn out_of_reach(pair: &Pair) -> &'static str {
-    if pair.needs.iter().any(|kind| kind.under_test()) {
-        "this fault is not built yet for its kind of server"
-    } else {
-        "it has no server under test"
+    let with = |capability| backend_with(scenario, pair, capability);
+    match with(Capability::Processes).or_else(|| with(Capability::Slots)) {
+        Some((kind, spec)) => (1..=spec.size()).map(|number| server_name(kind, number)).collect(),
+        // A placeholder that saved plans contain, and `--resume` compares.
+        None => vec!["redis".to_owned()],
     }
 }
 
 /// Why a fault makes no sense in cells of `pair`, if it does not.
 pub fn nonsense(scenario: &Scenario, fault: &FaultAt, pair: &Pair) -> Option<&'static str> {
     let one = servers_of(scenario, pair).len() == 1;
-    let needs = |kind| pair.needs(kind);
+    let unsupported = if pair.needs.iter().any(|kind| kind.under_test()) {
+        "this fault is not built yet for its kind of server"
+    } else {
+        "it has no server under test"
+    };
     fault.wanted.iter().find_map(|wanted| match wanted.entry.target {
-        Target::Client => None,
         Target::Clock if wanted.word(OF.name) == Some(CLIENT) => None,
         Target::Link if wanted.word(LINK.name) == Some(REGISTER) => {
             (!pair.workload.register()).then_some("its workload has no register")
@@ -199,38 +158,16 @@ pub fn nonsense(scenario: &Scenario, fault: &FaultAt, pair: &Pair) -> Option<&'s
         Target::Scripts if !pair.needs.is_empty() && !sends_scripts(pair) => {
             Some("it sends no script to its server")
         }
-        Target::Session if needs(BackendKind::ZooKeeper) || needs(BackendKind::Postgres) => None,
-        Target::Session if needs(BackendKind::Etcd) => {
-            Some("etcd does not know whose session is whose")
-        }
-        Target::Session => Some("it lives in no session"),
-        Target::Ensemble if ensemble(pair).is_none() => Some("its servers elect no leader"),
-        Target::Ensemble => one.then_some("it has one server only, which elects nobody"),
-        Target::Slots => {
-            (!needs(BackendKind::RedisCluster)).then_some("its keys are in no slots of a Cluster")
-        }
-        Target::Sentinels if needs(BackendKind::RedisCluster) => {
-            Some("its servers have no sentinels")
-        }
-        Target::Replicas if needs(BackendKind::RedisCluster) => None,
-        Target::Replicas | Target::Sentinels => {
-            (!needs(BackendKind::RedisReplicated)).then_some("its servers have no replicas")
-        }
-        Target::Process | Target::Clock | Target::Link
-            if one && wanted.word(NODES.name).is_some_and(|word| nodes_meant(word, 1) == 0) =>
-        {
+        _ if one && wanted.word(NODES.name).is_some_and(|word| nodes_meant(word, 1) == 0) => {
             Some("it has one server only, which has no minority")
         }
-        // What can hit one of several servers can hit any kind of them.
-        Target::Process if wanted.word(NODES.name).is_some() => {
-            (!needs(kind_of(pair))).then(|| out_of_reach(pair))
-        }
-        Target::Clock if needs(BackendKind::RedisQuorum) => None,
-        Target::Link if needs(BackendKind::RedisQuorum) && wanted.word(NODES.name).is_some() => {
-            None
-        }
-        Target::Process | Target::Data | Target::Scripts | Target::Link | Target::Clock => {
-            (!needs(BackendKind::Redis)).then(|| out_of_reach(pair))
+        target => {
+            let mut needs = wanted.entry.needs().iter();
+            match needs.find(|need| backend_with(scenario, pair, **need).is_none()) {
+                Some(need) => Some(need.missing().unwrap_or(unsupported)),
+                None => (one && target == Target::Ensemble)
+                    .then_some("it has one server only, which elects nobody"),
+            }
         }
     })
 }
@@ -294,7 +231,11 @@ fn no_target(
     let entry = wanted.entry;
     let name = entry.name;
     let agents = scenario.clients.agents;
-    let redis = scenario.backends.redis.as_ref().map_or(&MANAGED, |redis| &redis.value);
+    let with = |capability| backend_with(scenario, pair, capability);
+    let external = with(Capability::Processes).filter(|(_, spec)| !spec.external().is_empty());
+    let protected = with(Capability::Standalone)
+        .is_some_and(|(_, spec)| spec.external().iter().any(|server| !server.disposable));
+    let no_sentinels = matches!(with(Capability::Sentinels), Some((_, BackendSpec::Managed(it))) if it.sentinels == Some(0));
     let of_client = wanted.word(OF.name) == Some(CLIENT);
     match entry.target {
         Target::Client | Target::Session if agents < 2 => Some((
@@ -308,14 +249,14 @@ fn no_target(
             "leave one alive: more agents, or a longer every".to_owned(),
         )),
         Target::Process | Target::Clock | Target::Ensemble | Target::Session
-            if !of_client && foreign(scenario, pair) =>
+            if !of_client && external.is_some() =>
         {
             Some((
                 format!("{name} needs a server that lockbench started itself"),
-                format!("say backends: {{ {}: managed }}, or leave it out", kind_of(pair).name()),
+                format!("say backends: {{ {}: managed }}, or leave it out", external?.0.name()),
             ))
         }
-        Target::Data | Target::Scripts if matches!(redis, RedisBackend::Address { disposable: false, .. }) => Some((
+        Target::Data | Target::Scripts if protected => Some((
             format!("{name} would destroy data of a server that is not said to be disposable"),
             "say disposable: true beside its address if everything on it may be lost".to_owned(),
         )),
@@ -329,7 +270,7 @@ fn no_target(
             format!("{name} sets the clock of a single process, which works on Linux only"),
             "leave it out on this system".to_owned(),
         )),
-        Target::Replicas if pair.needs(BackendKind::RedisCluster) => {
+        Target::Replicas if with(Capability::Replication).is_some() && with(Capability::ReplicationProxy).is_none() => {
             let options = entry.options.iter().map(|option| option.name);
             let silent = options.into_iter().find(|option| wanted.word(option) == Some(SILENT))?;
             Some((
@@ -337,17 +278,10 @@ fn no_target(
                 format!("say {silent}: {RESET} in its block: then the master knows that it has none"),
             ))
         }
-        Target::Sentinels if !has_sentinels(scenario) => Some((
+        Target::Sentinels if no_sentinels => Some((
             format!("{name} needs sentinels that put a replica in the place of its master"),
             "say backends: { redis-replicated: { managed: { sentinels: 3 } } }".to_owned(),
         )),
         _ => None,
     }
-}
-
-fn has_sentinels(scenario: &Scenario) -> bool {
-    let asked = scenario.backends.redis_replicated.as_ref();
-    let ReplicatedBackend::Managed { sentinels, .. } =
-        asked.map_or(replicated::MANAGED, |asked| asked.value);
-    sentinels > 0
 }

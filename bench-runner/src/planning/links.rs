@@ -5,18 +5,15 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use strategies::strategy::BackendKind;
 
+use crate::backends::capability::Capability;
+use crate::backends::catalog::supports;
 use crate::faults::fault::Target;
 use crate::plan::{Cell, Network, Plan, RedisBackend};
 use crate::planning::matrix::expansion::Matrix;
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::Complaint;
 use crate::scenario::syntax::values::show;
-
-/// The kinds of servers that proxies stand before, and those that need none.
-const PROXIED: [BackendKind; 4] =
-    [BackendKind::Redis, BackendKind::RedisQuorum, BackendKind::Witness, BackendKind::Folder];
 
 /// What lies between callers and servers in the cells of `version`: if any cell of the whole scenario needs a link, to be far
 /// away or to be broken, all go through links, so that they can be set beside each other.
@@ -48,7 +45,8 @@ pub fn complaints(
     let encrypted = scenario.backends.redis_servers().filter(|backend| {
         matches!(&backend.value, RedisBackend::Address { address, .. } if address.reveal().starts_with("rediss://"))
     });
-    let direct = matrix.needs.iter().filter(|kind| !PROXIED.contains(kind)).map(|kind| {
+    let servers = matrix.needs.iter().filter(|kind| kind.under_test());
+    let direct = servers.filter(|kind| !supports(**kind, Capability::Proxy)).map(|kind| {
         let message = format!(
             "`network` and faults of links reach no {}: proxies before such servers are not built yet",
             kind.name()

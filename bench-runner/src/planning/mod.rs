@@ -27,17 +27,13 @@ use std::time::Duration;
 use serde_json::Value;
 use strategies::strategy::BackendKind;
 
-use crate::backends::catalog::SERVICES;
-use crate::plan::{Backends, Cell, Clients, Control, Network, Plan, RedisBackend};
+use crate::backends::capability::Capability;
+use crate::backends::catalog::supports;
+use crate::plan::{Cell, Clients, Control, Network, Plan};
 use crate::planning::matrix::expansion::{Matrix, expand, too_many};
 use crate::planning::matrix::pairs::{Pair, pair};
-use crate::scenario::backends::cluster as cluster_backends;
-use crate::scenario::backends::redis::{MANAGED, NODES};
-use crate::scenario::backends::replicated;
-use crate::scenario::backends::services::wanted_or_managed;
 use crate::scenario::options::Yardsticks;
 use crate::scenario::syntax::diagnostic::Complaint;
-use crate::scenario::syntax::fields::Placed;
 use crate::scenario::syntax::values::show;
 use crate::scenario::{DEFAULT_TRIALS, Scenario};
 use sense::scarce_connections;
@@ -200,7 +196,7 @@ fn draft(
         slo_response: scenario.slo_response,
         neighbour: scenario.neighbour,
         warnings: warnings(scenario, &pairs, &matrix),
-        backends: backends(scenario, &matrix),
+        backends: scenario.backends.resolve(|kind| matrix.needs.contains(&kind)),
         cells: matrix.cells,
         controls,
         gates,
@@ -271,35 +267,6 @@ fn ceilings(scenario: &Scenario, complaints: &mut Vec<Complaint>) {
     }
 }
 
-fn backends(scenario: &Scenario, matrix: &Matrix) -> Backends {
-    let asked = |backend: &Option<Placed<RedisBackend>>| {
-        backend.as_ref().map_or(MANAGED, |backend| backend.value.clone())
-    };
-    let needs = |kind| matrix.needs.contains(&kind);
-    let nodes = || match scenario.backends.redis_quorum.as_slice() {
-        [] => vec![MANAGED; NODES],
-        nodes => nodes.iter().map(|node| node.value.clone()).collect(),
-    };
-    Backends {
-        redis: needs(BackendKind::Redis).then(|| asked(&scenario.backends.redis)),
-        redis_replicated: needs(BackendKind::RedisReplicated).then(|| {
-            let asked = &scenario.backends.redis_replicated;
-            asked.as_ref().map_or(replicated::MANAGED, |asked| asked.value)
-        }),
-        redis_cluster: needs(BackendKind::RedisCluster).then(|| {
-            let asked = &scenario.backends.redis_cluster;
-            asked.as_ref().map_or(cluster_backends::MANAGED, |asked| asked.value)
-        }),
-        redis_quorum: if needs(BackendKind::RedisQuorum) { nodes() } else { Vec::new() },
-        services: SERVICES
-            .iter()
-            .filter(|entry| needs(entry.kind))
-            .map(|entry| (entry.kind, wanted_or_managed(&scenario.backends.services, entry)))
-            .collect(),
-        witness: asked(&scenario.backends.witness),
-    }
-}
-
 /// Why nobody looks whether the lock of `pair` wakes its waiters, if it is for want of connections.
 fn unjudged_wake_ups(pair: &Pair, clients: Clients) -> Option<String> {
     let pooled = scarce_connections(&*pair.strategy, clients)?;
@@ -325,21 +292,14 @@ fn warnings(scenario: &Scenario, pairs: &[Vec<Option<Pair>>], matrix: &Matrix) -
             ));
         }
     }
-    let named = [
-        (BackendKind::Redis, scenario.backends.redis.is_some()),
-        (BackendKind::RedisReplicated, scenario.backends.redis_replicated.is_some()),
-        (BackendKind::RedisCluster, scenario.backends.redis_cluster.is_some()),
-        (BackendKind::RedisQuorum, !scenario.backends.redis_quorum.is_empty()),
-    ];
-    let services = scenario.backends.services.keys().map(|kind| (*kind, true));
-    for (kind, named) in named.into_iter().chain(services) {
-        if named && !matrix.needs.contains(&kind) {
+    for kind in scenario.backends.named() {
+        if !matrix.needs.contains(&kind) {
             warnings.push(format!("backends.{} is named, but no cell needs it", kind.name()));
         }
     }
     if scenario.neighbour.is_some() {
-        let asked = [BackendKind::Redis, BackendKind::RedisQuorum];
-        let missed = |kind: &&BackendKind| kind.under_test() && !asked.contains(kind);
+        let missed =
+            |kind: &&BackendKind| kind.under_test() && !supports(**kind, Capability::Neighbour);
         for kind in matrix.needs.iter().filter(missed) {
             warnings.push(format!("no neighbour asks {}: it knows plain Redis only", kind.name()));
         }

@@ -10,13 +10,13 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow};
 use results::check::judgement::RESULT_FILE;
 use serde_json::Value;
-use strategies::strategy::RedisAddress;
+use strategies::strategy::BackendKind;
 use workloads::workload::RegisterSetup;
 
 use crate::backends::catalog;
 use crate::backends::lock_objects::LockObjects;
-use crate::network::redis_connection::{ask, connect};
-use crate::plan::{Backends, Plan, RedisBackend, ServiceBackend};
+use crate::plan::backend_spec::External;
+use crate::plan::{Backends, Plan};
 use crate::store::run_directory::{CUT_OFF, JOURNAL_FILE, Journal, RunDirectory, read_json};
 use crate::trial::names::TrialNames;
 use crate::trial::schedule::{Job, schedule};
@@ -75,35 +75,23 @@ async fn forget(prefix: &str, job: &Job<'_>, backends: &Backends) -> Result<u64>
         of: &of,
         kept: &|_| Vec::new(),
     };
-    let servers = job.cell.needs.iter().flat_map(|kind| backends.redis_servers(*kind));
     let mut locks = 0;
-    for address in servers.filter_map(somebodys) {
-        locks += delete(address, objects).await?;
-    }
-    for kind in entry.needs {
-        if let (Some(service), Some(ServiceBackend::Address { address, .. })) =
-            (catalog::find(*kind), backends.services.get(kind))
-        {
-            let probe = format!("{prefix}:preflight");
-            let looked_at = service.service.look_at(address, &probe).await;
-            let mut servers =
-                looked_at.map_err(|failure| failure.error.context(unusable(address)))?;
-            locks += servers.delete(objects).await?;
+    for (kind, spec) in backends.specs() {
+        // A managed server is gone, with all its keys.
+        for External { address, .. } in spec.external() {
+            if let Some(provider) =
+                catalog::provider(kind).filter(|_| job.cell.needs.contains(&kind))
+            {
+                locks +=
+                    provider.clean(address, objects).await.with_context(|| unusable(address))?;
+            }
+            if kind == BackendKind::Witness && workload.register() {
+                let prefix = names.register_prefix.clone();
+                workload.clear(&RegisterSetup { witness: address.clone(), prefix }).await?;
+            }
         }
     }
-    if let (Some(witness), true) = (somebodys(&backends.witness), workload.register()) {
-        let setup = RegisterSetup { witness: witness.clone(), prefix: names.register_prefix };
-        workload.clear(&setup).await?;
-    }
     Ok(locks)
-}
-
-/// The address of a server that is not ours: one of ours is gone with all its keys.
-const fn somebodys(backend: &RedisBackend) -> Option<&RedisAddress> {
-    match backend {
-        RedisBackend::Address { address, .. } => Some(address),
-        RedisBackend::Managed { .. } => None,
-    }
 }
 
 /// The scenario that a run keeps has no passwords.
@@ -111,21 +99,6 @@ fn unusable(address: &impl Display) -> String {
     format!(
         "cannot use {address} with what the scenario says; if that is for want of credentials, name the scenario that has them with --scenario"
     )
-}
-
-async fn delete(address: &RedisAddress, objects: LockObjects<'_>) -> Result<u64> {
-    let mut connection = connect(address).await.map_err(|_| anyhow!(unusable(address)))?;
-    let mut deleted = 0;
-    for batch in objects.batches() {
-        let mut command = vec!["DEL"];
-        command.extend(batch.iter().map(String::as_str));
-        let answer = ask::<u64>(&mut connection, &command).await;
-        deleted += answer.map_err(|error| {
-            let why = error.code().unwrap_or("no answer").to_owned();
-            anyhow!(why).context(unusable(address))
-        })?;
-    }
-    Ok(deleted)
 }
 
 /// What a user should know about the latest run in `out`, if it was cut off on somebody's servers.

@@ -9,7 +9,7 @@ use results::text::quantity::quantity;
 use serde_json::Value;
 use strategies::strategy::Role;
 
-use crate::backends::setup::Setup;
+use crate::backends::provider::Setup;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::os::signals::Signals;

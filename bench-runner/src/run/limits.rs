@@ -1,5 +1,7 @@
 //! How many files and connections a run needs, and whether this machine and the servers allow them.
 
+use std::iter::repeat;
+
 use anyhow::anyhow;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use serde_json::Value;
@@ -9,8 +11,9 @@ use strategies::strategy::BackendKind;
 use crate::failure::Failure;
 use crate::failure::Misuse;
 use crate::os::terminal;
+use crate::plan::backend_spec::BackendSpec;
 use crate::plan::demand::Demand;
-use crate::plan::{Ceiling, Cell, Plan, RedisBackend, ServiceBackend};
+use crate::plan::{Ceiling, Cell, Plan};
 use crate::scenario::backends::addresses::place_of_terms;
 use crate::scenario::syntax::diagnostic::{Complaint, Source};
 
@@ -98,19 +101,13 @@ pub fn respect_ceilings(plan: &Plan, source: &Source) -> Result<(), Misuse> {
 
 /// The first thing that goes beyond a ceiling, and on what kind of server.
 fn excess(plan: &Plan) -> Option<(BackendKind, Complaint)> {
-    let redis = plan.backends.named_redis_servers().filter_map(|(kind, name, backend)| {
-        let RedisBackend::Address { ceiling, address, .. } = backend else { return None };
-        Some((kind, format!("{name} at {address}"), (*ceiling)?))
-    });
-    let services = plan.backends.services.iter().filter_map(|(kind, backend)| {
-        let ServiceBackend::Address { ceiling, address, .. } = backend else { return None };
-        Some((*kind, format!("{} at {address}", kind.name()), (*ceiling)?))
-    });
-    redis.chain(services).find_map(|(kind, server, ceiling)| {
+    let external = |(kind, spec): (_, BackendSpec)| repeat(kind).zip(spec.external().to_vec());
+    plan.backends.specs().flat_map(external).find_map(|(kind, server)| {
+        let ceiling = server.ceiling?;
         let mut cells = all_cells(plan).filter(|cell| uses(cell, kind));
         let (cell, (what, remedy)) =
             cells.find_map(|cell| Some((cell, beyond(cell, kind, ceiling)?)))?;
-        let what = format!("{server}: cell {}: {what}", cell.head.id);
+        let what = format!("{} at {}: cell {}: {what}", kind.name(), server.address, cell.head.id);
         Some((kind, Complaint::of_file(what).remedy(remedy)))
     })
 }

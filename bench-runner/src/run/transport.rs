@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use strategies::redis::client::link::Transport as Connection;
-use strategies::strategy::{Endpoints, RedisAddress, ServerAddress};
+use strategies::strategy::{Endpoints, ServerAddress};
 use workloads::register::Register;
 
 use crate::backends::backend::Backend;
@@ -66,7 +66,7 @@ fn is_behind_tls(backend: &dyn Backend) -> bool {
     backend.enter(&mut endpoints, None);
     let redis = endpoints.redis.iter().chain(&endpoints.redis_quorum).chain(&endpoints.witness);
     let services = endpoints.services.values().map(ServerAddress::reveal);
-    redis.map(RedisAddress::reveal).chain(services).any(asks_for_tls)
+    redis.map(ServerAddress::reveal).chain(services).any(asks_for_tls)
 }
 
 /// Whether an address says that its server is to be reached over TLS.

@@ -15,6 +15,8 @@ use tokio::time::timeout;
 
 use super::{jit, warmup_load};
 use crate::backends::backend::Backend;
+use crate::backends::capability::Capability;
+use crate::backends::catalog::supports;
 use crate::network::links::Reach;
 use crate::plan::{Cell, Clients, Plan};
 use crate::testbed::Testbed;
@@ -63,7 +65,7 @@ impl Warmup {
 
 /// Whether servers of this kind are much slower after a start.
 pub(crate) fn runs_on_jvm(kind: BackendKind) -> bool {
-    kind == BackendKind::ZooKeeper
+    supports(kind, Capability::Jvm)
 }
 
 /// Warms every backend under test whose servers are all managed.

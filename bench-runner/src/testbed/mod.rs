@@ -14,36 +14,32 @@ use results::history::trial::ServerFacts;
 use strategies::strategy::{BackendKind, Endpoints};
 
 use crate::backends::backend::{Backend, Snapshot};
+use crate::backends::capability::Capability;
+use crate::backends::catalog::provider;
+use crate::backends::catalog::supports;
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
+use crate::backends::provider::{Provision, Setup};
 use crate::backends::redis::cluster::RedisCluster;
-use crate::backends::redis::managed::ManagedRedis;
-use crate::backends::redis::quorum::RedisQuorum;
+use crate::backends::redis::managed::clock_ahead;
 use crate::backends::redis::replicated::RedisReplicated;
-use crate::backends::redis::replicated_setup;
 use crate::backends::redis::server::RedisServer;
 use crate::backends::server_info::ServerInfo;
-use crate::backends::setup::{Needs, Setup, keep_apart};
 use crate::backends::several;
 use crate::failure::Failure;
 use crate::network::links::{Links, NetworkFacts, Reach};
 use crate::os::process::Process;
 use crate::os::wall_clock::WallClock;
 use crate::plan::Network;
+use crate::plan::server_name;
 use crate::supervisor::client::SupervisorLink;
 
 /// The servers of a run. [`Testbed::end`] stops them; if it is dropped instead, the supervisor does.
 #[derive(Debug)]
 pub struct Testbed {
     link: SupervisorLink,
-    redis: Option<RedisServer>,
-    /// How the Redis servers under test were started that are ours, by name.
-    ours: BTreeMap<String, ManagedRedis>,
-    replicated: Option<RedisReplicated>,
-    cluster: Option<RedisCluster>,
-    /// All other servers on which locks live.
-    others: Vec<Box<dyn Backend>>,
-    witness: RedisServer,
+    /// The witness is last.
+    backends: Vec<Box<dyn Backend>>,
     links: Links,
     /// Gives processes clocks of their own, if a fault of the plan sets any.
     shim: Option<Shim>,
@@ -60,61 +56,64 @@ impl Testbed {
         let mut link = SupervisorLink::start(setup.program).await.map_err(Failure::environment)?;
         let mut pids = BTreeMap::new();
         pids.extend(link.pid().map(|pid| ("supervisor".to_owned(), pid)));
-        let backends = &setup.plan.backends;
+
         let shim = setup.plan.own_clocks.then(|| Shim::unpack(link.folder())).transpose()?;
-        let clocks = setup.clocks(shim.as_ref())?;
-        let (redis, managed) = match &backends.redis {
-            Some(backend) => {
-                let needs = Needs::of_locks(setup.plan, BackendKind::Redis, "redis".to_owned());
-                let clock = clocks.get("redis");
-                let (server, managed) = setup.server(&mut link, backend, needs, clock).await?;
-                (Some(server), managed)
+        let (mut backends, mut clocks) = (Vec::new(), BTreeMap::new());
+        for (kind, spec) in setup.plan.backends.specs() {
+            if let Some(shim) = shim.as_ref().filter(|_| supports(kind, Capability::Clock)) {
+                for name in (1..=spec.size()).map(|number| server_name(kind, number)) {
+                    clocks.insert(name.clone(), WallClock::new(shim, &name)?);
+                }
             }
-            None => (None, None),
-        };
-        let mut ours: BTreeMap<String, ManagedRedis> =
-            managed.into_iter().map(|managed| ("redis".to_owned(), managed)).collect();
-        let nodes = setup.nodes(&mut link, &backends.redis_quorum, (&mut ours, &clocks)).await?;
-        pids.extend(ours.iter().map(|(name, managed)| (name.clone(), managed.pid)));
-        let needs = Needs::of_witness(setup.plan);
-        let (witness, witness_process) =
-            setup.server(&mut link, &backends.witness, needs, None).await?;
-        keep_apart(&witness, redis.iter().chain(&nodes))?;
-        pids.extend(witness_process.map(|managed| ("witness".to_owned(), managed.pid)));
-        let servers = redis.iter().chain(&nodes).chain([&witness]);
-        let servers = servers.map(|server| (server.name.clone(), server.address.clone())).collect();
-        let links =
-            Links::open(&mut link, setup.plan, servers).await.map_err(Failure::environment)?;
-        let replicated = replicated_setup::start(&setup, &mut link).await?;
-        let cluster = replicated_setup::start_cluster(&setup, &mut link).await?;
-        let mut others = setup.others(&mut link, &mut pids).await?;
-        if !nodes.is_empty() {
-            others.push(Box::new(RedisQuorum::new(nodes)?));
+            let missing = || Failure::usage(anyhow!("{} is not in this build", kind.name()));
+            let cx = Provision { setup, supervisor: &mut link, clocks: &clocks, pids: &mut pids };
+            backends.push(provider(kind).ok_or_else(missing)?.open(&spec, cx).await?);
         }
-        Ok(Self {
-            link,
-            redis,
-            ours,
-            replicated,
-            cluster,
-            others,
-            witness,
-            links,
-            shim,
-            clocks,
-            pids,
-            still: Vec::new(),
-        })
+        backends.sort_by_key(|backend| backend.kind() == BackendKind::Witness);
+        let nodes = backends.iter().flat_map(|backend| backend.nodes()).collect();
+        let links =
+            Links::open(&mut link, setup.plan, nodes).await.map_err(Failure::environment)?;
+        let testbed = Self { link, backends, links, shim, clocks, pids, still: Vec::new() };
+        testbed.check_witness()?;
+        Ok(testbed)
+    }
+
+    /// Refuses a witness that is also under test. Only the servers can tell: their addresses may differ.
+    fn check_witness(&self) -> Result<(), Failure> {
+        let (witness, infos) = (self.witness(), self.server_infos());
+        let mut nodes = self.backends().flat_map(Backend::nodes);
+        match nodes.find(|(name, _)| *name != witness.name && infos[name].is_same(&witness.info)) {
+            Some((name, address)) => Err(Failure::environment(anyhow!(
+                "{} and {name} at {address} are the same server: a witness that is loaded and broken with the lock proves nothing; name another server, or leave it out to have one started",
+                witness.place()
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    fn server(&self, kind: BackendKind) -> Option<&RedisServer> {
+        self.backends().find(|backend| backend.kind() == kind)?.as_any()?.downcast_ref()
+    }
+
+    /// The backend of this `kind` as its concrete type, and the supervisor.
+    fn concrete<T: 'static>(
+        &mut self,
+        kind: BackendKind,
+    ) -> anyhow::Result<(&mut T, &mut SupervisorLink)> {
+        let backend = self.backends.iter_mut().find(|backend| backend.kind() == kind);
+        let backend = backend.and_then(|backend| backend.as_any_mut()?.downcast_mut());
+        Ok((backend.with_context(|| format!("the run has no {}", kind.name()))?, &mut self.link))
     }
 
     /// The Redis under test.
-    pub const fn redis(&self) -> Option<&RedisServer> {
-        self.redis.as_ref()
+    pub fn redis(&self) -> Option<&RedisServer> {
+        self.server(BackendKind::Redis)
     }
 
     /// The witness.
-    pub const fn witness(&self) -> &RedisServer {
-        &self.witness
+    #[allow(clippy::missing_panics_doc, reason = "every plan has a witness")]
+    pub fn witness(&self) -> &RedisServer {
+        self.server(BackendKind::Witness).expect("every plan has a witness")
     }
 
     /// Where the callers of an agent find the servers of a lock with these `needs`, and the witness.
@@ -132,35 +131,21 @@ impl Testbed {
 
     /// All servers, the witness last.
     pub fn backends(&self) -> impl Iterator<Item = &dyn Backend> {
-        let redis = self.redis.iter().map(|redis| redis as &dyn Backend);
-        let replicated = self.replicated.iter().map(|replicated| replicated as &dyn Backend);
-        let cluster = self.cluster.iter().map(|cluster| cluster as &dyn Backend);
-        let others = self.others.iter().map(Box::as_ref);
-        redis.chain(replicated).chain(cluster).chain(others).chain([&self.witness as &dyn Backend])
+        self.backends.iter().map(Box::as_ref)
     }
 
     fn backends_mut(&mut self) -> impl Iterator<Item = &mut dyn Backend> {
-        let redis = self.redis.iter_mut().map(|redis| redis as &mut dyn Backend);
-        let replicated = self.replicated.iter_mut().map(|it| it as &mut dyn Backend);
-        let cluster = self.cluster.iter_mut().map(|it| it as &mut dyn Backend);
-        let others = self.others.iter_mut().map(|other| &mut **other as &mut dyn Backend);
-        redis
-            .chain(replicated)
-            .chain(cluster)
-            .chain(others)
-            .chain([&mut self.witness as &mut dyn Backend])
+        self.backends.iter_mut().map(|backend| &mut **backend as &mut dyn Backend)
     }
 
     /// The replicated Redis under test, and who starts and stops its servers.
     pub fn replicated(&mut self) -> anyhow::Result<(&mut RedisReplicated, &mut SupervisorLink)> {
-        let replicated = self.replicated.as_mut().context("there is no replicated Redis")?;
-        Ok((replicated, &mut self.link))
+        self.concrete(BackendKind::RedisReplicated)
     }
 
     /// The Redis Cluster under test, and who starts and stops its servers.
     pub fn cluster(&mut self) -> anyhow::Result<(&mut RedisCluster, &mut SupervisorLink)> {
-        let cluster = self.cluster.as_mut().context("there is no Redis Cluster")?;
-        Ok((cluster, &mut self.link))
+        self.concrete(BackendKind::RedisCluster)
     }
 
     /// The links of callers, and who carries them.
@@ -295,9 +280,8 @@ impl Testbed {
 
     /// The server `name`, which must be ours, as a process, and who keeps it.
     pub fn own(&mut self, name: &str) -> anyhow::Result<(&mut dyn OwnServer, &mut SupervisorLink)> {
-        let redis = self.ours.get_mut(name).map(|redis| redis as &mut dyn OwnServer);
-        let other = self.others.iter_mut().find_map(|other| other.own_server(name));
-        let own = redis.or(other).with_context(|| format!("{name} is not ours"))?;
+        let own = self.backends.iter_mut().find_map(|backend| backend.own_server(name));
+        let own = own.with_context(|| format!("{name} is not ours"))?;
         Ok((own, &mut self.link))
     }
 
@@ -317,8 +301,9 @@ impl Testbed {
     ///
     /// When it is not ours, or does not answer.
     pub async fn clock_ahead(&self, name: &str) -> anyhow::Result<i64> {
-        let managed = self.ours.get(name).with_context(|| format!("{name} is not ours"))?;
-        managed.clock_ahead().await.with_context(|| format!("{name} does not tell its time"))
+        let node = self.backends().flat_map(Backend::nodes).find(|(node, _)| node == name);
+        let (_, address) = node.with_context(|| format!("the run has no server {name}"))?;
+        clock_ahead(&address).await.with_context(|| format!("{name} does not tell its time"))
     }
 
     /// What gives the agents of a trial clocks of their own, with a new folder for them; `None` if no fault sets any.
@@ -367,7 +352,7 @@ impl Testbed {
 
     /// The Redis under test, to do harm to its data; the plan has seen to it that this is allowed.
     pub fn victim(&mut self) -> anyhow::Result<&mut RedisServer> {
-        self.redis.as_mut().context("there is no server under test")
+        Ok(self.concrete(BackendKind::Redis)?.0)
     }
 
     /// A new empty folder for locks on this host; gone with the testbed.

@@ -25,7 +25,7 @@ use results::history::aftermath::Aftermath;
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};
 
-use strategies::strategy::{Endpoints, Entry, RedisAddress, Strategy};
+use strategies::strategy::{Endpoints, Entry, ServerAddress, Strategy};
 use workloads::register::{RegisterError, RegisterSetup};
 use workloads::workload::Workload;
 
@@ -242,7 +242,7 @@ fn visitor(stage: &Stage<'_>, job: &Job<'_>) -> Option<Visitor> {
 fn assignments(stage: &Stage<'_>, job: &Job<'_>, names: &Names) -> Vec<Assignment> {
     let cell = job.cell;
     let agents = cell.clients.agents.clamp(1, cell.clients.instances.max(1));
-    let revealed = |address: &RedisAddress| address.reveal().to_owned();
+    let revealed = |address: &ServerAddress| address.reveal().to_owned();
     let one = |agent: u32| {
         let endpoints = stage.testbed.endpoints(&cell.needs, reach(job, agent));
         Assignment {

@@ -8,7 +8,7 @@ use anyhow::{Context, Result, anyhow};
 use redis::{Client, Connection};
 use results::check::neighbour::NeighbourFacts;
 use strategies::clock::Moment;
-use strategies::strategy::RedisAddress;
+use strategies::strategy::ServerAddress;
 use tokio::sync::oneshot;
 
 use crate::failure::Failure;
@@ -38,7 +38,7 @@ pub struct Visitor {
     /// How often, and how long before the load.
     pub neighbour: Neighbour,
     /// Whom.
-    pub server: RedisAddress,
+    pub server: ServerAddress,
     /// For what; it needs not exist.
     pub key: String,
 }

@@ -139,7 +139,7 @@ fn prepare(assignment: &Assignment) {
     let entry = workloads::catalog::find(&assignment.workload).expect("it exists");
     let workload = (entry.build)(&assignment.workload_options).expect("good options");
     let setup = workloads::register::RegisterSetup {
-        witness: strategies::strategy::RedisAddress::new(assignment.witness.clone().expect("one")),
+        witness: strategies::strategy::ServerAddress::new(assignment.witness.clone().expect("one")),
         prefix: assignment.register_prefix.clone(),
     };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();

@@ -10,7 +10,7 @@ use strategies::lock::{
     AcquireRequest, Acquisition, Lease, LeasePolicy, LockClient, LockInstance, Mode, Release,
 };
 use strategies::probe::{Probe, Silent};
-use strategies::strategy::{Endpoints, RedisAddress};
+use strategies::strategy::{Endpoints, ServerAddress};
 
 use crate::peers::peer::Peer;
 use crate::support::{World, entry, open, request};
@@ -41,7 +41,7 @@ impl Kind {
 
     /// The same where the server is somewhere else.
     pub(crate) async fn ours_at(self, url: &str, key: &str) -> Ours {
-        let endpoints = Endpoints { redis: Some(RedisAddress::new(url)), ..Endpoints::default() };
+        let endpoints = Endpoints { redis: Some(ServerAddress::new(url)), ..Endpoints::default() };
         let entry = entry(self.strategy);
         let instance = open(entry, &Value::Null, endpoints, "i", Rc::new(Silent)).await.unwrap();
         self.workers(instance, key, 1).await.remove(0)

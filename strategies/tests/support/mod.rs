@@ -14,7 +14,7 @@ use strategies::lock::{
     AcquireRequest, Acquisition, Lease, LeasePolicy, LockClient, LockError, LockInstance, Mode,
 };
 use strategies::probe::{Probe, Silent};
-use strategies::strategy::{BackendKind, Endpoints, Entry, InstanceSetup, RedisAddress};
+use strategies::strategy::{BackendKind, Endpoints, Entry, InstanceSetup, ServerAddress};
 use tempfile::TempDir;
 use test_servers::{EtcdCluster, PostgresServer, RedisServer, ReplicatedRedis, ZooKeeperEnsemble};
 use tokio::runtime::LocalOptions;
@@ -23,8 +23,8 @@ use tokio::runtime::LocalOptions;
 pub(crate) const DEADLINE: Duration = Duration::from_secs(45);
 
 /// Where `server` is.
-pub(crate) fn address(server: &RedisServer) -> RedisAddress {
-    RedisAddress::new(server.url())
+pub(crate) fn address(server: &RedisServer) -> ServerAddress {
+    ServerAddress::new(server.url())
 }
 
 /// Where locks in ZooKeeper find the servers of this connect string.
@@ -130,7 +130,7 @@ impl World {
             entry.needs.contains(&BackendKind::RedisReplicated)
         });
         Endpoints {
-            redis: replicated.map(|it| RedisAddress::new(it.url())).or(redis),
+            redis: replicated.map(|it| ServerAddress::new(it.url())).or(redis),
             redis_quorum: self.servers(entry).into_iter().map(address).collect(),
             witness: Some(address(&self.server)),
             folder: Some(self.folder.path().to_owned()),

@@ -13,7 +13,7 @@ use redis::{FromRedisValue, Pipeline, Value};
 use strategies::lock::{Certainty, LockError};
 use strategies::redis::client::link::{RedisLink, Transport};
 use strategies::redis::client::script::Script;
-use strategies::strategy::RedisAddress;
+use strategies::strategy::ServerAddress;
 
 /// What every register asks the witness for: its steps, those who are in the section, and their removal. `SCRIPT|LOAD` is
 /// a command with its subcommand.
@@ -30,7 +30,7 @@ pub const FENCE_COMMANDS: &[&str] = &["GET", "SET"];
 #[derive(Debug, Clone)]
 pub struct RegisterSetup {
     /// The witness.
-    pub witness: RedisAddress,
+    pub witness: ServerAddress,
     /// Prefix of every register key of this trial.
     pub prefix: String,
 }

@@ -11,7 +11,7 @@ use results::history::verdict::Verdict;
 use serde_json::Value;
 use strategies::clock::Moment;
 use strategies::lock::{LeasePolicy, LockInstance};
-use strategies::strategy::{Endpoints, InstanceSetup, RedisAddress};
+use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
 use test_servers::RedisServer;
 use tokio::task::{JoinSet, LocalSet};
 use workloads::caller::Caller;
@@ -127,7 +127,7 @@ pub(crate) fn run(redis: &RedisServer, trial: &Trial<'_>) -> Outcomes {
 async fn carry(redis: &RedisServer, trial: &Trial<'_>) -> Outcomes {
     let entry = workloads::catalog::find(trial.workload).expect("the workload exists");
     let workload = (entry.build)(&trial.options).expect("good options");
-    let setup = RegisterSetup { witness: RedisAddress::new(redis.url()), prefix: "t:reg".into() };
+    let setup = RegisterSetup { witness: ServerAddress::new(redis.url()), prefix: "t:reg".into() };
     workload.prepare(&setup).await.expect("the register is laid out");
     let shared = Shared::default();
     let recorder = Rc::new(Recorder::new(Box::new(shared.clone())));

@@ -14,7 +14,7 @@ use results::history::{Header, Origin};
 use strategies::clock::Moment;
 use strategies::connecting::together;
 use strategies::lock::LockInstance;
-use strategies::strategy::{Endpoints, InstanceSetup, RedisAddress, ServerAddress};
+use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use workloads::caller::Caller;
@@ -361,7 +361,7 @@ async fn register(assignment: &Assignment, workload: &dyn Workload) -> Result<Op
         .as_deref()
         .with_context(|| format!("{} needs a witness, and none is given", assignment.workload))?;
     let prefix = assignment.register_prefix.clone();
-    let setup = RegisterSetup { witness: RedisAddress::new(witness), prefix };
+    let setup = RegisterSetup { witness: ServerAddress::new(witness), prefix };
     Ok(Some(Register::connect(&setup).await?))
 }
 
@@ -371,9 +371,9 @@ fn setup(assignment: &Assignment, instance: u32) -> InstanceSetup {
     let unique = hasher.finish();
     InstanceSetup {
         endpoints: Endpoints {
-            redis: assignment.redis.as_deref().map(RedisAddress::new),
-            redis_quorum: assignment.redis_quorum.iter().map(RedisAddress::new).collect(),
-            witness: assignment.witness.as_deref().map(RedisAddress::new),
+            redis: assignment.redis.as_deref().map(ServerAddress::new),
+            redis_quorum: assignment.redis_quorum.iter().map(ServerAddress::new).collect(),
+            witness: assignment.witness.as_deref().map(ServerAddress::new),
             folder: Some(assignment.folder.clone()),
             services: assignment
                 .services

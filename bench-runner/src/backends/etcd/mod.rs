@@ -10,13 +10,17 @@ use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
+use crate::backends::capability::Capability::{Election, Processes, Sessions};
+use crate::backends::provider::ServiceProvider;
 use crate::backends::server_info::millis_since;
 use crate::backends::service::{Entry, Order, Service, Started};
 use crate::failure::Failure;
 use crate::plan::server_name;
 
-/// The entry of the catalogue.
-pub(crate) const ENTRY: Entry = Entry {
+pub(crate) const PROVIDER: ServiceProvider =
+    ServiceProvider { entry: &ENTRY, capabilities: &[Processes, Election, Sessions] };
+
+const ENTRY: Entry = Entry {
     kind: BackendKind::Etcd,
     key: "backends.etcd",
     meaning: "a cluster of etcd: `managed: { nodes: 3 }` starts 1 or 3 members that sync every write and grant sessions from 1s, in whole seconds; `etcd://user:password@host:2379,host:2380` is somebody's, `etcds://` with TLS (certificates that this host trusts)",

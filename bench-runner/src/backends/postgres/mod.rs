@@ -9,12 +9,16 @@ use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
+use crate::backends::capability::Capability::{SessionExpiry, Sessions};
+use crate::backends::provider::ServiceProvider;
 use crate::backends::server_info::millis_since;
 use crate::backends::service::{Entry, Order, Service, Started};
 use crate::failure::Failure;
 
-/// The entry of the catalogue.
-pub(crate) const ENTRY: Entry = Entry {
+pub(crate) const PROVIDER: ServiceProvider =
+    ServiceProvider { entry: &ENTRY, capabilities: &[Sessions, SessionExpiry] };
+
+const ENTRY: Entry = Entry {
     kind: BackendKind::Postgres,
     key: "backends.postgres",
     meaning: "a PostgreSQL server: `managed` starts one with `fsync` and `synchronous_commit` on, as an ordinary user; `postgres://user:password@host:5432/database` is somebody's, with `?sslmode=require` over TLS (certificates that this host trusts)",

@@ -39,7 +39,7 @@ pub async fn tells_channels(connection: &mut MultiplexedConnection) -> bool {
 #[cfg(test)]
 mod tests {
     use redis::Client;
-    use strategies::strategy::RedisAddress;
+    use strategies::strategy::ServerAddress;
     use test_servers::RedisServer;
 
     use super::*;
@@ -48,7 +48,7 @@ mod tests {
     #[tokio::test]
     async fn a_channel_is_left_for_as_long_as_somebody_listens() {
         let server = RedisServer::start(&[]);
-        let mut controller = connect(&RedisAddress::new(server.url())).await.unwrap();
+        let mut controller = connect(&ServerAddress::new(server.url())).await.unwrap();
         let mut connection = Client::open(server.url()).unwrap().get_connection().unwrap();
         let mut listener = connection.as_pubsub();
         for channel in ["redisson_lock__channel:{run:lock:0}", "somebody:else"] {
@@ -67,7 +67,7 @@ mod tests {
         let server = RedisServer::start(&[]);
         let rights = ["ACL", "SETUSER", "poor", "on", ">word", "~*", "+@all", "-pubsub"];
         server.ask::<()>(&rights);
-        let address = RedisAddress::new(server.url_as("poor:word"));
+        let address = ServerAddress::new(server.url_as("poor:word"));
         let mut controller = connect(&address).await.unwrap();
         assert_eq!(channels_left(&mut controller, "run:lock").await, []);
         assert!(!tells_channels(&mut controller).await);

@@ -1,5 +1,6 @@
 //! A Redis Cluster of ours: masters among whom the slots are dealt out, each with a replica.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use results::history::aftermath::Leftover;
 use results::history::trial::ServerFacts;
 use strategies::clock::Moment;
 use strategies::redis::client::slot::SLOTS;
-use strategies::strategy::{BackendKind, CLUSTER, Endpoints, RedisAddress};
+use strategies::strategy::{BackendKind, CLUSTER, Endpoints, ServerAddress};
 use tokio::time::sleep;
 
 use crate::backends::backend::{Backend, Snapshot};
@@ -120,9 +121,9 @@ impl RedisCluster {
     }
 
     /// Where clients find all nodes.
-    fn address(&self) -> RedisAddress {
+    fn address(&self) -> ServerAddress {
         let hosts: Vec<String> = self.parts.iter().flat_map(RedisReplicated::hosts).collect();
-        RedisAddress::new(format!("{CLUSTER}{}", hosts.join(",")))
+        ServerAddress::new(format!("{CLUSTER}{}", hosts.join(",")))
     }
 }
 
@@ -226,6 +227,10 @@ impl Backend for RedisCluster {
 
     async fn silent(&mut self) -> Vec<String> {
         several::silent(&mut self.parts).await
+    }
+
+    fn as_any_mut(&mut self) -> Option<&mut dyn Any> {
+        Some(self)
     }
 
     fn place(&self) -> String {

@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Result, anyhow, bail};
 use async_trait::async_trait;
 use strategies::clock::Moment;
-use strategies::strategy::RedisAddress;
+use strategies::strategy::ServerAddress;
 use tokio::time::sleep;
 
 use crate::backends::own_server::OwnServer;
@@ -58,7 +58,7 @@ pub struct ManagedRedis {
     /// Its process.
     pub pid: u32,
     /// Where it is.
-    pub address: RedisAddress,
+    pub address: ServerAddress,
     /// How it was started.
     command: ServerCommand,
 }
@@ -97,7 +97,7 @@ pub async fn start(link: &mut SupervisorLink, order: Order<'_>) -> Result<Manage
             log: order.log.to_owned(),
         };
         let pid = link.start_server(command.clone()).await.map_err(Failure::environment)?;
-        let address = RedisAddress::new(format!("redis://127.0.0.1:{port}"));
+        let address = ServerAddress::new(format!("redis://127.0.0.1:{port}"));
         if wait_until_ready(link, pid, &address).await.map_err(Failure::environment)? {
             return Ok(ManagedRedis { pid, address, command });
         }
@@ -112,11 +112,7 @@ pub async fn start(link: &mut SupervisorLink, order: Order<'_>) -> Result<Manage
 impl ManagedRedis {
     /// What its wall clock is ahead of the monotonic clock of this host, nanoseconds, give or take the way there and back.
     pub async fn clock_ahead(&self) -> Result<i64> {
-        let connecting = connect(&self.address).await;
-        let mut connection = connecting.map_err(|error| anyhow!("{error}"))?;
-        let (seconds, micros): (i64, i64) = ask(&mut connection, &["TIME"]).await?;
-        let shown = seconds * 1_000_000_000 + micros * 1_000;
-        Ok(shown - i64::try_from(Moment::now().0)?)
+        clock_ahead(&self.address).await
     }
 
     /// Has it be a replica of the server at `port` from its first moment when it is started again.
@@ -201,7 +197,7 @@ fn node_settings(promotion: Promotion) -> [(&'static str, &'static str); 5] {
 async fn wait_until_ready(
     link: &mut SupervisorLink,
     pid: u32,
-    address: &RedisAddress,
+    address: &ServerAddress,
 ) -> Result<bool> {
     let give_up = Moment::now() + READY_WITHIN;
     loop {
@@ -219,8 +215,17 @@ async fn wait_until_ready(
 }
 
 /// Whoever answers must be ours, and not the one who was faster.
-async fn answering_process(address: &RedisAddress) -> Option<u64> {
+async fn answering_process(address: &ServerAddress) -> Option<u64> {
     let mut connection = connect(address).await.ok()?;
     let info: String = ask(&mut connection, &["INFO", "server"]).await.ok()?;
     Info::parse(&info).count("process_id")
+}
+
+/// How far the wall clock of a server is ahead of the monotonic clock of this host, in nanoseconds.
+pub(crate) async fn clock_ahead(address: &ServerAddress) -> Result<i64> {
+    let connecting = connect(address).await;
+    let mut connection = connecting.map_err(|error| anyhow!("{error}"))?;
+    let (seconds, micros): (i64, i64) = ask(&mut connection, &["TIME"]).await?;
+    let shown = seconds * 1_000_000_000 + micros * 1_000;
+    Ok(shown - i64::try_from(Moment::now().0)?)
 }

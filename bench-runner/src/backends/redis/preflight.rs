@@ -5,7 +5,7 @@
 use anyhow::anyhow;
 use redis::aio::MultiplexedConnection;
 use redis::{Client, ErrorKind, RedisError, ServerErrorKind, Value};
-use strategies::strategy::{BackendKind, RedisAddress};
+use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::server_info::{Info, ServerInfo};
 use crate::failure::Failure;
@@ -33,7 +33,7 @@ pub struct Candidate<'a> {
     /// Its name in the scenario: `redis` or `witness`.
     pub name: &'a str,
     /// Where it is.
-    pub address: &'a RedisAddress,
+    pub address: &'a ServerAddress,
     /// A key that nobody else uses; it is gone afterwards.
     pub probe_key: &'a str,
     /// Commands that the run needs there, in upper case.
@@ -317,7 +317,7 @@ mod tests {
 
     #[test]
     fn what_a_server_echoes_is_printed_without_secrets() {
-        let address = RedisAddress::new("redis://alice:canary@127.0.0.1:1");
+        let address = ServerAddress::new("redis://alice:canary@127.0.0.1:1");
         let candidate =
             Candidate { name: "redis", address: &address, probe_key: "k", commands: &[] };
         assert_eq!(candidate.without_secrets("no user alice with canary"), "no user *** with ***");

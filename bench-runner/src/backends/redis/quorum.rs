@@ -7,10 +7,12 @@ use anyhow::{Result, anyhow};
 use async_trait::async_trait;
 use results::history::aftermath::Leftover;
 use results::history::trial::ServerFacts;
+use strategies::strategy::ServerAddress;
 use strategies::strategy::{BackendKind, Endpoints};
 
 use crate::backends::backend::{Backend, Snapshot};
 use crate::backends::lock_objects::LockObjects;
+use crate::backends::own_server::OwnServer;
 use crate::backends::redis::server::RedisServer;
 use crate::backends::server_info::ServerInfo;
 use crate::backends::several;
@@ -113,6 +115,14 @@ impl Backend for RedisQuorum {
 
     async fn silent(&mut self) -> Vec<String> {
         several::silent(&mut self.nodes).await
+    }
+
+    fn nodes(&self) -> Vec<(String, ServerAddress)> {
+        self.nodes.iter().flat_map(Backend::nodes).collect()
+    }
+
+    fn own_server(&mut self, name: &str) -> Option<&mut dyn OwnServer> {
+        self.nodes.iter_mut().find_map(|node| node.own_server(name))
     }
 
     fn place(&self) -> String {

@@ -1,6 +1,7 @@
 //! A Redis master and the replicas that can take its place, all of them ours: alone, with sentinels that see to it, or as
 //! the part of a Cluster that has some of its slots.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use async_trait::async_trait;
 use results::history::aftermath::Leftover;
 use results::history::trial::ServerFacts;
 use strategies::clock::Moment;
-use strategies::strategy::{BackendKind, Endpoints, REPLICATED, RedisAddress, SENTINEL};
+use strategies::strategy::{BackendKind, Endpoints, REPLICATED, SENTINEL, ServerAddress};
 use tokio::time::sleep;
 
 use crate::backends::backend::{Backend, Snapshot};
@@ -270,8 +271,8 @@ impl RedisReplicated {
     }
 
     /// Where clients find whoever is the master.
-    fn address(&self) -> RedisAddress {
-        RedisAddress::new(if self.sentinels().is_empty() {
+    fn address(&self) -> ServerAddress {
+        ServerAddress::new(if self.sentinels().is_empty() {
             format!("{REPLICATED}{}", self.hosts().collect::<Vec<_>>().join(","))
         } else {
             let all: Vec<&str> = self.sentinels().iter().map(|it| it.at.as_str()).collect();
@@ -358,6 +359,10 @@ impl Backend for RedisReplicated {
 
     async fn silent(&mut self) -> Vec<String> {
         several::silent(self.servers()).await
+    }
+
+    fn as_any_mut(&mut self) -> Option<&mut dyn Any> {
+        Some(self)
     }
 
     fn place(&self) -> String {

@@ -4,14 +4,16 @@ use anyhow::{Context, Result};
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 
+use crate::backends::provider::Setup;
 use crate::backends::redis::cluster::RedisCluster;
 use crate::backends::redis::replica::Replica;
 use crate::backends::redis::replicated::{RedisReplicated, Successors};
 use crate::backends::redis::sentinel;
+use crate::backends::redis::startup::{Needs, Origin};
 use crate::backends::server_info::millis_since;
-use crate::backends::setup::{Needs, Setup};
 use crate::failure::Failure;
-use crate::plan::{ClusterBackend, RedisBackend, ReplicatedBackend, server_name};
+pub use crate::plan::backend_spec::CLUSTER_NODES as NODES;
+use crate::plan::{ClusterBackend, ReplicatedBackend, server_name};
 use crate::supervisor::client::SupervisorLink;
 
 /// Starts the replicated Redis of the plan, if it has one, and waits until it is whole.
@@ -26,8 +28,8 @@ pub async fn start(
     for number in 1..=replicas + 1 {
         let name = server_name(BackendKind::RedisReplicated, number);
         let needs = Needs::of_locks(setup.plan, BackendKind::RedisReplicated, name);
-        let managed = RedisBackend::Managed { persistence };
-        let (mut server, process) = setup.server(link, &managed, needs, None).await?;
+        let (mut server, process) =
+            setup.server(link, Origin::Managed(persistence), needs, None).await?;
         server.info.settings.push(format!("sentinels={sentinels}"));
         members.push(Replica::new(server, process.context("a server of ours has a process")?));
     }
@@ -47,12 +49,6 @@ pub async fn start(
     Ok(Some(together))
 }
 
-/// How many masters a Cluster has: fewer could not vote.
-const MASTERS: usize = 3;
-
-/// How many nodes that makes, each master having a replica.
-pub const NODES: usize = MASTERS * 2;
-
 /// Starts the Redis Cluster of the plan, if it has one, and waits until it is whole.
 pub async fn start_cluster(
     setup: &Setup<'_>,
@@ -64,9 +60,9 @@ pub async fn start_cluster(
     let mut nodes = Vec::new();
     for number in 1..=NODES {
         let name = server_name(BackendKind::RedisCluster, number);
-        let managed = RedisBackend::Managed { persistence };
         let needs = Needs::of_node(name, promotion);
-        let (mut server, process) = setup.server(link, &managed, needs, None).await?;
+        let (mut server, process) =
+            setup.server(link, Origin::Managed(persistence), needs, None).await?;
         server.info.settings.push(format!("promotion={}", promotion.name()));
         nodes.push(Replica::new(server, process.context("a server of ours has a process")?));
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use strategies::clock::Moment;
-use strategies::strategy::RedisAddress;
+use strategies::strategy::ServerAddress;
 use tokio::time::sleep;
 
 use crate::backends::redis::managed;
@@ -39,7 +39,7 @@ const ATTEMPTS: u32 = 5;
 pub struct Sentinel {
     /// Host and port.
     pub at: String,
-    address: RedisAddress,
+    address: ServerAddress,
 }
 
 /// What a sentinel thinks.
@@ -77,7 +77,7 @@ pub async fn start(
             log: logs.join(format!("sentinel-{number}.log")),
         };
         let pid = link.start_server(command).await?;
-        let address = RedisAddress::new(format!("redis://127.0.0.1:{own}"));
+        let address = ServerAddress::new(format!("redis://127.0.0.1:{own}"));
         if answers(link, pid, &address).await? {
             return Ok(Sentinel { at: format!("127.0.0.1:{own}"), address });
         }
@@ -104,7 +104,7 @@ fn write_settings(folder: &Path, (own, master): (u16, u16), quorum: usize) -> Re
 }
 
 /// `false` when it ended by itself: somebody took its port first.
-async fn answers(link: &mut SupervisorLink, pid: u32, address: &RedisAddress) -> Result<bool> {
+async fn answers(link: &mut SupervisorLink, pid: u32, address: &ServerAddress) -> Result<bool> {
     let give_up = Moment::now() + READY_WITHIN;
     loop {
         if link.status(pid).await?.is_some() {

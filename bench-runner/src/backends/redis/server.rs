@@ -1,5 +1,6 @@
 //! One Redis server of a run, ours or somebody's: what is read from it and what is cleared on it.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
@@ -11,14 +12,16 @@ use redis::{Cmd, FromRedisValue, Pipeline, RedisError, RedisResult, Value};
 use results::history::aftermath::Leftover;
 use results::history::trial::{ServerFacts, SlowCommand};
 use strategies::clock::Moment;
-use strategies::strategy::{BackendKind, Endpoints, RedisAddress};
+use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use tokio::time::{sleep, timeout};
 
 use crate::backends::backend::{Backend, Counters, Readings, Snapshot};
 use crate::backends::lock_objects::{BATCH, LockObjects};
+use crate::backends::own_server::OwnServer;
 use crate::backends::redis::channels::{channels_left, tells_channels};
+use crate::backends::redis::managed::ManagedRedis;
 use crate::backends::redis::permissions::pattern;
-use crate::backends::redis::statistics::{counters, slow_command};
+use crate::backends::redis::statistics::{counters, is_other, slow_command};
 use crate::backends::server_info::{Info, ServerInfo};
 use crate::network::links::AgentLinks;
 use crate::network::redis_connection::{ask, connect};
@@ -40,28 +43,39 @@ pub struct RedisServer {
     /// `redis`, `redis-quorum-1`, `witness`.
     pub name: String,
     /// Where it is.
-    pub address: RedisAddress,
+    pub address: ServerAddress,
     /// What it said about itself.
     pub info: ServerInfo,
     connection: MultiplexedConnection,
     /// Whether the last question got no answer in time.
     silent: bool,
     readings: Readings,
+    /// Its process, if it is a managed server without replication.
+    pub(super) process: Option<ManagedRedis>,
 }
 
 impl RedisServer {
     /// A server that passed the preflight.
     pub fn new(
         (kind, name): (BackendKind, String),
-        address: RedisAddress,
+        address: ServerAddress,
         info: ServerInfo,
         connection: MultiplexedConnection,
     ) -> Self {
-        Self { kind, name, address, info, connection, silent: false, readings: Readings::NONE }
+        Self {
+            kind,
+            name,
+            address,
+            info,
+            connection,
+            silent: false,
+            readings: Readings::NONE,
+            process: None,
+        }
     }
 
     /// Where callers find it.
-    pub fn as_seen_through(&self, links: Option<AgentLinks<'_>>) -> RedisAddress {
+    pub fn as_seen_through(&self, links: Option<AgentLinks<'_>>) -> ServerAddress {
         links.map_or_else(|| self.address.clone(), |links| links.address(&self.name, &self.address))
     }
 
@@ -372,16 +386,25 @@ impl Backend for RedisServer {
         if self.answers().await { Vec::new() } else { vec![self.name.clone()] }
     }
 
+    fn nodes(&self) -> Vec<(String, ServerAddress)> {
+        vec![(self.name.clone(), self.address.clone())]
+    }
+
+    fn own_server(&mut self, name: &str) -> Option<&mut dyn OwnServer> {
+        Some(self.process.as_mut().filter(|_| self.name == name && self.kind.under_test())?)
+    }
+
+    fn as_any(&self) -> Option<&dyn Any> {
+        Some(self)
+    }
+
+    fn as_any_mut(&mut self) -> Option<&mut dyn Any> {
+        Some(self)
+    }
+
     fn place(&self) -> String {
         format!("{} at {}", self.name, self.address)
     }
-}
-
-/// Whether a line of CLIENT LIST is neither us nor a replica.
-fn is_other(client: &str, me: u64) -> bool {
-    let field = |name: &str| client.split(' ').find_map(|field| field.strip_prefix(name));
-    let replica = field("flags=").is_some_and(|flags| flags.contains(['S', 'M']));
-    !replica && field("id=").and_then(|id| id.parse().ok()) != Some(me)
 }
 
 #[cfg(test)]
@@ -396,7 +419,7 @@ mod tests {
         for name in names.iter().copied().chain([&*token("run:lock:0")[0]]) {
             server.ask::<()>(&["SET", name, "1"]);
         }
-        let address = RedisAddress::new(server.url());
+        let address = ServerAddress::new(server.url());
         let connection = connect(&address).await.unwrap();
         let info = ServerInfo { managed: true, ..ServerInfo::default() };
         let name = (BackendKind::Redis, "redis".to_owned());

@@ -11,13 +11,19 @@ use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
+use crate::backends::capability::Capability::{Election, Jvm, Processes, SessionExpiry, Sessions};
+use crate::backends::provider::ServiceProvider;
 use crate::backends::server_info::millis_since;
 use crate::backends::service::{Entry, Order, Service, Started};
 use crate::failure::Failure;
 use crate::plan::server_name;
 
-/// The entry of the catalogue.
-pub(crate) const ENTRY: Entry = Entry {
+pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
+    entry: &ENTRY,
+    capabilities: &[Processes, Election, Sessions, SessionExpiry, Jvm],
+};
+
+const ENTRY: Entry = Entry {
     kind: BackendKind::ZooKeeper,
     key: "backends.zookeeper",
     meaning: "a ZooKeeper ensemble: `managed: { nodes: 3 }` starts 1, 3 or 5 servers that sync every write and grant sessions from 400ms to 60s, `zookeeper://user:password@host:2181,host:2182/chroot` is somebody's, `zookeepers://` with TLS (certificates that this host trusts). The lease of a lock that lives by a session is the timeout of that session",

@@ -6,7 +6,7 @@ use std::thread;
 
 use bytesize::ByteSize;
 
-use crate::backends::catalog::SERVICES;
+use crate::backends::catalog::services;
 use crate::backends::redis::managed::{self as managed_redis, REMEDY};
 use crate::backends::service::Entry;
 use crate::exit::Exit;
@@ -45,7 +45,7 @@ enum State {
 /// Says what this machine has and lacks: passes when the quickstart can run.
 pub fn run() -> anyhow::Result<Exit> {
     let mut findings = vec![redis(), files(), disk(), cores(), clock()];
-    findings.extend(SERVICES.iter().map(|entry| service(entry)));
+    findings.extend(services().map(service));
     let mut text = String::new();
     for finding in &findings {
         let mark = match finding.state {

@@ -2,22 +2,19 @@
 
 use bytesize::ByteSize;
 use comfy_table::{ContentArrangement, Table, presets};
-use redis::IntoConnectionInfo;
 use results::text::quantity::quantity;
-use std::fmt::{Display, Write as _};
+use std::fmt::Write as _;
 use std::time::Duration;
-use strategies::strategy::BackendKind;
 
 use crate::backends::catalog;
-use crate::backends::redis::permissions::{Permissions, WELCOME};
+use crate::backends::redis::permissions::WELCOME;
 use crate::cli::arguments::{PlanArgs, PlanFormat};
 use crate::cli::usage::read;
 use crate::exit::Exit;
 use crate::os::terminal::{note, print};
+use crate::plan::Plan;
+use crate::plan::backend_spec::BackendSpec;
 use crate::plan::load::{Leg, Load};
-use crate::plan::{
-    Backends, Ceiling, ClusterBackend, Plan, RedisBackend, ReplicatedBackend, ServiceBackend,
-};
 use crate::planning::loads::load_value;
 use crate::run::disk;
 use crate::run::gates::Gates;
@@ -46,31 +43,21 @@ pub fn run(args: &PlanArgs) -> anyhow::Result<Exit> {
 
 /// One command per server that somebody owns, or per server at all if we start them all.
 fn acl(plan: &Plan) -> anyhow::Result<Exit> {
-    let servers: Vec<_> = plan.backends.named_redis_servers().collect();
-    let owned = |backend: &RedisBackend| matches!(backend, RedisBackend::Address { .. });
-    let service = |backend: &ServiceBackend| matches!(backend, ServiceBackend::Address { .. });
-    let any = servers.iter().any(|(_, _, backend)| owned(backend))
-        || plan.backends.services.values().any(service);
+    let any_external = plan.backends.specs().any(|(_, spec)| !spec.external().is_empty());
     let welcome: Vec<String> =
         WELCOME.iter().map(|command| format!("+{}", command.to_lowercase())).collect();
-    for (kind, name, backend) in servers {
-        if any && !owned(backend) {
-            continue;
-        }
-        let permissions = match kind {
-            BackendKind::Witness => Permissions::on_witness(plan),
-            kind => Permissions::on_locks(plan, kind),
-        };
-        let user = user(backend).unwrap_or_else(|| "lockbench".to_owned());
-        note(&format!("# {name}, {}\n", self::backend(backend)));
-        print(&format!("{}\n", permissions.acl(&user)))?;
-    }
-    for (kind, backend) in &plan.backends.services {
-        let entry = catalog::find(*kind);
-        if let (Some(entry), ServiceBackend::Address { address, .. }) = (entry, backend) {
-            note(&format!("# {}, {address}\n", kind.name()));
-            for line in (entry.rights)(address, &plan.prefix).lines() {
-                let line = format!("{line}\n");
+    for (kind, spec) in plan.backends.specs() {
+        let Some(provider) = catalog::provider(kind) else { continue };
+        let servers = if any_external { spec.external().len() } else { spec.size() };
+        for index in 0..servers {
+            let address = spec.external().get(index).map(|server| &server.address);
+            let Some(rules) = provider.access_rules(plan, address) else { continue };
+            note(&format!(
+                "# {}, {}\n",
+                kind.name(),
+                address.map_or("managed".into(), ToString::to_string)
+            ));
+            for line in rules.lines().map(|line| format!("{line}\n")) {
                 if line.starts_with('#') { note(&line) } else { print(&line)? }
             }
         }
@@ -80,13 +67,6 @@ fn acl(plan: &Plan) -> anyhow::Result<Exit> {
         welcome.join(" ")
     ));
     Ok(Exit::Pass)
-}
-
-/// The user in the address, if it names one.
-fn user(backend: &RedisBackend) -> Option<String> {
-    let RedisBackend::Address { address, .. } = backend else { return None };
-    let info = address.reveal().into_connection_info().ok()?;
-    info.redis_settings().username().filter(|user| !user.is_empty()).map(str::to_owned)
 }
 
 fn text(plan: &Plan) -> String {
@@ -106,11 +86,8 @@ fn text(plan: &Plan) -> String {
         text.push_str(&words);
         text.push('\n');
     };
-    for (kind, backend) in &plan.backends.services {
-        if runs_on_jvm(*kind)
-            && matches!(backend, ServiceBackend::Managed { .. })
-            && !plan.server_warmup.is_zero()
-        {
+    for (kind, spec) in plan.backends.specs() {
+        if runs_on_jvm(kind) && spec.external().is_empty() && !plan.server_warmup.is_zero() {
             line(format!(
                 "plus up to {} to warm up {}",
                 whole_seconds(plan.server_warmup),
@@ -125,7 +102,14 @@ fn text(plan: &Plan) -> String {
             "about {longest} if all that is set against a base looks worse: then it is measured again"
         ));
     }
-    servers(&plan.backends).into_iter().for_each(&mut line);
+    for (kind, spec) in plan.backends.specs() {
+        if let BackendSpec::Managed(topology) = spec {
+            line(format!("{}: {topology}", kind.name()));
+        }
+        for server in spec.external() {
+            line(format!("{}: {server}", kind.name()));
+        }
+    }
     for words in loads(plan) {
         line(words);
     }
@@ -140,32 +124,6 @@ fn text(plan: &Plan) -> String {
         writeln!(text, "{}", line.trim()).expect("a string takes every write");
     }
     text
-}
-
-/// The servers of each kind: how they are started, or where they are.
-fn servers(backends: &Backends) -> Vec<String> {
-    let redis = backends.named_redis_servers();
-    let mut lines: Vec<String> =
-        redis.map(|(_, name, server)| format!("{name}: {}", backend(server))).collect();
-    if let Some(ReplicatedBackend::Managed { replicas, sentinels, persistence }) =
-        backends.redis_replicated
-    {
-        lines.push(format!(
-            "redis-replicated: managed, replicas {replicas}, sentinels {sentinels}, persistence {}",
-            persistence.name()
-        ));
-    }
-    if let Some(ClusterBackend::Managed { promotion, persistence }) = backends.redis_cluster {
-        lines.push(format!(
-            "redis-cluster: managed, promotion {}, persistence {}",
-            promotion.name(),
-            persistence.name()
-        ));
-    }
-    for (kind, backend) in &backends.services {
-        lines.push(format!("{}: {}", kind.name(), service(backend)));
-    }
-    lines
 }
 
 fn whole_seconds(duration: Duration) -> String {
@@ -224,33 +182,4 @@ fn table(plan: &Plan) -> Table {
         ]);
     }
     table
-}
-
-fn backend(backend: &RedisBackend) -> String {
-    match backend {
-        RedisBackend::Managed { persistence } => {
-            format!("managed, persistence {}", persistence.name())
-        }
-        RedisBackend::Address { address, disposable, ceiling } => {
-            by_address(address, *disposable, *ceiling)
-        }
-    }
-}
-
-fn service(backend: &ServiceBackend) -> String {
-    match backend {
-        ServiceBackend::Managed { nodes: 1 } => "managed, one server".to_owned(),
-        ServiceBackend::Managed { nodes } => format!("managed, {nodes} servers"),
-        ServiceBackend::Address { address, disposable, ceiling } => {
-            by_address(address, *disposable, *ceiling)
-        }
-    }
-}
-
-fn by_address(address: &impl Display, disposable: bool, ceiling: Option<Ceiling>) -> String {
-    let disposable = if disposable { ", disposable" } else { "" };
-    let ceiling = ceiling.map_or_else(String::new, |ceiling| {
-        format!(", at most {}/s and {} connections", ceiling.operations, ceiling.connections)
-    });
-    format!("{address}{disposable}{ceiling}")
 }

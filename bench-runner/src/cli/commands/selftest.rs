@@ -11,7 +11,7 @@ use strategies::clock::Moment;
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
 
-use crate::backends::setup::Setup;
+use crate::backends::provider::Setup;
 use crate::cli::arguments::{SelftestArgs, SelftestFormat};
 use crate::exit::Exit;
 use crate::failure::Failure;

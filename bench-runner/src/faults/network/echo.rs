@@ -6,7 +6,7 @@ use anyhow::{Context, Result, anyhow};
 use redis::Value;
 use redis::aio::MultiplexedConnection;
 use strategies::clock::Moment;
-use strategies::strategy::RedisAddress;
+use strategies::strategy::ServerAddress;
 use tokio::task::JoinSet;
 
 use crate::network::redis_connection::{ask, connect};
@@ -38,7 +38,7 @@ pub enum Answer {
 
 impl Echo {
     /// Begins to connect to `address`.
-    pub fn begin(address: &RedisAddress) -> Self {
+    pub fn begin(address: &ServerAddress) -> Self {
         let address = address.clone();
         let mut connecting = JoinSet::new();
         connecting.spawn(async move { Line::open(&address).await });
@@ -82,7 +82,7 @@ impl Echo {
 }
 
 impl Line {
-    async fn open(address: &RedisAddress) -> Result<Self> {
+    async fn open(address: &ServerAddress) -> Result<Self> {
         let mut connection = connect(address).await.map_err(|error| anyhow!("{error}"))?;
         match ping(&mut connection, Moment::now()).await {
             Answer::Heard(usual) => {

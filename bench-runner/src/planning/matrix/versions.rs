@@ -38,17 +38,7 @@ fn add(whole: &mut Plan, plan: Plan) {
         }
     }
     whole.warnings.extend(plan.warnings);
-    whole.backends.redis = whole.backends.redis.take().or(plan.backends.redis);
-    whole.backends.redis_replicated =
-        whole.backends.redis_replicated.take().or(plan.backends.redis_replicated);
-    whole.backends.redis_cluster =
-        whole.backends.redis_cluster.take().or(plan.backends.redis_cluster);
-    for (kind, service) in plan.backends.services {
-        whole.backends.services.entry(kind).or_insert(service);
-    }
-    if whole.backends.redis_quorum.is_empty() {
-        whole.backends.redis_quorum = plan.backends.redis_quorum;
-    }
+    whole.backends.merge(plan.backends);
 }
 
 /// Says in a cell which version it is of.

@@ -11,7 +11,8 @@ use std::collections::BTreeMap;
 
 use strategies::strategy::BackendKind;
 
-use crate::backends::catalog::{OPTIONAL, SERVICES};
+use crate::backends::catalog::{self, OPTIONAL};
+use crate::plan::Backends;
 use crate::plan::{ClusterBackend, RedisBackend, ReplicatedBackend, ServiceBackend};
 use crate::scenario::backends::addresses::Environment;
 use crate::scenario::backends::redis::{quorum, same_server};
@@ -95,12 +96,13 @@ fn services(
     complaints: &mut Vec<Complaint>,
 ) -> BTreeMap<BackendKind, Placed<ServiceBackend>> {
     let mut found = BTreeMap::new();
-    for entry in SERVICES {
+    for entry in catalog::services() {
         let Some(pair) = fields.take_pair(entry.kind.name()) else { continue };
         let value = backend(entry, &pair.value, environment, complaints);
         found.extend(value.map(|value| (entry.kind, Placed { value, place: pair.place })));
     }
-    for name in OPTIONAL.into_iter().filter(|name| SERVICES.iter().all(|e| e.kind.name() != *name))
+    for name in
+        OPTIONAL.into_iter().filter(|name| catalog::services().all(|e| e.kind.name() != *name))
     {
         let asked = fields.take_pair(name);
         complaints.extend(asked.map(|pair| left_out(pair.place, name, name)));
@@ -109,6 +111,41 @@ fn services(
 }
 
 impl WantedBackends {
+    /// The witness and the backends of the kinds in `needs`; managed where the scenario does not name them.
+    pub(crate) fn resolve(&self, needs: impl Fn(BackendKind) -> bool) -> Backends {
+        fn or<T: Clone>(given: Option<&Placed<T>>, default: T) -> T {
+            given.map_or(default, |given| given.value.clone())
+        }
+        let services = catalog::services().filter(|entry| needs(entry.kind));
+        Backends {
+            redis: needs(BackendKind::Redis).then(|| or(self.redis.as_ref(), redis::MANAGED)),
+            redis_replicated: needs(BackendKind::RedisReplicated)
+                .then(|| or(self.redis_replicated.as_ref(), replicated::MANAGED)),
+            redis_cluster: needs(BackendKind::RedisCluster)
+                .then(|| or(self.redis_cluster.as_ref(), cluster::MANAGED)),
+            redis_quorum: match self.redis_quorum.as_slice() {
+                _ if !needs(BackendKind::RedisQuorum) => Vec::new(),
+                [] => vec![redis::MANAGED; redis::NODES],
+                nodes => nodes.iter().map(|node| node.value.clone()).collect(),
+            },
+            services: services
+                .map(|it| (it.kind, services::wanted_or_managed(&self.services, it)))
+                .collect(),
+            witness: or(self.witness.as_ref(), redis::MANAGED),
+        }
+    }
+
+    /// The backends under test that the scenario names.
+    pub(crate) fn named(&self) -> impl Iterator<Item = BackendKind> {
+        let redis = [
+            self.redis.as_ref().map(|_| BackendKind::Redis),
+            self.redis_replicated.as_ref().map(|_| BackendKind::RedisReplicated),
+            self.redis_cluster.as_ref().map(|_| BackendKind::RedisCluster),
+            self.redis_quorum.first().map(|_| BackendKind::RedisQuorum),
+        ];
+        redis.into_iter().flatten().chain(self.services.keys().copied())
+    }
+
     /// Every Redis server that the scenario names.
     pub fn redis_servers(&self) -> impl Iterator<Item = &Placed<RedisBackend>> {
         self.redis.iter().chain(&self.redis_quorum).chain(&self.witness)

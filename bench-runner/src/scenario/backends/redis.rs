@@ -1,7 +1,7 @@
 //! Where Redis servers are: one, or the nodes of a quorum.
 
 use redis::IntoConnectionInfo;
-use strategies::strategy::RedisAddress;
+use strategies::strategy::ServerAddress;
 
 use crate::plan::{Persistence, RedisBackend};
 use crate::scenario::backends::addresses::{Environment, Terms, Written, expand, written};
@@ -175,7 +175,7 @@ fn address(
     node: &Node,
     environment: Environment<'_>,
     complaints: &mut Vec<Complaint>,
-) -> Option<(RedisAddress, bool)> {
+) -> Option<(ServerAddress, bool)> {
     let text = &scalar("address", "a URL", node, complaints)?.text;
     let url = expand(text, node.place, environment, complaints)?;
     let form = "write redis://user:password@host:6379, or rediss:// for TLS";
@@ -197,5 +197,5 @@ fn address(
         }
         _ => false,
     };
-    Some((RedisAddress::new(url), loopback))
+    Some((ServerAddress::new(url), loopback))
 }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use strategies::strategy::BackendKind;
 
-use crate::backends::catalog::{self, SERVICES};
+use crate::backends::catalog::{self};
 use crate::backends::service::Entry;
 use crate::scenario::syntax::value_schema::{
     backend, cluster, duration, length, quorum, replicated, service,
@@ -70,11 +70,11 @@ const fn key(path: &'static str, form: Form, default: &'static str, meaning: &'s
 /// Every key, in the order of the reference. Those of services stand before that of the witness.
 pub fn keys() -> impl Iterator<Item = Key> {
     KEYS.iter().flat_map(|known| {
-        let services = if known.path == WITNESS { SERVICES } else { &[] };
-        let of = |entry: &&'static Entry| {
+        let services = catalog::services().filter(move |_| known.path == WITNESS);
+        let of = |entry: &'static Entry| {
             key(entry.key, Form::Service(entry.kind), "managed", entry.meaning)
         };
-        services.iter().map(of).chain([*known])
+        services.map(of).chain([*known])
     })
 }
 

@@ -17,7 +17,7 @@ use crate::redis::client::errors::Speaker;
 use crate::redis::client::script::Script;
 use crate::redis::client::server_link::{ServerLink, Transport};
 use crate::redis::client::slot::slot_of;
-use crate::strategy::{CLUSTER, RedisAddress};
+use crate::strategy::{CLUSTER, ServerAddress};
 
 /// How often one command is sent elsewhere before the last answer is told as it is.
 const MOST_TURNS: u32 = 16;
@@ -25,7 +25,7 @@ const MOST_TURNS: u32 = 16;
 /// The way to all masters.
 #[derive(Debug)]
 pub(crate) struct RedisCluster {
-    address: RedisAddress,
+    address: ServerAddress,
     transport: Transport,
     speaker: Speaker,
     /// A link to each server that we have heard of, by host and port. The first command opens it.
@@ -48,7 +48,7 @@ struct Share {
 impl RedisCluster {
     /// Finds out where the slots are.
     pub(crate) async fn open(
-        address: &RedisAddress,
+        address: &ServerAddress,
         transport: Transport,
     ) -> Result<Self, LockError> {
         let cluster = Self::unopened(address, transport)?;
@@ -58,7 +58,7 @@ impl RedisCluster {
 
     /// One that finds that out with the first command.
     pub(crate) fn unopened(
-        address: &RedisAddress,
+        address: &ServerAddress,
         transport: Transport,
     ) -> Result<Self, LockError> {
         let cluster = Self {
@@ -178,7 +178,7 @@ impl RedisCluster {
             ("", _) => format!("redis://{at}"),
             (login, _) => format!("redis://{login}@{at}"),
         };
-        let link = Rc::new(ServerLink::unopened(&RedisAddress::new(url), self.transport)?);
+        let link = Rc::new(ServerLink::unopened(&ServerAddress::new(url), self.transport)?);
         self.servers.borrow_mut().insert(at.to_owned(), Rc::clone(&link));
         Ok(link)
     }

@@ -11,7 +11,7 @@ use crate::redis::client::script::Script;
 use crate::redis::client::server_link::ServerLink;
 pub use crate::redis::client::server_link::Transport;
 use crate::redis::client::slot::slot_of;
-use crate::strategy::RedisAddress;
+use crate::strategy::ServerAddress;
 
 /// The way of one caller, or of several. Lives on one thread; share it through an `Rc`.
 #[derive(Debug)]
@@ -34,7 +34,7 @@ impl RedisLink {
     ///
     /// [`LockError::Unreachable`] when there is no connection in time or the URL is none, [`LockError::Refused`] with
     /// the server's words when it does not let us in.
-    pub async fn open(address: &RedisAddress, transport: Transport) -> Result<Self, LockError> {
+    pub async fn open(address: &ServerAddress, transport: Transport) -> Result<Self, LockError> {
         if address.is_cluster() {
             let opening = Box::pin(RedisCluster::open(address, transport));
             return Ok(Self(Way::Cluster(opening.await?)));
@@ -47,7 +47,7 @@ impl RedisLink {
     /// # Errors
     ///
     /// [`LockError::Unreachable`] when the URL is none.
-    pub fn unopened(address: &RedisAddress, transport: Transport) -> Result<Self, LockError> {
+    pub fn unopened(address: &ServerAddress, transport: Transport) -> Result<Self, LockError> {
         Ok(Self(if address.is_cluster() {
             Way::Cluster(RedisCluster::unopened(address, transport)?)
         } else {

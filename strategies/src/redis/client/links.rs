@@ -15,7 +15,7 @@ use crate::lock::LockError;
 use crate::probe::Probe;
 use crate::redis::client::link::{RedisLink, Transport};
 use crate::redis::client::script::Script;
-use crate::strategy::RedisAddress;
+use crate::strategy::ServerAddress;
 
 /// How many connections an instance opens, and who uses which.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
@@ -42,7 +42,7 @@ pub struct LinkOptions {
 /// The connections of one instance.
 #[derive(Debug)]
 pub struct Links {
-    address: RedisAddress,
+    address: ServerAddress,
     options: LinkOptions,
     scripts: Vec<Script>,
     shared: Vec<Rc<RedisLink>>,
@@ -53,7 +53,7 @@ pub struct Links {
 impl Links {
     /// Opens the connections that are not a worker's own, and makes the server know `scripts`.
     pub async fn open(
-        address: &RedisAddress,
+        address: &ServerAddress,
         options: LinkOptions,
         scripts: Vec<Script>,
     ) -> Result<Self, LockError> {

@@ -10,7 +10,7 @@ use crate::probe::{Probe, Request};
 use crate::redis::client::errors::{Phase, Speaker};
 use crate::redis::client::link::Transport;
 use crate::redis::client::route::Route;
-use crate::strategy::RedisAddress;
+use crate::strategy::ServerAddress;
 
 /// Opens connections for messages to one server.
 pub(crate) struct Messages {
@@ -33,7 +33,7 @@ impl Messages {
     ///
     /// [`LockError::Unreachable`] when the URL is none.
     pub(crate) fn new(
-        address: &RedisAddress,
+        address: &ServerAddress,
         transport: Transport,
         probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {

@@ -15,7 +15,7 @@ use redis::{
     IntoConnectionInfo, ProtocolVersion, RedisConnectionInfo, RedisError, RedisResult, Value,
 };
 
-use crate::strategy::{CLUSTER, REPLICATED, RedisAddress, SENTINEL};
+use crate::strategy::{CLUSTER, REPLICATED, SENTINEL, ServerAddress};
 
 /// The way to one server.
 #[derive(Debug)]
@@ -42,7 +42,7 @@ impl Route {
     /// # Errors
     ///
     /// When it is no URL.
-    pub(crate) fn of(address: &RedisAddress, nodelay: bool) -> RedisResult<Self> {
+    pub(crate) fn of(address: &ServerAddress, nodelay: bool) -> RedisResult<Self> {
         let url = address.reveal();
         let servers = [REPLICATED, CLUSTER].iter().find_map(|scheme| url.strip_prefix(scheme));
         let (info, guide) = if let Some(rest) = servers {
@@ -189,7 +189,7 @@ mod tests {
     use super::*;
 
     fn route(url: &str) -> Route {
-        Route::of(&RedisAddress::new(url), true).unwrap()
+        Route::of(&ServerAddress::new(url), true).unwrap()
     }
 
     #[test]
@@ -211,6 +211,6 @@ mod tests {
     #[test]
     fn one_server_needs_no_guide() {
         assert!(!route("redis://h:1").leads_to_master());
-        assert!(Route::of(&RedisAddress::new("nonsense"), true).is_err());
+        assert!(Route::of(&ServerAddress::new("nonsense"), true).is_err());
     }
 }

@@ -24,7 +24,7 @@ use crate::redis::client::login::Login;
 use crate::redis::client::route::Route;
 use crate::redis::client::script::Script;
 use crate::redis::client::socket::RedisSocket;
-use crate::strategy::RedisAddress;
+use crate::strategy::ServerAddress;
 
 /// How a connection behaves. Every value is explicit, because the defaults of client libraries differ and change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -76,7 +76,7 @@ impl ServerLink {
     /// [`LockError::Unreachable`] when there is no connection in time or the URL is none, [`LockError::Refused`] with
     /// the server's words when it does not let us in.
     pub(crate) async fn open(
-        address: &RedisAddress,
+        address: &ServerAddress,
         transport: Transport,
     ) -> Result<Self, LockError> {
         let link = Self::unopened(address, transport)?;
@@ -91,7 +91,7 @@ impl ServerLink {
     ///
     /// [`LockError::Unreachable`] when the URL is none.
     pub(crate) fn unopened(
-        address: &RedisAddress,
+        address: &ServerAddress,
         transport: Transport,
     ) -> Result<Self, LockError> {
         cryptography::choose();

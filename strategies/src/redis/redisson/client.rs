@@ -24,7 +24,7 @@ use crate::probe::{Probe, Request, WakeUp};
 use crate::redis::client::links::{Links, WorkerLink};
 use crate::redis::client::messages::Messages;
 use crate::redis::client::script::Script;
-use crate::strategy::RedisAddress;
+use crate::strategy::ServerAddress;
 
 /// One Redisson client.
 pub(crate) struct RedissonInstance<W> {
@@ -35,7 +35,7 @@ pub(crate) struct RedissonInstance<W> {
 impl<W: Wire> RedissonInstance<W> {
     /// Connects: for commands, and for messages.
     pub(crate) async fn open(
-        address: &RedisAddress,
+        address: &ServerAddress,
         wire: W,
         options: RedissonOptions,
         probe: Rc<dyn Probe>,

@@ -11,7 +11,7 @@ use crate::lock::LeasePolicy;
 use crate::redis::client::link::Transport;
 use crate::redis::client::links::{Connections, LinkOptions};
 use crate::retry::Jitter;
-use crate::strategy::{OptionError, RedisAddress};
+use crate::strategy::{OptionError, ServerAddress};
 use crate::units::Period;
 
 /// Options of one Redisson client.
@@ -103,7 +103,7 @@ impl RedissonOptions {
     }
 
     /// How an instance with these options connects for its commands. The answer to one may come after that of replicas.
-    pub(crate) fn links(&self, address: &RedisAddress) -> LinkOptions {
+    pub(crate) fn links(&self, address: &ServerAddress) -> LinkOptions {
         let mut transport = self.transport();
         if address.is_replicated() {
             transport.response_timeout += self.slaves_sync_timeout.0;
@@ -164,7 +164,7 @@ mod tests {
     #[test]
     fn an_answer_that_replicas_hold_up_is_waited_for_longer() {
         let options = read(&json!({ "slaves-sync-timeout": "5s" })).unwrap();
-        let limit = |url| options.links(&RedisAddress::new(url)).transport.response_timeout;
+        let limit = |url| options.links(&ServerAddress::new(url)).transport.response_timeout;
         assert_eq!(limit("redis://h:1"), Duration::from_secs(3));
         for url in ["redis-replicated://h:1", "redis-sentinel://h:1/m", "redis-cluster://h:1"] {
             assert_eq!(limit(url), Duration::from_secs(8), "{url}");

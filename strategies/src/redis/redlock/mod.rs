@@ -29,7 +29,7 @@ use crate::redis::redlock::quorum::{
 use crate::redis::redlock::recipe::{Enough, KeysLive, Late, Recipe, TakingBack};
 use crate::retry::Pauses;
 use crate::strategy::{
-    BackendKind, Claims, Entry, InstanceSetup, OptionError, RedisAddress, Role, Strategy,
+    BackendKind, Claims, Entry, InstanceSetup, OptionError, Role, ServerAddress, Strategy,
 };
 
 /// The entry of a Redlock, whatever its recipe.
@@ -112,7 +112,7 @@ impl Strategy for Redlock {
 struct RedlockInstance {
     options: RedlockOptions,
     recipe: Recipe,
-    addresses: Vec<RedisAddress>,
+    addresses: Vec<ServerAddress>,
     identity: Rc<str>,
     seed: u64,
     probe: Rc<dyn Probe>,

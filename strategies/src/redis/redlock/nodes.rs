@@ -17,7 +17,7 @@ use crate::probe::{Probe, Request};
 use crate::redis::client::link::{RedisLink, Transport};
 use crate::redis::client::script::Script;
 use crate::redis::redlock::quorum::Answer;
-use crate::strategy::RedisAddress;
+use crate::strategy::ServerAddress;
 
 /// In which order nodes are asked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
@@ -61,7 +61,7 @@ impl Nodes {
     ///
     /// That of the first node, if none can be reached.
     pub(crate) async fn open(
-        addresses: &[RedisAddress],
+        addresses: &[ServerAddress],
         asking: Asking,
         transport: Transport,
         scripts: &[Script],

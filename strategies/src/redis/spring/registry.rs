@@ -23,7 +23,7 @@ use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_expire, extend, millis};
 use crate::redis::polling::lease_of;
 use crate::redis::spring::notices::Notices;
-use crate::strategy::RedisAddress;
+use crate::strategy::ServerAddress;
 
 /// The channel on which a registry tells of the release of `key`.
 pub(crate) fn channel(registry_key: &str, key: &str) -> String {
@@ -67,7 +67,7 @@ pub(crate) struct RegistryInstance {
 impl RegistryInstance {
     /// Connects; messages are heard when somebody waits.
     pub(crate) async fn open(
-        address: &RedisAddress,
+        address: &ServerAddress,
         registry_key: &str,
         options: LinkOptions,
         probe: Rc<dyn Probe>,

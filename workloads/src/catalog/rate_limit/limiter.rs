@@ -247,7 +247,7 @@ pub(super) async fn clear(setup: &RegisterSetup, options: &Options) -> Result<()
 
 #[cfg(test)]
 mod tests {
-    use strategies::strategy::RedisAddress;
+    use strategies::strategy::ServerAddress;
     use test_servers::RedisServer;
 
     use super::*;
@@ -257,7 +257,7 @@ mod tests {
         const WINDOW: i64 = 1_000;
         let server = RedisServer::start(&[]);
         let setup =
-            RegisterSetup { witness: RedisAddress::new(server.url()), prefix: "late".into() };
+            RegisterSetup { witness: ServerAddress::new(server.url()), prefix: "late".into() };
         let register = Register::connect(&setup).await.unwrap();
         for algorithm in [Algorithm::Fixed, Algorithm::SlidingLog, Algorithm::TokenBucket] {
             server.ask::<()>(&["FLUSHALL"]);

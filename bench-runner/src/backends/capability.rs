@@ -1,0 +1,46 @@
+//! What lockbench can do with a backend. Providers declare capabilities, and faults need them.
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Capability {
+    /// Managed servers can be paused, killed and restarted one by one.
+    Processes,
+    /// The wall clock of a managed server can be set.
+    Clock,
+    /// Clients can reach the servers through proxies.
+    Proxy,
+    /// One Redis server holds all keys, scripts and subscriptions.
+    Standalone,
+    /// The neighbour probe can read from it.
+    Neighbour,
+    /// The servers elect a leader.
+    Election,
+    /// Locks live in sessions.
+    Sessions,
+    /// The sessions of one client process can be found and ended.
+    SessionExpiry,
+    /// A master has replicas that can replace it.
+    Replication,
+    /// Replication can run through a proxy.
+    ReplicationProxy,
+    /// Sentinels can monitor it.
+    Sentinels,
+    /// Keys are sharded by slot.
+    Slots,
+    /// It runs on a JVM, and is slow until its code is compiled.
+    Jvm,
+}
+
+impl Capability {
+    /// Why a fault does not apply to a lock whose backend lacks this; `None` if the limit is lockbench's.
+    pub(crate) const fn missing(self) -> Option<&'static str> {
+        Some(match self {
+            Self::Election => "its servers elect no leader",
+            Self::Sessions => "it lives in no session",
+            Self::SessionExpiry => "its servers do not know which client owns a session",
+            Self::Replication => "its servers have no replicas",
+            Self::Sentinels => "its servers have no sentinels",
+            Self::Slots => "its keys are in no slots of a Cluster",
+            _ => return None,
+        })
+    }
+}

@@ -1,0 +1,122 @@
+//! The interface through which every backend is started, checked and cleaned.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use async_trait::async_trait;
+use strategies::strategy::{BackendKind, ServerAddress};
+
+use crate::backends::backend::Backend;
+use crate::backends::capability::Capability;
+use crate::backends::lock_objects::LockObjects;
+use crate::backends::service::{Entry, Order};
+use crate::failure::Failure;
+use crate::os::wall_clock::WallClock;
+use crate::plan::Plan;
+use crate::plan::backend_spec::BackendSpec;
+use crate::supervisor::client::SupervisorLink;
+
+/// How a testbed is begun.
+#[derive(Debug, Clone, Copy)]
+pub struct Setup<'a> {
+    /// What will run on it.
+    pub plan: &'a Plan,
+    /// The binary `lockbench`, for the supervisor.
+    pub program: &'a Path,
+    /// Where logs of servers go.
+    pub logs: &'a Path,
+    /// Prefix of every key of the run.
+    pub prefix: &'a str,
+    /// Connections that each server must take.
+    pub connections: u64,
+}
+
+/// What a provider starts servers with.
+pub(crate) struct Provision<'a> {
+    pub(crate) setup: Setup<'a>,
+    pub(crate) supervisor: &'a mut SupervisorLink,
+    /// The wall clocks of managed servers, by name, if a fault sets any.
+    pub(crate) clocks: &'a BTreeMap<String, WallClock>,
+    /// Receives the process ids of managed servers, by name.
+    pub(crate) pids: &'a mut BTreeMap<String, u32>,
+}
+
+#[async_trait(?Send)]
+pub(crate) trait Provider: Sync {
+    fn kind(&self) -> BackendKind;
+
+    fn capabilities(&self) -> &'static [Capability];
+
+    /// Its scenario syntax, if that is the usual `managed: { nodes }` or `address`.
+    fn service(&self) -> Option<&'static Entry> {
+        None
+    }
+
+    /// Starts managed servers or connects to external ones, and runs the preflight.
+    async fn open(
+        &self,
+        spec: &BackendSpec,
+        cx: Provision<'_>,
+    ) -> Result<Box<dyn Backend>, Failure>;
+
+    /// Deletes `objects` from an external server, and returns how many there were.
+    async fn clean(&self, address: &ServerAddress, objects: LockObjects<'_>)
+    -> anyhow::Result<u64>;
+
+    /// The commands that grant a user just what `plan` needs on one server; `address` is `None` for a managed one.
+    fn access_rules(&self, plan: &Plan, address: Option<&ServerAddress>) -> Option<String>;
+}
+
+/// The provider of servers that have one address together, such as an ensemble or a database.
+pub(crate) struct ServiceProvider {
+    pub(crate) entry: &'static Entry,
+    pub(crate) capabilities: &'static [Capability],
+}
+
+#[async_trait(?Send)]
+impl Provider for ServiceProvider {
+    fn kind(&self) -> BackendKind {
+        self.entry.kind
+    }
+
+    fn capabilities(&self) -> &'static [Capability] {
+        self.capabilities
+    }
+
+    fn service(&self) -> Option<&'static Entry> {
+        Some(self.entry)
+    }
+
+    async fn open(
+        &self,
+        spec: &BackendSpec,
+        cx: Provision<'_>,
+    ) -> Result<Box<dyn Backend>, Failure> {
+        let Setup { connections, logs, prefix, .. } = cx.setup;
+        if let Some(server) = spec.external().first() {
+            return self
+                .entry
+                .service
+                .look_at(&server.address, &format!("{prefix}:preflight"))
+                .await;
+        }
+        let order = Order { link: cx.supervisor, servers: spec.size(), connections, logs };
+        let started = self.entry.service.start(order).await?;
+        cx.pids.extend(started.pids);
+        Ok(started.backend)
+    }
+
+    async fn clean(
+        &self,
+        address: &ServerAddress,
+        objects: LockObjects<'_>,
+    ) -> anyhow::Result<u64> {
+        let probe = format!("{}-preflight", objects.prefix);
+        let backend = self.entry.service.look_at(address, &probe).await;
+        backend.map_err(|failure| failure.error)?.delete(objects).await
+    }
+
+    fn access_rules(&self, plan: &Plan, address: Option<&ServerAddress>) -> Option<String> {
+        Some((self.entry.rights)(address?, &plan.prefix))
+    }
+}

@@ -1,0 +1,111 @@
+//! Opens one Redis server: starts it if it is managed, and runs the preflight.
+
+use strategies::clock::Moment;
+use strategies::strategy::BackendKind;
+use strategies::strategy::ServerAddress;
+
+use crate::backends::provider::Setup;
+use crate::backends::redis::managed::{self as managed_redis, ManagedRedis};
+use crate::backends::redis::permissions::Permissions;
+use crate::backends::redis::preflight::{self, Candidate};
+use crate::backends::redis::preflight_names;
+use crate::backends::redis::server::RedisServer;
+use crate::backends::server_info::millis_since;
+use crate::failure::Failure;
+use crate::os::wall_clock::WallClock;
+use crate::plan::Persistence;
+use crate::plan::{Plan, Promotion};
+use crate::supervisor::client::SupervisorLink;
+
+/// What a server is for, and what the run sends to it.
+pub struct Needs {
+    kind: BackendKind,
+    name: String,
+    commands: Vec<&'static str>,
+    cluster: Option<Promotion>,
+}
+
+impl Needs {
+    /// A server on which locks live.
+    pub fn of_locks(plan: &Plan, kind: BackendKind, name: String) -> Self {
+        Self { kind, name, commands: Permissions::on_locks(plan, kind).commands, cluster: None }
+    }
+
+    /// A node of a Cluster that is not there yet: no command with a key can be tried on it.
+    pub const fn of_node(name: String, promotion: Promotion) -> Self {
+        let kind = BackendKind::RedisCluster;
+        Self { kind, name, commands: Vec::new(), cluster: Some(promotion) }
+    }
+
+    /// The witness.
+    pub fn of_witness(plan: &Plan) -> Self {
+        let commands = Permissions::on_witness(plan).commands;
+        let (kind, name) = (BackendKind::Witness, "witness".to_owned());
+        Self { kind, name, commands, cluster: None }
+    }
+}
+
+/// Where one server comes from.
+#[derive(Clone, Copy)]
+pub(super) enum Origin<'a> {
+    Managed(Persistence),
+    External(&'a ServerAddress),
+}
+
+impl Setup<'_> {
+    /// One Redis server, and how it was started if it is ours.
+    pub(super) async fn server(
+        &self,
+        link: &mut SupervisorLink,
+        origin: Origin<'_>,
+        needs: Needs,
+        clock: Option<&WallClock>,
+    ) -> Result<(RedisServer, Option<ManagedRedis>), Failure> {
+        let Needs { kind, name, commands, cluster } = needs;
+        let began = Moment::now();
+        let (address, managed) = match origin {
+            Origin::Managed(persistence) => {
+                let log = self.logs.join(format!("{name}.log"));
+                let order = managed_redis::Order {
+                    name: &name,
+                    persistence,
+                    clients: self.connections,
+                    log: &log,
+                    clock,
+                    cluster,
+                };
+                let managed = managed_redis::start(link, order).await?;
+                (managed.address.clone(), Some(managed))
+            }
+            Origin::External(address) => (address.clone(), None),
+        };
+        let ready_ms = managed.as_ref().and_then(|_| millis_since(began));
+        let probe_key = format!("{}:preflight", self.prefix);
+        let candidate = Candidate {
+            name: &name,
+            address: &address,
+            probe_key: &probe_key,
+            commands: &commands,
+        };
+        let (connection, mut info) = preflight::check(candidate).await?;
+        info.managed = managed.is_some();
+        info.ready_ms = ready_ms;
+        info.same_host = info.managed || on_loopback(&address.to_string());
+        if info.managed {
+            // Chosen by the scenario, and stored with it: no surprise to warn of.
+            info.warnings.clear();
+        } else {
+            info.address = Some(address.to_string());
+        }
+        let mut server = RedisServer::new((kind, name), address, info, connection);
+        if managed.is_none() {
+            preflight_names::check(&mut server, self.plan, &probe_key).await?;
+        }
+        Ok((server, managed))
+    }
+}
+
+fn on_loopback(shown: &str) -> bool {
+    let host = shown.split_once("://").map_or(shown, |(_, rest)| rest);
+    ["127.", "localhost", "[::1]"].iter().any(|local| host.starts_with(local))
+}

@@ -1,0 +1,127 @@
+//! One description for the servers of every backend.
+
+use std::fmt;
+
+use results::text::quantity::quantity;
+use strategies::strategy::{BackendKind, ServerAddress};
+
+use crate::plan::backends::{Backends, Ceiling, RedisBackend, ServiceBackend};
+use crate::plan::redis::{ClusterBackend, Persistence, Promotion, ReplicatedBackend};
+
+/// The nodes of a managed Redis Cluster: three masters, the fewest that can vote, with a replica each.
+pub const CLUSTER_NODES: usize = 6;
+
+#[derive(Debug, Clone)]
+pub(crate) enum BackendSpec {
+    /// Started and stopped by lockbench.
+    Managed(Topology),
+    /// Given by address: one for each independent server, or one for a whole ensemble.
+    External(Vec<External>),
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Topology {
+    pub(crate) nodes: usize,
+    pub(crate) sentinels: Option<usize>,
+    pub(crate) promotion: Option<Promotion>,
+    pub(crate) persistence: Option<Persistence>,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct External {
+    pub(crate) address: ServerAddress,
+    pub(crate) disposable: bool,
+    pub(crate) ceiling: Option<Ceiling>,
+}
+
+impl BackendSpec {
+    /// The number of managed servers, or of addresses.
+    pub(crate) const fn size(&self) -> usize {
+        match self {
+            Self::Managed(topology) => topology.nodes,
+            Self::External(servers) => servers.len(),
+        }
+    }
+
+    /// Empty for a managed backend.
+    pub(crate) fn external(&self) -> &[External] {
+        match self {
+            Self::Managed(_) => &[],
+            Self::External(servers) => servers,
+        }
+    }
+}
+
+impl Backends {
+    /// Every backend of the plan, the witness included, with the quickest to start first.
+    pub(crate) fn specs(&self) -> impl Iterator<Item = (BackendKind, BackendSpec)> {
+        use BackendKind::{Redis, RedisCluster, RedisQuorum, RedisReplicated, Witness};
+        let kinds = [Redis, RedisQuorum, Witness, RedisReplicated, RedisCluster];
+        kinds
+            .into_iter()
+            .chain(self.services.keys().copied())
+            .filter_map(|kind| Some((kind, self.spec(kind)?)))
+    }
+
+    pub(crate) fn spec(&self, kind: BackendKind) -> Option<BackendSpec> {
+        let base = Topology::default();
+        let redis = |nodes, persistence| Topology { nodes, persistence: Some(persistence), ..base };
+        let topology = match (kind, self.redis_servers(kind)) {
+            (BackendKind::RedisReplicated, _) => {
+                let ReplicatedBackend::Managed { replicas, sentinels, persistence } =
+                    self.redis_replicated?;
+                Topology { sentinels: Some(sentinels), ..redis(replicas + 1, persistence) }
+            }
+            (BackendKind::RedisCluster, _) => {
+                let ClusterBackend::Managed { promotion, persistence } = self.redis_cluster?;
+                Topology { promotion: Some(promotion), ..redis(CLUSTER_NODES, persistence) }
+            }
+            (_, []) => match self.services.get(&kind)?.clone() {
+                ServiceBackend::Managed { nodes } => Topology { nodes, ..base },
+                ServiceBackend::Address { address, disposable, ceiling } => {
+                    return Some(BackendSpec::External(vec![External {
+                        address,
+                        disposable,
+                        ceiling,
+                    }]));
+                }
+            },
+            (_, all @ [RedisBackend::Managed { persistence }, ..]) => {
+                redis(all.len(), *persistence)
+            }
+            (_, all) => {
+                return Some(BackendSpec::External(all.iter().filter_map(external).collect()));
+            }
+        };
+        Some(BackendSpec::Managed(topology))
+    }
+}
+
+fn external(server: &RedisBackend) -> Option<External> {
+    let RedisBackend::Address { address, disposable, ceiling } = server.clone() else {
+        return None;
+    };
+    Some(External { address, disposable, ceiling })
+}
+
+impl fmt::Display for Topology {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let parts = [
+            (self.nodes > 1).then(|| quantity(self.nodes, "server")),
+            self.sentinels.map(|count| quantity(count, "sentinel")),
+            self.promotion.map(|it| format!("promotion {}", it.name())),
+            self.persistence.map(|it| format!("persistence {}", it.name())),
+        ];
+        f.write_str("managed")?;
+        parts.iter().flatten().try_for_each(|part| write!(f, ", {part}"))
+    }
+}
+
+impl fmt::Display for External {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}{}", self.address, if self.disposable { ", disposable" } else { "" })?;
+        self.ceiling.iter().try_for_each(|it| {
+            write!(f, ", at most {}/s and {} connections", it.operations, it.connections)
+        })
+    }
+}

@@ -1,0 +1,152 @@
+//! The servers of a plan as `plan.json` saves them. Code reads them through `Backends::specs`.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use strategies::strategy::{BackendKind, ServerAddress};
+
+use crate::plan::redis::{ClusterBackend, Persistence, ReplicatedBackend};
+
+/// Where the servers are.
+#[derive(Debug, Clone, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct Backends {
+    /// The Redis under test; `None` if no cell needs it.
+    pub redis: Option<RedisBackend>,
+    /// The replicated Redis under test; `None` if no cell needs it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub redis_replicated: Option<ReplicatedBackend>,
+    /// The Redis Cluster under test; `None` if no cell needs it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub redis_cluster: Option<ClusterBackend>,
+    /// The independent Redis servers under test; empty if no cell needs them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub redis_quorum: Vec<RedisBackend>,
+    /// Servers of other kinds under test, as far as cells need them.
+    #[serde(flatten)]
+    pub services: BTreeMap<BackendKind, ServiceBackend>,
+    /// The witness.
+    pub witness: RedisBackend,
+}
+
+/// What results call a server: by its kind, and by its number from 1 where there are several.
+pub fn server_name(kind: BackendKind, number: usize) -> String {
+    match kind {
+        BackendKind::Redis | BackendKind::Witness => kind.name().to_owned(),
+        kind => format!("{}-{number}", kind.name()),
+    }
+}
+
+impl Backends {
+    /// Adds the backends of `other` that are missing here.
+    pub(crate) fn merge(&mut self, other: Self) {
+        self.redis = self.redis.take().or(other.redis);
+        self.redis_replicated = self.redis_replicated.or(other.redis_replicated);
+        self.redis_cluster = self.redis_cluster.or(other.redis_cluster);
+        if self.redis_quorum.is_empty() {
+            self.redis_quorum = other.redis_quorum;
+        }
+        for (kind, service) in other.services {
+            self.services.entry(kind).or_insert(service);
+        }
+    }
+
+    /// The Redis servers of this kind.
+    pub fn redis_servers(&self, kind: BackendKind) -> &[RedisBackend] {
+        match kind {
+            BackendKind::Redis => self.redis.as_slice(),
+            BackendKind::RedisQuorum => &self.redis_quorum,
+            BackendKind::Witness => std::slice::from_ref(&self.witness),
+            _ => &[],
+        }
+    }
+
+    /// All Redis servers with their names in results, the witness last.
+    pub fn named_redis_servers(
+        &self,
+    ) -> impl Iterator<Item = (BackendKind, String, &RedisBackend)> {
+        let kinds = [BackendKind::Redis, BackendKind::RedisQuorum, BackendKind::Witness];
+        kinds.into_iter().flat_map(|kind| {
+            let servers = (1..).zip(self.redis_servers(kind));
+            servers.map(move |(number, server)| (kind, server_name(kind, number), server))
+        })
+    }
+}
+
+/// One Redis server: ours or somebody's.
+#[derive(Debug, Clone, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RedisBackend {
+    /// Started and stopped by us, on a free loopback port.
+    Managed {
+        /// Whether it persists.
+        persistence: Persistence,
+    },
+    /// Somebody's: nothing is flushed, scanned or reconfigured.
+    Address {
+        /// Where it is; printed without credentials.
+        #[serde(serialize_with = "without_credentials")]
+        address: ServerAddress,
+        /// Whether faults may be injected into it.
+        disposable: bool,
+        /// The load that its owner allowed; always present unless on loopback.
+        ceiling: Option<Ceiling>,
+    },
+}
+
+/// Servers of a kind that is no Redis: ours or somebody's.
+#[derive(Debug, Clone, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ServiceBackend {
+    /// Started and stopped by us, on free loopback ports.
+    Managed {
+        /// How many servers.
+        nodes: usize,
+    },
+    /// Somebody's.
+    Address {
+        /// Where it is; printed without credentials.
+        #[serde(serialize_with = "without_credentials")]
+        address: ServerAddress,
+        /// Whether faults may be injected into it.
+        disposable: bool,
+        /// The load that its owner allowed; always present unless on loopback.
+        ceiling: Option<Ceiling>,
+    },
+}
+
+impl RedisBackend {
+    /// The load that its owner allowed, if it is somebody's and not on this host.
+    pub const fn ceiling(&self) -> Option<Ceiling> {
+        match self {
+            Self::Address { ceiling, .. } => *ceiling,
+            Self::Managed { .. } => None,
+        }
+    }
+}
+
+impl ServiceBackend {
+    /// The load that its owner allowed, if it is somebody's and not on this host.
+    pub const fn ceiling(&self) -> Option<Ceiling> {
+        match self {
+            Self::Address { ceiling, .. } => *ceiling,
+            Self::Managed { .. } => None,
+        }
+    }
+}
+
+fn without_credentials<S: serde::Serializer>(
+    address: &impl std::fmt::Display,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    serializer.collect_str(address)
+}
+
+/// The load that the owner of a server allowed.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize)]
+pub struct Ceiling {
+    /// Commands per second over all agents.
+    pub operations: f64,
+    /// Connections over all agents.
+    pub connections: u32,
+}
