@@ -4,11 +4,10 @@ use std::fmt;
 use std::time::Duration;
 
 use serde_json::from_value;
-use strategies::catalog::roster;
 use strategies::retry::Retry;
 use strategies::strategy::BackendKind;
 
-use crate::backends::redis::permissions::register_commands;
+use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Cell, Load};
 
 /// What is sent for one operation to servers whose commands have no names, such as `ZooKeeper`: ask, look who is first, watch
@@ -29,9 +28,13 @@ pub struct Demand {
 impl Demand {
     /// That of the callers of `cell`; `None` if they never think: then there is no upper rate.
     pub fn of(cell: &Cell, kind: BackendKind) -> Option<Self> {
+        Self::of_resolved(&cell.resolve().ok()?, kind)
+    }
+
+    pub(crate) fn of_resolved(cell: &ResolvedCell, kind: BackendKind) -> Option<Self> {
         let operations = rate(cell)? * tries(cell);
         let registered =
-            if kind == BackendKind::Witness { register_commands(cell).len() } else { 0 };
+            if kind == BackendKind::Witness { cell.register_commands().len() } else { 0 };
         let (asked, waiting) = if cell.needs.contains(&kind) {
             (lock_commands(cell), waiting(cell, operations))
         } else {
@@ -75,14 +78,13 @@ fn tries(cell: &Cell) -> f64 {
 }
 
 /// Every command that the lock of `cell` knows, those in its scripts included: it needs each about once.
-fn lock_commands(cell: &Cell) -> usize {
-    let entry = roster::find(&cell.strategy.name);
-    let named = entry.map_or(0, |entry| (entry.commands)(&cell.strategy.options).len());
+fn lock_commands(cell: &ResolvedCell) -> usize {
+    let named = cell.lock_commands().len();
     if named == 0 { WITHOUT_NAMES } else { named }
 }
 
 /// Who waits asks again after each pause; if its lock has none, a release wakes one caller of each instance.
-fn waiting(cell: &Cell, operations: f64) -> f64 {
+fn waiting(cell: &ResolvedCell, operations: f64) -> f64 {
     if cell.lock.patience.is_zero() {
         return 0.0;
     }
@@ -96,8 +98,8 @@ fn waiting(cell: &Cell, operations: f64) -> f64 {
 const SPIN: Duration = Duration::from_millis(10);
 
 /// The pause between two tries of a lock whose waiters nobody wakes.
-fn pause(cell: &Cell) -> Option<Duration> {
-    let strategy = (roster::find(&cell.strategy.name)?.build)(&cell.strategy.options).ok()?;
+fn pause(cell: &ResolvedCell) -> Option<Duration> {
+    let strategy = &cell.strategy;
     let options = strategy.options();
     let Some(retry) = options.get("retry") else {
         let spins = cell.needs.contains(&BackendKind::Redis) && strategy.channels("").is_empty();

@@ -2,10 +2,12 @@
 
 pub(crate) mod backend_spec;
 mod backends;
+pub(crate) mod checks;
 pub mod demand;
 pub mod load;
 pub(crate) mod neighbour;
 pub mod redis;
+pub(crate) mod resolved;
 pub mod session_length;
 
 use std::time::Duration;

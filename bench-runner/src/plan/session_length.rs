@@ -25,17 +25,13 @@ pub fn granted(strategy: &dyn Strategy, instance: &dyn LockInstance) -> Option<S
 pub fn as_granted(cell: &Cell, agents: &[AgentFacts]) -> Cell {
     let mut cell = cell.clone();
     let longest = agents.iter().filter_map(|agent| agent.session_timeout).max();
-    if let (Some(option), Some(timeout)) = (session_option(&cell), longest) {
+    if let Some(timeout) = longest
+        && let Some(option) = cell.resolve().ok().and_then(|cell| cell.strategy.session_option())
+    {
         let granted = Period(Duration::from_micros(timeout.granted_us));
         cell.strategy.options[option] = Value::String(granted.to_string());
     }
     cell
-}
-
-/// The option of the strategy of `cell` that says how long its sessions last.
-fn session_option(cell: &Cell) -> Option<&'static str> {
-    let entry = strategies::catalog::roster::find(&cell.strategy.name)?;
-    (entry.build)(&cell.strategy.options).ok()?.session_option()
 }
 
 #[cfg(test)]

@@ -103,12 +103,9 @@ pub fn warning(plan: &Plan) -> Option<String> {
 /// What to know of locks whose servers would answer too late to count.
 pub fn too_far(plan: &Plan) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
-    for cell in &plan.cells {
-        let name = &cell.strategy.name;
-        let built = strategies::catalog::roster::find(name)
-            .and_then(|entry| (entry.build)(&cell.strategy.options).ok());
-        let patience = built.and_then(|strategy| strategy.node_patience());
-        if let Some((patience, network)) = patience.zip(cell.network)
+    for cell in plan.resolved() {
+        let name = cell.entry.name;
+        if let Some((patience, network)) = cell.strategy.node_patience().zip(cell.network)
             && patience <= network.rtt
         {
             let (patience, rtt) = (show(patience), show(network.rtt));

@@ -7,7 +7,7 @@ use std::fmt::Display;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result};
 use results::check::judgement::RESULT_FILE;
 use serde_json::Value;
 use strategies::strategy::BackendKind;
@@ -16,6 +16,7 @@ use workloads::workload::RegisterSetup;
 use crate::backends::catalog;
 use crate::backends::lock_objects::LockObjects;
 use crate::plan::backend_spec::External;
+use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Backends, Plan};
 use crate::store::run_directory::{CUT_OFF, JOURNAL_FILE, Journal, RunDirectory, read_json};
 use crate::trial::names::TrialNames;
@@ -59,14 +60,8 @@ fn is_cut_off(folder: &Path) -> bool {
 
 /// Deletes the keys of one trial; how many locks were still there.
 async fn forget(prefix: &str, job: &Job<'_>, backends: &Backends) -> Result<u64> {
-    let (strategy, workload) = (&job.cell.strategy, &job.cell.workload);
-    let missing = |name: &str| anyhow!("{name} is in no catalogue");
-    let entry =
-        strategies::catalog::roster::find(&strategy.name).ok_or_else(|| missing(&strategy.name))?;
-    let carried =
-        workloads::catalog::find(&workload.name).ok_or_else(|| missing(&workload.name))?;
-    let strategy = (entry.build)(&strategy.options)?;
-    let workload = (carried.build)(&workload.options)?;
+    let ResolvedCell { strategy, workload, .. } =
+        job.cell.resolve().map_err(|failure| failure.error)?;
     let names = TrialNames::of(prefix, job, &*workload);
     let of = |key: &str| strategy.objects(key);
     let objects = LockObjects {

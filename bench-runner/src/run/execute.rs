@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, anyhow};
-use results::text::quantity::quantity;
 use serde_json::Value;
 use strategies::strategy::Role;
 
@@ -14,18 +13,20 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::os::signals::Signals;
 use crate::os::terminal;
-use crate::plan::{Cell, Keep, Plan};
+use crate::plan::{Keep, Plan};
 use crate::run::cleanup;
 use crate::run::disk::{self, Reserve};
 use crate::run::environment::Environment;
 use crate::run::judging::{self, Ledger};
 use crate::run::limits;
 use crate::run::metrics_server::MetricsServer;
+use crate::run::source::{self, Batch};
 use crate::run::warmup;
 use crate::store::run_directory::{DEFAULT_OUT, RUN_FILE, RunDirectory, SCENARIO_FILE};
 use crate::testbed::Testbed;
 use crate::trial::progress::{Display, Loudness};
-use crate::trial::schedule::{Job, again, schedule};
+use crate::trial::schedule::schedule;
+use crate::trial::spec::TrialSpec;
 use crate::trial::{self, Stage, Taken};
 
 /// What is to be run, and how.
@@ -87,7 +88,7 @@ pub async fn execute(order: Order<'_>, signals: Signals) -> Result<Exit, Failure
         neighbour: order.plan.neighbour,
         clock_step_back_ns: environment.clock_step_back_ns.unwrap_or(0),
     };
-    let stopped = measure(&mut stage, &order, &mut ledger).await;
+    let stopped = measure(&mut stage, &order, &mut ledger).await.err();
     stage.display.end();
     let interrupted = stage.signals.exit();
     ledger.warn(stage.testbed.company().await);
@@ -148,38 +149,34 @@ async fn testbed(
     }
 }
 
-/// All trials, and once more those of cells that look worse than their base: a second look is what tells a regression
-/// from an accident.
-async fn measure<'a>(
+/// Runs the trials of every source, until one fails or the user interrupts.
+async fn measure(
     stage: &mut Stage<'_>,
-    order: &Order<'a>,
-    ledger: &mut Ledger<'a>,
-) -> Option<Failure> {
-    let stopped = carry_out(stage, order, &schedule(order.plan), ledger).await;
-    if stopped.is_some() || stage.signals.exit().is_some() {
-        return stopped;
+    order: &Order<'_>,
+    ledger: &mut Ledger<'_>,
+) -> Result<(), Failure> {
+    for mut source in source::of_run(order.plan) {
+        while stage.signals.exit().is_none()
+            && let Some(Batch { trials, reason }) = source.next(ledger)?
+        {
+            if let Some(reason) = reason {
+                stage.display.more(trials.len(), order.plan.each_trial());
+                if order.loudness == Loudness::Normal {
+                    stage.display.note(&reason);
+                }
+            }
+            carry_out(stage, order, &trials, ledger).await.map_or(Ok(()), Err)?;
+        }
     }
-    let suspects = ledger.suspects();
-    if suspects.is_empty() {
-        return None;
-    }
-    let jobs = again(order.plan, &suspects);
-    stage.display.more(jobs.len(), order.plan.each_trial());
-    if order.loudness == Loudness::Normal {
-        stage.display.note(&format!(
-            "measured again: {}, because some look worse than their base",
-            quantity(suspects.len(), "cell")
-        ));
-    }
-    carry_out(stage, order, &jobs, ledger).await
+    Ok(())
 }
 
 /// Every trial that has no result yet; the result is what ended it early, if anything did.
-async fn carry_out<'a>(
+async fn carry_out(
     stage: &mut Stage<'_>,
-    order: &Order<'a>,
-    jobs: &[Job<'a>],
-    ledger: &mut Ledger<'a>,
+    order: &Order<'_>,
+    jobs: &[TrialSpec],
+    ledger: &mut Ledger<'_>,
 ) -> Option<Failure> {
     let mut before = Duration::ZERO;
     let mut stopped = None;
@@ -199,30 +196,30 @@ async fn carry_out<'a>(
     stopped.or(merged.err().map(Failure::from))
 }
 
-async fn one<'a>(
+async fn one(
     stage: &mut Stage<'_>,
-    order: &Order<'a>,
-    job: &Job<'a>,
-    ledger: &mut Ledger<'a>,
+    order: &Order<'_>,
+    job: &TrialSpec,
+    ledger: &mut Ledger<'_>,
 ) -> Result<(), Failure> {
     let folder = stage.directory.trial(&job.cell.head.id, job.trial);
-    let measured = (!job.control).then_some(job.cell);
+    let measured = (!job.control).then_some(&job.cell.saved);
     if let Some(judgement) = judging::finished(&folder, measured)? {
-        ledger.record(job.cell, &folder, &judgement.result);
+        ledger.record(&job.cell, &folder, &judgement.result);
         return Ok(());
     }
     ledger.warn(stage.testbed.company().await);
-    let Taken { facts, hopeless, warnings } = trial::run(stage, job).await?;
+    let Taken { facts, hopeless, warnings } = trial::run_spec(stage, job).await?;
     ledger.warn(warnings);
-    ledger.warn(Vec::from_iter(warmup::cold_again(&stage.testbed, &ledger.processes, job.cell)));
+    ledger.warn(Vec::from_iter(warmup::cold_again(&stage.testbed, &ledger.processes, &job.cell)));
     let judgement = judging::judge_aside(&folder).await?;
-    if !job.control && has_lock(job.cell) {
-        stage.display.judged(judging::violations(&judgement, job.cell));
+    if !job.control && job.cell.entry.role != Role::NoLock {
+        stage.display.judged(judging::violations(&judgement, &job.cell));
     }
     if order.plan.keep == Keep::Violations {
         judging::drop_clean_histories(&folder, &facts, &judgement)?;
     }
-    ledger.record(job.cell, &folder, &judgement.result);
+    ledger.record(&job.cell, &folder, &judgement.result);
     if let Some(run) = ledger.checkpoint(&stage.directory.path().join(RUN_FILE))? {
         stage.display.measured(run);
     }
@@ -231,11 +228,6 @@ async fn one<'a>(
         Some(why) => Err(Failure { exit: Exit::Partial, error: anyhow!("stopped: {why}") }),
         None => Ok(()),
     }
-}
-
-/// Whether anything keeps its callers apart: without, violations are there to be seen.
-fn has_lock(cell: &Cell) -> bool {
-    strategies::catalog::find(&cell.strategy.name).is_none_or(|entry| entry.role != Role::NoLock)
 }
 
 fn conclude(

@@ -93,11 +93,11 @@ pub struct Ledger<'a> {
     pub(crate) processes: BTreeMap<String, u32>,
     warnings: Vec<String>,
     cores: Option<f64>,
-    trials: BTreeMap<&'a str, BTreeMap<u32, PathBuf>>,
+    trials: BTreeMap<String, BTreeMap<u32, PathBuf>>,
     /// Cells with trials that are not merged yet.
-    stale: BTreeMap<&'a str, &'a Cell>,
+    stale: BTreeMap<String, Cell>,
     next_checkpoint: Moment,
-    cells: BTreeMap<&'a str, CellResult>,
+    cells: BTreeMap<String, CellResult>,
     troubles: Vec<String>,
     imbalance: Option<String>,
     gates: Gates,
@@ -141,22 +141,22 @@ impl<'a> Ledger<'a> {
     }
 
     /// Like [`Ledger::add`], but leaves the merge to a later checkpoint.
-    pub(crate) fn record(&mut self, cell: &'a Cell, folder: &Path, result: &TrialResult) {
+    pub(crate) fn record(&mut self, cell: &Cell, folder: &Path, result: &TrialResult) {
         let name = format!("{}, trial {}", result.cell, result.trial);
         self.troubles.extend(result.partial.iter().map(|why| format!("{name}: {why}")));
         if self.imbalance.is_none() {
             self.imbalance = result.imbalance.as_ref().map(|what| format!("{name}: {what}"));
         }
-        let id = cell.head.id.as_str();
-        self.trials.entry(id).or_default().insert(result.trial, folder.to_owned());
-        self.stale.insert(id, cell);
+        let id = &cell.head.id;
+        self.trials.entry(id.clone()).or_default().insert(result.trial, folder.to_owned());
+        self.stale.insert(id.clone(), cell.clone());
     }
 
     /// Brings the results of all cells up to date.
     pub(crate) fn merge(&mut self) -> Result<()> {
         while let Some((id, cell)) = self.stale.pop_first() {
             let mut summary = CellSummary::new(&cell.head, &cell.counted, self.cores);
-            for folder in self.trials[id].values() {
+            for folder in self.trials[&id].values() {
                 summary.add(judgement::load(folder)?);
             }
             self.cells.insert(id, summary.finish());

@@ -4,8 +4,6 @@ use std::iter::repeat;
 
 use anyhow::anyhow;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use serde_json::Value;
-use strategies::catalog::roster;
 use strategies::strategy::BackendKind;
 
 use crate::failure::Failure;
@@ -13,6 +11,7 @@ use crate::failure::Misuse;
 use crate::os::terminal;
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::demand::Demand;
+use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Ceiling, Cell, Plan};
 use crate::scenario::backends::addresses::place_of_terms;
 use crate::scenario::syntax::diagnostic::{Complaint, Source};
@@ -25,28 +24,13 @@ const CONNECTIONS_ASIDE: u64 = 4;
 
 /// Connections over all agents that a cell opens to the Redis under test.
 pub fn connections(cell: &Cell) -> u64 {
-    u64::from(cell.clients.instances) * per_instance(cell)
-}
-
-/// The strategy option `connections`, one per worker unless the scenario names a number, and those that its client has
-/// aside.
-fn per_instance(cell: &Cell) -> u64 {
-    let options = &cell.strategy.options;
-    let named = match options.get("connections") {
-        Some(Value::Object(shared)) => shared.values().find_map(Value::as_u64),
-        Some(other) => other.as_u64(),
-        None => None,
-    };
-    let entry = roster::find(&cell.strategy.name);
-    let strategy = entry.and_then(|entry| (entry.build)(options).ok());
-    let aside = strategy.map_or(0, |strategy| strategy.connections_aside());
-    named.unwrap_or(u64::from(cell.clients.workers)) + u64::from(aside)
+    cell.resolve().map_or(cell.clients.total().into(), |cell| cell.connections())
 }
 
 /// The most connections that any cell opens to one server, the witness included (one per worker at most).
 pub fn most_connections(plan: &Plan) -> u64 {
-    all_cells(plan)
-        .map(|cell| connections(cell).max(u64::from(cell.clients.total())))
+    plan.resolved()
+        .map(|cell| cell.connections().max(u64::from(cell.clients.total())))
         .max()
         .unwrap_or_default()
         + CONNECTIONS_ASIDE
@@ -54,11 +38,12 @@ pub fn most_connections(plan: &Plan) -> u64 {
 
 /// Raises the soft limit of open files to what the run needs, for us and all our children.
 pub fn raise_open_files(plan: &Plan) -> Result<(), Failure> {
-    let busiest_agent = all_cells(plan)
+    let busiest_agent = plan
+        .resolved()
         .map(|cell| {
             let clients = cell.clients;
             let instances = u64::from(clients.instances.div_ceil(clients.agents.max(1)));
-            let to_redis = instances * per_instance(cell);
+            let to_redis = instances * cell.connections_per_instance();
             // A connection to the witness per worker, and two files per instance.
             to_redis + instances * (u64::from(clients.workers) + 2)
         })
@@ -104,25 +89,29 @@ fn excess(plan: &Plan) -> Option<(BackendKind, Complaint)> {
     let external = |(kind, spec): (_, BackendSpec)| repeat(kind).zip(spec.external().to_vec());
     plan.backends.specs().flat_map(external).find_map(|(kind, server)| {
         let ceiling = server.ceiling?;
-        let mut cells = all_cells(plan).filter(|cell| uses(cell, kind));
-        let (cell, (what, remedy)) =
-            cells.find_map(|cell| Some((cell, beyond(cell, kind, ceiling)?)))?;
+        let mut cells = plan.resolved().filter(|cell| uses(cell, kind));
+        let ((what, remedy), cell) =
+            cells.find_map(|cell| Some((beyond(&cell, kind, ceiling)?, cell)))?;
         let what = format!("{} at {}: cell {}: {what}", kind.name(), server.address, cell.head.id);
         Some((kind, Complaint::of_file(what).remedy(remedy)))
     })
 }
 
 /// What of `cell` goes beyond `ceiling`, and what can be done about it.
-fn beyond(cell: &Cell, kind: BackendKind, ceiling: Ceiling) -> Option<(String, &'static str)> {
+fn beyond(
+    cell: &ResolvedCell,
+    kind: BackendKind,
+    ceiling: Ceiling,
+) -> Option<(String, &'static str)> {
     let workers = u64::from(cell.clients.total());
-    let loaded = if kind == BackendKind::Witness { workers } else { connections(cell) };
+    let loaded = if kind == BackendKind::Witness { workers } else { cell.connections() };
     let needed = loaded + CONNECTIONS_ASIDE;
     if needed > u64::from(ceiling.connections) {
         let what =
             format!("{needed} connections are needed, but its ceiling is {}", ceiling.connections);
         return Some((what, "use fewer workers or shared connections"));
     }
-    let Some(demand) = Demand::of(cell, kind) else {
+    let Some(demand) = Demand::of_resolved(cell, kind) else {
         let what = "a closed load without `think` has no upper rate, so the ceiling of operations cannot be kept";
         let remedy = "write closed: { think: 10ms }, or `constant` or another schedule; for the controls use another witness or `controls: false`";
         return Some((what.to_owned(), remedy));
@@ -136,9 +125,4 @@ fn beyond(cell: &Cell, kind: BackendKind, ceiling: Ceiling) -> Option<(String, &
 /// Whether a cell loads servers of that kind: every cell may load the witness.
 fn uses(cell: &Cell, kind: BackendKind) -> bool {
     kind == BackendKind::Witness || cell.needs.contains(&kind)
-}
-
-fn all_cells(plan: &Plan) -> impl Iterator<Item = &Cell> {
-    let cells = plan.cells.iter().filter(|cell| cell.head.applicable);
-    cells.chain(plan.controls.iter().map(|control| &control.cell))
 }

@@ -11,6 +11,7 @@ pub mod judging;
 pub mod limits;
 pub mod metrics_server;
 pub mod rejudging;
+mod source;
 pub mod transport;
 pub(crate) mod warmup;
 pub(crate) mod warmup_load;

@@ -11,12 +11,14 @@ pub mod permit_count;
 pub mod progress;
 pub(crate) mod sampling;
 pub mod schedule;
+pub(crate) mod spec;
 pub mod status;
 pub(crate) mod timing;
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
+use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::{Context, anyhow};
@@ -25,7 +27,7 @@ use results::history::aftermath::Aftermath;
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};
 
-use strategies::strategy::{Endpoints, Entry, ServerAddress, Strategy};
+use strategies::strategy::{Endpoints, ServerAddress, Strategy};
 use workloads::register::{RegisterError, RegisterSetup};
 use workloads::workload::Workload;
 
@@ -39,8 +41,8 @@ use crate::faults::fault::Target;
 use crate::faults::nemesis::Nemesis;
 use crate::network::links::Reach;
 use crate::os::signals::Signals;
+use crate::plan::checks::checks;
 use crate::plan::session_length::as_granted;
-use crate::planning::sense::checks;
 use crate::store::run_directory::{RunDirectory, write_json};
 use crate::testbed::{Attempt, Testbed};
 use crate::trial::barrier::ready;
@@ -50,6 +52,7 @@ use crate::trial::neighbour::{Neighbour, Visitor};
 use crate::trial::permit_count::Census;
 use crate::trial::progress::Display;
 use crate::trial::schedule::Job;
+use crate::trial::spec::TrialSpec;
 use crate::trial::timing::{drain, nanos, timetable};
 
 /// How long what a lock left behind is looked at, to see it go: what has a time to live ends by itself, however long that is.
@@ -79,13 +82,6 @@ pub struct Stage<'a> {
     pub clock_step_back_ns: u64,
 }
 
-/// What a cell is made of, built from its names and options.
-struct Parts {
-    entry: &'static Entry,
-    strategy: Box<dyn Strategy>,
-    workload: Box<dyn Workload>,
-}
-
 /// Everything of a trial that has a name.
 struct Names {
     folder: PathBuf,
@@ -108,16 +104,19 @@ pub struct Taken {
 
 /// Carries out one trial and saves what there is to judge in its folder.
 pub async fn run(stage: &mut Stage<'_>, job: &Job<'_>) -> Result<Taken, Failure> {
-    let parts = Parts::of(job)?;
+    run_spec(stage, &TrialSpec::new(job.clone(), Rc::new(job.cell.resolve()?))).await
+}
+
+pub(crate) async fn run_spec(stage: &mut Stage<'_>, job: &TrialSpec) -> Result<Taken, Failure> {
     let attempt = clear(stage, job)?;
-    let names = Names::of(stage, job, &parts)?;
+    let names = Names::of(stage, job)?;
     stage.testbed.refresh(job.cell.network).await?;
-    let of = |key: &str| parts.strategy.objects(key);
-    let kept = |key: &str| parts.strategy.keeps(key);
+    let of = |key: &str| job.cell.strategy.objects(key);
+    let kept = |key: &str| job.cell.strategy.keeps(key);
     let objects =
         LockObjects { prefix: &names.lock_prefix, keys: names.keys, of: &of, kept: &kept };
     stage.testbed.claim(&job.cell.needs, objects, attempt).await?;
-    lay_out(&parts, &names.register, attempt).await.map_err(|error| {
+    lay_out(job, &names.register, attempt).await.map_err(|error| {
         Failure::environment(anyhow!("could not lay out the register of {}: {error}", id(job)))
     })?;
     let visitor = visitor(stage, job);
@@ -141,7 +140,7 @@ pub async fn run(stage: &mut Stage<'_>, job: &Job<'_>) -> Result<Taken, Failure>
     };
     let readings = sampling::at_idle_moments(timetable, &assignments[0]);
     let mut watched = view.watch(&mut agents, readings, nemesis).await;
-    if parts.strategy.needs_every_server() {
+    if job.cell.strategy.needs_every_server() {
         for injection in &mut watched.harm.injections {
             injection.away |=
                 faults::find(&injection.fault).is_some_and(|it| it.target == Target::Process);
@@ -151,27 +150,28 @@ pub async fn run(stage: &mut Stage<'_>, job: &Job<'_>) -> Result<Taken, Failure>
     if let Some(facts) = neighbour::facts(quiet, probe).await {
         write_json(&names.folder.join(NEIGHBOUR_FILE), &facts)?;
     }
-    let aftermath = aftermath(stage, job, &parts, (&names, objects)).await;
+    let aftermath = aftermath(stage, job, &names, objects).await;
     write_json(&names.folder.join(AFTERMATH_FILE), &aftermath)?;
     let hopeless = hopeless(stage, &watched, &ends).await;
-    let ending = (timetable, ends, hopeless.as_deref());
-    let facts = facts(stage, job, (&names, &watched), ending).await;
+    let partial = partial::reasons(&watched, &ends, hopeless.as_deref());
+    let known = TrialFacts { partial, ..outline(stage, job, &names, timetable) };
+    let facts = facts(stage, job, known, &watched, &ends).await?;
     write_json(&names.folder.join(TRIAL_FILE), &facts)?;
     let signals = stage.signals.clone();
     signals.spare(stage.testbed.delete(&job.cell.needs, objects)).await;
     // What stays in the register harms nobody: its names are this trial's alone.
-    let _ = signals.spare(parts.workload.clear(&names.register)).await;
+    let _ = signals.spare(job.cell.workload.clear(&names.register)).await;
     let told = |trouble: &String| format!("{}: {trouble}", id(job));
     let warnings = watched.troubles.iter().map(told).collect();
     Ok(Taken { facts, hopeless, warnings })
 }
 
-fn id(job: &Job<'_>) -> String {
+fn id(job: &TrialSpec) -> String {
     format!("{}, trial {}", job.cell.head.id, job.trial)
 }
 
 /// A trial folder without a result is what is left of an attempt that did not finish: it begins anew.
-fn clear(stage: &Stage<'_>, job: &Job<'_>) -> Result<Attempt, Failure> {
+fn clear(stage: &Stage<'_>, job: &TrialSpec) -> Result<Attempt, Failure> {
     let folder = stage.directory.trial(&job.cell.head.id, job.trial);
     let attempt = if folder.exists() { Attempt::Another } else { Attempt::First };
     if attempt == Attempt::Another {
@@ -185,36 +185,20 @@ fn clear(stage: &Stage<'_>, job: &Job<'_>) -> Result<Attempt, Failure> {
 
 /// A register that an attempt before this one left behind, on a witness that is not ours, is laid out anew.
 async fn lay_out(
-    parts: &Parts,
+    job: &TrialSpec,
     register: &RegisterSetup,
     attempt: Attempt,
 ) -> Result<(), RegisterError> {
     if attempt == Attempt::Another {
-        parts.workload.clear(register).await?;
+        job.cell.workload.clear(register).await?;
     }
-    parts.workload.prepare(register).await
-}
-
-impl Parts {
-    fn of(job: &Job<'_>) -> Result<Self, Failure> {
-        let (strategy, workload) = (&job.cell.strategy, &job.cell.workload);
-        let missing = |name: &str| Failure::usage(anyhow!("{name} is in no catalogue"));
-        let entry = strategies::catalog::roster::find(&strategy.name)
-            .ok_or_else(|| missing(&strategy.name))?;
-        let carried =
-            workloads::catalog::find(&workload.name).ok_or_else(|| missing(&workload.name))?;
-        Ok(Self {
-            entry,
-            strategy: (entry.build)(&strategy.options).map_err(Failure::usage)?,
-            workload: (carried.build)(&workload.options).map_err(Failure::usage)?,
-        })
-    }
+    job.cell.workload.prepare(register).await
 }
 
 impl Names {
-    fn of(stage: &Stage<'_>, job: &Job<'_>, parts: &Parts) -> Result<Self, Failure> {
+    fn of(stage: &Stage<'_>, job: &TrialSpec) -> Result<Self, Failure> {
         let prefix = &stage.directory.journal().prefix;
-        let named = TrialNames::of(prefix, job, &*parts.workload);
+        let named = TrialNames::of(prefix, &job.job(), &*job.cell.workload);
         Ok(Self {
             folder: stage.directory.trial(&job.cell.head.id, job.trial),
             lock_folder: stage.testbed.folder(&format!("locks-{}-{}", job.tag, job.trial))?,
@@ -230,7 +214,7 @@ impl Names {
 
 /// Who probes the lock's server in this trial, the first of several; nobody beside a control, or a lock whose servers are
 /// not asked (the plan says so).
-fn visitor(stage: &Stage<'_>, job: &Job<'_>) -> Option<Visitor> {
+fn visitor(stage: &Stage<'_>, job: &TrialSpec) -> Option<Visitor> {
     let neighbour = stage.neighbour.filter(|_| !job.control)?;
     let Endpoints { redis, redis_quorum, .. } =
         stage.testbed.endpoints(&job.cell.needs, Reach::Direct);
@@ -239,8 +223,8 @@ fn visitor(stage: &Stage<'_>, job: &Job<'_>) -> Option<Visitor> {
     Some(Visitor { neighbour, server, key })
 }
 
-fn assignments(stage: &Stage<'_>, job: &Job<'_>, names: &Names) -> Vec<Assignment> {
-    let cell = job.cell;
+fn assignments(stage: &Stage<'_>, job: &TrialSpec, names: &Names) -> Vec<Assignment> {
+    let cell = &job.cell.saved;
     let agents = cell.clients.agents.clamp(1, cell.clients.instances.max(1));
     let revealed = |address: &ServerAddress| address.reveal().to_owned();
     let one = |agent: u32| {
@@ -283,21 +267,21 @@ fn assignments(stage: &Stage<'_>, job: &Job<'_>, names: &Names) -> Vec<Assignmen
 }
 
 /// Controls have a fixed shape, in which a missing lock must show: no network lies before their servers.
-const fn reach(job: &Job<'_>, agent: u32) -> Reach {
+const fn reach(job: &TrialSpec, agent: u32) -> Reach {
     if job.control { Reach::Direct } else { Reach::ThroughLinks(agent as usize) }
 }
 
 async fn aftermath(
     stage: &mut Stage<'_>,
-    job: &Job<'_>,
-    parts: &Parts,
-    (names, objects): (&Names, LockObjects<'_>),
+    job: &TrialSpec,
+    names: &Names,
+    objects: LockObjects<'_>,
 ) -> Aftermath {
     // A register that cannot be read is not known: the judge says so.
-    let read = stage.signals.spare(parts.workload.aftermath(&names.register)).await;
+    let read = stage.signals.spare(job.cell.workload.aftermath(&names.register)).await;
     let register = read.and_then(Result::ok).unwrap_or_default();
     // What is let lapse on purpose may still be there.
-    let patience = if parts.workload.lapses() { Duration::ZERO } else { LONG_LOOK };
+    let patience = if job.cell.workload.lapses() { Duration::ZERO } else { LONG_LOOK };
     let mut signals = stage.signals.clone();
     let found = tokio::select! {
         biased;
@@ -316,8 +300,8 @@ async fn aftermath(
     let permits = match register.permits {
         Some(pools) if !interrupted => {
             let census = Census {
-                entry: parts.entry,
-                options: job.cell.strategy.options.clone(),
+                entry: job.cell.entry,
+                options: job.cell.saved.strategy.options.clone(),
                 endpoints: stage.testbed.endpoints(&job.cell.needs, Reach::Direct),
                 locks: names.lock_prefix.clone(),
                 lease: job.cell.lock.policy(),
@@ -331,7 +315,7 @@ async fn aftermath(
 }
 
 /// What is known of a trial before it begins.
-fn outline(stage: &Stage<'_>, job: &Job<'_>, names: &Names, timetable: Timetable) -> TrialFacts {
+fn outline(stage: &Stage<'_>, job: &TrialSpec, names: &Names, timetable: Timetable) -> TrialFacts {
     TrialFacts {
         format: 1,
         run: stage.directory.journal().run.clone(),
@@ -344,7 +328,7 @@ fn outline(stage: &Stage<'_>, job: &Job<'_>, names: &Names, timetable: Timetable
         open_load: job.cell.load.arrivals().is_some(),
         scheduled: None,
         slo_response_ns: stage.slo_response.map(nanos),
-        checks: checks(job.cell),
+        checks: checks(&job.cell),
         counted: job.cell.counted.clone(),
         agents: Vec::new(),
         servers: BTreeMap::new(),
@@ -357,10 +341,11 @@ fn outline(stage: &Stage<'_>, job: &Job<'_>, names: &Names, timetable: Timetable
 
 async fn facts(
     stage: &mut Stage<'_>,
-    job: &Job<'_>,
-    (names, watched): (&Names, &Watched),
-    (timetable, ends, hopeless): (Timetable, Vec<AgentEnd>, Option<&str>),
-) -> TrialFacts {
+    job: &TrialSpec,
+    mut known: TrialFacts,
+    watched: &Watched,
+    ends: &[AgentEnd],
+) -> Result<TrialFacts, Failure> {
     let (before, after) = (&watched.before, &watched.after);
     let looks = (&before.counters, &after.counters);
     let told = stage.signals.spare(stage.testbed.facts(&job.cell.needs, looks)).await;
@@ -369,17 +354,18 @@ async fn facts(
     // No control has a lease that a clock could end.
     let anomaly = watched.host.anomaly.clone().filter(|_| !job.control);
     let clock_step_back_ns = stage.clock_step_back_ns;
-    TrialFacts {
+    if agents.iter().any(|agent| agent.session_timeout.is_some()) {
+        known.checks = checks(&as_granted(&job.cell, &agents).resolve()?);
+    }
+    Ok(TrialFacts {
         scheduled: ends.iter().map(|end| end.scheduled).sum(),
-        checks: checks(&as_granted(job.cell, &agents)),
         agents,
         servers,
         servers_seen: Some((before.at.0, after.at.0)),
-        partial: partial::reasons(watched, &ends, hopeless),
         injections: watched.harm.injections.clone(),
         host: HostFacts { clock_step_back_ns, anomaly, ..watched.host.clone() },
-        ..outline(stage, job, names, timetable)
-    }
+        ..known
+    })
 }
 
 async fn hopeless(stage: &mut Stage<'_>, watched: &Watched, ends: &[AgentEnd]) -> Option<String> {

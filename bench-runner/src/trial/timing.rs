@@ -5,7 +5,7 @@ use std::time::Duration;
 use strategies::clock::Moment;
 
 use crate::trial::monitor::Timetable;
-use crate::trial::schedule::Job;
+use crate::trial::spec::TrialSpec;
 
 /// From the order to start until the start, so that every agent has read it.
 const HEAD_START: Duration = Duration::from_millis(50);
@@ -17,7 +17,7 @@ const LAST_ANSWER: Duration = Duration::from_millis(100);
 const GRACE: Duration = Duration::from_secs(3);
 
 /// Long enough for a caller that began to wait at the very end and for its last answer, short enough to end on time.
-pub(crate) fn drain(job: &Job<'_>) -> Duration {
+pub(crate) fn drain(job: &TrialSpec) -> Duration {
     let patience = job.cell.lock.patience;
     patience.clamp(Duration::from_millis(200), Duration::from_secs(1)) + LAST_ANSWER
 }
@@ -26,7 +26,7 @@ pub(crate) fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
 
-pub(crate) fn timetable(job: &Job<'_>) -> Timetable {
+pub(crate) fn timetable(job: &TrialSpec) -> Timetable {
     let start = Moment::now() + HEAD_START;
     let window_start = start + job.warmup;
     let window_end = window_start + job.measure;

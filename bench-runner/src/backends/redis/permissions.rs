@@ -3,10 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use serde_json::Value;
 use strategies::strategy::{BackendKind, Strategy};
-use workloads::register::guard::Guard;
-use workloads::register::{BOOK_COMMANDS, COMMANDS, FENCE_COMMANDS};
 
 use crate::plan::{Cell, Plan};
 
@@ -33,7 +30,8 @@ pub struct Permissions {
 impl Permissions {
     /// What `plan` needs on the servers of this kind on which locks live.
     pub fn on_locks(plan: &Plan, kind: BackendKind) -> Self {
-        let faults = cells(plan).flat_map(|cell| &cell.faults).flat_map(|fault| fault.commands);
+        let faults =
+            plan.resolved().flat_map(|cell| cell.saved.faults).flat_map(|fault| fault.commands);
         let faults = faults.copied().filter(|_| kind == BackendKind::Redis);
         let mut permissions = Self::new(plan, lock_commands(plan, kind).chain(faults));
         let all = format!("{}:*", pattern(&plan.prefix));
@@ -54,7 +52,7 @@ impl Permissions {
 
     /// What `plan` needs on the witness.
     pub fn on_witness(plan: &Plan) -> Self {
-        let registers = cells(plan).flat_map(register_commands);
+        let registers = plan.resolved().flat_map(|cell| cell.register_commands());
         Self::new(plan, lock_commands(plan, BackendKind::Witness).chain(registers))
     }
 
@@ -88,35 +86,18 @@ impl Permissions {
 
 /// The commands of all locks that `plan` runs on this kind of server, and of those who look at them.
 fn lock_commands(plan: &Plan, on: BackendKind) -> impl Iterator<Item = &'static str> {
-    cells(plan).flat_map(move |cell| {
-        let entry = strategies::catalog::roster::find(&cell.strategy.name);
-        let here = entry.filter(|_| cell.needs.contains(&on));
-        let options: &Value = &cell.strategy.options;
-        here.into_iter().flat_map(|entry| [(entry.commands)(options), LOOK_AT_LOCKS].concat())
-    })
+    let cells = plan.resolved().filter(move |cell| cell.needs.contains(&on));
+    cells.flat_map(|cell| [cell.lock_commands(), LOOK_AT_LOCKS].concat())
 }
 
 /// What the callers of `cell` send to the register; nothing for a workload without one.
 pub fn register_commands(cell: &Cell) -> Vec<&'static str> {
-    let entry = workloads::catalog::find(&cell.workload.name);
-    let built = entry.and_then(|entry| (entry.build)(&cell.workload.options).ok());
-    let Some(workload) = built.filter(|workload| workload.register()) else { return Vec::new() };
-    let fence = if cell.guard == Guard::Fence.name() { FENCE_COMMANDS } else { &[] };
-    let books = if workload.books() { BOOK_COMMANDS } else { &[] };
-    [COMMANDS, books, workload.commands(), fence].concat()
+    cell.resolve().map(|cell| cell.register_commands()).unwrap_or_default()
 }
 
 /// The locks that `plan` runs on this kind of server.
 pub(crate) fn locks_on(plan: &Plan, on: BackendKind) -> impl Iterator<Item = Box<dyn Strategy>> {
-    cells(plan).filter_map(move |cell| {
-        let entry = strategies::catalog::roster::find(&cell.strategy.name)?;
-        cell.needs.contains(&on).then(|| (entry.build)(&cell.strategy.options).ok())?
-    })
-}
-
-fn cells(plan: &Plan) -> impl Iterator<Item = &Cell> {
-    let applicable = plan.cells.iter().filter(|cell| cell.head.applicable);
-    applicable.chain(plan.controls.iter().map(|control| &control.cell))
+    plan.resolved().filter(move |cell| cell.needs.contains(&on)).map(|cell| cell.strategy)
 }
 
 /// A text as a pattern that matches itself alone.

@@ -1,0 +1,86 @@
+//! A cell with its strategy and workload built. The controller turns a cell's names and options into objects only here.
+
+use std::ops::Deref;
+
+use anyhow::anyhow;
+use serde_json::Value;
+use strategies::catalog::roster;
+use strategies::strategy::{Entry, Strategy};
+use workloads::register::guard::Guard;
+use workloads::register::{BOOK_COMMANDS, COMMANDS, FENCE_COMMANDS};
+use workloads::workload::Workload;
+
+use crate::failure::Failure;
+use crate::plan::{Cell, Plan};
+
+/// Dereferences to the cell as it is saved.
+pub(crate) struct ResolvedCell {
+    pub(crate) saved: Cell,
+    pub(crate) entry: &'static Entry,
+    pub(crate) strategy: Box<dyn Strategy>,
+    pub(crate) workload: Box<dyn Workload>,
+}
+
+impl Cell {
+    /// Fails only for a cell that the planner did not make.
+    pub(crate) fn resolve(&self) -> Result<ResolvedCell, Failure> {
+        let unknown = |name: &str| Failure::usage(anyhow!("{name} is in no catalogue"));
+        let entry =
+            roster::find(&self.strategy.name).ok_or_else(|| unknown(&self.strategy.name))?;
+        let workload = workloads::catalog::find(&self.workload.name)
+            .ok_or_else(|| unknown(&self.workload.name))?;
+        Ok(ResolvedCell {
+            saved: self.clone(),
+            entry,
+            strategy: (entry.build)(&self.strategy.options).map_err(Failure::usage)?,
+            workload: (workload.build)(&self.workload.options).map_err(Failure::usage)?,
+        })
+    }
+}
+
+impl Plan {
+    /// The cells that run, controls included, to size and check servers. One that does not resolve fails when it is scheduled.
+    pub(crate) fn resolved(&self) -> impl Iterator<Item = ResolvedCell> {
+        let cells = self.cells.iter().filter(|cell| cell.head.applicable);
+        cells.chain(self.controls.iter().map(|control| &control.cell)).flat_map(Cell::resolve)
+    }
+}
+
+impl ResolvedCell {
+    /// The Redis commands that its lock sends, those in scripts included.
+    pub(crate) fn lock_commands(&self) -> &'static [&'static str] {
+        (self.entry.commands)(&self.saved.strategy.options)
+    }
+
+    /// The commands that its workload sends to the witness.
+    pub(crate) fn register_commands(&self) -> Vec<&'static str> {
+        if !self.workload.register() {
+            return Vec::new();
+        }
+        let fence = if self.guard == Guard::Fence.name() { FENCE_COMMANDS } else { &[] };
+        let books = if self.workload.books() { BOOK_COMMANDS } else { &[] };
+        [COMMANDS, books, self.workload.commands(), fence].concat()
+    }
+
+    /// The connections of one instance to each lock server: one per worker unless the scenario sets `connections`, plus the client's own.
+    pub(crate) fn connections_per_instance(&self) -> u64 {
+        let configured = match &self.saved.strategy.options["connections"] {
+            Value::Object(shared) => shared.values().find_map(Value::as_u64),
+            other => other.as_u64(),
+        };
+        configured.unwrap_or(self.clients.workers.into())
+            + u64::from(self.strategy.connections_aside())
+    }
+
+    pub(crate) fn connections(&self) -> u64 {
+        u64::from(self.clients.instances) * self.connections_per_instance()
+    }
+}
+
+impl Deref for ResolvedCell {
+    type Target = Cell;
+
+    fn deref(&self) -> &Cell {
+        &self.saved
+    }
+}

@@ -1,0 +1,30 @@
+//! One trial to run. It owns its cell, which need not be one of the plan.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use crate::plan::resolved::ResolvedCell;
+use crate::trial::schedule::Job;
+
+/// The fields are those of [`Job`].
+pub(crate) struct TrialSpec {
+    pub(crate) cell: Rc<ResolvedCell>,
+    pub(crate) control: bool,
+    pub(crate) trial: u32,
+    pub(crate) tag: String,
+    pub(crate) warmup: Duration,
+    pub(crate) measure: Duration,
+    pub(crate) seed: u64,
+}
+
+impl TrialSpec {
+    pub(crate) fn new(job: Job<'_>, cell: Rc<ResolvedCell>) -> Self {
+        let Job { control, trial, tag, warmup, measure, seed, .. } = job;
+        Self { cell, control, trial, tag, warmup, measure, seed }
+    }
+
+    pub(crate) fn job(&self) -> Job<'_> {
+        let Self { control, trial, warmup, measure, seed, .. } = *self;
+        Job { cell: &self.cell, control, trial, tag: self.tag.clone(), warmup, measure, seed }
+    }
+}
