@@ -30,7 +30,7 @@ pub use crate::faults::redis::replication_links;
 pub use crate::faults::server::outage;
 pub use crate::faults::{breakpoint as ambush, fault, injector as threat, nemesis};
 pub use crate::network::{links, redis_connection};
-pub use crate::os::{local_ports, port, process, program, signals, terminal, tether, wall_clock};
+pub use crate::os::{local_ports, process, signals, terminal, wall_clock};
 pub use crate::plan::{demand, load, redis as own_redis, session_length};
 pub use crate::run::{
     cleanup as leftovers, disk, environment, execute, gates, judging, limits, metrics_server,
@@ -62,3 +62,5 @@ pub mod services {
         crate::backends::postgres::PROVIDER.entry,
     ];
 }
+
+pub use server_setup::{port, program, tether};

@@ -1,12 +1,8 @@
 //! Histories, checkers, figures, gates and reports.
 //!
-//! From a recording to a verdict: [`history_writer`] appends [events](event) to a file that survives the death of its
-//! process, in the format that [`history`] describes; [`history_reader`] reads it back whatever state it is in;
-//! [`assemble`] puts [operations](operation) together again and keeps of each grant a [`hold`]; the [`checkers`] are
-//! pure functions from that [history](checker::History) to [findings](verdict::Finding).
-//!
-//! From a verdict to a decision: [`judgement`] judges a saved trial and keeps its [`figures`] and [latencies](latency);
-//! [`cell_summary`] makes the trials of a cell one entry of a [`run`]; [`gate`]s decide over it, [`reporters`] show it.
+//! A [`history`] records events in files that survive a crash. [`analysis`] rebuilds operations from them, and the
+//! [`checkers`] are pure functions from those to findings. [`check`] does this for a saved trial, [`summary`] combines
+//! trials into the cells of a [`run`], a [`gate`] decides on the run, and [`report`] renders it.
 
 pub mod analysis;
 pub mod check;

@@ -5,39 +5,7 @@
 //! [`lock::LockClient`]s, one for each sequential caller. A client acquires, extends and releases; in between stands a
 //! [`lock::Lease`], which cannot release on drop, because releasing needs the network.
 //!
-//! # Modules
-//!
-//! | module | what lives there |
-//! | --- | --- |
-//! | [`lock`] | the contract: request, lease, answers, errors and their certainty |
-//! | [`strategy`] | what a strategy is: entry, claims, needs, endpoints |
-//! | [`catalog`] | every strategy, one file each |
-//! | [`mutant`], [`mutants`] | locks that are broken on purpose, for the selftest alone |
-//! | [`roster`] | both catalogues by name |
-//! | [`calibration`] | how fast a lock is beside its original |
-//! | [`probe`] | what a strategy tells that no return value can |
-//! | [`clock`], [`units`] | the clock that leases count on; durations that carry their unit |
-//! | [`options`], [`retry`] | option blocks with paths of what is wrong; pauses between two tries |
-//! | [`redis_link`], [`redis_links`], [`redis_script`] | the way to a key; those of an instance; scripts sent by hash |
-//! | `redis_server_link`, `redis_cluster`, [`redis_slot`] | one connection; the masters of a Cluster; where in it a key is |
-//! | `redis_connection`, `redis_socket` | a living connection, encrypted or not; one that needs no task of its own |
-//! | `redis_answers` | what comes over it, taken apart |
-//! | `redis_polling` | what all locks of one Redis server that poll have in common |
-//! | `redlock`, `redis_nodes`, `quorum` | the lock on several independent servers; asking them all; what their votes decide |
-//! | `redlock_options`, `redlock_recipe` | its options; the steps that articles get wrong |
-//! | `redis_messages`, `redisson` | a connection for messages; what one Redisson client is made of |
-//! | `redis_registry`, `redis_notices` | what Spring's lock registry is made of; its one subscription |
-//! | `redis_route`, `redis_login` | the way to a server that is master now and may not be later; who we say we are there |
-//! | `redis_errors` | what an error of the Redis client means for a lock |
-//! | `zookeeper_locks`, `zookeeper_turn` | what all locks in ZooKeeper have in common; one acquire in one session |
-//! | [`zookeeper_connection`], [`cryptography`] | how an ensemble is reached; what TLS is made of, for all clients |
-//! | `zookeeper_session`, `zookeeper_sessions` | one session with ZooKeeper; that of an instance, and the next one |
-//! | `zookeeper_node`, `zookeeper_queue` | Curator's protected node; the order of those below a lock |
-//! | `zookeeper_options`, `zookeeper_errors` | how a session is kept; what an error of its client means for a lock |
-//! | `etcd_connection`, `etcd_errors` | how a cluster of etcd is reached; what an error of its client means for a lock |
-//! | `etcd_session`, `etcd_options`, `etcd_watches` | a lease that is kept alive, and how; the stream that tells of deleted keys |
-//! | `postgres_connection`, `postgres_session` | how a PostgreSQL server is reached; a connection and the locks held over it |
-//! | `keyed_lock` | a fair lock per key in the memory of this process |
+//! [`catalog`] has one file for each strategy, built from the parts in the folder of its server.
 //!
 //! # Example
 //!

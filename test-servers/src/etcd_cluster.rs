@@ -9,10 +9,12 @@ use std::process::{Child, Command, Stdio};
 use etcd_client::{Client, Error, GetOptions};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use server_setup::etcd;
 use tempfile::TempDir;
 
 use crate::folder::new_folder;
 use crate::free_port;
+use crate::process::Process;
 use crate::wait::eventually;
 
 /// So many members with synced logs, of which any majority serves; killed when dropped, or when their test ends in a way
@@ -20,25 +22,23 @@ use crate::wait::eventually;
 #[derive(Debug)]
 pub struct EtcdCluster {
     members: Vec<Member>,
-    folder: TempDir,
 }
 
 #[derive(Debug)]
 struct Member {
-    child: Option<Child>,
-    /// For clients and for each other.
-    ports: (u16, u16),
+    process: Process,
+    port: u16,
 }
 
 impl EtcdCluster {
     /// Starts so many members and waits until they serve. They grant leases from one second.
     pub fn start(members: usize) -> Self {
-        let member = |_| Member { child: None, ports: (free_port(), free_port()) };
-        let members: Vec<Member> = (0..members).map(member).collect();
-        let mut cluster = Self { members, folder: new_folder() };
-        for number in 0..cluster.members.len() {
-            cluster.launch(number);
-        }
+        let member = |(port, arguments)| Member {
+            process: Process::start(etcd::find().unwrap(), arguments, new_folder()),
+            port,
+        };
+        let mut cluster =
+            Self { members: etcd::cluster(members).unwrap().into_iter().map(member).collect() };
         cluster.wait_for_all();
         cluster
     }
@@ -46,72 +46,47 @@ impl EtcdCluster {
     /// Waits until each member that was not stopped serves clients.
     pub fn wait_for_all(&mut self) {
         eventually("all members of etcd serve", || {
-            for child in self.members.iter_mut().filter_map(|member| member.child.as_mut()) {
-                let ended = child.try_wait().unwrap();
-                assert!(ended.is_none(), "{}", "etcd ended at once; apt-get install etcd-server");
-            }
-            let living = |number: &usize| self.members[*number].child.is_some();
-            (0..self.members.len()).filter(living).all(|number| self.serves(number))
+            (0..self.members.len())
+                .all(|number| !self.members[number].process.is_running() || self.serves(number))
         });
     }
 
     /// Starts member `number` (from 0) in its folder, as a part of the cluster.
     pub fn launch(&mut self, number: usize) {
-        let url = |port: u16| format!("http://127.0.0.1:{port}");
-        let names = (0..).zip(&self.members);
-        let cluster: Vec<String> =
-            names.map(|(name, member)| format!("{name}={}", url(member.ports.1))).collect();
-        let (clients, peers) = self.members[number].ports;
-        let child = Command::new("setpriv")
-            .args(["--pdeathsig", "KILL", "etcd", "--name", &number.to_string(), "--data-dir"])
-            .arg(self.folder.path().join(number.to_string()))
-            .args(["--listen-client-urls", &url(clients), "--advertise-client-urls", &url(clients)])
-            .args(["--listen-peer-urls", &url(peers), "--initial-advertise-peer-urls", &url(peers)])
-            .args(["--initial-cluster", &cluster.join(",")])
-            .args(["--heartbeat-interval", "50", "--election-timeout", "600"])
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .spawn()
-            .expect("setpriv is missing: apt-get install util-linux");
-        self.members[number].child = Some(child);
+        self.members[number].process.restart();
     }
 
     fn serves(&self, number: usize) -> bool {
-        let at = format!("http://127.0.0.1:{}", self.members[number].ports.0);
+        let at = format!("http://127.0.0.1:{}", self.members[number].port);
         let look = async |client: &mut Client| client.get("is anybody there", None).await;
         asked(vec![at], look).is_ok()
     }
 
     /// Its address, as scenarios write it.
     pub fn url(&self) -> String {
-        let hosts = self.members.iter().map(|member| format!("127.0.0.1:{}", member.ports.0));
+        let hosts = self.members.iter().map(|member| format!("127.0.0.1:{}", member.port));
         format!("etcd://{}", hosts.collect::<Vec<_>>().join(","))
     }
 
     /// Where member `number` keeps its data.
     pub fn folder(&self, number: usize) -> std::path::PathBuf {
-        Path::new(self.folder.path()).join(number.to_string())
+        self.members[number].process.folder().join("data")
     }
 
     /// Kills a member. Whoever connects to it from now on is refused.
     pub fn stop(&mut self, number: usize) {
-        if let Some(mut child) = self.members[number].child.take() {
-            child.kill().unwrap();
-            child.wait().unwrap();
-        }
+        self.members[number].process.stop();
     }
 
     /// Sends `signal` to the process of a member.
     pub fn signal(&self, number: usize, signal: Signal) {
-        let pid = self.members[number].child.as_ref().expect("it was stopped").id();
-        kill(Pid::from_raw(i32::try_from(pid).unwrap()), signal).unwrap();
+        self.members[number].process.signal(signal);
     }
 
     /// Messages that the first member has received from clients, by method, such as `DeleteRange=1 Txn=1`; signs of life
     /// and those of the tests themselves included.
     pub fn received(&self) -> BTreeMap<String, u64> {
-        let mut stream = TcpStream::connect(("127.0.0.1", self.members[0].ports.0)).unwrap();
+        let mut stream = TcpStream::connect(("127.0.0.1", self.members[0].port)).unwrap();
         stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").unwrap();
         let mut page = String::new();
         stream.read_to_string(&mut page).unwrap();
@@ -145,16 +120,8 @@ impl EtcdCluster {
         work: impl AsyncFn(&mut Client) -> Result<T, Error> + Send + Sync,
     ) -> T {
         let members = self.members.iter();
-        let at = members.map(|member| format!("http://127.0.0.1:{}", member.ports.0)).collect();
+        let at = members.map(|member| format!("http://127.0.0.1:{}", member.port)).collect();
         asked(at, work).unwrap()
-    }
-}
-
-impl Drop for EtcdCluster {
-    fn drop(&mut self) {
-        for number in 0..self.members.len() {
-            self.stop(number);
-        }
     }
 }
 

@@ -9,10 +9,8 @@ mod cpu;
 mod etcd_cluster;
 mod folder;
 mod jvm;
-// Servers of tests and those that lockbench starts find their ports in the same way.
-#[path = "../../bench-runner/src/os/port.rs"]
-mod port;
 mod postgres_server;
+mod process;
 mod redis_server;
 mod replicated_redis;
 mod wait;
@@ -32,5 +30,5 @@ pub use zookeeper_server::ZooKeeperServer;
 
 /// A port on loopback where nobody listens now, and which no other test is given.
 pub fn free_port() -> u16 {
-    port::free_port().unwrap()
+    server_setup::port::free_port().unwrap()
 }

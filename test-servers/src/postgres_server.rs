@@ -1,6 +1,7 @@
 //! A PostgreSQL of one test alone, or of all tests of a program.
 
 use std::os::unix::fs::chown;
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::OnceLock;
@@ -8,30 +9,28 @@ use std::sync::mpsc::channel;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, User, geteuid};
+use server_setup::postgres;
 use tempfile::TempDir;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Error, NoTls, SimpleQueryMessage};
 
 use crate::folder::new_folder;
 use crate::free_port;
+use crate::process::Process;
 use crate::wait::eventually;
-
-/// Where Debian keeps the programs of each version.
-const DEBIAN: &str = "/usr/lib/postgresql";
 
 /// A server that syncs what it writes; told to quit when dropped, or when the thread that started it ends. As root it
 /// runs as the user `postgres`, because it refuses to be run by root.
 #[derive(Debug)]
 pub struct PostgresServer {
-    child: Option<Child>,
+    process: Process,
     port: u16,
-    folder: TempDir,
 }
 
 impl PostgresServer {
     /// One that lets in everybody on this host.
     pub fn start() -> Self {
-        Self::with(|folder| run(&mut program("initdb", folder), &layout(&["--auth=trust"])))
+        Self::with(|folder| run(&mut program("initdb", folder), &postgres::LAYOUT))
     }
 
     /// One whose user `lockbench` has this password, which it wants from everybody.
@@ -41,7 +40,7 @@ impl PostgresServer {
             std::fs::write(&file, password).unwrap();
             own(&file);
             let wanted = ["--auth=scram-sha-256", "--pwfile=password"];
-            run(&mut program("initdb", folder), &layout(&wanted));
+            run(program("initdb", folder).args(postgres::LAYOUT), &wanted);
         })
     }
 
@@ -76,23 +75,18 @@ impl PostgresServer {
         let folder = new_folder();
         own(folder.path());
         lay_out(folder.path());
-        let mut server = Self { child: None, port: free_port(), folder };
-        server.launch();
+        let port = free_port();
+        let mut command = program("postgres", folder.path());
+        command.args(postgres::arguments(port, &["max_connections=200".to_owned()]));
+        let mut server =
+            Self { process: Process::start_command(command, Signal::SIGQUIT, folder), port };
+        server.wait();
         server
     }
 
-    fn launch(&mut self) {
-        let mut command = program("postgres", self.folder.path());
-        command.args(["-D", "data", "-p", &self.port.to_string()]);
-        for setting in
-            ["listen_addresses=127.0.0.1", "unix_socket_directories=", "max_connections=200"]
-        {
-            command.args(["-c", setting]);
-        }
-        self.child = Some(command.spawn().expect("setpriv is missing: apt-get install util-linux"));
+    fn wait(&mut self) {
         eventually("PostgreSQL answers", || {
-            let ended = self.child.as_mut().unwrap().try_wait().unwrap();
-            assert!(ended.is_none(), "PostgreSQL ended at once");
+            assert!(self.process.is_running());
             match self.try_ask("postgres", "SELECT 1") {
                 Ok(_) => true,
                 // One that refuses is up as well, and so is one that wants a password.
@@ -116,16 +110,12 @@ impl PostgresServer {
 
     /// Sends `signal` to its first process.
     pub fn signal(&self, signal: Signal) {
-        let pid = self.child.as_ref().expect("it was stopped").id();
-        kill(Pid::from_raw(i32::try_from(pid).unwrap()), signal).unwrap();
+        self.process.signal(signal);
     }
 
     /// Has it quit. Whoever connects from now on is refused.
     pub fn stop(&mut self) {
-        if self.child.is_some() {
-            self.signal(Signal::SIGQUIT);
-            self.child.take().unwrap().wait().unwrap();
-        }
+        self.process.stop();
     }
 
     /// The first column of what answers `query` in a database.
@@ -145,12 +135,6 @@ impl PostgresServer {
     }
 }
 
-impl Drop for PostgresServer {
-    fn drop(&mut self) {
-        self.stop();
-    }
-}
-
 fn answers(url: &str, query: &str) -> Result<Vec<String>, Error> {
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(async {
         let (client, connection) = tokio_postgres::connect(url, NoTls).await?;
@@ -167,48 +151,23 @@ fn answers(url: &str, query: &str) -> Result<Vec<String>, Error> {
     })
 }
 
-fn layout<'a>(more: &[&'a str]) -> Vec<&'a str> {
-    let fixed =
-        ["--pgdata=data", "--username=lockbench", "--encoding=UTF8", "--locale=C", "--no-sync"];
-    fixed.into_iter().chain(more.iter().copied()).collect()
-}
-
 fn run(command: &mut Command, arguments: &[&str]) {
-    let ended =
-        command.args(arguments).status().expect("setpriv is missing: apt-get install util-linux");
+    let ended = command.args(arguments).status().unwrap();
     assert!(ended.success(), "{command:?}: {ended}");
 }
 
-/// The user who runs it, if we are root.
-fn ordinary() -> Option<User> {
-    let user = || {
-        User::from_name("postgres")
-            .unwrap()
-            .expect("there is no user postgres: apt-get install postgresql")
-    };
-    geteuid().is_root().then(user)
-}
-
 fn own(path: &Path) {
-    if let Some(user) = ordinary() {
-        chown(path, Some(user.uid.as_raw()), Some(user.gid.as_raw())).unwrap();
+    if let Some((user, group)) = postgres::account().unwrap() {
+        chown(path, Some(user), Some(group)).unwrap();
     }
 }
 
-/// The program `name` of the newest version here, in `folder`, as an ordinary user.
+/// The PostgreSQL program `name`, run in `folder` as an ordinary user.
 fn program(name: &str, folder: &Path) -> Command {
-    let newest = std::fs::read_dir(DEBIAN).into_iter().flatten().flatten().filter_map(|version| {
-        let number: u32 = version.file_name().to_str()?.parse().ok()?;
-        Some((number, version.path().join("bin").join(name)))
-    });
-    let program = newest.max().map_or_else(|| PathBuf::from(name), |(_, program)| program);
-    let mut command = Command::new("setpriv");
-    command.args(["--pdeathsig", "QUIT"]);
-    if let Some(user) = ordinary() {
-        command.args([format!("--reuid={}", user.uid), format!("--regid={}", user.gid)]);
-        command.arg("--clear-groups");
+    let mut command = Command::new(postgres::find().unwrap().with_file_name(name));
+    if let Some((user, group)) = postgres::account().unwrap() {
+        command.uid(user).gid(group);
     }
-    command.arg(program).current_dir(folder).stdin(Stdio::null());
-    command.stdout(Stdio::null()).stderr(Stdio::null());
+    command.current_dir(folder).stdout(Stdio::null()).stderr(Stdio::null());
     command
 }

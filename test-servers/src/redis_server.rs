@@ -10,15 +10,14 @@ use tempfile::TempDir;
 
 use crate::folder::new_folder;
 use crate::free_port;
+use crate::process::Process;
 use crate::wait::eventually;
 
 /// A `redis-server` without persistence; killed when dropped, or when its test ends in a way that drops nothing.
 #[derive(Debug)]
 pub struct RedisServer {
-    child: Option<Child>,
+    process: Process,
     port: u16,
-    folder: TempDir,
-    arguments: Vec<String>,
 }
 
 impl RedisServer {
@@ -50,43 +49,29 @@ impl RedisServer {
     }
 
     fn launch(folder: TempDir, port: u16, arguments: &[&str]) -> Self {
-        let arguments = arguments.iter().map(ToString::to_string).collect();
-        let mut server = Self { child: None, port, folder, arguments };
-        server.restart();
+        let mut all = server_setup::redis::arguments(port, &[]);
+        all.extend(arguments.iter().map(ToString::to_string));
+        let mut server = Self {
+            process: Process::start(server_setup::redis::find().unwrap(), all, folder),
+            port,
+        };
+        server.wait();
         server
     }
 
     /// Kills it and starts it again on the same port, in the same folder.
     pub fn restart(&mut self) {
-        self.stop();
-        let child = Command::new("setpriv")
-            .args(["--pdeathsig", "KILL", "redis-server", "--bind", "127.0.0.1", "--save", ""])
-            .args(["--appendonly", "no", "--port", &self.port.to_string(), "--dir"])
-            .arg(self.folder.path())
-            .args(&self.arguments)
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .spawn()
-            .expect("setpriv is missing: apt-get install util-linux");
-        self.child = Some(child);
-        eventually("redis-server answers", || {
-            let ended = self.child.as_mut().unwrap().try_wait().unwrap();
-            assert!(
-                ended.is_none(),
-                "redis-server ended at once with {:?}; is it missing? apt-get install redis-server",
-                self.arguments
-            );
-            self.answers()
-        });
+        self.process.restart();
+        self.wait();
+    }
+
+    fn wait(&mut self) {
+        eventually("redis-server answers", || self.process.is_running() && self.answers());
     }
 
     /// Kills it. Whoever connects from now on is refused.
     pub fn stop(&mut self) {
-        if let Some(mut child) = self.child.take() {
-            child.kill().unwrap();
-            child.wait().unwrap();
-        }
+        self.process.stop();
     }
 
     /// Any answer will do: a server that wants a password, or still loads, is up as well.
@@ -99,12 +84,12 @@ impl RedisServer {
 
     /// Sends `signal` to its process.
     pub fn signal(&self, signal: Signal) {
-        kill(Pid::from_raw(i32::try_from(self.pid()).unwrap()), signal).unwrap();
+        self.process.signal(signal);
     }
 
     /// Its process.
     pub fn pid(&self) -> u32 {
-        self.child.as_ref().expect("it was stopped").id()
+        self.process.pid()
     }
 
     /// Where it listens on 127.0.0.1.
@@ -114,7 +99,7 @@ impl RedisServer {
 
     /// Where its files are.
     pub fn folder(&self) -> &Path {
-        self.folder.path()
+        self.process.folder()
     }
 
     /// Its URL without user and password.
@@ -191,12 +176,6 @@ impl RedisServer {
     /// Counts calls from zero again.
     pub fn forget_calls(&self) {
         self.ask::<()>(&["CONFIG", "RESETSTAT"]);
-    }
-}
-
-impl Drop for RedisServer {
-    fn drop(&mut self) {
-        self.stop();
     }
 }
 

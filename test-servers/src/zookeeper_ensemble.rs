@@ -6,11 +6,12 @@ use std::sync::OnceLock;
 use std::sync::mpsc::channel;
 use std::time::Duration;
 
+use server_setup::zookeeper::Config;
 use zookeeper_client::{Acls, Client, CreateMode, Error};
 
 use crate::free_port;
 use crate::wait::eventually;
-use crate::zookeeper_server::{Ports, Setup, ZooKeeperServer};
+use crate::zookeeper_server::ZooKeeperServer;
 
 /// The tick of a stock server.
 const STOCK: Duration = Duration::from_secs(2);
@@ -28,28 +29,28 @@ impl ZooKeeperEnsemble {
     /// One server with the tick of a stock one, which leaves empty containers alone: whoever lists or deletes nodes is the only one.
     pub fn single() -> Self {
         let flags = &["-Dznode.container.checkIntervalMs=2000000000"];
-        Self::with(1, &Setup { tick: STOCK, flags, ..Setup::default() })
+        Self::with(1, &Config { tick: STOCK, flags, ..Config::default() })
     }
 
     /// One server that looks for empty containers all the time, and not once a minute.
     pub fn tidy() -> Self {
         let flags = &["-Dznode.container.checkIntervalMs=100"];
-        Self::with(1, &Setup { tick: STOCK, flags, ..Setup::default() })
+        Self::with(1, &Config { tick: STOCK, flags, ..Config::default() })
     }
 
     /// So many servers; sessions are looked after once in `tick`, and none is shorter than two.
     pub fn start(servers: usize, tick: Duration) -> Self {
-        Self::with(servers, &Setup { tick, ..Setup::default() })
+        Self::with(servers, &Config { tick, ..Config::default() })
     }
 
     /// Two servers that both have to agree to everything, and behind them two that only pass on.
     pub fn with_observers(tick: Duration) -> Self {
-        Self::with(4, &Setup { tick, observers: 2, ..Setup::default() })
+        Self::with(4, &Config { tick, observers: 2, ..Config::default() })
     }
 
     /// The same for measurements, with what its Java is told besides.
     pub fn start_with(flags: &'static [&'static str], servers: usize, tick: Duration) -> Self {
-        Self::with(servers, &Setup { tick, flags, ..Setup::default() })
+        Self::with(servers, &Config { tick, flags, ..Config::default() })
     }
 
     /// One server that also speaks TLS, at the second address, with `server.crt` and `server.key` of this folder.
@@ -65,14 +66,12 @@ impl ZooKeeperEnsemble {
              serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n\
              ssl.keyStore.location={file}\nssl.keyStore.type=PEM\nssl.clientAuth=none\n"
         );
-        let started = Self::with(1, &Setup { tick: STOCK, lines, ..Setup::default() });
+        let started = Self::with(1, &Config { tick: STOCK, lines, ..Config::default() });
         (started, format!("127.0.0.1:{port}"))
     }
 
-    fn with(servers: usize, setup: &Setup) -> Self {
-        let ports: Vec<Ports> = (0..servers).map(|_| Ports::free()).collect();
-        let start = |number| ZooKeeperServer::start(number, &ports, setup);
-        let mut ensemble = Self { servers: (1..=servers).map(start).collect() };
+    fn with(servers: usize, setup: &Config) -> Self {
+        let mut ensemble = Self { servers: ZooKeeperServer::start(servers, setup) };
         ensemble.wait_for_all();
         ensemble
     }

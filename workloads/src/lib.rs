@@ -4,17 +4,6 @@
 //! lock back. It does all that through a [`Session`](session::Session), the only place where calls of a lock become
 //! events of a history; no workload records anything itself, and no strategy is known here by name.
 //!
-//! | module | holds |
-//! |---|---|
-//! | [`workload`], [`catalog`] | what a workload is, and all of them |
-//! | [`op`], [`perform`] | one operation, and how it is carried out |
-//! | [`session`], [`listener`] | one caller; what the strategy says meanwhile |
-//! | [`register`] | what the lock protects |
-//! | [`caller`], [`guard`] | how careful the code and the register are |
-//! | [`recorder`] | where events go |
-//! | [`keys`] | which key an arrival asks for |
-//! | [`stop`], [`timer`] | ending and sleeping |
-//!
 //! ```
 //! let entry = workloads::catalog::find("seckill").expect("it is in the catalogue");
 //! let sale = (entry.build)(&serde_json::json!({ "items": 4, "stock": 50, "work": "2ms" })).expect("good options");

@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use nix::sys::signal::Signal;
 use results::history::trial::AgentFacts;
+use server_setup::tether::tie;
 use tokio::io::AsyncWriteExt;
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
@@ -16,7 +17,6 @@ use tokio::time::timeout;
 use crate::agent::driver::schedule::due_in_window;
 use crate::agent::protocol::{Assignment, Done, Progress};
 use crate::os::process::Process;
-use crate::os::tether::tie;
 use crate::os::wall_clock::WallClock;
 use crate::supervisor::in_words;
 

@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 
+use procfs::process::FDTarget;
+
 use crate::os::process::Process;
 
 /// The local ports of all TCP connections (IPv4) that `process` has open to servers at `port`.
@@ -12,28 +14,17 @@ use crate::os::process::Process;
 ///
 /// When the system does not tell: the process is gone, or is not ours.
 pub fn to(port: u16, process: Process) -> io::Result<BTreeSet<u16>> {
-    let folder = format!("/proc/{}", process.pid());
-    let mut sockets = BTreeSet::new();
-    for open in fs::read_dir(format!("{folder}/fd"))? {
-        // A file that was closed meanwhile is no connection.
-        let Ok(leads_to) = fs::read_link(open?.path()) else { continue };
-        let name = leads_to.to_string_lossy();
-        let number = name.strip_prefix("socket:[").and_then(|rest| rest.strip_suffix(']'));
-        sockets.extend(number.map(str::to_owned));
-    }
-    let table = fs::read_to_string(format!("{folder}/net/tcp"))?;
-    Ok(ports(&table, &sockets, port))
-}
-
-/// The local ports of those connections in the system's `table` that belong to `sockets` and lead to `remote`.
-fn ports(table: &str, sockets: &BTreeSet<String>, remote: u16) -> BTreeSet<u16> {
-    let port = |address: &str| u16::from_str_radix(address.rsplit_once(':')?.1, 16).ok();
-    let local = |line: &str| {
-        let fields: Vec<&str> = line.split_whitespace().collect();
-        let meant = sockets.contains(*fields.get(9)?) && port(fields.get(2)?) == Some(remote);
-        meant.then(|| port(fields.get(1)?))?
-    };
-    table.lines().skip(1).filter_map(local).collect()
+    let process = procfs::process::Process::new(process.pid()).map_err(io::Error::other)?;
+    // A file that was closed meanwhile is no connection.
+    let files = process.fd().map_err(io::Error::other)?.flatten();
+    let sockets: BTreeSet<u64> = files
+        .filter_map(
+            |file| if let FDTarget::Socket(inode) = file.target { Some(inode) } else { None },
+        )
+        .collect();
+    let mut table = process.tcp().map_err(io::Error::other)?;
+    table.retain(|entry| entry.remote_address.port() == port && sockets.contains(&entry.inode));
+    Ok(table.iter().map(|entry| entry.local_address.port()).collect())
 }
 
 #[cfg(test)]

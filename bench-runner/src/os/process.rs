@@ -9,6 +9,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::sys::time::TimeValLike;
 use nix::time::clock_getcpuclockid;
 use nix::unistd::{Pid, SysconfVar, sysconf};
+use procfs::process::{Stat, all_processes};
 
 /// A process by its id and the moment it was started at: ids are used again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,7 +22,7 @@ impl Process {
     /// The process that has the id `pid` now; `None` if there is none.
     pub fn now(pid: u32) -> Option<Self> {
         let pid = i32::try_from(pid).ok()?;
-        Some(Self { pid, started: stat(pid)?.1 })
+        Some(Self { pid, started: stat(pid)?.starttime })
     }
 
     /// Its id, as long as it lives.
@@ -35,7 +36,7 @@ impl Process {
     ///
     /// When it is gone, or is not ours.
     pub fn signal(self, signal: Signal) -> io::Result<()> {
-        if stat(self.pid).is_none_or(|(_, started)| started != self.started) {
+        if stat(self.pid).is_none_or(|stat| stat.starttime != self.started) {
             return Err(Errno::ESRCH.into());
         }
         Ok(kill(Pid::from_raw(self.pid), signal)?)
@@ -43,7 +44,7 @@ impl Process {
 
     /// Whether it stands still, as after SIGSTOP.
     pub fn stands_still(self) -> bool {
-        stat(self.pid) == Some(('T', self.started))
+        stat(self.pid).is_some_and(|stat| stat.state == 'T' && stat.starttime == self.started)
     }
 }
 
@@ -85,33 +86,22 @@ impl Family {
     }
 }
 
-/// Fields 16 and 17 of `/proc/PID/stat`, in microseconds.
 fn cpu_us_of_gone_children(pid: u32) -> Option<u64> {
-    let line = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    let times = line.rsplit_once(')')?.1.split_whitespace().skip(13).take(2);
-    let ticks = times.map(|ticks| ticks.parse::<u64>().ok()).sum::<Option<u64>>()?;
-    let per_second = u64::try_from(sysconf(SysconfVar::CLK_TCK).ok()??).ok()?;
-    Some(ticks * 1_000_000 / per_second)
+    let stat = stat(pid.cast_signed())?;
+    Some((stat.cutime + stat.cstime).unsigned_abs() * 1_000_000 / procfs::ticks_per_second())
 }
 
 /// The children of a process, and the CPU time of each in microseconds.
 fn children(parent: u32) -> Option<BTreeMap<Process, u64>> {
-    let all = fs::read_dir("/proc").ok()?.flatten().filter_map(|entry| {
-        let pid: u32 = entry.file_name().to_str()?.parse().ok()?;
-        let line = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-        let its_parent = line.rsplit_once(')')?.1.split_whitespace().nth(1)?;
-        (its_parent.parse() == Ok(parent)).then(|| Some((Process::now(pid)?, cpu_us(pid)?)))?
+    let all = all_processes().ok()?.filter_map(|process| {
+        let stat = process.ok()?.stat().ok().filter(|stat| stat.ppid == parent.cast_signed())?;
+        Some((Process { pid: stat.pid, started: stat.starttime }, cpu_us(stat.pid.unsigned_abs())?))
     });
     Some(all.collect())
 }
 
-/// State and start time of a process, fields 3 and 22 of `/proc/PID/stat`.
-fn stat(pid: i32) -> Option<(char, u64)> {
-    let line = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The name of the program stands in parentheses and may hold anything.
-    let mut fields = line.rsplit_once(')')?.1.split_whitespace();
-    let state = fields.next()?.chars().next()?;
-    Some((state, fields.nth(18)?.parse().ok()?))
+fn stat(pid: i32) -> Option<Stat> {
+    procfs::process::Process::new(pid).ok()?.stat().ok()
 }
 
 #[cfg(test)]

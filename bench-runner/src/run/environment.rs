@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use nix::sched::{CpuSet, sched_setaffinity};
 use nix::unistd::Pid;
+use procfs::{CpuInfo, Current, LoadAverage, Meminfo};
 use serde::Serialize;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
@@ -92,10 +93,12 @@ impl Environment {
         Self {
             lockbench: env!("CARGO_PKG_VERSION"),
             kernel: kernel(),
-            cpu_model: read("/proc/cpuinfo").as_deref().and_then(cpu_model),
+            cpu_model: CpuInfo::current().ok().as_ref().and_then(cpu_model),
             cpu_count: thread::available_parallelism().ok().map(usize::from),
-            load_before: load(),
-            memory_kib: memory_kib(),
+            load_before: LoadAverage::current()
+                .ok()
+                .map(|load| (f64::from(load.one) * 100.0).round() / 100.0),
+            memory_kib: Meminfo::current().ok().map(|memory| memory.mem_total / 1024),
             boot_id: read("/proc/sys/kernel/random/boot_id"),
             open_files: crate::run::limits::open_files().ok(),
             clock_step_back_ns: clock_step_back(),
@@ -122,28 +125,14 @@ fn kernel() -> Option<String> {
     Some(format!("{} {}", std::env::consts::OS, read("/proc/sys/kernel/osrelease")?))
 }
 
-/// What stands behind `name` in a table of the kernel.
-fn field<'a>(table: &'a str, name: &str) -> Option<&'a str> {
-    let line = table.lines().find(|line| line.starts_with(name))?;
-    Some(line.split_once(':')?.1.trim())
-}
-
 /// The name of the processor; one of ARM has none, but numbers.
-fn cpu_model(cpuinfo: &str) -> Option<String> {
-    if let Some(name) = field(cpuinfo, "model name") {
+fn cpu_model(cpuinfo: &CpuInfo) -> Option<String> {
+    if let Some(name) = cpuinfo.get_field(0, "model name") {
         return Some(name.to_owned());
     }
-    let number = |name| Some(format!("{name} {}", field(cpuinfo, name)?));
+    let number = |name| Some(format!("{name} {}", cpuinfo.get_field(0, name)?));
     let numbers = ["CPU implementer", "CPU part", "CPU variant"].map(number);
     Some(numbers.into_iter().collect::<Option<Vec<_>>>()?.join(", "))
-}
-
-fn memory_kib() -> Option<u64> {
-    field(&read("/proc/meminfo")?, "MemTotal")?.split(' ').next()?.parse().ok()
-}
-
-fn load() -> Option<f64> {
-    read("/proc/loadavg")?.split(' ').next()?.parse().ok()
 }
 
 /// Two threads on two cores hand a time back and forth; each must see a later one than it was handed.
@@ -203,6 +192,8 @@ mod tests {
 
     #[test]
     fn a_processor_without_a_name_is_known_by_its_numbers() {
+        let cpu_model =
+            |text: &str| cpu_model(&procfs::FromBufRead::from_buf_read(text.as_bytes()).unwrap());
         let arm = "processor\t: 0\nCPU implementer\t: 0x41\nCPU architecture: 8\nCPU variant\t: 0x3\nCPU part\t: 0xd0c\n";
         let model = cpu_model(arm);
         assert_eq!(model.as_deref(), Some("CPU implementer 0x41, CPU part 0xd0c, CPU variant 0x3"));

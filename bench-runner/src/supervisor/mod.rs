@@ -17,12 +17,12 @@ use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, getpid, setsid};
+use server_setup::tether::tie;
 use strategies::clock::Moment;
 use tokio::runtime::Builder;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::exit::Exit;
-use crate::os::tether::tie;
 use crate::proxy::{self, Proxy};
 use crate::supervisor::protocol::{
     Account, Farewell, LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand,

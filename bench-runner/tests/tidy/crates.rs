@@ -27,7 +27,8 @@ const ASYNC_OR_NETWORK: [&str; 20] = [
 ];
 
 /// What a crate must not depend on among our own.
-const FORBIDDEN_ARROWS: [(&str, &[&str]); 6] = [
+const FORBIDDEN_ARROWS: [(&str, &[&str]); 7] = [
+    ("server-setup", &["results", "strategies", "workloads", "bench-runner", "test-servers"]),
     ("results", &["strategies", "workloads", "bench-runner", "clock-shim", "test-servers"]),
     ("strategies", &["results", "workloads", "bench-runner", "clock-shim", "test-servers"]),
     ("workloads", &["bench-runner", "clock-shim", "test-servers"]),

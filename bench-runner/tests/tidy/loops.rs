@@ -99,7 +99,7 @@ fn target(module: &str, path: &str, modules: &BTreeSet<String>) -> Option<String
 }
 
 /// The graph of a crate from the paths below `src` and the texts of its files.
-fn graph(files: &[(&str, &str)]) -> Graph {
+pub(super) fn graph(files: &[(&str, &str)]) -> Graph {
     let modules: BTreeSet<String> = files.iter().map(|(path, _)| module_of(path)).collect();
     let mut graph = Graph::new();
     for (path, text) in files {

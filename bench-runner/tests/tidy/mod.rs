@@ -2,6 +2,7 @@
 
 mod catalogues;
 mod crates;
+mod folders;
 mod loops;
 mod pages;
 mod sources;

@@ -14,7 +14,6 @@ use crate::history::aftermath::Aftermath;
 use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, StepOutcome, flags};
 use crate::history::host::HostFacts;
 use crate::history::injection::Injection;
-use crate::history::merge::Merge;
 use crate::history::operation::Operation;
 use crate::history::reader::HistoryReader;
 use crate::history::trial::{AgentFacts, TrialFacts};
@@ -71,7 +70,11 @@ pub fn events(
     directory: &Path,
     facts: &TrialFacts,
 ) -> Result<impl Iterator<Item = Event> + use<>, HistoryError> {
-    Ok(Merge::new(readers(directory, facts)?))
+    // Of simultaneous events, that of the earlier file comes first.
+    let files = readers(directory, facts)?.into_iter().enumerate();
+    let files = files.map(|(file, events)| events.map(move |event| (file, event)));
+    Ok(itertools::kmerge_by(files, |a: &(_, Event), b: &(_, Event)| (a.1.at, a.0) < (b.1.at, b.0))
+        .map(|(_, event)| event))
 }
 
 struct Assembly<'a> {

@@ -41,7 +41,6 @@ pub mod event;
 pub mod hold;
 pub mod host;
 pub mod injection;
-pub(crate) mod merge;
 pub mod operation;
 pub mod reader;
 pub mod request_errors;

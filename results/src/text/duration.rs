@@ -21,18 +21,10 @@ fn split(text: &str, belong: impl Fn(char) -> bool) -> (&str, &str) {
     (&text[..end], text[end..].trim_start())
 }
 
-/// Nanoseconds in one of what is called `word`.
+/// Nanoseconds in the unit `word`, as in the options of strategies. Nothing longer than a day: `M` would be a month.
 fn unit(word: &str) -> Option<f64> {
-    Some(match word {
-        "ns" => 1.0,
-        "us" | "µs" | "μs" => 1e3,
-        "ms" => 1e6,
-        "s" | "sec" => 1e9,
-        "m" | "min" => 60e9,
-        "h" => 3_600e9,
-        "d" => 86_400e9,
-        _ => return None,
-    })
+    let unit = humantime::parse_duration(&format!("1{}", word.replace(['µ', 'μ'], "u"))).ok()?;
+    (unit.as_secs() <= 86_400).then_some(unit.as_nanos() as f64)
 }
 
 #[cfg(test)]

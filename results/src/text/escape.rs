@@ -70,18 +70,21 @@ pub(crate) fn field(text: &str) -> String {
     plain
 }
 
+/// `text` without the characters that XML forbids in any form, for a writer that escapes markup.
+pub(crate) fn xml_text(text: &str) -> String {
+    plain(text).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}")
+}
+
 /// `text` for an attribute or the inside of an element of XML: no markup.
 pub(crate) fn xml(text: &str) -> String {
     let mut shown = String::new();
-    for c in plain(text).chars() {
+    for c in xml_text(text).chars() {
         match c {
             '<' => shown.push_str("&lt;"),
             '>' => shown.push_str("&gt;"),
             '&' => shown.push_str("&amp;"),
             '"' => shown.push_str("&quot;"),
             '\'' => shown.push_str("&apos;"),
-            // No character of XML, in whatever form.
-            '\u{fffe}' | '\u{ffff}' => shown.push('\u{fffd}'),
             c => shown.push(c),
         }
     }

@@ -232,7 +232,9 @@ impl Crew<'_> {
             }
             // A pacer that fell behind is cut off with arrivals left. They were offered all the same.
             let elapsed = Moment::now().0.saturating_sub(plan.start.0);
-            schedule.map(|arrival| arrival.due).take_while(|due| *due <= elapsed).for_each(count);
+            // The limit keeps an absurd rate from delaying the end of the agent.
+            let left = schedule.take(20_000_000).map(|arrival| arrival.due);
+            left.take_while(|due| *due <= elapsed).for_each(count);
         }
         while let Some(worker) = workers.join_next().await {
             if worker.is_err_and(|error| error.is_panic()) {

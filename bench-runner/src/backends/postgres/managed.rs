@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use nix::unistd::{User, geteuid};
+use server_setup::port::free_port;
+use server_setup::postgres::{self, LAYOUT};
 use strategies::clock::Moment;
 use strategies::postgres::connection::connect;
 use strategies::strategy::ServerAddress;
@@ -13,39 +15,14 @@ use tokio::time::{sleep, timeout};
 
 use crate::backends::service::Order;
 use crate::failure::Failure;
-use crate::os::port::free_port;
-use crate::os::program;
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::{Account, Farewell, Manners, ServerCommand};
 
 /// How long laying out its data and starting it may take, each.
 const READY_WITHIN: Duration = Duration::from_secs(30);
 
-/// Where Debian keeps the programs of each version.
-const DEBIAN: &str = "/usr/lib/postgresql";
-
-/// What to type where it is not there.
-const REMEDY: &str = "install it: `apt-get install postgresql` (Debian, Ubuntu), `dnf install postgresql-server` (Fedora)";
-
-/// Who runs it when we are root, which it refuses: the first of these users that there is.
-const ORDINARY: [&str; 2] = ["postgres", "nobody"];
-
 /// How it is set up besides its port and its connections: as durable as it comes.
 const SETTINGS: [&str; 2] = ["fsync=on", "synchronous_commit=on"];
-
-/// How its data is laid out.
-const LAYOUT: [&str; 6] = [
-    "--pgdata=data",
-    "--username=lockbench",
-    "--auth=trust",
-    "--encoding=UTF8",
-    "--locale=C",
-    "--no-sync",
-];
-
-/// What keeps it to itself.
-const PRIVATE: [&str; 3] =
-    ["listen_addresses=127.0.0.1", "unix_socket_directories=", "dynamic_shared_memory_type=mmap"];
 
 /// Counts statements as they come; the server's own counters are up to a second late.
 const COUNTER: &str = "pg_stat_statements";
@@ -66,37 +43,15 @@ pub struct ManagedServer {
 
 /// The program with which it is started. Beside it is the one that lays out its data.
 pub fn find() -> Result<PathBuf, Failure> {
-    let missing = || Failure::environment(anyhow!("postgres is not on PATH; {REMEDY}"));
-    let on_path = program::find(&["postgres"]).and_then(|program| program.canonicalize().ok());
-    let complete = |program: &PathBuf| program.with_file_name("initdb").is_file();
-    on_path.filter(complete).or_else(newest).ok_or_else(missing)
-}
-
-/// The newest of those that Debian keeps aside.
-fn newest() -> Option<PathBuf> {
-    let versions = std::fs::read_dir(DEBIAN).ok()?.flatten().filter_map(|folder| {
-        let version: u32 = folder.file_name().to_str()?.parse().ok()?;
-        let program = folder.path().join("bin/postgres");
-        program.is_file().then_some((version, program))
-    });
-    versions.max().map(|(_, program)| program)
+    postgres::find().map_err(Failure::environment)
 }
 
 /// Lays out a server's data, starts it on a free loopback port and waits until it serves.
 pub async fn start(order: Order<'_>) -> Result<ManagedServer, Failure> {
     let program = find()?;
-    let account = account().map_err(Failure::environment)?;
+    let account = postgres::account().map_err(Failure::environment)?;
+    let account = account.map(|(user, group)| Account { user, group });
     launch(order, &program, account).await.map_err(Failure::environment)
-}
-
-/// An ordinary user, if we are none.
-fn account() -> Result<Option<Account>> {
-    if !geteuid().is_root() {
-        return Ok(None);
-    }
-    let known = ORDINARY.iter().find_map(|name| User::from_name(name).ok()?);
-    let user = known.context("PostgreSQL refuses to run as root, and there is no user `nobody`; run lockbench as an ordinary user")?;
-    Ok(Some(Account { user: user.uid.as_raw(), group: user.gid.as_raw() }))
 }
 
 /// What its programs are started with.
@@ -157,9 +112,7 @@ async fn launch(
     if counts_statements(program) {
         settings.push(format!("shared_preload_libraries={COUNTER}"));
     }
-    let all = settings.iter().map(String::as_str).chain(PRIVATE);
-    let mut arguments = vec!["-D".to_owned(), "data".to_owned(), "-p".to_owned(), port.to_string()];
-    arguments.extend(all.flat_map(|setting| ["-c".to_owned(), setting.to_owned()]));
+    let arguments = postgres::arguments(port, &settings);
     let pid = programs.start(program.to_owned(), arguments, Farewell::Quit).await?;
     let address = ServerAddress::new(format!("postgres://lockbench@127.0.0.1:{port}/postgres"));
     let give_up = Moment::now() + READY_WITHIN;

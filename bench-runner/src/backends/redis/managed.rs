@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow, bail};
 use async_trait::async_trait;
+use server_setup::port::free_port;
+pub use server_setup::redis::{PROGRAMS, REMEDY};
 use strategies::clock::Moment;
 use strategies::strategy::ServerAddress;
 use tokio::time::sleep;
@@ -16,8 +18,6 @@ use crate::backends::own_server::OwnServer;
 use crate::backends::server_info::Info;
 use crate::failure::Failure;
 use crate::network::redis_connection::{ask, connect};
-use crate::os::port::free_port;
-use crate::os::program;
 use crate::os::wall_clock::WallClock;
 use crate::plan::{Persistence, Promotion};
 use crate::supervisor::client::SupervisorLink;
@@ -28,12 +28,6 @@ const READY_WITHIN: Duration = Duration::from_secs(10);
 
 /// How often another port is tried when somebody was faster.
 const ATTEMPTS: u32 = 5;
-
-/// Programs that are a Redis server, in order of preference.
-pub const PROGRAMS: [&str; 2] = ["redis-server", "valkey-server"];
-
-/// What to type where none is there.
-pub const REMEDY: &str = "install one: `apt-get install redis-server` (Debian, Ubuntu), `dnf install valkey` (Fedora), or `brew install redis` (macOS)";
 
 /// A server to start.
 #[derive(Debug, Clone, Copy)]
@@ -65,9 +59,7 @@ pub struct ManagedRedis {
 
 /// The first Redis server on PATH.
 pub fn find() -> Result<PathBuf, Failure> {
-    program::find(&PROGRAMS).ok_or_else(|| {
-        Failure::environment(anyhow!("neither redis-server nor valkey-server is on PATH; {REMEDY}"))
-    })
+    server_setup::redis::find().map_err(Failure::environment)
 }
 
 /// How far the port on which a node of a Redis Cluster hears the others is above that for its clients.
@@ -151,29 +143,14 @@ fn arguments(order: Order<'_>, port: u16) -> Vec<String> {
         Persistence::AofEverysec => ("yes", "everysec"),
         Persistence::AofAlways => ("yes", "always"),
     };
-    let port = port.to_string();
+
     let clients = order.clients.max(1_000).to_string();
-    let pairs: [(&str, &str); 16] = [
-        ("--port", &port),
-        ("--bind", "127.0.0.1"),
-        ("--protected-mode", "yes"),
-        ("--daemonize", "no"),
-        ("--dir", "."),
-        ("--save", ""),
-        ("--appendonly", append_only),
-        ("--appendfsync", sync),
-        ("--maxmemory", "0"),
-        ("--maxmemory-policy", "noeviction"),
-        ("--maxclients", &clients),
-        ("--tcp-backlog", "511"),
-        ("--timeout", "0"),
-        ("--loglevel", "notice"),
-        ("--slowlog-log-slower-than", "10000"),
-        ("--slowlog-max-len", "128"),
-    ];
-    let of_node = order.cluster.map(node_settings).into_iter().flatten();
-    let all = pairs.into_iter().chain(of_node);
-    all.flat_map(|(name, value)| [name.to_owned(), value.to_owned()]).collect()
+    let mut options =
+        vec![("--appendonly", append_only), ("--appendfsync", sync), ("--maxclients", &clients)];
+    if let Some(promotion) = order.cluster {
+        options.extend(node_settings(promotion));
+    }
+    server_setup::redis::arguments(port, &options)
 }
 
 /// What makes a server a node of a Cluster.

@@ -8,13 +8,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
+use server_setup::port::free_port;
 use strategies::clock::Moment;
 use strategies::strategy::ServerAddress;
 use tokio::time::sleep;
 
 use crate::backends::redis::managed;
 use crate::network::redis_connection::{ask, connect};
-use crate::os::port::free_port;
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::ServerCommand;
 

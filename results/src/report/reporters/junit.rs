@@ -5,10 +5,12 @@
 
 use std::io;
 
+use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
+
 use crate::report::reporter::{Entry, Reporter};
 use crate::run::wording;
 use crate::run::{ControlResult, GateDetail, GateOutcome, GateResult, RunResult};
-use crate::text::escape::xml;
+use crate::text::escape::xml_text;
 
 /// The entry in the catalogue.
 pub(super) const ENTRY: Entry = Entry {
@@ -22,42 +24,15 @@ struct Junit;
 
 impl Reporter for Junit {
     fn render(&self, run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
-        let unexercised = run.unexercised();
-        let suites = [
-            Suite { name: "run", cases: vec![whole(run)], skipped: unexercised.as_slice() },
-            Suite {
-                name: "controls",
-                cases: run.controls.iter().map(control).collect(),
-                skipped: &[],
-            },
-            Suite {
-                name: "gates",
-                cases: run.gates.iter().flat_map(|rule| gate(run, rule)).collect(),
-                skipped: run.left_out.as_ref().map_or(&[], |left_out| &left_out.gates),
-            },
-        ];
-        let sum = |count: fn(&Suite<'_>) -> usize| suites.iter().map(count).sum::<usize>();
-        writeln!(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>")?;
-        writeln!(
-            out,
-            "<testsuites name=\"{}\" tests=\"{}\" failures=\"{}\" errors=\"{}\">",
-            xml(&run.run),
-            suites.iter().map(Suite::len).sum::<usize>(),
-            sum(|suite| suite.count(GateOutcome::Fail)),
-            sum(|suite| suite.count(GateOutcome::NoData)),
-        )?;
-        for suite in &suites {
-            suite.render(out)?;
-        }
-        writeln!(out, "</testsuites>")
+        let gates = run.gates.iter().flat_map(|rule| gate(run, rule));
+        let mut report = Report::new(xml_text(&run.run));
+        report.add_test_suites([
+            suite("run", [whole(run)], run.unexercised().as_slice()),
+            suite("controls", run.controls.iter().map(control), &[]),
+            suite("gates", gates, run.left_out.as_ref().map_or(&[], |left_out| &left_out.gates)),
+        ]);
+        out.write_all(report.to_string().map_err(io::Error::other)?.as_bytes())
     }
-}
-
-struct Suite<'r> {
-    name: &'static str,
-    cases: Vec<Case>,
-    /// Rules that were left out.
-    skipped: &'r [String],
 }
 
 /// A test case: what was asked of what, and the answer.
@@ -71,55 +46,28 @@ struct Case {
     command: String,
 }
 
-impl Suite<'_> {
-    fn len(&self) -> usize {
-        self.cases.len() + self.skipped.len()
-    }
-
-    fn count(&self, outcome: GateOutcome) -> usize {
-        self.cases.iter().filter(|case| case.outcome == outcome).count()
-    }
-
-    fn render(&self, out: &mut dyn io::Write) -> io::Result<()> {
-        writeln!(
-            out,
-            "  <testsuite name=\"{}\" tests=\"{}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\">",
-            self.name,
-            self.len(),
-            self.count(GateOutcome::Fail),
-            self.count(GateOutcome::NoData),
-            self.skipped.len(),
-        )?;
-        for case in &self.cases {
-            case.render(out)?;
-        }
-        for rule in self.skipped {
-            writeln!(out, "    <testcase classname=\"{}\" name=\"left out\">", xml(rule))?;
-            writeln!(out, "      <skipped/>\n    </testcase>")?;
-        }
-        writeln!(out, "  </testsuite>")
-    }
-}
-
-impl Case {
-    fn render(&self, out: &mut dyn io::Write) -> io::Result<()> {
-        let (class, name) = (xml(&self.class), xml(&self.name));
-        let element = match self.outcome {
-            GateOutcome::Pass => {
-                return writeln!(out, "    <testcase classname=\"{class}\" name=\"{name}\"/>");
-            }
-            GateOutcome::NoData => "error",
-            GateOutcome::Fail => "failure",
+fn suite(name: &str, cases: impl IntoIterator<Item = Case>, skipped: &[String]) -> TestSuite {
+    let mut suite = TestSuite::new(name);
+    let mut add = |class: &str, name: &str, status| {
+        let mut case = TestCase::new(xml_text(name), status);
+        case.set_classname(xml_text(class));
+        suite.add_test_case(case);
+    };
+    for case in cases {
+        let mut status = match case.outcome {
+            GateOutcome::Pass => TestCaseStatus::success(),
+            GateOutcome::NoData => TestCaseStatus::non_success(NonSuccessKind::Error),
+            GateOutcome::Fail => TestCaseStatus::non_success(NonSuccessKind::Failure),
         };
-        let (message, command) = (xml(&self.message), xml(&self.command));
-        writeln!(out, "    <testcase classname=\"{class}\" name=\"{name}\">")?;
-        writeln!(
-            out,
-            "      <{element} type=\"{}\" message=\"{message}\">{message}\n{command}</{element}>",
-            wording::gate(self.outcome)
-        )?;
-        writeln!(out, "    </testcase>")
+        let message = xml_text(&case.message);
+        status.set_description(format!("{message}\n{}", xml_text(&case.command)));
+        status.set_type(wording::gate(case.outcome)).set_message(message);
+        add(&case.class, &case.name, status);
     }
+    for rule in skipped {
+        add(rule, "left out", TestCaseStatus::skipped());
+    }
+    suite
 }
 
 fn whole(run: &RunResult) -> Case {

@@ -57,7 +57,7 @@ fn reserve_block() -> Option<(u16, UdpSocket)> {
 /// # Errors
 ///
 /// When none is free.
-pub(crate) fn free_port() -> io::Result<u16> {
+pub fn free_port() -> io::Result<u16> {
     static RESERVED: Mutex<Reservations> = Mutex::new(Reservations::new());
     let mut reserved = RESERVED.lock().unwrap_or_else(PoisonError::into_inner);
     let mut ports = std::iter::from_fn(|| reserved.next_port()).take(PORTS.len());

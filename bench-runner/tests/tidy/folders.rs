@@ -1,0 +1,61 @@
+//! Folders are small, and import only those that ARCHITECTURE.md lists below them.
+
+use std::collections::BTreeMap;
+
+use super::loops::graph;
+use super::tree::{CRATES, expect_none, read, sources};
+
+const FILES_MAX: usize = 20;
+
+/// The folders of `package` from top to bottom.
+fn layers(package: &str) -> Vec<String> {
+    let page = read("ARCHITECTURE.md");
+    let tree = page.lines().skip_while(|line| *line != format!("{package}/src/")).skip(1);
+    tree.map_while(|line| Some(line.strip_prefix("  ")?.split_once('/')?.0.to_owned())).collect()
+}
+
+fn misplaced(files: &[(&str, &str)], layers: &[String]) -> Vec<String> {
+    let rank = |path: &str| layers.iter().position(|it| path.split([':', '/']).next() == Some(it));
+    let unlisted = files.iter().filter(|(path, _)| path.contains('/') && rank(path).is_none());
+    let mut found: Vec<_> =
+        unlisted.map(|(path, _)| format!("{path}: list its folder in ARCHITECTURE.md")).collect();
+    for (module, imports) in graph(files) {
+        let above = imports.iter().filter(|it| rank(it).is_some() && rank(it) < rank(&module));
+        found.extend(above.map(|import| format!("{module} imports {import}, which is above it")));
+    }
+    found
+}
+
+#[test]
+fn imports_point_down() {
+    for package in CRATES {
+        let files = sources(package);
+        let files: Vec<_> = files
+            .iter()
+            .map(|file| (file.path.split_once("/src/").unwrap().1, &*file.text))
+            .collect();
+        expect_none(&misplaced(&files, &layers(package)));
+    }
+}
+
+#[test]
+fn an_upward_import_and_an_unlisted_folder_are_found() {
+    let files =
+        [("a/mod.rs", "use crate::b::B;"), ("b/mod.rs", "use crate::a::A;"), ("c/mod.rs", "")];
+    assert_eq!(
+        misplaced(&files, &["a".into(), "b".into()]),
+        ["c/mod.rs: list its folder in ARCHITECTURE.md", "b imports a, which is above it"]
+    );
+}
+
+#[test]
+fn only_catalogues_are_large() {
+    let mut sizes = BTreeMap::<String, usize>::new();
+    for file in CRATES.into_iter().flat_map(sources) {
+        *sizes.entry(file.path.rsplit_once('/').unwrap().0.to_owned()).or_default() += 1;
+    }
+    sizes.retain(|folder, size| {
+        *size > FILES_MAX && !folder.ends_with("/catalog") && !folder.ends_with("/checkers")
+    });
+    assert!(sizes.is_empty(), "group these by subject: {sizes:?}");
+}

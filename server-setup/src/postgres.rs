@@ -1,0 +1,71 @@
+//! PostgreSQL.
+
+use std::io;
+use std::path::PathBuf;
+
+use nix::unistd::{User, geteuid};
+
+use crate::program::{self, flatten, missing};
+
+/// Where Debian keeps the programs of each version.
+const DEBIAN: &str = "/usr/lib/postgresql";
+
+/// What to type where it is not there.
+const REMEDY: &str = "install it: `apt-get install postgresql` (Debian, Ubuntu), `dnf install postgresql-server` (Fedora)";
+
+/// Who runs it when we are root, which it refuses: the first of these users that there is.
+const ORDINARY: [&str; 2] = ["postgres", "nobody"];
+
+/// How its data is laid out.
+pub const LAYOUT: [&str; 6] = [
+    "--pgdata=data",
+    "--username=lockbench",
+    "--auth=trust",
+    "--encoding=UTF8",
+    "--locale=C",
+    "--no-sync",
+];
+
+/// What keeps it to itself.
+const PRIVATE: [&str; 3] =
+    ["listen_addresses=127.0.0.1", "unix_socket_directories=", "dynamic_shared_memory_type=mmap"];
+
+/// The program with which it is started. Beside it is the one that lays out its data.
+pub fn find() -> io::Result<PathBuf> {
+    let missing = || missing("postgres is not on PATH", REMEDY);
+    let on_path = program::find(&["postgres"]).and_then(|program| program.canonicalize().ok());
+    let complete = |program: &PathBuf| program.with_file_name("initdb").is_file();
+    on_path.filter(complete).or_else(newest).ok_or_else(missing)
+}
+
+/// The newest of those that Debian keeps aside.
+fn newest() -> Option<PathBuf> {
+    let versions = std::fs::read_dir(DEBIAN).ok()?.flatten().filter_map(|folder| {
+        let version: u32 = folder.file_name().to_str()?.parse().ok()?;
+        let program = folder.path().join("bin/postgres");
+        program.is_file().then_some((version, program))
+    });
+    versions.max().map(|(_, program)| program)
+}
+
+/// The user and group id to run it with, if this process is root.
+pub fn account() -> io::Result<Option<(u32, u32)>> {
+    if !geteuid().is_root() {
+        return Ok(None);
+    }
+    let known = ORDINARY.iter().find_map(|name| User::from_name(name).ok()?);
+    let user = known.ok_or_else(|| {
+        missing(
+            "PostgreSQL refuses to run as root, and there is no user `nobody`",
+            "run lockbench as an ordinary user",
+        )
+    })?;
+    Ok(Some((user.uid.as_raw(), user.gid.as_raw())))
+}
+
+/// The arguments of a server with these `name=value` settings.
+pub fn arguments(port: u16, settings: &[String]) -> Vec<String> {
+    let port = port.to_string();
+    let settings = settings.iter().map(String::as_str).chain(PRIVATE).map(|it| ("-c", it));
+    flatten([("-D", "data"), ("-p", &*port)].into_iter().chain(settings))
+}

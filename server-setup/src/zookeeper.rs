@@ -1,0 +1,139 @@
+//! ZooKeeper.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use std::{fs, io};
+
+use crate::port::free_port;
+use crate::program::{self, missing};
+
+/// Where Debian keeps the archives of Java packages.
+const DEBIAN: &str = "/usr/share/java";
+
+/// Those that a server needs, each with the ending `.jar`.
+const ARCHIVES: [&str; 7] = [
+    "zookeeper",
+    "zookeeper-jute",
+    "slf4j-api",
+    "slf4j-nop",
+    "metrics-core",
+    "snappy-java",
+    "netty-all",
+];
+
+/// The jars that only TLS and the command line need.
+const OPTIONAL: [&str; 3] = ["netty-codec", "netty-handler", "commons-cli"];
+
+/// What to type where it is not there.
+pub const REMEDY: &str = "install it: `apt-get install zookeeper default-jre-headless` (Debian, Ubuntu), or install Java and either run `scripts/fetch-zookeeper` or set ZOOKEEPER_HOME to an unpacked Apache ZooKeeper";
+
+/// What the JVM is told.
+pub const JVM: [&str; 5] = [
+    "-Xmx256m",
+    "-XX:TieredStopAtLevel=4",
+    "-XX:+UseSerialGC",
+    "-XX:-UsePerfData",
+    "-Djava.net.preferIPv4Stack=true",
+];
+
+/// Without a configuration, logback logs every request at DEBUG, which halves throughput.
+const LOGBACK: &str = r#"<configuration>
+  <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
+    <encoder><pattern>%d %level %logger{0} %msg%n</pattern></encoder>
+  </appender>
+  <root level="WARN"><appender-ref ref="console"/></root>
+</configuration>
+"#;
+
+/// The Java runtime.
+pub fn java() -> io::Result<PathBuf> {
+    let home = std::env::var_os("JAVA_HOME").map(|home| Path::new(&home).join("bin/java"));
+    let java = home.filter(|java| java.is_file()).or_else(|| program::find(&["java"]));
+    java.ok_or_else(|| missing("java is not on PATH", REMEDY))
+}
+
+/// The jars of the server.
+pub fn class_path() -> io::Result<String> {
+    if let Some(home) = std::env::var_os("ZOOKEEPER_HOME") {
+        // Servers run in directories of their own.
+        let archives = std::path::absolute(Path::new(&home).join("lib"))?;
+        if archives.is_dir() {
+            return Ok(format!("{}/*", archives.display()));
+        }
+        let problem =
+            format!("ZOOKEEPER_HOME is {}, and there is no folder lib in it", home.display());
+        return Err(missing(&problem, REMEDY));
+    }
+    let path = |name| format!("{DEBIAN}/{name}.jar");
+    let archives = ARCHIVES.map(path);
+    match archives.iter().find(|archive| !Path::new(archive).exists()) {
+        Some(jar) => fetched().ok_or_else(|| missing(&format!("{jar} is missing"), REMEDY)),
+        None => Ok([&archives[..], &OPTIONAL.map(path)].concat().join(":")),
+    }
+}
+
+/// The class path of the jars that `scripts/fetch-zookeeper` downloaded.
+fn fetched() -> Option<String> {
+    let data = std::env::var_os("XDG_DATA_HOME").filter(|it| !it.is_empty()).map(PathBuf::from);
+    let data = data.or_else(|| Some(std::env::home_dir()?.join(".local/share")))?;
+    let jars = data.join("lockbench/zookeeper/lib");
+    jars.is_dir().then(|| format!("{}/*", jars.display()))
+}
+
+/// How the servers of an ensemble are configured.
+#[derive(Debug, Clone, Default)]
+pub struct Config {
+    /// The interval at which sessions are checked.
+    pub tick: Duration,
+    /// JVM flags that add to or override [`JVM`].
+    pub flags: &'static [&'static str],
+    /// More lines for `zoo.cfg`.
+    pub lines: String,
+    /// How many of the servers, the last ones, have no vote.
+    pub observers: usize,
+}
+
+impl Config {
+    /// Writes the files of an ensemble with one server in each of `folders`, and returns their client ports.
+    pub fn write(&self, folders: &[impl AsRef<Path>]) -> io::Result<Vec<u16>> {
+        let size = folders.len();
+        let peer = |number| {
+            let role = if number + self.observers > size { "observer" } else { "participant" };
+            Ok(format!("server.{number}=127.0.0.1:{}:{}:{role}\n", free_port()?, free_port()?))
+        };
+        let peers: String = (1..=size).filter(|_| size > 1).map(peer).collect::<io::Result<_>>()?;
+        let (tick, lines) = (self.tick.as_millis(), &self.lines);
+        let server = |(number, folder): (usize, &Path)| {
+            let port = free_port()?;
+            let text = format!(
+                "tickTime={tick}\ninitLimit=100\nsyncLimit=50\ndataDir=data\nclientPort={port}\n\
+                 clientPortAddress=127.0.0.1\nmaxClientCnxns=0\nadmin.enableServer=false\n{peers}{lines}"
+            );
+            fs::create_dir_all(folder.join("data"))?;
+            fs::write(folder.join("data/myid"), number.to_string())?;
+            fs::write(folder.join("logback.xml"), LOGBACK)?;
+            fs::write(folder.join("zoo.cfg"), text)?;
+            Ok(port)
+        };
+        (1..).zip(folders.iter().map(AsRef::as_ref)).map(server).collect()
+    }
+
+    /// The arguments of [`java`] for each server.
+    pub fn arguments(&self) -> io::Result<Vec<String>> {
+        let properties = [
+            "-Dzookeeper.forceSync=yes",
+            "-Dzookeeper.preAllocSize=4096",
+            "-Dzookeeper.4lw.commands.whitelist=mntr,srvr,ruok,cons,wchs",
+            "-Dlogback.configurationFile=logback.xml",
+        ];
+        let main =
+            ["-cp", &class_path()?, "org.apache.zookeeper.server.quorum.QuorumPeerMain", "zoo.cfg"];
+        Ok(JVM
+            .iter()
+            .chain(&properties)
+            .chain(self.flags)
+            .chain(&main)
+            .map(|&word| word.to_owned())
+            .collect())
+    }
+}
