@@ -3,17 +3,12 @@
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::path::Path;
-use std::process::{Child, Command, Stdio};
 
 use etcd_client::{Client, Error, GetOptions};
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
+use nix::sys::signal::Signal;
 use server_setup::etcd;
-use tempfile::TempDir;
 
 use crate::folder::new_folder;
-use crate::free_port;
 use crate::process::Process;
 use crate::wait::eventually;
 

@@ -2,15 +2,13 @@
 
 use std::os::unix::fs::chown;
 use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::path::Path;
+use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 use std::sync::mpsc::channel;
 
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::{Pid, User, geteuid};
+use nix::sys::signal::Signal;
 use server_setup::postgres;
-use tempfile::TempDir;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Error, NoTls, SimpleQueryMessage};
 

@@ -1,10 +1,8 @@
 //! A Redis of one test alone.
 
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
 
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
+use nix::sys::signal::Signal;
 use redis::{FromRedisValue, RedisResult};
 use tempfile::TempDir;
 

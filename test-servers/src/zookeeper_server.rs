@@ -1,19 +1,14 @@
 //! One ZooKeeper server as a child process: its files, its Java, its words of four letters.
 
-use std::fmt::Write as _;
 use std::io::{Read, Write as _};
 use std::net::{SocketAddr, TcpStream};
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
+use nix::sys::signal::Signal;
 use server_setup::zookeeper::{Config, JVM, class_path, java};
-use tempfile::TempDir;
 
 use crate::folder::new_folder;
-use crate::free_port;
 use crate::process::Process;
 
 /// What a server is asked for in plain text must come in this time, or counts as no answer.

@@ -1,7 +1,6 @@
 //! From which ports of this host a process talks to others: how a server's list of connections is read.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::io;
 
 use procfs::process::FDTarget;

@@ -1,14 +1,13 @@
 //! A process of ours, told from a later one with the same number.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::io;
 
 use nix::errno::Errno;
 use nix::sys::signal::{Signal, kill};
 use nix::sys::time::TimeValLike;
 use nix::time::clock_getcpuclockid;
-use nix::unistd::{Pid, SysconfVar, sysconf};
+use nix::unistd::Pid;
 use procfs::process::{Stat, all_processes};
 
 /// A process by its id and the moment it was started at: ids are used again.

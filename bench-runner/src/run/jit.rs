@@ -1,6 +1,5 @@
 //! The work of a JVM's just-in-time compiler.
 
-use std::fs;
 use std::time::Duration;
 
 /// CPU time of the compiler threads of process `pid`; `None` if it has none.

@@ -1,8 +1,7 @@
 //! Files that are there whole or not at all.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, Write};
-use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 /// Writes `path` through a temporary file beside it: written, synced, renamed. A crash leaves the old file or the new one.

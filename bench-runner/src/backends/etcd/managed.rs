@@ -2,14 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::time::Duration;
 
-use anyhow::{Result, anyhow, bail};
+use anyhow::Result;
 use async_trait::async_trait;
 pub use server_setup::etcd::{REMEDY, settings};
-use server_setup::port::free_port;
-use strategies::clock::Moment;
-use tokio::time::sleep;
 
 use crate::backends::etcd::metrics::fetch;
 use crate::backends::own_server::{OwnServer, wait_until_ready};

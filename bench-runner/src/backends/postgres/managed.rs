@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow, bail};
-use nix::unistd::{User, geteuid};
+use anyhow::{Result, bail};
 use server_setup::port::free_port;
 use server_setup::postgres::{self, LAYOUT};
 use strategies::clock::Moment;

@@ -1,18 +1,13 @@
 //! ZooKeeper ensembles of our own: found, configured without anything implicit, started, waited for.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result};
 use async_trait::async_trait;
-use server_setup::port::free_port;
 pub use server_setup::zookeeper::REMEDY;
 use server_setup::zookeeper::{Config, JVM, class_path, java};
-use strategies::clock::Moment;
-use tokio::time::sleep;
 
 use crate::backends::own_server::{OwnServer, wait_until_ready};
 use crate::backends::zookeeper::four_letter_words::role;
