@@ -109,7 +109,7 @@ fn c4_wrong_types_are_never_coerced() {
         ("clients: { workers: 2.5 }", ":4:21", "not a whole number"),
         ("controls: yes", ":4:11", "write true"),
         ("controls: \"true\"", ":4:11", "neither true nor false"),
-        ("clients: ten", ":4:10", "must be a block of keys"),
+        ("clients: ten", ":4:10", "must be a mapping"),
         ("callers: naive", ":4:10", "expected a list"),
         ("seed: [1]", ":4:7", "a whole number, not a list"),
         ("warmup:", ":4:", "not nothing"),
@@ -119,7 +119,7 @@ fn c4_wrong_types_are_never_coerced() {
     let text = b"name: x\nstrategies: [redis-lua]\nworkloads:\n  - seckill: { items: ten }\n";
     complains(&plan_bytes(text), ":4:23", &["seckill: items"]);
     let text = b"name: x\nstrategies: [redis-lua]\nworkloads:\n  - seckill: { items: 010 }\n";
-    complains(&plan_bytes(text), ":4:23", &["`010` may mean two things"]);
+    complains(&plan_bytes(text), ":4:23", &["`010` is ambiguous"]);
 }
 
 #[test]
@@ -167,11 +167,15 @@ fn c7_contradictions_are_complaints_or_named_warnings() {
     complains(&plan_with("guards: [none, none]"), ":4:16", &["duplicate cells", "4:10"]);
     let text = b"name: x\nstrategies: [redis-lua, redis-set-nx, redis-lua]\nworkloads: [seckill]\n";
     complains(&plan_bytes(text), ":2:39", &["duplicate cells"]);
-    complains(&plan_with("guards: [none, fence]"), ":4:16", &["fits no cell", "no fencing tokens"]);
-    complains(&plan_with("callers: []"), ":4:10", &["names no caller"]);
+    complains(
+        &plan_with("guards: [none, fence]"),
+        ":4:16",
+        &["applies to no cell", "no fencing tokens"],
+    );
+    complains(&plan_with("callers: []"), ":4:10", &["the caller list is empty"]);
     let answer = plan_with("lock: { patience: 1m }\ncontrols: false");
     assert_eq!(answer.code, 0, "{}", answer.err);
-    assert!(answer.out.contains("warning: a patience of 1m"), "{}", answer.out);
+    assert!(answer.out.contains("warning: an acquire timeout of 1m"), "{}", answer.out);
     assert!(answer.out.contains("warning: controls are off"), "{}", answer.out);
 }
 
@@ -276,7 +280,7 @@ fn c11_hostile_names_write_nothing() {
 #[test]
 fn c12_what_cannot_be_done_is_refused_and_never_ignored() {
     let answer = plan_with("backends: { redis-cluster: { address: \"redis://h:1\" } }");
-    complains(&answer, ":4:28", &["redis-cluster is started by the run itself"]);
+    complains(&answer, ":4:28", &["redis-cluster must be a managed backend"]);
 }
 
 #[test]
@@ -308,7 +312,7 @@ fn addresses_elsewhere_need_what_their_owner_allows() {
     let answer = plan_with("backends: { redis: redis://redis.example.com:6379 }");
     complains(&answer, ":4:20", &["is not on this host and has no ceiling", "ceiling: {"]);
     let extra = "backends: { redis: { address: redis://redis.example.com, ceiling: { operations: 10/s, connections: 4 } } }";
-    complains(&plan_with(extra), ":4:13", &["16 callers are above the ceiling of 4 connections"]);
+    complains(&plan_with(extra), ":4:13", &["16 clients exceed the ceiling of 4 connections"]);
     complains(&plan_with("backends: { redis: localhost }"), ":4:20", &["redis://"]);
     complains(
         &plan_with("backends: { redis: { disposable: true } }"),
@@ -321,11 +325,7 @@ fn addresses_elsewhere_need_what_their_owner_allows() {
 fn a_network_is_as_far_as_it_can_be_made() {
     let answer = plan_with("network: { rtt: 1ms, jitter: 50us }");
     assert_eq!(answer.code, 0, "{}", answer.err);
-    assert!(
-        answer.out.contains("through a proxy, so that a round trip takes 1ms"),
-        "{}",
-        answer.out
-    );
+    assert!(answer.out.contains("use a proxy so that a round trip takes 1ms"), "{}", answer.out);
     for (extra, place, words) in [
         ("network: { jitter: 1ms }", ":4:10", "network has no `rtt`"),
         ("network: { rtt: 5us }", ":4:17", "too short"),
@@ -347,7 +347,7 @@ fn init_writes_a_scenario_that_plans_and_overwrites_nothing() {
     assert_eq!(answer.code, 0, "{}", answer.err);
     let again = ask(folder.path(), &["init"]);
     assert_eq!(again.code, 2);
-    assert!(again.err.contains("scenario.yaml exists"), "{}", again.err);
+    assert!(again.err.contains("scenario.yaml already exists"), "{}", again.err);
 }
 
 #[test]
@@ -439,7 +439,7 @@ fn a_command_that_is_not_built_yet_is_refused_as_such() {
     for arguments in [&["capacity", "s.yaml"][..], &["servers", "up"]] {
         let answer = ask(folder.path(), arguments);
         assert_eq!(answer.code, 2, "{}", answer.err);
-        assert!(answer.err.contains("is not built yet"), "{}", answer.err);
+        assert!(answer.err.contains("is not supported yet"), "{}", answer.err);
         assert!(!answer.err.contains("supervisor"), "{}", answer.err);
     }
 }

@@ -153,8 +153,8 @@ fn evidence_is_in_order_and_sentences_carry_figures() {
     assert_eq!((finding.within_lease, finding.past_lease), (0, 1));
     assert_eq!(
         violation.what,
-        "operation 0 of worker 1 and operation 0 of worker 2 held key 0 together for 8.000 ms; \
-         the lease of the former had ended 1.000 ms before the latter was granted"
+        "operation 0 of worker 1 and operation 0 of worker 2 held key 0 together for 8.000 ms; the first lease had expired 1.000 ms \
+         before the second acquisition"
     );
     assert!(violation.evidence.is_sorted_by_key(|event| event.at));
     assert!((2..=6).contains(&violation.evidence.len()));
@@ -170,8 +170,5 @@ fn an_overlap_of_leases_whose_end_nobody_knows_is_neither_within_nor_past_them()
     assert_eq!((finding.count, finding.within_lease, finding.past_lease), (1, 0, 0));
     let violation = &finding.violations[0];
     assert_eq!(violation.within_lease, None);
-    assert!(
-        violation.what.ends_with("; nobody knows whether both leases were good"),
-        "{violation:?}"
-    );
+    assert!(violation.what.ends_with("; lease validity is unknown"), "{violation:?}");
 }

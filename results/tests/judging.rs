@@ -359,7 +359,7 @@ fn what_is_missing_makes_a_history_partial() {
     counted.agents[0].finished = Some(1);
     assert_eq!(truncated(&counted), None);
     counted.agents[0].finished = Some(2);
-    assert!(truncated(&counted).unwrap().contains("finished 2 operations"));
+    assert!(truncated(&counted).unwrap().contains("reported 2 finished operations"));
 
     let mut lost = facts;
     lost.agents.push(facts::agent(1, &["missing.lbh"]));

@@ -96,7 +96,7 @@ fn json_lines_are_the_same_history() {
     std::fs::write(&path, format!("{text}{{\"end\": 101}}\n")).unwrap();
     assert_eq!(
         read(&path).1.as_deref(),
-        Some("truncated at line 102: 100 events, but its end says 101")
+        Some("truncated at line 102: 100 events, but the trailer declares 101")
     );
     std::fs::write(&path, &text).unwrap();
     assert!(read(&path).1.unwrap().contains("never finished"));
@@ -155,7 +155,7 @@ fn a_damaged_block_ends_the_history_before_it() {
     std::fs::write(&path, bytes).unwrap();
     let (found, truncated) = read(&path);
     assert_eq!(found.len(), 2 * BLOCK_RECORDS);
-    assert_eq!(truncated.as_deref(), Some("truncated at block 3: checksum differs"));
+    assert_eq!(truncated.as_deref(), Some("truncated at block 3: checksum mismatch"));
 }
 
 #[test]

@@ -192,7 +192,7 @@ fn a_leak_that_nobody_is_known_to_stand_behind_is_told_all_the_same() {
     let violation = judged(name).1.remove(0);
     assert!(violation.evidence.is_empty());
     traced(name, &violation, |trace| {
-        assert!(trace_text::text(trace).contains("no operation is known to stand behind it"));
+        assert!(trace_text::text(trace).contains("not attributable to a specific operation"));
         assert!(swim_lanes::svg(trace).contains("Why this is a violation"));
     });
 }

@@ -60,8 +60,7 @@ pub fn class_path() -> io::Result<String> {
         if archives.is_dir() {
             return Ok(format!("{}/*", archives.display()));
         }
-        let problem =
-            format!("ZOOKEEPER_HOME is {}, and there is no folder lib in it", home.display());
+        let problem = format!("ZOOKEEPER_HOME is {}, which has no lib directory", home.display());
         return Err(missing(&problem, REMEDY));
     }
     let path = |name| format!("{DEBIAN}/{name}.jar");

@@ -72,10 +72,14 @@ fn prepare() -> Result<(Runtime, Assignment)> {
     let mut line = String::new();
     std::io::stdin().lock().read_line(&mut line)?;
     // The line may carry credentials, so the error must not quote it.
-    let assignment: Assignment = serde_json::from_str(&line)
-        .map_err(|error| anyhow!("the first line is no assignment (column {})", error.column()))?;
+    let assignment: Assignment = serde_json::from_str(&line).map_err(|error| {
+        anyhow!("the first line is not a valid assignment (column {})", error.column())
+    })?;
     if assignment.format != FORMAT {
-        return Err(anyhow!("format {} of the protocol, expected {FORMAT}", assignment.format));
+        return Err(anyhow!(
+            "unsupported protocol format {}, expected {FORMAT}",
+            assignment.format
+        ));
     }
     Ok((runtime, assignment))
 }
@@ -313,7 +317,7 @@ fn read_orders() -> Result<UnboundedReceiver<Result<Order>>> {
         for line in std::io::stdin().lock().lines().map_while(Result::ok) {
             let order = serde_json::from_str(&line).with_context(|| {
                 format!(
-                    "`{line}` is no order, expected `start`, `stop`, `set-trap` or `remove-trap`"
+                    "unknown command `{line}`, expected `start`, `stop`, `set-trap` or `remove-trap`"
                 )
             });
             if sender.send(order).is_err() {
@@ -326,7 +330,7 @@ fn read_orders() -> Result<UnboundedReceiver<Result<Order>>> {
 
 fn point_named(name: &str) -> Result<Point> {
     let known = Point::ALL.into_iter().find(|point| point.name() == name);
-    known.ok_or_else(|| anyhow!("no point is called `{name}`"))
+    known.ok_or_else(|| anyhow!("unknown injection point `{name}`"))
 }
 
 /// An instance in this process.

@@ -60,7 +60,7 @@ impl Agents {
             let log = File::create(directory.join(format!("agent-{number}.log")))
                 .context("could not create the log of an agent")?;
             let clock = shim.map(|shim| WallClock::new(shim, &format!("agent-{number}")));
-            let clock = clock.transpose().context("an agent has no clock of its own")?;
+            let clock = clock.transpose().context("an agent has no adjustable clock")?;
             let (mut agent, output) = AgentProcess::spawn(program, assignment, (log, clock))?;
             readers.spawn(read(number, output, sender.clone()));
             // An agent that is gone already is noticed at the barrier.
@@ -126,7 +126,7 @@ impl Agents {
             What::Said(Report::Time(ahead)) => agent.times.push(ahead),
             What::Said(Report::Done(done)) => agent.done = Some(done),
             What::Said(Report::Failed(reason)) => agent.failed = Some(reason),
-            What::Nonsense(line) => agent.failed = Some(format!("said `{line}`")),
+            What::Nonsense(line) => agent.failed = Some(format!("unexpected output `{line}`")),
             What::HungUp => agent.wait().await,
         }
     }
@@ -174,7 +174,7 @@ impl Agents {
     ///
     /// When it has the host's.
     pub fn clock(&mut self, number: usize) -> Result<&mut WallClock> {
-        self.all[number].clock.as_mut().context("the agent has the clock of the host")
+        self.all[number].clock.as_mut().context("the agent uses the host clock")
     }
 
     /// Asks agent `number` for its time; the answers come in with its news.

@@ -116,9 +116,9 @@ impl AgentProcess {
         let _ = self.child.start_kill();
         let words = match timeout(GONE_WITHIN, self.child.wait()).await {
             Ok(Ok(_)) if self.done.is_some() => "had to be killed after its report".to_owned(),
-            Ok(Ok(_)) => "did not end in time and was killed".to_owned(),
+            Ok(Ok(_)) => "did not exit in time and was killed".to_owned(),
             Ok(Err(error)) => format!("cannot be waited for: {error}"),
-            Err(_) => "does not end although it was killed".to_owned(),
+            Err(_) => "did not exit after being killed".to_owned(),
         };
         self.ended = Some(words);
     }
@@ -138,7 +138,7 @@ impl AgentProcess {
         match (&self.failed, &self.ended) {
             (Some(reason), _) => reason.clone(),
             (None, Some(ended)) => ended.clone(),
-            (None, None) => "it is silent".to_owned(),
+            (None, None) => "no response".to_owned(),
         }
     }
 

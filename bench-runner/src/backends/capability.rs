@@ -34,12 +34,12 @@ impl Capability {
     /// Why a fault does not apply to a lock whose backend lacks this; `None` if the limit is lockbench's.
     pub(crate) const fn missing(self) -> Option<&'static str> {
         Some(match self {
-            Self::Election => "its servers elect no leader",
-            Self::Sessions => "it lives in no session",
-            Self::SessionExpiry => "its servers do not know which client owns a session",
+            Self::Election => "its backend has no leader election",
+            Self::Sessions => "it does not use sessions",
+            Self::SessionExpiry => "its backend does not track which client owns a session",
             Self::Replication => "its servers have no replicas",
             Self::Sentinels => "its servers have no sentinels",
-            Self::Slots => "its keys are in no slots of a Cluster",
+            Self::Slots => "it does not run on Redis Cluster",
             _ => return None,
         })
     }

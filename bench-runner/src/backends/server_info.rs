@@ -124,17 +124,15 @@ impl ServerInfo {
             && policy != "noeviction"
         {
             warnings.push(format!(
-                "{name}: maxmemory-policy is {policy}: when its memory runs out, the server forgets locks"
+                "{name}: maxmemory-policy is {policy}: locks may be evicted when memory runs out"
             ));
         }
         if self.persistence.as_deref() == Some("none") {
-            warnings.push(format!(
-                "{name}: the server keeps nothing on disk: a restart forgets every lock"
-            ));
+            warnings.push(format!("{name}: persistence is off: a restart loses all locks"));
         }
         if let Some(good) = self.min_replicas {
             warnings.push(format!(
-                "{name}: the server takes writes only with enough replicas (now {good} good ones)"
+                "{name}: writes require a minimum number of healthy replicas ({good} healthy now)"
             ));
         }
         warnings

@@ -28,7 +28,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
         Err(error) => {
             if let Some(name) = planned(&error) {
                 terminal::error(&anyhow!(
-                    "`lockbench {name}` is not built yet; `lockbench --help` shows what there is"
+                    "`lockbench {name}` is not supported yet; see `lockbench --help`"
                 ));
                 return Exit::Usage;
             }

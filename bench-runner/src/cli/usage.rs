@@ -24,7 +24,7 @@ pub fn read(path: &Path) -> anyhow::Result<(Plan, Source)> {
         Scenario::open(path, &environment).map_err(|error| Misuse(format!("{error:#}")))?;
     let plan = Plan::from_scenario(&scenario).map_err(|complaints: Vec<Complaint>| {
         terminal::note(&scenario.source.render(&complaints));
-        Misuse(format!("{} is not a scenario that can be run", path.display()))
+        Misuse(format!("{} is not a valid scenario", path.display()))
     })?;
     Ok((plan, scenario.source))
 }

@@ -45,7 +45,7 @@ pub fn show(
         None if !several => tell(run, args, first, 1),
         _ if args.svg.is_some() => {
             let list = list(args, &told);
-            Err(Misuse(format!("which one is to be drawn? Say --violation N:\n{list}")).into())
+            Err(Misuse(format!("select the violation to draw with --violation N:\n{list}")).into())
         }
         _ => Ok(terminal::print(&list(args, &told))?),
     }
@@ -64,7 +64,7 @@ fn judged(run: &SavedRun, args: &HistoryArgs) -> anyhow::Result<Vec<Judged>> {
     let judged = trials.into_iter().map(|trial| {
         if !trial.folder.join(RESULT_FILE).exists() {
             return Err(Misuse(format!(
-                "trial {} of `{}` was not judged yet: lockbench judge {}",
+                "trial {} of `{}` has not been checked yet: lockbench judge {}",
                 trial.facts.trial,
                 args.cell,
                 args.run.display()
@@ -93,9 +93,9 @@ fn none_found(run: &SavedRun, args: &HistoryArgs) -> Misuse {
     let remedy = match others.as_slice() {
         [] => "no cell of this run has any".to_owned(),
         others if args.trial.is_some() && others.contains(&args.cell) => {
-            "another trial of it has: leave --trial away".to_owned()
+            "another trial does: omit --trial".to_owned()
         }
-        others => format!("these cells have some: {}", others.join(", ")),
+        others => format!("cells with violations: {}", others.join(", ")),
     };
     Misuse(format!("{what}; {remedy}"))
 }
@@ -122,7 +122,7 @@ fn list(args: &HistoryArgs, trials: &[&Judged]) -> String {
     let (run, cell) = (args.run.display(), &args.cell);
     push(
         &mut text,
-        format_args!("tell one: lockbench history {run} {cell}{trial} --violation N\n"),
+        format_args!("trace one: lockbench history {run} {cell}{trial} --violation N\n"),
     );
     text
 }
@@ -134,7 +134,7 @@ fn tell(run: &SavedRun, args: &HistoryArgs, judged: &Judged, number: u32) -> any
     let Some((_, violation)) = found else {
         let known = result.violations().count();
         return Err(Misuse(format!(
-            "trial {} of `{}` has no violation {number}: they go from 1 to {known}, see --violation list",
+            "trial {} of `{}` has no violation {number}: valid numbers are 1 to {known}, see --violation list",
             result.trial, args.cell
         ))
         .into());
@@ -176,6 +176,6 @@ fn draw(trace: &Trace<'_>, path: &Path) -> anyhow::Result<()> {
     }
     atomic_file::write(path, picture.as_bytes())
         .with_context(|| format!("could not write {}", path.display()))?;
-    terminal::note(&format!("drawn in {}\n", path.display()));
+    terminal::note(&format!("wrote {}\n", path.display()));
     Ok(())
 }

@@ -11,7 +11,7 @@ use crate::plan;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "clock-jump",
-    summary: "the wall clock of the server under test, or of one agent, is set to another time",
+    summary: "steps the wall clock of the server under test or of one agent",
     page: PAGE,
     target: Target::Clock,
     lasts: None,
@@ -27,7 +27,7 @@ pub const OF: FaultOption = FaultOption {
     takes: Takes::Word(&["server", CLIENT]),
     default: "server",
     goes_with: None,
-    meaning: "whose clock: that of the server of the lock, or of one agent by chance",
+    meaning: "which clock: the lock server's, or one random agent's",
 };
 
 /// The clock of one agent.
@@ -38,7 +38,7 @@ const BY: FaultOption = FaultOption {
     takes: Takes::Length,
     default: "1m",
     goes_with: None,
-    meaning: "how far it jumps, from wherever it stands",
+    meaning: "size of the jump, relative to the clock's current time",
 };
 
 const WAY: FaultOption = FaultOption {
@@ -46,22 +46,22 @@ const WAY: FaultOption = FaultOption {
     takes: Takes::Word(&["forward", BACKWARD]),
     default: "forward",
     goes_with: None,
-    meaning: "to a later time, or to an earlier one",
+    meaning: "direction of the jump",
 };
 
 const BACKWARD: &str = "backward";
 
 const PAGE: &str = "\
-As when an operator or NTP sets a clock: the time of day jumps, and monotonic clocks run on. A small library that is loaded into the
-process answers when it asks for the time of day; the clock of the host is not touched. It stays as it was set
-until the trial is over. If any cell has this fault, the server under test and all agents of the scenario run with that library. For a
-server that lockbench started; on Linux.
+Steps the wall clock as an operator or NTP would; monotonic clocks are unaffected. A small library preloaded into the
+process intercepts wall-clock reads, so the host clock does not change. The offset lasts
+until the trial ends. If any cell has this fault, the server under test and all agents of the scenario load the library.
+Managed servers on Linux only.
 
-**Proof.** The process itself is asked for its time before and after (`TIME`, or by the agent), and the step is as long as asked.
+**Proof.** The process reports its time before and after the jump (through `TIME`, or the agent), and the step matches the requested size.
 
-**What to expect.** Redis counts leases on its wall clock: a jump forward by more than a lease ends all of them at once, and whoever asks next is
-let in beside the holder; a jump backward makes every lease longer by as much. A jump of a client harms only a lock that times itself
-by the time of day, as `redlock-wall-clock` does.
+**What to expect.** Redis expires leases by its wall clock. A forward jump longer than the lease expires them all, and the next client
+acquires a lock that is still in use. A backward jump extends every lease by the same amount. A client-side jump affects only locks that
+measure time with the wall clock, such as `redlock-wall-clock`.
 ";
 
 /// How much the step may differ from what was asked, for what time itself does meanwhile.
@@ -101,7 +101,7 @@ impl ClockJump {
             Way::Backward => -self.by.as_secs_f64(),
         };
         if (step - wanted).abs() > wanted.abs() * TOLERANCE {
-            bail!("the clock went by {step:.3} s in place of {wanted:.3} s");
+            bail!("the clock jumped by {step:.3} s instead of {wanted:.3} s");
         }
         Ok(Some(format!("the clock jumped by {step:.3} s")))
     }

@@ -203,7 +203,7 @@ pub const NODES: FaultOption = FaultOption {
     takes: Takes::Word(&["one", MINORITY, MAJORITY, ALL]),
     default: "one",
     goes_with: None,
-    meaning: "how many of the servers, where the lock has several",
+    meaning: "how many servers to affect, if the lock uses several",
 };
 
 /// The option that says which of them these are.
@@ -212,7 +212,7 @@ pub const WHICH: FaultOption = FaultOption {
     takes: Takes::Word(&["any", FIRST, LAST]),
     default: "any",
     goes_with: None,
-    meaning: "which of them: any by chance each time, or the first or last in their order, so that two faults side by side can be aimed at different ones",
+    meaning: "which servers: random for each injection, or the first or last in order, so that concurrent faults can target different servers",
 };
 
 const FIRST: &str = "first";

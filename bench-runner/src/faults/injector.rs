@@ -119,7 +119,7 @@ impl Threat {
     /// What was due and has not begun will not begin any more.
     fn miss_the_rest(&mut self) {
         while let Some(planned) = self.due.pop_front() {
-            let why = "the window was over before its turn came".to_owned();
+            let why = "the measured window ended before the injection".to_owned();
             let injection = Injection { missed: Some(why), ..self.blank(planned) };
             self.account.injections.push(injection);
         }
@@ -172,7 +172,7 @@ impl Threat {
             }
             Ok(None) => {
                 if let Some(point) = &self.plan.point {
-                    let nobody = format!("no caller of the victim came to {point}");
+                    let nobody = format!("no client of the target agent reached {point}");
                     injection.missed = Some(nobody);
                 } else {
                     let limit = self.fault.patience().as_secs();
@@ -224,7 +224,7 @@ impl Threat {
             Ok(false) if Moment::now() < deadline => {}
             Ok(false) => {
                 let limit = HEALED_WITHIN.as_secs();
-                self.close(Err(anyhow!("nothing was as before within {limit} s")));
+                self.close(Err(anyhow!("the target did not recover within {limit} s")));
             }
             Ok(true) => self.close(Ok(over)),
             Err(error) => self.close(Err(error)),
@@ -243,7 +243,7 @@ impl Threat {
         }
         if [&injection.proof, &injection.unproved, &injection.missed].iter().all(|it| it.is_none())
         {
-            injection.unproved = Some("the trial was over before it had an effect".to_owned());
+            injection.unproved = Some("the trial ended before the fault took effect".to_owned());
         }
         self.account.injections.push(injection);
     }

@@ -138,7 +138,7 @@ impl NetworkFacts {
         let links = self.links.iter().filter(move |(_, link)| asked > 0.0 && off(link));
         links.map(move |(server, link)| {
             let seen = link.round_trip_us;
-            format!("network: a round trip to {server} took {seen:.0} µs before the run, not {asked:.0}: the machine is busy or slow, or the server is farther away than that")
+            format!("network: a round trip to {server} took {seen:.0} µs before the run, not {asked:.0}: the host is busy or slow, or the real latency exceeds the target")
         })
     }
 }
@@ -347,7 +347,7 @@ async fn round_trips(address: &ServerAddress) -> Result<RoundTrips> {
         if let Err(error) = answer
             && (error.is_io_error() || error.is_timeout())
         {
-            return Err(anyhow!("the connection broke: {:?}", error.kind()));
+            return Err(anyhow!("connection lost: {:?}", error.kind()));
         }
     }
     samples.sort_unstable();
@@ -369,7 +369,7 @@ fn host_and_port(address: &ServerAddress) -> Result<String> {
 /// The same server, user, password and database at `port` of 127.0.0.1.
 fn redirected(address: &ServerAddress, port: u16) -> Result<ServerAddress> {
     let url = address.reveal();
-    let (scheme, rest) = url.split_once("://").context("an address is a URL")?;
+    let (scheme, rest) = url.split_once("://").context("the address must be a URL")?;
     let (authority, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
     let who = authority.rsplit_once('@').map_or(String::new(), |(who, _)| format!("{who}@"));
     Ok(ServerAddress::new(format!("{scheme}://{who}127.0.0.1:{port}{path}")))

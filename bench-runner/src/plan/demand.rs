@@ -55,7 +55,7 @@ impl fmt::Display for Demand {
         let total = self.total();
         write!(
             f,
-            "up to {total:.0} commands/s ({operations:.0} operations/s of up to {commands} each, and {waiting:.0}/s of callers who wait)"
+            "up to {total:.0} commands/s ({operations:.0} operations/s of up to {commands} each, plus {waiting:.0}/s from waiting clients)"
         )
     }
 }
@@ -154,8 +154,8 @@ mod tests {
     #[test]
     fn whoever_is_woken_asks_once_more() {
         let told = demand("redisson-lock", "lock-only", "500ms");
-        assert!(told.contains("and 200/s of callers who wait"), "{told}");
+        assert!(told.contains("plus 200/s from waiting clients"), "{told}");
         let spinning = demand("redisson-spin-lock", "lock-only", "500ms");
-        assert!(spinning.contains("and 1600/s of callers who wait"), "{spinning}");
+        assert!(spinning.contains("plus 1600/s from waiting clients"), "{spinning}");
     }
 }

@@ -24,7 +24,7 @@ pub(crate) struct ResolvedCell {
 impl Cell {
     /// Fails only for a cell that the planner did not make.
     pub(crate) fn resolve(&self) -> Result<ResolvedCell, Failure> {
-        let unknown = |name: &str| Failure::usage(anyhow!("{name} is in no catalogue"));
+        let unknown = |name: &str| Failure::usage(anyhow!("{name} is not in this build"));
         let entry =
             roster::find(&self.strategy.name).ok_or_else(|| unknown(&self.strategy.name))?;
         let workload = workloads::catalog::find(&self.workload.name)

@@ -6,7 +6,7 @@ use crate::plan::Plan;
 use crate::scenario::Scenario;
 
 /// What every result of a run with clocks of its own says.
-const WARNING: &str = "clocks: the server under test and all agents have wall clocks of their own, because a fault sets one; reading a clock costs them a system call";
+const WARNING: &str = "clocks: a clock fault gives the server under test and all agents adjustable wall clocks; each clock read costs a system call";
 
 /// Whether a fault of any version sets a wall clock.
 fn sets_any(scenario: &Scenario) -> bool {

@@ -64,7 +64,7 @@ fn repeated<T: PartialEq>(
                 *place,
                 format!("duplicate cells: this {axis} is the same as an earlier one"),
             )
-            .remedy(format!("it stands at {line}:{column} already, with the same options")),
+            .remedy(format!("already defined at {line}:{column} with the same options")),
         );
     }
 }

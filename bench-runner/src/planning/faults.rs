@@ -55,8 +55,8 @@ fn collision(at: &FaultAt) -> Option<Complaint> {
         let (first, hit) = at.wanted[..index].iter().find_map(both)?;
         let (first, second) = (first.entry.name, wanted.entry.name);
         let problem =
-            format!("{first} and {second} both hit {hit}: one would hide or undo the other");
-        Some(Complaint::at(at.place, problem).remedy("combine faults that hit different things"))
+            format!("{first} and {second} both target {hit}: one would mask or undo the other");
+        Some(Complaint::at(at.place, problem).remedy("combine faults with different targets"))
     })
 }
 
@@ -146,27 +146,27 @@ fn servers_of(scenario: &Scenario, pair: &Pair) -> Vec<String> {
 pub fn nonsense(scenario: &Scenario, fault: &FaultAt, pair: &Pair) -> Option<&'static str> {
     let one = servers_of(scenario, pair).len() == 1;
     let unsupported = if pair.needs.iter().any(|kind| kind.under_test()) {
-        "this fault is not built yet for its kind of server"
+        "this fault is not supported for its backend yet"
     } else {
         "it has no server under test"
     };
     fault.wanted.iter().find_map(|wanted| match wanted.entry.target {
         Target::Clock if wanted.word(OF.name) == Some(CLIENT) => None,
         Target::Link if wanted.word(LINK.name) == Some(REGISTER) => {
-            (!pair.workload.register()).then_some("its workload has no register")
+            (!pair.workload.register()).then_some("its workload has no protected resource")
         }
         Target::Scripts if !pair.needs.is_empty() && !sends_scripts(pair) => {
-            Some("it sends no script to its server")
+            Some("it does not use server-side scripts")
         }
         _ if one && wanted.word(NODES.name).is_some_and(|word| nodes_meant(word, 1) == 0) => {
-            Some("it has one server only, which has no minority")
+            Some("a single server has no minority")
         }
         target => {
             let mut needs = wanted.entry.needs().iter();
             match needs.find(|need| backend_with(scenario, pair, **need).is_none()) {
                 Some(need) => Some(need.missing().unwrap_or(unsupported)),
                 None => (one && target == Target::Ensemble)
-                    .then_some("it has one server only, which elects nobody"),
+                    .then_some("a single server has no leader election"),
             }
         }
     })
@@ -192,28 +192,25 @@ fn complaints(
         let needed = show(fault.at + fault.lasts);
         found.push(about(
             format!(
-                "{name} is over {needed} after the window began, but measure is {}",
+                "{name} ends {needed} into the measured window, but measure is {}",
                 show(scenario.measure)
             ),
             format!(
-                "say measure: longer than {}, or {}",
+                "set measure to more than {}, or {}",
                 needed.replace(' ', ""),
                 // Even at the very begin it would last too long.
                 if fault.lasts >= scenario.measure {
                     "shorten `for`"
                 } else {
-                    "let it begin earlier"
+                    "start the fault earlier"
                 }
             ),
         ));
     }
     if fault.every.is_some_and(|every| every <= fault.lasts) {
         found.push(about(
-            format!(
-                "{name} would begin again before it is over, which is after {}",
-                show(fault.lasts)
-            ),
-            "let every be longer than for".to_owned(),
+            format!("{name} lasts {} and would repeat before it ends", show(fault.lasts)),
+            "make `every` longer than `for`".to_owned(),
         ));
     }
     let no_target = no_target(scenario, wanted, pair, times);
@@ -240,47 +237,47 @@ fn no_target(
     match entry.target {
         Target::Client | Target::Session if agents < 2 => Some((
             format!(
-                "{name} hits a whole agent, and there is one only: nobody would be left to compete with it"
+                "{name} affects the only agent, leaving none to contend with it"
             ),
-            "say clients: { agents: 2 } or more, with as many instances".to_owned(),
+            "set clients: { agents: 2 } or more, with as many instances".to_owned(),
         )),
         Target::Client if entry.lasts.is_none() && times >= agents as usize => Some((
             format!("{name} would kill {times} of {}", quantity(agents, "agent")),
-            "leave one alive: more agents, or a longer every".to_owned(),
+            "at least one must survive: add agents, or increase `every`".to_owned(),
         )),
         Target::Process | Target::Clock | Target::Ensemble | Target::Session
             if !of_client && external.is_some() =>
         {
             Some((
-                format!("{name} needs a server that lockbench started itself"),
-                format!("say backends: {{ {}: managed }}, or leave it out", external?.0.name()),
+                format!("{name} needs a managed server"),
+                format!("set backends: {{ {}: managed }}, or omit it", external?.0.name()),
             ))
         }
         Target::Data | Target::Scripts if protected => Some((
-            format!("{name} would destroy data of a server that is not said to be disposable"),
-            "say disposable: true beside its address if everything on it may be lost".to_owned(),
+            format!("{name} would destroy data on a server that is not marked disposable"),
+            "set disposable: true next to its address if all its data may be lost".to_owned(),
         )),
         Target::Link if agents < 2 && wanted.word(AGENTS.name) == Some(ONE) => Some((
             format!(
-                "{name} hits the links of one agent, and there is one only: nobody would be left to compete with it"
+                "{name} affects the links of the only agent, leaving none to contend with it"
             ),
-            "say clients: { agents: 2 } or more, with as many instances, or agents: all in its block".to_owned(),
+            "set clients: { agents: 2 } or more, with as many instances, or set agents: all on the fault".to_owned(),
         )),
         Target::Clock if !clock_shim::is_supported() => Some((
             format!("{name} sets the clock of a single process, which works on Linux only"),
-            "leave it out on this system".to_owned(),
+            "remove the fault on this system".to_owned(),
         )),
         Target::Replicas if with(Capability::Replication).is_some() && with(Capability::ReplicationProxy).is_none() => {
             let options = entry.options.iter().map(|option| option.name);
             let silent = options.into_iter().find(|option| wanted.word(option) == Some(SILENT))?;
             Some((
-                format!("{name} cannot silence the replicas of a Cluster: no link can be put between its nodes"),
-                format!("say {silent}: {RESET} in its block: then the master knows that it has none"),
+                format!("{name} cannot silently cut replication in a Cluster: links between its nodes cannot be proxied"),
+                format!("set {silent}: {RESET} on the fault; the master then sees its replicas disconnect"),
             ))
         }
         Target::Sentinels if no_sentinels => Some((
-            format!("{name} needs sentinels that put a replica in the place of its master"),
-            "say backends: { redis-replicated: { managed: { sentinels: 3 } } }".to_owned(),
+            format!("{name} needs sentinels to promote a replica"),
+            "set backends: { redis-replicated: { managed: { sentinels: 3 } } }".to_owned(),
         )),
         _ => None,
     }

@@ -83,7 +83,7 @@ impl Fit {
         let complaint = |value: &Value| {
             let misfit = value.misfit.filter(|misfit| !value.fits && !blameless(value, *misfit))?;
             let Value { axis, name, .. } = value;
-            let message = format!("{} `{name}` fits no cell: {}", axis.name(), misfit.reason);
+            let message = format!("{} `{name}` applies to no cell: {}", axis.name(), misfit.reason);
             Some(Complaint::at(value.place, message).remedy(remedy(*axis, misfit.reason)))
         };
         self.0.iter().flatten().filter_map(complaint).collect()
@@ -93,44 +93,44 @@ impl Fit {
 /// What to write instead.
 fn remedy(axis: Field, reason: &str) -> &'static str {
     match reason {
-        "this is what control-none runs" if axis == Field::Strategy => {
+        "already covered by control-none" if axis == Field::Strategy => {
             "add the guards cas or atomic, or remove it"
         }
         _ if axis == Field::Strategy && reason.contains("one process") => {
-            "say clients: { agents: 1 }, or remove it"
+            "set clients: { agents: 1 }, or remove it"
         }
         _ if axis == Field::Strategy && reason.contains("renew") => "give it a fixed lease",
-        "an atomic step needs no lock around it" if axis == Field::Guard => {
-            "add no-lock to strategies, which it goes with, or remove it"
+        "an atomic update needs no lock" if axis == Field::Guard => {
+            "add no-lock to strategies, or remove it"
         }
         _ if axis == Field::Guard && reason.contains("fencing tokens") => {
-            "add a lock that gives them, such as redis-lua-fenced, or remove it"
+            "add a lock that issues them, such as redis-lua-fenced, or remove it"
         }
-        "its client never learns of a loss" if axis == Field::Caller => {
+        "its client does not signal lock loss" if axis == Field::Caller => {
             "add a lock that renews, as in redisson-lock: { lease: { renewed: 30s } }, or remove it"
         }
-        "this lock has no permits" if axis == Field::Workload => {
+        "this lock does not support permits" if axis == Field::Workload => {
             "add a lock that has them, such as redisson-permit-semaphore, or remove it"
         }
         "its servers have no replicas" | "its servers have no sentinels" => {
-            "put a lock on such servers, as in redis-lua: { backend: redis-replicated }, or remove it"
+            "use a replicated backend, as in redis-lua: { backend: redis-replicated }, or remove it"
         }
-        "its keys are in no slots of a Cluster" => {
-            "put a lock into one, as in redis-lua: { backend: redis-cluster }, or remove it"
+        "it does not run on Redis Cluster" => {
+            "use a Cluster backend, as in redis-lua: { backend: redis-cluster }, or remove it"
         }
-        "it lives in no session" | "its servers elect no leader" => {
-            "add a lock that does, such as zookeeper-mutex, or remove it"
+        "it does not use sessions" | "its backend has no leader election" => {
+            "add a compatible lock, such as zookeeper-mutex, or remove it"
         }
-        "it has one server only, which elects nobody" => {
+        "a single server has no leader election" => {
             "start three, as in backends: { zookeeper: { managed: { nodes: 3 } } }, or remove it"
         }
-        "it has one server only, which has no minority" => {
+        "a single server has no minority" => {
             "add a lock on several servers, such as redlock, or remove it"
         }
-        "it has no server under test" | "it sends no script to its server" => {
-            "add a lock that does, such as redis-lua, or remove it"
+        "it has no server under test" | "it does not use server-side scripts" => {
+            "add a compatible lock, such as redis-lua, or remove it"
         }
-        "its workload has no register" => "add a workload that has one, such as seckill",
-        _ => "remove it, or add what it goes with",
+        "its workload has no protected resource" => "add a workload that has one, such as seckill",
+        _ => "remove it, or add a compatible entry",
     }
 }

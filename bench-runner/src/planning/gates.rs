@@ -26,7 +26,7 @@ fn misunderstood(scenario: &Scenario, gate: &Placed<String>, error: GateError) -
     let complaint = Complaint::at(Place { start: at, end }, format!("gate: {}", error.message));
     match error.remedy {
         Some(remedy) => complaint.remedy(remedy),
-        None => complaint.remedy("`lockbench list gates` shows what can be measured"),
+        None => complaint.remedy("`lockbench list gates` lists the metrics"),
     }
 }
 
@@ -42,16 +42,16 @@ pub fn idle(scenario: &Scenario, plan: &Plan) -> Vec<Complaint> {
     let Some(gates) = &scenario.gates else {
         let usual = idle(DEFAULT_GATE).then(|| {
             Complaint::of_file(format!(
-                "every cell has a fault, and the rule that holds without `gates` is about none of them: {DEFAULT_GATE}"
+                "every cell has a fault, so the default gate matches none of them: {DEFAULT_GATE}"
             ))
-            .remedy("say what must hold with these faults, such as gates: [error-share < 5%], or gates: [] for nothing; or add `none` to faults")
+            .remedy("set gates for these faults, such as gates: [error-share < 5%], or gates: [] to disable them; or add `none` to faults")
         });
         return usual.into_iter().collect();
     };
     let about_none = gates.iter().filter(|gate| idle(&gate.value));
     let complaint = |gate: &Placed<String>| {
-        Complaint::at(gate.place, format!("no cell is meant by the gate `{}`", gate.value)).remedy(
-            "`lockbench plan` without it shows the cells; correct what stands behind `where`",
+        Complaint::at(gate.place, format!("no cell matches the gate `{}`", gate.value)).remedy(
+            "correct the `where` clause; run `lockbench plan` without this gate to list the cells",
         )
     };
     about_none.map(complaint).collect()

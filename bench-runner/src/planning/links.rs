@@ -47,19 +47,17 @@ pub fn complaints(
     });
     let servers = matrix.needs.iter().filter(|kind| kind.under_test());
     let direct = servers.filter(|kind| !supports(**kind, Capability::Proxy)).map(|kind| {
-        let message = format!(
-            "`network` and faults of links reach no {}: proxies before such servers are not built yet",
-            kind.name()
-        );
-        Complaint::of_file(message).remedy("leave them out, or the strategies that need it")
+        let message =
+            format!("`network` and network faults are not supported for {} yet", kind.name());
+        Complaint::of_file(message).remedy("remove them, or the strategies that use this backend")
     });
     let encrypted = encrypted
         .map(|backend| {
             Complaint::at(
                 backend.place,
-                "a rediss:// address cannot be reached through a proxy, as `network` and faults of links need: its certificate names another host",
+                "a rediss:// address cannot be reached through a proxy, which `network` and network faults need: the certificate would not match the host",
             )
-            .remedy("leave them out, or give a redis:// address")
+            .remedy("remove them, or use a redis:// address")
         });
     direct.chain(encrypted).collect()
 }
@@ -92,10 +90,10 @@ pub fn warning(plan: &Plan) -> Option<String> {
     lengths.dedup();
     let farthest = networks.last()?;
     if farthest.rtt.is_zero() {
-        return Some("network: every cell reaches its servers through proxies, because a fault of links needs them; set none beside a cell without".to_owned());
+        return Some("network: all cells use proxies because a network fault needs them; do not compare with unproxied cells".to_owned());
     }
     Some(format!(
-        "network: every cell reaches its servers through a proxy, so that a round trip takes {}; set none beside a cell without it",
+        "network: all cells use a proxy so that a round trip takes {}; do not compare with unproxied cells",
         lengths.join(" or ")
     ))
 }
@@ -109,7 +107,7 @@ pub fn too_far(plan: &Plan) -> BTreeSet<String> {
             && patience <= network.rtt
         {
             let (patience, rtt) = (show(patience), show(network.rtt));
-            found.insert(format!("{name}: a node has {patience} to answer, and a round trip takes {rtt}: nobody will be granted a lock; give it a longer `node-timeout`"));
+            found.insert(format!("{name}: the node timeout is {patience}, but a round trip takes {rtt}: every acquire will fail; increase `node-timeout`"));
         }
     }
     found

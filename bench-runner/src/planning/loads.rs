@@ -50,8 +50,8 @@ fn misfit(scenario: &Scenario, load: &LoadAt) -> Option<Complaint> {
     };
     (needed > scenario.measure).then(|| {
         let measure = show(scenario.measure);
-        Complaint::at(load.place, format!("{words} the window began, but measure is {measure}"))
-            .remedy(format!("say measure: {}, or make it shorter", show(needed).replace(' ', "")))
+        Complaint::at(load.place, format!("{words} the window starts, but measure is {measure}"))
+            .remedy(format!("set measure: {}, or shorten the load", show(needed).replace(' ', "")))
     })
 }
 

@@ -273,7 +273,7 @@ fn unjudged_wake_ups(pair: &Pair, clients: Clients) -> Option<String> {
     let claimed = pair.strategy_entry.claims.wake_up;
     claimed.then(|| {
         format!(
-            "{}: {} workers of an instance share a pool of {pooled}: who waits for a connection is not woken by the lock, so lost-wake-up is not looked for",
+            "{}: {} workers of an instance share a pool of {pooled}: a release cannot wake a worker that is waiting for a connection, so lost-wake-up is not checked",
             pair.strategy_entry.name, clients.workers
         )
     })
@@ -286,7 +286,7 @@ fn warnings(scenario: &Scenario, pairs: &[Vec<Option<Pair>>], matrix: &Matrix) -
         warnings.extend(unjudged_wake_ups(pair, scenario.clients));
         if pair.lock.patience > scenario.measure {
             warnings.push(format!(
-                "a patience of {} is longer than the window of {}: callers that wait through it are cancelled, not denied",
+                "an acquire timeout of {} is longer than the window of {}: clients still waiting at the end are cancelled, not denied",
                 show(pair.lock.patience),
                 show(scenario.measure)
             ));
@@ -294,19 +294,23 @@ fn warnings(scenario: &Scenario, pairs: &[Vec<Option<Pair>>], matrix: &Matrix) -
     }
     for kind in scenario.backends.named() {
         if !matrix.needs.contains(&kind) {
-            warnings.push(format!("backends.{} is named, but no cell needs it", kind.name()));
+            warnings.push(format!("backends.{} is configured, but no cell needs it", kind.name()));
         }
     }
     if scenario.neighbour.is_some() {
         let missed =
             |kind: &&BackendKind| kind.under_test() && !supports(**kind, Capability::Neighbour);
         for kind in matrix.needs.iter().filter(missed) {
-            warnings.push(format!("no neighbour asks {}: it knows plain Redis only", kind.name()));
+            warnings.push(format!(
+                "`neighbour` does not probe {}: it supports only standalone Redis",
+                kind.name()
+            ));
         }
     }
     if !scenario.controls {
         warnings.push(
-            "controls are off: nothing shows that a broken lock would have been caught".into(),
+            "controls are off: this run does not verify that a broken lock would be detected"
+                .into(),
         );
     }
     warnings.sort();

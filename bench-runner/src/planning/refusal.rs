@@ -30,7 +30,7 @@ impl<'e> Misnomer<'e> {
 
     /// The word that cannot be the value of an option, if `message` is about one.
     fn value(message: &'e str) -> Option<Self> {
-        Self::between(message, "unknown word `", '`')
+        Self::between(message, "unknown value `", '`')
             .or_else(|| Self::between(message, "string \"", '"'))
     }
 }
@@ -92,12 +92,12 @@ fn in_words(message: &str) -> String {
     [
         ("expected f64", "expected a number"),
         ("expected a boolean", "expected `true` or `false`"),
-        ("expected string or map", "expected a word or a block"),
+        ("expected string or map", "expected a string or a mapping"),
         ("invalid value: map, expected map with a single key", "expected one key, not several"),
-        ("invalid type: unit variant, expected newtype variant", "it needs a value behind it"),
+        ("invalid type: unit variant, expected newtype variant", "a value is required"),
         ("invalid type: ", "found "),
         ("invalid value: ", "found "),
-        ("unknown variant", "unknown word"),
+        ("unknown variant", "unknown value"),
         ("missing field", "missing key"),
     ]
     .into_iter()

@@ -20,7 +20,7 @@ pub fn select(plan: &mut Plan, pattern: &str) -> Result<(), String> {
     if !cells.iter().any(|cell| cell.head.applicable) {
         let all: Vec<String> = cells.into_iter().map(|cell| cell.head.id).chain(others).collect();
         return Err(format!(
-            "no cell that can be run matches `{pattern}`; there are {}",
+            "no applicable cell matches `{pattern}`; available: {}",
             all.join(", ")
         ));
     }

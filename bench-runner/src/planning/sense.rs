@@ -26,8 +26,8 @@ pub fn nonsense(
     let unguarded = || workload.supports(guard).err().and_then(|why| misfit(Field::Guard, why));
     if entry.role == Role::NoLock {
         return match guard {
-            Guard::None => misfit(Field::Strategy, "this is what control-none runs"),
-            Guard::Fence => misfit(Field::Guard, "there is no lock to give fencing tokens"),
+            Guard::None => misfit(Field::Strategy, "already covered by control-none"),
+            Guard::Fence => misfit(Field::Guard, "there is no lock to issue fencing tokens"),
             _ if caller != Caller::Naive => misfit(Field::Caller, "there is no lease to check"),
             Guard::Cas | Guard::Atomic => unguarded(),
         };
@@ -36,11 +36,11 @@ pub fn nonsense(
         return misfit(Field::Guard, "this lock has no fencing tokens");
     }
     if guard == Guard::Atomic {
-        return misfit(Field::Guard, "an atomic step needs no lock around it");
+        return misfit(Field::Guard, "an atomic update needs no lock");
     }
     // Only who renews learns of a loss; a control's lease has no end to learn of.
     if caller == Caller::LostSignal && !(lock.renewed && entry.renews && entry.role == Role::Lock) {
-        return misfit(Field::Caller, "its client never learns of a loss");
+        return misfit(Field::Caller, "its client does not signal lock loss");
     }
     if lock.renewed && !entry.renews {
         return misfit(Field::Strategy, "its client does not renew leases");
@@ -54,7 +54,7 @@ pub fn nonsense(
 
 /// Why `workload` cannot let the leases of `strategy` run out, if it means to and they do not.
 pub fn endless(strategy: &dyn Strategy, workload: &dyn Workload) -> Option<Misfit> {
-    let reason = "its grants do not end by themselves, and nobody would give them back";
+    let reason = "its locks do not expire, and the workload never releases them";
     let endless = workload.lapses() && !strategy.lapses();
     endless.then_some(Misfit::of(Field::Workload, reason))
 }

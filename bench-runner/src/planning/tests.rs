@@ -86,8 +86,8 @@ fn a_block_of_gates_becomes_one_rule_each_and_enough_trials() {
     assert_eq!(plan(&format!("{text}trials: 9\n")).expect("it is a scenario").trials, 9);
     assert_eq!(plan(MINIMAL).expect("it is a scenario").trials, 3);
     let complaint = plan(&format!("{text}trials: 4\n")).expect_err("it cannot show anything");
-    assert!(complaint.contains("4 trials cannot show a change of 2 cells"), "{complaint}");
-    assert!(complaint.contains("write trials: 5, or leave it out"), "{complaint}");
+    assert!(complaint.contains("4 trials cannot detect a change in 2 cells"), "{complaint}");
+    assert!(complaint.contains("set trials: 5, or omit it"), "{complaint}");
 }
 
 #[test]
@@ -96,9 +96,9 @@ fn a_bad_block_of_gates_is_a_complaint_with_what_to_write() {
     for (variants, block, words) in [
         (variants, "throughput: -5%", "write versus: { variant: NAME }"),
         (variants, "versus: { variant: bas }", "did you mean `base`?"),
-        (variants, "versus: {}", "versus names nothing"),
+        (variants, "versus: {}", "`versus` needs a variant or a baseline"),
         (variants, "versus: { variant: base, baseline: x }", "write one block for each"),
-        (variants, "versus: { baseline: 'a b' }", "`a b` cannot stand in a rule"),
+        (variants, "versus: { baseline: 'a b' }", "`a b` is not a valid name in a rule"),
         (variants, "versus: { variant: base }, throughput: 5%", "write throughput -5%"),
         (variants, "versus: { variant: base }, thruput: -5%", "did you mean `throughput`?"),
         (variants, "versus: { variant: base }, where: luck == 1", "unknown field `luck`"),
@@ -138,15 +138,15 @@ fn a_bad_load_is_a_complaint_with_what_to_write() {
         ("ramp: { from: 5/s }", "ramp has no to"),
         ("ramp: { from: 5/s, to: 0/s }", "to: `0/s` is out of range"),
         ("spike: { base: 5/s, for: 1s }", "spike has no peak"),
-        ("spike: { base: 5/s, peak: 9/s, times: 2x, for: 1s }", "said twice"),
+        ("spike: { base: 5/s, peak: 9/s, times: 2x, for: 1s }", "has both `peak` and `times`"),
         ("spike: { base: 5/s, times: much, for: 1s }", "`much` is not a multiple"),
         ("spike: { base: 5000/s, times: 10000x, for: 1s }", "the peak is 50000000/s"),
-        ("spike: { base: 5/s, times: 2x, at: 5s, for: 1s }", "say measure: 6s"),
+        ("spike: { base: 5/s, times: 2x, at: 5s, for: 1s }", "set measure: 6s"),
         ("steps: { rates: 5/s, each: 1s }", "rates must be a list"),
         ("steps: { rates: [], each: 1s }", "0 steps"),
         ("steps: { rates: [5/s, 6/s], each: 3s }", "2 steps of 3s end 6s after"),
         ("steps: { rates: [5/s, 6/s], each: 1s, arrivals: often }", "unknown arrivals `often`"),
-        ("closed: { spread: jitter }", "there is no time to think"),
+        ("closed: { spread: jitter }", "`spread` requires a think time"),
         ("closed: { think: 5ms, spread: wide }", "unknown spread `wide`"),
         ("rmap: { from: 5/s, to: 6/s }", "did you mean `ramp`?"),
     ] {
@@ -239,24 +239,24 @@ fn what_is_wrong_with_a_sweep_or_a_variant_is_said_where_it_stands() {
         ("sweep: { clients.wrokers: [1, 2] }", "s.yaml:4:10: unknown key `wrokers` in clients"),
         ("sweep: { clinets.workers: [1] }", "s.yaml:4:10: unknown key `clinets`"),
         ("sweep: { clients.workers: [1, many] }", "s.yaml:4:31: workers: `many`"),
-        ("sweep: { clients.workers: [1, 1] }", "s.yaml:4:31: `1` stands here already"),
-        ("sweep: { lock.lease: [100ms, 0.1s] }", "`0.1s` stands here already, written `100ms`"),
-        ("sweep: { lock.lease: [2x work, 2.0x work] }", "`2.0x work` stands here already"),
-        ("sweep: { load.constant.rate: [60/m, 1/s] }", "`1/s` stands here already"),
+        ("sweep: { clients.workers: [1, 1] }", "s.yaml:4:31: `1` is already listed"),
+        ("sweep: { lock.lease: [100ms, 0.1s] }", "`0.1s` is already listed, written `100ms`"),
+        ("sweep: { lock.lease: [2x work, 2.0x work] }", "`2.0x work` is already listed"),
+        ("sweep: { load.constant.rate: [60/m, 1/s] }", "`1/s` is already listed"),
         ("sweep: { clients.workers: 4 }", "s.yaml:4:27: a sweep takes a list"),
-        ("sweep: { clients: [4] }", "clients must be a block of keys"),
+        ("sweep: { clients: [4] }", "clients must be a mapping"),
         ("sweep: { strategies: [4] }", "this is a list, not a single value"),
-        ("sweep: { measure: [4s] }", "`measure` holds for the whole run"),
+        ("sweep: { measure: [4s] }", "`measure` applies to the whole run"),
         ("sweep: { strategies.redis-lau.retry.fixed: [4ms] }", "did you mean `redis-lua`?"),
         ("sweep: { strategies.redis-lua.rety.fixed: [4ms] }", "unknown key `rety` in redis-lua"),
         ("sweep: { lock.lease.renewed.for: [4ms] }", "lease must be a duration"),
-        ("sweep: [4]", "sweep must be a block of keys"),
-        ("variants: { A: {} }", "s.yaml:4:13: `A` is no plain name"),
-        ("variants: { a: { trials: 3 } }", "s.yaml:4:18: `trials` holds for the whole run"),
+        ("sweep: [4]", "sweep must be a mapping"),
+        ("variants: { A: {} }", "s.yaml:4:13: `A` is not a valid variant name"),
+        ("variants: { a: { trials: 3 } }", "s.yaml:4:18: `trials` applies to the whole run"),
         ("variants: { a: { lokc: 3 } }", "s.yaml:4:18: unknown key `lokc`"),
-        ("variants: { a: 3 }", "a variant must be a block of keys"),
+        ("variants: { a: 3 }", "a variant must be a mapping"),
         ("variants: { a: { lock: { lease: soon } } }", "s.yaml:4:33: lease: `soon`"),
-        ("variants: {}", "no variant is named"),
+        ("variants: {}", "`variants` is empty"),
     ] {
         let text = plan(&format!("{MINIMAL}{extra}\n")).expect_err(extra);
         assert!(text.contains(words), "{extra}: {text}");
@@ -297,7 +297,7 @@ fn an_option_that_the_lease_is_too_short_for_is_a_complaint() {
     lease("200ms").expect("most of the lease is left");
     let complaint = lease("150ms").expect_err("nothing is left of the lease");
     assert!(
-        complaint.contains("redlock: node-timeout: one silent node would use up"),
+        complaint.contains("redlock: node-timeout: one unresponsive node would use up"),
         "{complaint}"
     );
     assert!(complaint.contains("s.yaml:2:39"), "{complaint}");
@@ -327,12 +327,12 @@ fn points_that_make_no_sense_are_kept_with_their_reason() {
     assert_eq!(
         reasons,
         [
-            Some("this is what control-none runs"),
+            Some("already covered by control-none"),
             None,
             None,
             None,
             None,
-            Some("an atomic step needs no lock around it"),
+            Some("an atomic update needs no lock"),
         ]
     );
 }
@@ -354,9 +354,12 @@ fn with_a_guard_the_damage_decides() {
 #[test]
 fn a_value_that_fits_no_cell_is_a_complaint() {
     for (extra, words) in [
-        ("guards: [none, fence]", "guard `fence` fits no cell: this lock has no fencing tokens"),
-        ("guards: [none, atomic]", "guard `atomic` fits no cell"),
-        ("callers: [naive, lost-signal]", "caller `lost-signal` fits no cell"),
+        (
+            "guards: [none, fence]",
+            "guard `fence` applies to no cell: this lock has no fencing tokens",
+        ),
+        ("guards: [none, atomic]", "guard `atomic` applies to no cell"),
+        ("callers: [naive, lost-signal]", "caller `lost-signal` applies to no cell"),
         ("lock: { lease: { renewed: 2s } }", "its client does not renew leases"),
     ] {
         let text = plan(&format!("{MINIMAL}{extra}\n")).expect_err(extra);
@@ -368,15 +371,15 @@ fn a_value_that_fits_no_cell_is_a_complaint() {
 fn only_complaint(strategies: &str, workloads: &str, extra: &str) -> String {
     let text = format!("name: x\nstrategies: [{strategies}]\nworkloads: [{workloads}]\n{extra}\n");
     let told = plan(&text).expect_err(&text);
-    assert!(told.ends_with("\n1 complaint; nothing was started\n"), "{text}{told}");
+    assert!(told.ends_with("\n1 validation error; nothing was started\n"), "{text}{told}");
     told
 }
 
 #[test]
 fn one_mistake_in_a_nested_option_is_one_complaint() {
     for (options, words) in [
-        ("retry: { fixed: 0ms }", "2:43: redis-lua: retry.fixed: a pause of 0"),
-        ("retry: { fixed: 0x10 }", "2:43: `0x10` may mean two things"),
+        ("retry: { fixed: 0ms }", "2:43: redis-lua: retry.fixed: a delay of 0"),
+        ("retry: { fixed: 0x10 }", "2:43: `0x10` is ambiguous"),
         ("retry: { jitter: { from: 5ms, to: 1ms } }", "2:44: redis-lua: retry.jitter: `from`"),
         ("retry: { back-off: { from: 5ms, too: 9ms } }", "2:59: unknown key `too` in redis-lua"),
         ("connections: { shared: 0 }", "expected a whole number from 1\n"),
@@ -387,7 +390,7 @@ fn one_mistake_in_a_nested_option_is_one_complaint() {
     let two = "name: x\nworkloads: [seckill]\nstrategies: [redis-lua: { retry: { back-off: { form: 5ms, too: 9ms } } }]\n";
     let told = plan(two).expect_err("two keys are misspelt");
     assert!(told.contains("`form`") && told.contains("`too`"), "{told}");
-    assert!(told.ends_with("\n2 complaints; nothing was started\n"), "{told}");
+    assert!(told.ends_with("\n2 validation errors; nothing was started\n"), "{told}");
 }
 
 #[test]
@@ -428,7 +431,7 @@ fn a_misspelt_key_is_not_missing_as_well() {
     ] {
         let told = plan(text).expect_err(text);
         assert!(told.contains(&format!("did you mean `{meant}`?")), "{told}");
-        assert!(told.ends_with("\n1 complaint; nothing was started\n"), "{told}");
+        assert!(told.ends_with("\n1 validation error; nothing was started\n"), "{told}");
     }
 }
 
@@ -457,7 +460,7 @@ fn where_nothing_fits_only_the_guilty_value_is_accused() {
         ("no-lock", "seckill", "", "strategy `no-lock`", "cas or atomic"),
     ] {
         let told = only_complaint(strategies, workloads, extra);
-        assert!(told.contains(&format!("{accused} fits no cell")), "{told}");
+        assert!(told.contains(&format!("{accused} applies to no cell")), "{told}");
         assert!(told.contains(remedy), "{told}");
     }
 }
@@ -572,7 +575,7 @@ proptest! {
 fn a_lock_that_does_not_end_by_itself_cannot_be_let_lapse() {
     let text = "name: x\nstrategies: [redis-lua, control-in-process]\nclients: { agents: 1 }\nworkloads:\n  - rate-limit: { mode: lapse, limit: 1, algorithm: sliding-log }\n";
     let complaint = plan(text).expect_err("the control fits no cell");
-    assert!(complaint.contains("its grants do not end by themselves"), "{complaint}");
+    assert!(complaint.contains("its locks do not expire"), "{complaint}");
     let plan = plan(&text.replace(", control-in-process", "")).expect("it is a scenario");
     let counted = &plan.cells[0].counted;
     assert!(counted.contains(&ViolationKind::OverAdmission), "{counted:?}");
@@ -586,7 +589,7 @@ fn a_workload_goes_only_with_locks_that_can_be_had_as_it_wants_them() {
     let plan = plan(text).expect("it is a scenario");
     let reasons: Vec<Option<&str>> =
         plan.cells.iter().map(|cell| cell.head.reason.as_deref()).collect();
-    let lacking = Some("this lock has no permits");
+    let lacking = Some("this lock does not support permits");
     assert_eq!(reasons, [lacking, None, None, None, lacking, None]);
     let counted = |cell: usize, kind| plan.cells[cell].counted.contains(&kind);
     assert!(counted(2, ViolationKind::PermitOverIssue));
@@ -598,7 +601,7 @@ fn a_workload_goes_only_with_locks_that_can_be_had_as_it_wants_them() {
 fn a_workload_that_fits_no_lock_is_a_complaint() {
     let text = "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only, concurrency-limit]\n";
     let complaint = plan(text).expect_err("nothing can be measured");
-    let told = "workload `concurrency-limit` fits no cell: this lock has no permits";
+    let told = "workload `concurrency-limit` applies to no cell: this lock does not support permits";
     assert!(complaint.contains(told), "{complaint}");
 }
 
@@ -610,7 +613,7 @@ fn a_rule_that_no_cell_is_meant_by_is_told_before_anything_is_measured() {
     }
     let gates = "gates:\n  - violations == 0\n  - throughput > 1/s where load == constant\n";
     let complaint = plan(&format!("{MINIMAL}{gates}")).expect_err("no data");
-    let told = "s.yaml:6:5: no cell is meant by the gate `throughput > 1/s where load == constant`";
+    let told = "s.yaml:6:5: no cell matches the gate `throughput > 1/s where load == constant`";
     assert!(complaint.contains(told) && !complaint.contains("s.yaml:5:"), "{complaint}");
 }
 
@@ -623,7 +626,7 @@ fn a_fault_that_fits_no_lock_says_which_one_it_would_fit() {
     ] {
         let complaint = plan(&format!("{MINIMAL}faults: [{fault}]\n")).expect_err(fault);
         assert!(complaint.contains(remedy), "{complaint}");
-        assert_eq!(complaint.matches("fits no cell").count(), 1, "{complaint}");
+        assert_eq!(complaint.matches("applies to no cell").count(), 1, "{complaint}");
     }
 }
 
@@ -633,7 +636,7 @@ fn a_neighbour_has_defaults_and_bounds() {
     let asked = plan(&format!("{MINIMAL}neighbour: {{}}\n")).expect("it is a scenario");
     assert_eq!(asked.effective["neighbour"], serde_json::json!({ "rate": "100/s", "quiet": "1s" }));
     let complaint = plan(&format!("{MINIMAL}neighbour: {{ rate: 5000/s }}\n")).unwrap_err();
-    assert!(complaint.contains("at most 1000 times per second"), "{complaint}");
+    assert!(complaint.contains("at most 1000/s"), "{complaint}");
 }
 
 #[test]
@@ -643,7 +646,7 @@ fn a_neighbour_that_cannot_ask_a_server_is_missed_aloud() {
     assert_ne!(text, MINIMAL);
     let plan = plan(&format!("{text}neighbour: {{}}\n")).expect("it is a scenario");
     let missed: Vec<_> = plan.warnings.iter().filter(|it| it.contains("neighbour")).collect();
-    assert_eq!(missed, ["no neighbour asks etcd: it knows plain Redis only"]);
+    assert_eq!(missed, ["`neighbour` does not probe etcd: it supports only standalone Redis"]);
 }
 
 #[test]
@@ -708,30 +711,30 @@ fn an_address_in_any_place_keeps_its_password_to_itself() {
 #[test]
 fn a_fault_that_cannot_be_injected_is_a_complaint() {
     for (faults, more, told) in [
-        ("pause-client", "clients: { agents: 1 }", "there is one only"),
+        ("pause-client", "clients: { agents: 1 }", "the only agent"),
         ("kill-client: { at: 1s, every: 1s }", "", "would kill 4 of 2 agents"),
-        ("pause-client: { at: 4s, for: 2s }", "", "is over 6s after the window began"),
-        ("pause-client: { at: 4s, for: 2s }", "", "longer than 6s, or let it begin earlier"),
-        ("pause-client: { at: 0s, for: 5s }", "", "longer than 5s, or shorten `for`"),
-        ("pause-client: { for: 2s, every: 1s }", "", "would begin again before it is over"),
+        ("pause-client: { at: 4s, for: 2s }", "", "ends 6s into the measured window"),
+        ("pause-client: { at: 4s, for: 2s }", "", "more than 6s, or start the fault earlier"),
+        ("pause-client: { at: 0s, for: 5s }", "", "more than 5s, or shorten `for`"),
+        ("pause-client: { for: 2s, every: 1s }", "", "would repeat before it ends"),
         ("kill-client: { for: 1s }", "", "unknown key `for`"),
         ("pause-server: { point: after-grant }", "", "unknown key `point`"),
         ("pause-client: { point: after-lunch }", "", "after-lunch"),
         ("pause-clint", "", "did you mean `pause-client`"),
         ("none: { at: 1s }", "", "none has no options"),
-        ("flush-all", "backends: { redis: \"redis://127.0.0.1:1\" }", "not said to be disposable"),
+        ("flush-all", "backends: { redis: \"redis://127.0.0.1:1\" }", "not marked disposable"),
         (
             "restart-server",
             "backends: { redis: { address: \"redis://127.0.0.1:1\", disposable: true } }",
-            "needs a server that lockbench started itself",
+            "needs a managed server",
         ),
-        ("[pause-client, none]", "", "stands beside nothing"),
-        ("[pause-server, evict]", "", "both hit the server under test"),
-        ("[partition, delay]", "", "both hit a link to redis"),
+        ("[pause-client, none]", "", "cannot be combined with other faults"),
+        ("[pause-server, evict]", "", "both target the server under test"),
+        ("[partition, delay]", "", "both target a link to redis"),
         ("[pause-client, evct]", "", "did you mean `evict`"),
-        ("partition", "clients: { agents: 1 }", "there is one only"),
+        ("partition", "clients: { agents: 1 }", "the only agent"),
         ("partition: { link: redsi }", "", "did you mean `redis`"),
-        ("partition: { how: reset, way: out }", "", "way means nothing without how: silent"),
+        ("partition: { how: reset, way: out }", "", "way requires how: silent"),
         (
             "partition",
             "backends: { redis: \"rediss://127.0.0.1:1\" }",
@@ -759,7 +762,7 @@ fn a_lock_without_scripts_cannot_have_them_forgotten() {
     let plan = plan(text).expect("it is a scenario");
     let reasons: Vec<Option<&str>> =
         plan.cells.iter().map(|cell| cell.head.reason.as_deref()).collect();
-    assert_eq!(reasons, [None, Some("it sends no script to its server"), None, None]);
+    assert_eq!(reasons, [None, Some("it does not use server-side scripts"), None, None]);
 }
 
 #[test]
@@ -768,7 +771,7 @@ fn whoever_waits_for_a_caller_at_a_point_hits_an_agent_too() {
     assert!(plan(text).is_ok(), "without a point it leaves agents alone");
     let complaint = plan(&text.replace("kill-leader", "kill-leader: { point: after-grant }"));
     let complaint = complaint.expect_err("the ambush would let go on whom the pause had stopped");
-    assert!(complaint.contains("pause-client and kill-leader both hit an agent"), "{complaint}");
+    assert!(complaint.contains("pause-client and kill-leader both target an agent"), "{complaint}");
 }
 
 #[test]
@@ -777,9 +780,9 @@ fn faults_of_ensembles_go_with_locks_that_live_on_one() {
     let plan = plan(text).expect("it is a scenario");
     let reasons: Vec<&str> =
         plan.cells.iter().map(|cell| cell.head.reason.as_deref().unwrap_or_default()).collect();
-    let (leader, session) = ("its servers elect no leader", "it lives in no session");
-    let minority = "it has one server only, which has no minority";
-    let none = "this fault is not built yet for its kind of server";
+    let (leader, session) = ("its backend has no leader election", "it does not use sessions");
+    let minority = "a single server has no minority";
+    let none = "this fault is not supported for its backend yet";
     assert_eq!(reasons[..4], [leader, session, minority, ""]);
     assert_eq!(reasons[4..8], [leader, session, "", none]);
     assert_eq!(reasons[8..], ["", "", "", none]);
@@ -794,16 +797,16 @@ fn what_is_not_built_is_not_blamed_on_the_lock() {
         planned.cells.iter().find(is_it).and_then(|cell| cell.head.reason.as_deref())
     };
     for strategy in ["etcd-mutex", "postgres-advisory-lock"] {
-        assert_eq!(reason(strategy, "flush-scripts"), Some("it sends no script to its server"));
+        assert_eq!(reason(strategy, "flush-scripts"), Some("it does not use server-side scripts"));
     }
     let session = reason("etcd-mutex", "expire-session");
     assert_eq!(session, Some("etcd does not know whose session is whose"));
     assert_eq!(reason("postgres-advisory-lock", "expire-session"), None);
-    assert_eq!(reason("redisson-lock", "expire-session"), Some("it lives in no session"));
+    assert_eq!(reason("redisson-lock", "expire-session"), Some("it does not use sessions"));
     let killed = reason("postgres-advisory-lock", "kill-server");
-    assert_eq!(killed, Some("this fault is not built yet for its kind of server"));
+    assert_eq!(killed, Some("this fault is not supported for its backend yet"));
     let links = plan(&text.replace("flush-scripts", "partition")).expect_err("no proxies there");
-    assert!(links.contains("not built yet"), "{links}");
+    assert!(links.contains("not supported for"), "{links}");
 }
 
 #[test]
@@ -816,11 +819,11 @@ fn an_ensemble_that_cannot_be_broken_is_told() {
     let foreign = "{ address: \"zookeeper://127.0.0.1:1\", disposable: true }";
     for fault in ["kill-leader", "expire-session", "pause-server"] {
         let complaint = plan_with(fault, foreign);
-        assert!(complaint.contains("needs a server that lockbench started itself"), "{complaint}");
+        assert!(complaint.contains("needs a managed server"), "{complaint}");
         assert!(complaint.contains("zookeeper: managed"), "{complaint}");
     }
     let complaint = plan_with("lose-quorum", "{ managed: { nodes: 1 } }");
-    assert!(complaint.contains("one server only, which elects nobody"), "{complaint}");
+    assert!(complaint.contains("a single server has no leader election"), "{complaint}");
 }
 
 #[test]
@@ -894,7 +897,7 @@ fn a_workload_without_a_register_has_no_link_to_one() {
     let plan = plan(text).expect("it is a scenario");
     let reasons: Vec<Option<&str>> =
         plan.cells.iter().map(|cell| cell.head.reason.as_deref()).collect();
-    assert_eq!(reasons, [None, Some("its workload has no register"), None, None]);
+    assert_eq!(reasons, [None, Some("its workload has no protected resource"), None, None]);
 }
 
 #[test]

@@ -28,8 +28,8 @@ pub fn settle(scenario: &Scenario, plan: &mut Plan, complaints: &mut Vec<Complai
     if plan.repeat.is_some() {
         // A second look at a cell is as many trials as the first one.
         complaints.push(
-            Complaint::at(place, "a rule against a base, and `repeat`")
-                .remedy("leave `repeat` out and write trials"),
+            Complaint::at(place, "a `versus` gate cannot be combined with `repeat`")
+                .remedy("use `trials` instead of `repeat`"),
         );
     }
     let needed = u32::try_from(trials_needed(cells)).unwrap_or(u32::MAX).max(TRIALS_MIN);
@@ -38,12 +38,12 @@ pub fn settle(scenario: &Scenario, plan: &mut Plan, complaints: &mut Vec<Complai
             Complaint::at(
                 place,
                 format!(
-                    "{} cannot show a change of {}",
+                    "{} cannot detect a change in {}",
                     quantity(trials, "trial"),
                     quantity(cells, "cell")
                 ),
             )
-            .remedy(format!("write trials: {needed}, or leave it out")),
+            .remedy(format!("set trials: {needed}, or omit it")),
         ),
         Some(_) => {}
         None => {
@@ -76,6 +76,6 @@ fn unknown(base: &Base, scenario: &Scenario, place: Place) -> Option<Complaint> 
     }
     (names.len() < 2).then(|| {
         Complaint::at(place, format!("there is no variant besides `{name}`"))
-            .remedy("name another under variants, to be set against it")
+            .remedy("add another variant to compare with it")
     })
 }

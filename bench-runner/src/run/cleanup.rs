@@ -92,7 +92,7 @@ async fn forget(prefix: &str, job: &Job<'_>, backends: &Backends) -> Result<u64>
 /// The scenario that a run keeps has no passwords.
 fn unusable(address: &impl Display) -> String {
     format!(
-        "cannot use {address} with what the scenario says; if that is for want of credentials, name the scenario that has them with --scenario"
+        "cannot access {address} with this scenario; if credentials are missing, pass the original file with --scenario"
     )
 }
 
@@ -115,7 +115,7 @@ pub fn hint(out: &Path) -> Option<String> {
         return None;
     }
     Some(format!(
-        "the run {} was cut off in {cut_off} trial(s) and may have left keys on {} that begin with {}; `lockbench clean {}` deletes exactly those",
+        "the run {} was aborted in {cut_off} trial(s) and may have left keys on {} with the prefix {}; `lockbench clean {}` deletes only those keys",
         journal.run,
         servers.join(" and "),
         journal.prefix,

@@ -32,7 +32,7 @@ pub fn warning(plan: &Plan, folder: &Path) -> Option<String> {
 
 fn shortage(plan: &Plan, free: u64) -> Option<String> {
     let (needed, remedy) = match plan.keep {
-        Keep::All => (plan.history_bytes(), "measure less, or write `keep: violations`"),
+        Keep::All => (plan.history_bytes(), "shorten the run, or set `keep: violations`"),
         // One trial after the other, as long as nothing is violated.
         Keep::Violations => {
             let each = plan.cells.iter().map(|cell| cell.history_bytes);
@@ -41,7 +41,7 @@ fn shortage(plan: &Plan, free: u64) -> Option<String> {
     };
     (needed > free).then(|| {
         format!(
-            "histories may take {}, and {} are free; a run that fills the disk ends there: {remedy}, or name another folder with --out",
+            "histories may take {}, and {} are free; the run stops if the disk fills up: {remedy}, or choose another directory with --out",
             ByteSize(needed).display().iec(),
             ByteSize(free).display().iec()
         )

@@ -77,7 +77,7 @@ impl Environment {
     pub async fn of(testbed: &Testbed) -> Result<Self> {
         let (servers, processes) = (testbed.server_infos(), testbed.pids().clone());
         let looking = tokio::task::spawn_blocking(|| Self::observe(servers));
-        let environment = looking.await.context("could not look at this machine")?;
+        let environment = looking.await.context("could not inspect this machine")?;
         let (transport, networks) = (Transport::of(testbed), testbed.networks());
         let mut warnings = environment.warnings;
         warnings.extend(networks.iter().flat_map(NetworkFacts::warnings));

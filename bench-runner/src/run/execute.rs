@@ -113,7 +113,7 @@ async fn serve_metrics(
 }
 
 fn open(order: &Order<'_>) -> Result<RunDirectory, Failure> {
-    let plan = serde_json::to_value(order.plan).context("could not put the plan into JSON")?;
+    let plan = serde_json::to_value(order.plan).context("could not serialize the plan")?;
     if let Some(run) = order.resume {
         let directory = RunDirectory::resume(run)?;
         directory.must_have_plan(&plan)?;

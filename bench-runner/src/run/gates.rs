@@ -41,7 +41,7 @@ impl Gates {
     pub fn of_run(run: &SavedRun) -> anyhow::Result<Self> {
         let unfit = |why: &str| Misuse(format!("{}/plan.json: {why}", run.path().display()));
         let rules: Option<Vec<&str>> = run.planned("gates")?.iter().map(Value::as_str).collect();
-        let rules = rules.ok_or_else(|| unfit("a gate is no rule"))?;
+        let rules = rules.ok_or_else(|| unfit("invalid gate rule"))?;
         let gates = Self::read(rules).map_err(|error| unfit(&format!("{error:#}")))?;
         Ok(gates.implicit_if(run.plan()["default_gates"] == true))
     }

@@ -46,7 +46,7 @@ pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<Judgement>>
 /// Judges what is saved in a trial's folder, and saves the result beside it.
 pub fn judge(folder: &Path) -> Result<Judgement> {
     let judgement = judgement::judge(folder)
-        .with_context(|| format!("could not judge {}", folder.display()))?;
+        .with_context(|| format!("could not check {}", folder.display()))?;
     judgement::save(folder, &judgement)
         .with_context(|| format!("could not save the result of {}", folder.display()))?;
     Ok(judgement)
@@ -55,7 +55,7 @@ pub fn judge(folder: &Path) -> Result<Judgement> {
 /// [`judge`] on another thread: it is work for the processor alone, and a signal must not wait for it.
 pub async fn judge_aside(folder: &Path) -> Result<Judgement> {
     let folder = folder.to_owned();
-    tokio::task::spawn_blocking(move || judge(&folder)).await.context("the judge failed")?
+    tokio::task::spawn_blocking(move || judge(&folder)).await.context("the checker failed")?
 }
 
 /// Violations of the kinds that count for `cell`.
@@ -210,7 +210,7 @@ impl<'a> Ledger<'a> {
             self.plan.controls.iter().map(|control| self.control(control)).collect();
         let mut warnings = self.warnings.clone();
         warnings.extend(self.troubles.iter().cloned());
-        warnings.extend(self.imbalance.iter().map(|what| format!("a bug of lockbench: {what}")));
+        warnings.extend(self.imbalance.iter().map(|what| format!("internal error: {what}")));
         let mut run = RunResult {
             format: FORMAT,
             run: self.run.clone(),
@@ -293,7 +293,7 @@ fn reason(cell: &CellResult) -> Option<String> {
     let findings = cell.counted.iter().filter_map(|kind| Some((kind, cell.finding(*kind)?)));
     let (kind, found) = findings.into_iter().find(|(_, found)| found.verdict == verdict)?;
     let why = found.reason.as_ref().or_else(|| found.examples.first());
-    let why = why.map_or_else(|| quantity(found.count, "breach"), Clone::clone);
+    let why = why.map_or_else(|| quantity(found.count, "violation"), Clone::clone);
     Some(format!("{}: {why}", kind.name()))
 }
 

@@ -81,7 +81,7 @@ pub fn respect_ceilings(plan: &Plan, source: &Source) -> Result<(), Misuse> {
     let Some((kind, complaint)) = excess(plan) else { return Ok(()) };
     let place = place_of_terms(&source.text, kind.name());
     terminal::note(&source.render(&[Complaint { place, ..complaint }]));
-    Err(Misuse(format!("{} asks more of a server than its owner allows", source.file)))
+    Err(Misuse(format!("{} exceeds a server's configured ceiling", source.file)))
 }
 
 /// The first thing that goes beyond a ceiling, and on what kind of server.
@@ -112,13 +112,13 @@ fn beyond(
         return Some((what, "use fewer workers or shared connections"));
     }
     let Some(demand) = Demand::of_resolved(cell, kind) else {
-        let what = "a closed load without `think` has no upper rate, so the ceiling of operations cannot be kept";
-        let remedy = "write closed: { think: 10ms }, or `constant` or another schedule; for the controls use another witness or `controls: false`";
+        let what = "a closed-loop load without `think` has no maximum rate, so it may exceed the operations ceiling";
+        let remedy = "use closed: { think: 10ms }, or an open-loop load such as `constant`; for the controls use another witness or `controls: false`";
         return Some((what.to_owned(), remedy));
     };
     (demand.total() > ceiling.operations).then(|| {
-        let what = format!("{demand} are above its ceiling of {}/s", ceiling.operations);
-        (what, "lower the rate, or have fewer callers, or let them ask less often (`retry`)")
+        let what = format!("{demand} exceed its ceiling of {}/s", ceiling.operations);
+        (what, "lower the rate, use fewer clients, or increase the `retry` interval")
     })
 }
 

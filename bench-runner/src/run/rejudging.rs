@@ -53,7 +53,7 @@ pub fn rejudge(saved: &SavedRun, before: RunResult) -> Result<RunResult> {
 fn made_anew(saved: &SavedRun, before: RunResult, which: Which) -> Result<RunResult> {
     let cores = before.environment.get("cpu_count").and_then(Value::as_f64);
     let trials = saved.plan().get("trials").and_then(Value::as_u64);
-    let trials = trials.context("plan.json does not tell how many trials")?;
+    let trials = trials.context("plan.json has no trial count")?;
     let repeat = saved.plan().get("repeat").and_then(Value::as_u64);
     let drops = saved.plan().get("keep").and_then(Value::as_str) == Some("violations");
     let mut rejudging =
@@ -125,7 +125,7 @@ fn again(trial: &SavedTrial, which: Which, drops: bool) -> Result<Judgement> {
     if !trial.is_judged() {
         if which == Which::Missing {
             return judgement::judge(folder)
-                .with_context(|| format!("could not judge {}", folder.display()));
+                .with_context(|| format!("could not check {}", folder.display()));
         }
         let mark = folder.join(CUT_OFF);
         fs::write(&mark, "").with_context(|| format!("could not write {}", mark.display()))?;

@@ -65,7 +65,7 @@ impl TrialSource for Confirmation<'_> {
         let cells = quantity(suspects.len(), "cell");
         Batch::of(
             again(plan, &suspects),
-            Some(format!("measured again: {cells}, because some look worse than their base")),
+            Some(format!("re-ran {cells} to confirm a suspected regression")),
         )
     }
 }

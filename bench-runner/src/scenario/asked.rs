@@ -85,7 +85,7 @@ fn lease(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Lease> {
     if matches!(node.shape, Shape::Map(_)) {
         let mut fields = Fields::open(node, "lease", complaints)?;
         let renewed = fields.need("renewed", || {
-            Complaint::at(node.place, "this lease has no length")
+            Complaint::at(node.place, "the lease has no duration")
                 .remedy("write lease: 2s, or lease: { renewed: 30s }")
         });
         fields.finish(complaints);

@@ -116,7 +116,7 @@ pub(super) fn unknown(what: &str, item: &Item<'_>, known: &[&str]) -> Complaint 
     if what == "strategy" && strategies::mutants::find(item.name).is_some() {
         return Complaint::at(
             item.place,
-            format!("`{}` is broken on purpose and only for `lockbench selftest`", item.name),
+            format!("`{}` is deliberately broken and only for `lockbench selftest`", item.name),
         );
     }
     Complaint::at(item.place, format!("unknown {what} `{}`", item.name)).suggest(item.name, known)
@@ -131,8 +131,8 @@ pub(super) fn items<'n>(
     match &node.shape {
         Shape::List(nodes) if nodes.is_empty() => {
             complaints.push(
-                Complaint::at(node.place, format!("the list names no {what}"))
-                    .remedy("name one, or remove the key to have its default"),
+                Complaint::at(node.place, format!("the {what} list is empty"))
+                    .remedy("add an entry, or remove the key to use the default"),
             );
             Vec::new()
         }
@@ -161,8 +161,11 @@ pub(super) fn item<'n>(
             return Some(Item { name: &pair.key, place: pair.place, block });
         }
         complaints.push(
-            Complaint::at(node.place, format!("a {what} is one name, with its options behind it"))
-                .remedy("write - name: { option: value }"),
+            Complaint::at(
+                node.place,
+                format!("a {what} must be a single name followed by its options"),
+            )
+            .remedy("write - name: { option: value }"),
         );
         return None;
     }

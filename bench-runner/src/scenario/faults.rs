@@ -159,7 +159,7 @@ fn wanted(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedFaul
     if item.name == NONE {
         let (place, why) = item
             .block
-            .map_or((item.place, "none is nothing, and stands beside nothing"), |block| {
+            .map_or((item.place, "`none` cannot be combined with other faults"), |block| {
                 (block.place, "none has no options")
             });
         complaints.push(Complaint::at(place, why));
@@ -246,7 +246,7 @@ fn setting_behind(
 fn alone(wanted: &WantedFault, option: &FaultOption, place: Place) -> Option<Complaint> {
     let (other, word) = option.goes_with?;
     (wanted.word(other) != Some(word)).then(|| {
-        Complaint::at(place, format!("{} means nothing without {other}: {word}", option.name))
-            .remedy(format!("leave it out, or say {other}: {word}"))
+        Complaint::at(place, format!("{} requires {other}: {word}", option.name))
+            .remedy(format!("remove it, or set {other}: {word}"))
     })
 }

@@ -38,7 +38,7 @@ fn block(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Vec<Placed<Stri
     let mut limits = vec![("violations".to_owned(), node.place)];
     for figure in FIGURES {
         let Some(node) = fields.take(figure.name) else { continue };
-        let Some(limit) = scalar(figure.name, "a share such as -5%", node, complaints) else {
+        let Some(limit) = scalar(figure.name, "a percentage such as -5%", node, complaints) else {
             continue;
         };
         limits.push((format!("{} {}", figure.name, limit.text), node.place));
@@ -46,7 +46,7 @@ fn block(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Vec<Placed<Stri
     fields.finish(complaints);
     let Some((place, base)) = base else {
         complaints.push(
-            Complaint::at(node.place, "a block of figures says not what it is set against")
+            Complaint::at(node.place, "this gate block has no `versus`")
                 .remedy("write versus: { variant: NAME } or versus: { baseline: RUN } in it"),
         );
         return None;
@@ -66,7 +66,7 @@ fn base(node: &Node, complaints: &mut Vec<Complaint>) -> Option<String> {
         let name = &scalar(key, "a name", node, complaints)?.text;
         if name.is_empty() || name.contains(|c: char| c.is_whitespace() || "<>=!".contains(c)) {
             complaints.push(
-                Complaint::at(node.place, format!("`{name}` cannot stand in a rule"))
+                Complaint::at(node.place, format!("`{name}` is not a valid name in a rule"))
                     .remedy("a name without spaces and without < > = !"),
             );
             return None;
@@ -79,14 +79,14 @@ fn base(node: &Node, complaints: &mut Vec<Complaint>) -> Option<String> {
         [Some(base), None] | [None, Some(base)] => Some(base),
         [Some(_), Some(_)] => {
             complaints.push(
-                Complaint::at(node.place, "both a variant and a baseline")
+                Complaint::at(node.place, "`versus` has both a variant and a baseline")
                     .remedy("write one block for each"),
             );
             None
         }
         [None, None] => {
             complaints.push(
-                Complaint::at(node.place, "versus names nothing")
+                Complaint::at(node.place, "`versus` needs a variant or a baseline")
                     .remedy("write versus: { variant: NAME } or versus: { baseline: RUN }"),
             );
             None

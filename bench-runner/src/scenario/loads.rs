@@ -90,7 +90,7 @@ pub fn loads(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<LoadAt> {
 
 fn strange(item: &Item<'_>) -> Complaint {
     if item.name == "poisson" {
-        return Complaint::at(item.place, "poisson is how arrivals are spread, not a load")
+        return Complaint::at(item.place, "poisson is an arrival distribution, not a load")
             .remedy("write constant: { rate: 800/s, arrivals: poisson }");
     }
     unknown("load", item, &LOADS.map(|(name, _)| name))
@@ -111,7 +111,7 @@ fn closed(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedLoad
             spread = choice("spread", &choices, node, complaints)?;
             if asked.is_none() {
                 complaints.push(
-                    Complaint::at(node.place, "there is no time to think that could be spread")
+                    Complaint::at(node.place, "`spread` requires a think time")
                         .remedy("write closed: { think: 5ms, spread: exponential }"),
                 );
             }
@@ -180,7 +180,7 @@ fn peak(
         }
         (Some(_), Some(times)) => {
             complaints.push(
-                Complaint::at(times.place, "the height of the spike is said twice")
+                Complaint::at(times.place, "the spike has both `peak` and `times`")
                     .remedy("keep either peak or times"),
             );
             None

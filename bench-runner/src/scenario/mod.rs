@@ -174,8 +174,8 @@ impl Scenario {
         let mut complaints = Vec::new();
         match yaml::read(text, &mut complaints) {
             Ok(root) if root.is_empty() => complaints.push(
-                Complaint::of_file("the file holds no scenario")
-                    .remedy("`lockbench init` writes one to begin with"),
+                Complaint::of_file("the file contains no scenario")
+                    .remedy("`lockbench init` creates a starter scenario"),
             ),
             Ok(root) => scenario.read(&root, environment, &mut complaints),
             Err(complaint) => complaints.push(complaint),
@@ -241,7 +241,7 @@ impl Scenario {
     fn fill(&mut self, root: &Node, environment: Environment<'_>, complaints: &mut Vec<Complaint>) {
         let Some(mut fields) = Fields::open(root, "the scenario", complaints) else { return };
         self.name = fields.take("name").and_then(|node| {
-            let text = &scalar("name", "a text", node, complaints)?.text;
+            let text = &scalar("name", "a string", node, complaints)?.text;
             Some(Placed { value: text.clone(), place: node.place })
         });
         if let Some(seed) =
@@ -252,7 +252,7 @@ impl Scenario {
         for key in ["name", "strategies", "workloads"] {
             fields.need(key, || {
                 Complaint::of_file(format!("the scenario has no `{key}`"))
-                    .remedy("a scenario has at least name, strategies and workloads")
+                    .remedy("name, strategies and workloads are required")
             });
         }
         self.fill_axes(&mut fields, complaints);
@@ -362,7 +362,7 @@ fn clients(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Clients> {
     let agents_count = agents.map_or(Some(instances_count.min(8)), |(_, count)| count)?;
     if instances_count * workers_count > 100_000 {
         complaints.push(
-            Complaint::at(node.place, format!("{} callers", instances_count * workers_count))
+            Complaint::at(node.place, format!("{} clients", instances_count * workers_count))
                 .remedy("instances times workers must be at most 100000"),
         );
         return None;
@@ -373,7 +373,7 @@ fn clients(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Clients> {
                 node.place,
                 format!("agents: {agents_count}, but instances: {instances_count}"),
             )
-            .remedy("an agent carries at least one instance; raise instances or lower agents"),
+            .remedy("each agent needs at least one instance; raise instances or lower agents"),
         );
         return None;
     }
@@ -392,8 +392,7 @@ fn prefix(node: &Node, complaints: &mut Vec<Complaint>) -> Option<String> {
         return Some(text.clone());
     }
     complaints.push(
-        Complaint::at(node.place, "the prefix is not plain")
-            .remedy("up to 40 letters, digits and - _ : ."),
+        Complaint::at(node.place, "invalid prefix").remedy("up to 40 letters, digits and - _ : ."),
     );
     None
 }

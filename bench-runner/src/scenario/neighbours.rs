@@ -22,8 +22,8 @@ pub fn read_neighbour(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Ne
     {
         if rate > MOST {
             complaints.push(
-                Complaint::at(node.place, "this is no neighbour but a load of its own")
-                    .remedy(format!("ask at most {MOST} times per second")),
+                Complaint::at(node.place, "the neighbour rate is too high for a probe")
+                    .remedy(format!("use at most {MOST}/s")),
             );
         }
         neighbour.rate = rate;

@@ -16,7 +16,7 @@ pub fn read_network(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Netw
     let mut fields = Fields::open(node, "network", complaints)?;
     let rtt_node = fields.need("rtt", || {
         Complaint::at(node.place, "network has no `rtt`")
-            .remedy("write network: { rtt: 1ms }, or leave the block out")
+            .remedy("write network: { rtt: 1ms }, or omit `network`")
     });
     let rtt = rtt_node.and_then(|node| duration("rtt", RTT, node, complaints));
     let bounds = Bounds { min: Duration::ZERO, max: RTT.max };
@@ -35,7 +35,7 @@ pub fn read_network(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Netw
                     show(network.rtt)
                 ),
             )
-            .remedy("a round trip takes rtt, give or take jitter, and never less than nothing"),
+            .remedy("jitter must not exceed rtt: a round trip takes rtt plus or minus jitter"),
         );
         return None;
     }

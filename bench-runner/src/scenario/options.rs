@@ -22,8 +22,12 @@ impl Yardsticks {
     pub fn resolve(self, length: Length) -> Result<Duration, &'static str> {
         let (factor, base) = match length {
             Length::Fixed(duration) => return Ok(duration),
-            Length::Leases(factor) => (factor, self.lease.ok_or("the lease is not known here")?),
-            Length::Works(factor) => (factor, self.work.ok_or("the work is not known here")?),
+            Length::Leases(factor) => {
+                (factor, self.lease.ok_or("a multiple of the lease is not allowed here")?)
+            }
+            Length::Works(factor) => {
+                (factor, self.work.ok_or("a multiple of the work is not allowed here")?)
+            }
         };
         Duration::try_from_secs_f64((base.as_secs_f64() * factor).min(3.2e9))
             .map_err(|_| "the multiple is out of range")
@@ -74,7 +78,7 @@ fn word(scalar: &Scalar, yardsticks: Yardsticks) -> Result<Value, (String, Strin
         "false" => return Ok(false.into()),
         _ => {}
     }
-    let ambiguous = |remedy: String| Err((format!("`{text}` may mean two things"), remedy));
+    let ambiguous = |remedy: String| Err((format!("`{text}` is ambiguous"), remedy));
     match text.to_lowercase().as_str() {
         "yes" | "on" | "true" | "y" => return ambiguous(format!("write true or \"{text}\"")),
         "no" | "off" | "false" | "n" => return ambiguous(format!("write false or \"{text}\"")),

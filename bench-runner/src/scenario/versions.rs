@@ -90,7 +90,7 @@ pub fn versions(root: &Node, complaints: &mut Vec<Complaint>) -> Vec<Tree> {
                     dimension.place,
                     format!("more than {MOST} versions of the scenario"),
                 )
-                .remedy("sweep less, or split the scenario"),
+                .remedy("sweep fewer values, or split the scenario"),
             );
             break;
         }
@@ -107,7 +107,8 @@ fn named(base: &Node, node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Tree>
     };
     if pairs.is_empty() {
         complaints.push(
-            Complaint::at(node.place, "no variant is named").remedy("name two, or remove the key"),
+            Complaint::at(node.place, "`variants` is empty")
+                .remedy("define two variants, or remove the key"),
         );
     }
     let mut trees = Vec::new();
@@ -129,8 +130,8 @@ fn named(base: &Node, node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Tree>
 }
 
 fn no_block(node: &Node, what: &str) -> Complaint {
-    Complaint::at(node.place, format!("{what} must be a block of keys, not {}", node.kind()))
-        .remedy("docs/scenario.md shows how, under `variants` and `sweep`")
+    Complaint::at(node.place, format!("{what} must be a mapping, not {}", node.kind()))
+        .remedy("see `variants` and `sweep` in docs/scenario.md")
 }
 
 fn bad_name(pair: &Pair) -> Option<Complaint> {
@@ -142,8 +143,8 @@ fn bad_name(pair: &Pair) -> Option<Complaint> {
         && !name.starts_with('-')
         && !name.ends_with('-');
     (!good).then(|| {
-        Complaint::at(pair.place, format!("`{name}` is no plain name for a variant"))
-            .remedy(format!("up to {NAME} small letters, digits and dashes"))
+        Complaint::at(pair.place, format!("`{name}` is not a valid variant name"))
+            .remedy(format!("up to {NAME} lowercase letters, digits and dashes"))
     })
 }
 
@@ -151,9 +152,11 @@ fn bad_name(pair: &Pair) -> Option<Complaint> {
 fn fixed(key: &str, place: Place) -> Option<Complaint> {
     let known = crate::scenario::syntax::reference::keys().any(|known| known.path == key);
     (known && !FREE.contains(&key)).then(|| {
-        let why = "cells that were not measured alike cannot be set beside each other";
-        Complaint::at(place, format!("`{key}` holds for the whole run: {why}"))
-            .remedy(format!("write a scenario for each; within one may vary {}", FREE.join(", ")))
+        let why = "cells measured differently are not comparable";
+        Complaint::at(place, format!("`{key}` applies to the whole run: {why}")).remedy(format!(
+            "use separate scenarios; only these keys may vary within one: {}",
+            FREE.join(", ")
+        ))
     })
 }
 
@@ -211,8 +214,8 @@ fn dimension(pair: &Pair, complaints: &mut Vec<Complaint>) -> Option<Dimension> 
                 format!(", written `{}`", earlier.text)
             };
             complaints.push(
-                Complaint::at(item.place, format!("`{text}` stands here already{written}"))
-                    .remedy("every value makes cells of its own: keep one"),
+                Complaint::at(item.place, format!("`{text}` is already listed{written}"))
+                    .remedy("remove the duplicate value"),
             );
             continue;
         }
@@ -246,7 +249,7 @@ fn put(node: &mut Node, steps: &[&str], value: &Node, place: Place) -> Result<()
                 Ok(())
             }
             _ => Err(Complaint::at(place, format!("this is {}, not a single value", node.kind()))
-                .remedy("name one value below it, such as clients.workers")),
+                .remedy("use the path of a value inside it, such as clients.workers")),
         };
     };
     if node.is_empty() {
@@ -264,8 +267,8 @@ fn put(node: &mut Node, steps: &[&str], value: &Node, place: Place) -> Result<()
             Ok(())
         }
         Shape::List(items) => put_in_list(items, (step, rest), value, place),
-        Shape::Scalar(_) => Err(Complaint::at(place, format!("there is nothing below `{step}`"))
-            .remedy("name a single value of the scenario by its path")),
+        Shape::Scalar(_) => Err(Complaint::at(place, format!("`{step}` has no nested keys"))
+            .remedy("use the path of a single value in the scenario")),
     }
 }
 
@@ -290,8 +293,7 @@ fn put_in_list(
         return Ok(());
     }
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
-    Err(Complaint::at(place, format!("no item of the list goes by the name `{step}`"))
-        .suggest(step, &names))
+    Err(Complaint::at(place, format!("the list has no item named `{step}`")).suggest(step, &names))
 }
 
 /// What an item of a list is called: `- name` or `- name: {options}`.

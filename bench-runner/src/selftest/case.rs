@@ -133,17 +133,17 @@ impl LockCase {
             return match found {
                 Some(found) if found.verdict == Verdict::Violated => (true, breaches(found)),
                 Some(found) => (false, format!("{} not found: {}", kind.name(), state(found))),
-                None => (false, format!("{} was not looked for", kind.name())),
+                None => (false, format!("{} was not checked", kind.name())),
             };
         }
         if let Some(found) = violated {
-            return (false, format!("accused: {}", breaches(found)));
+            return (false, format!("false positive: {}", breaches(found)));
         }
         if let Some(imbalance) = &judgement.result.imbalance {
-            return (false, format!("the books do not balance: {imbalance}"));
+            return (false, format!("inconsistent records: {imbalance}"));
         }
         let exposures = quantity(exclusion.map_or(0, |found| found.exposures), "exposure");
-        let grants_said = quantity(grants, "grant");
+        let grants_said = quantity(grants, "acquisition");
         let said = format!("exclusion {}, {grants_said}, {exposures}", name(verdict));
         let right = match self.answer {
             Answer::Cleared => verdict == Verdict::Valid && judgement.result.partial.is_none(),
@@ -151,10 +151,10 @@ impl LockCase {
             Answer::Undecided => verdict == Verdict::Unknown && grants > 0,
             Answer::Fenced => {
                 let refused = judgement.result.figures.turned_away;
-                return (refused > 0, format!("{refused} refused, {grants_said}"));
+                return (refused > 0, format!("{refused} rejected, {grants_said}"));
             }
             Answer::Partial => {
-                let why = judgement.result.partial.as_deref().unwrap_or("not called partial");
+                let why = judgement.result.partial.as_deref().unwrap_or("not marked partial");
                 return (why.contains("panicked") && grants > 0, why.to_owned());
             }
             Answer::Caught(_) => false,
@@ -169,7 +169,7 @@ fn breaches(found: &Finding) -> String {
 }
 
 fn state(found: &Finding) -> String {
-    let reason = found.reason.as_deref().unwrap_or("no breach");
+    let reason = found.reason.as_deref().unwrap_or("no violation");
     format!("{} ({reason}, {})", name(found.verdict), quantity(found.exposures, "exposure"))
 }
 

@@ -61,7 +61,7 @@ pub static LIES: &[&Lie] = &[
 
 static ALWAYS_ALONE: Lie = Lie {
     name: "witness-always-alone",
-    what: "the witness tells every caller that it is alone, and its books are made to fit",
+    what: "the resource store hides concurrent clients and alters its records to match",
     about: About::Guilty,
     tell: |mut evidence, folder| {
         evidence.events().filter(|event| event.kind == EventKind::Enter).for_each(|event| {
@@ -94,7 +94,7 @@ static STOPPED_CLOCK: Lie = Lie {
 
 static LOSES_STEPS: Lie = Lie {
     name: "witness-loses-steps",
-    what: "the witness forgets a step that it acknowledged",
+    what: "the resource store loses an acknowledged step",
     about: About::Clean,
     tell: |mut evidence, folder| {
         for pool in evidence.aftermath.pools.iter_mut().flatten() {
@@ -106,7 +106,7 @@ static LOSES_STEPS: Lie = Lie {
 
 static LOSES_EXITS: Lie = Lie {
     name: "witness-loses-exits",
-    what: "the witness forgets that a caller has left, and tells the next one that somebody is there",
+    what: "the resource store misses a client's exit and reports it as present to the next client",
     about: About::Clean,
     tell: |mut evidence, folder| {
         let enters = evidence.events().filter(|event| event.kind == EventKind::Enter);
@@ -117,7 +117,7 @@ static LOSES_EXITS: Lie = Lie {
 
 static POSSIBLE_HOLDS: Lie = Lie {
     name: "possible-for-definite",
-    what: "holds count from the call of acquire to the answer of release",
+    what: "holds are measured from the acquire call to the release reply",
     about: About::Clean,
     tell: |mut evidence, folder| {
         for recording in &mut evidence.histories {
@@ -162,7 +162,7 @@ static TOUCHING: Lie = Lie {
 
 static MICROSECONDS: Lie = Lie {
     name: "microseconds-for-nanoseconds",
-    what: "the end of leases is written in microseconds",
+    what: "lease expiry is recorded in microseconds",
     about: About::Clean,
     tell: |mut evidence, folder| {
         evidence.events().filter(|event| is_grant(event)).for_each(|event| event.seq /= 1_000);
@@ -198,7 +198,7 @@ static KEYS_COLLIDE: Lie = Lie {
 
 static CLIPS: Lie = Lie {
     name: "histogram-clips",
-    what: "an operation takes longer than any histogram reaches",
+    what: "an operation exceeds the histogram range",
     about: About::Clean,
     tell: |mut evidence, folder| {
         let last = evidence.events().filter(|event| event.kind == EventKind::ReleaseReturn).last();
@@ -213,7 +213,7 @@ static CLIPS: Lie = Lie {
 
 static MISCOUNTS: Lie = Lie {
     name: "histogram-miscounts",
-    what: "the saved result claims a sample more than its histograms hold",
+    what: "the saved result reports one more sample than its histograms contain",
     about: About::Clean,
     tell: |evidence, folder| {
         let Ok(judged) = evidence.judge(folder)? else { return Ok(None) };
@@ -222,7 +222,7 @@ static MISCOUNTS: Lie = Lie {
         let mut result: Value = read_json(&path)?;
         let latencies = result["figures"]["latencies"].as_object_mut();
         let points = latencies.and_then(|all| all.values_mut().next());
-        let count = &mut points.context("the result holds no latency")?["count"];
+        let count = &mut points.context("the result contains no latency")?["count"];
         *count = (count.as_u64().unwrap_or_default() + 1).into();
         write_json(&path, &result)?;
         Ok(judgement::load(folder)
@@ -233,7 +233,7 @@ static MISCOUNTS: Lie = Lie {
 
 static DENIALS_AS_SUCCESS: Lie = Lie {
     name: "failures-as-success",
-    what: "operations that got no lock are counted as granted",
+    what: "failed acquires are counted as granted",
     about: About::Denied,
     tell: |mut evidence, folder| {
         let denied = Outcome::Denied as u64;
@@ -247,7 +247,7 @@ static DENIALS_AS_SUCCESS: Lie = Lie {
 
 static NOTHING_SEEN: Lie = Lie {
     name: "zero-exposures",
-    what: "no grant was recorded, and the verdict must not be valid",
+    what: "no acquisition was recorded, so the verdict must not be valid",
     about: About::Clean,
     tell: |mut evidence, folder| {
         for recording in &mut evidence.histories {
@@ -268,7 +268,7 @@ static NOTHING_SEEN: Lie = Lie {
 
 static WRONG_VICTIM: Lie = Lie {
     name: "fault-hits-the-wrong-process",
-    what: "one agent is said to stand still, and the other one does",
+    what: "a pause is attributed to the wrong agent",
     about: About::Paused,
     tell: |mut evidence, folder| {
         let workers = evidence.facts.workers;
@@ -280,16 +280,16 @@ static WRONG_VICTIM: Lie = Lie {
         }
         let Ok(judged) = evidence.judge(folder)? else { return Ok(None) };
         let mut doubts = judged.result.findings.into_iter().filter_map(|found| found.reason);
-        Ok(doubts.find(|doubt| doubt.contains("went on while it is said to have stood still")))
+        Ok(doubts.find(|doubt| doubt.contains("recorded events while reported as paused")))
     },
 };
 
 static EARLY_OBITUARY: Lie = Lie {
     name: "obituary-before-death",
-    what: "an agent is said to be dead that is slow, and comes to its own end",
+    what: "a slow agent is reported as killed, but exits normally",
     about: About::Clean,
     tell: |mut evidence, folder| {
-        let slow = evidence.facts.agents.last_mut().context("there is an agent")?;
+        let slow = evidence.facts.agents.last_mut().context("the trial has no agent")?;
         (slow.obituary, slow.finished) = (Some("was killed by SIGKILL".to_owned()), None);
         let judged = evidence.judge(folder)?;
         Ok(judged.map_or_else(|error| Some(error.to_string()), |judged| judged.result.partial))

@@ -75,7 +75,7 @@ impl RunDirectory {
             .with_context(|| format!("could not find the run {}", path.display()))
             .map_err(Failure::usage)?;
         let journal: Journal = read_json(&path.join(JOURNAL_FILE))
-            .with_context(|| format!("{} is not the folder of a run", path.display()))
+            .with_context(|| format!("{} is not a run directory", path.display()))
             .map_err(Failure::usage)?;
         let lock = lock(&path)?;
         Ok(Self { path, journal, _lock: lock })
@@ -131,7 +131,7 @@ impl RunDirectory {
         match difference("", &inputs(saved), &inputs(plan.clone())) {
             None => Ok(()),
             Some(what) => Err(Failure::usage(anyhow!(
-                "cannot resume {}: the scenario differs from the saved plan: {what}\nstart a new run, or restore the scenario that it was begun with",
+                "cannot resume {}: the scenario differs from the saved plan: {what}\nstart a new run, or restore the original scenario",
                 self.path.display()
             ))),
         }
@@ -141,7 +141,7 @@ impl RunDirectory {
 /// Writes `value` as JSON to `path`: whole, or not at all.
 pub fn write_json<T: Serialize>(path: &Path, value: &T) -> anyhow::Result<()> {
     let mut content = serde_json::to_vec_pretty(value)
-        .with_context(|| format!("could not put {} into JSON", path.display()))?;
+        .with_context(|| format!("could not serialize {}", path.display()))?;
     content.push(b'\n');
     write_whole(path, &content)
 }
@@ -153,8 +153,7 @@ const JSON_MAX: u64 = 256 << 20;
 pub fn read_json<T: DeserializeOwned>(path: &Path) -> anyhow::Result<T> {
     let content = regular_file::read(path, JSON_MAX)
         .with_context(|| format!("could not read {}", path.display()))?;
-    serde_json::from_slice(&content)
-        .with_context(|| format!("{} is not what it should be", path.display()))
+    serde_json::from_slice(&content).with_context(|| format!("could not parse {}", path.display()))
 }
 
 fn write_whole(path: &Path, content: &[u8]) -> anyhow::Result<()> {
@@ -169,12 +168,12 @@ fn out_folder(out: Option<&Path>) -> Result<PathBuf, Failure> {
 
 fn unusable(out: &Path, error: &io::Error) -> Failure {
     let cause = if out.symlink_metadata().is_ok() && !out.is_dir() {
-        "it is not a folder".to_owned()
+        "not a directory".to_owned()
     } else {
         error.to_string()
     };
     Failure::usage(anyhow!(
-        "cannot write runs to {}: {cause}; name another folder with --out",
+        "cannot write runs to {}: {cause}; choose another directory with --out",
         out.display()
     ))
 }
@@ -191,7 +190,7 @@ pub fn lock(path: &Path) -> Result<File, Failure> {
     match lock.try_lock() {
         Ok(()) => Ok(lock),
         Err(TryLockError::WouldBlock) => Err(Failure::usage(anyhow!(
-            "{} is being written by another lockbench; wait for its end",
+            "{} is being written by another lockbench process; wait for it to finish",
             path.display()
         ))),
         Err(TryLockError::Error(error)) => Err(Failure::usage(error)),

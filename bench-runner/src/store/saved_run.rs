@@ -53,8 +53,8 @@ impl SavedTrial {
         let mut names = kept.flat_map(|agent| &agent.histories);
         let Some(gone) = names.find(|name| !self.folder.join(name).exists()) else { return Ok(()) };
         Err(Misuse(format!(
-            "{gone} of trial {} of `{}` is not there any more: with `keep: violations` the histories of a trial without a \
-             violation are removed; run the scenario again with `keep: all` to keep them",
+            "{gone} of trial {} of `{}` no longer exists: `keep: violations` removes the histories of trials without violations; run the \
+             scenario again with `keep: all` to keep them",
             self.facts.trial, self.facts.cell
         ))
         .into())
@@ -71,7 +71,7 @@ impl SavedRun {
         let kept = Path::new(DEFAULT_OUT).join(path);
         let path = if !path.is_dir() && kept.is_dir() { kept } else { path.to_owned() };
         let foreign = |error: anyhow::Error| {
-            Misuse(format!("{} is not the folder of a run: {error:#}", path.display()))
+            Misuse(format!("{} is not a run directory: {error:#}", path.display()))
         };
         let plan = read_json(&path.join("plan.json")).map_err(foreign)?;
         Ok(Self { path, plan, journal: OnceCell::new(), alone: None })
@@ -112,7 +112,7 @@ impl SavedRun {
         let found = self.plan.get(list).and_then(Value::as_array).map(Vec::as_slice);
         found.ok_or_else(|| {
             Misuse(format!(
-                "{}/plan.json does not tell the {list} of this run",
+                "{}/plan.json does not list the {list} of this run",
                 self.path.display()
             ))
         })
@@ -127,10 +127,10 @@ impl SavedRun {
         if !self.path.join(RUN_FILE).exists() {
             let path = self.path.display();
             let remedy = if self.has_trials()? {
-                format!("`lockbench judge {path}` makes it anew from the trials that are there")
+                format!("`lockbench judge {path}` rebuilds it from the saved trials")
             } else {
                 format!(
-                    "the run ended before its first trial; `lockbench run SCENARIO --resume {path}` carries it out"
+                    "the run ended before its first trial; continue with `lockbench run SCENARIO --resume {path}`"
                 )
             };
             return Err(Misuse(format!("{path} has no {RUN_FILE}: {remedy}")).into());
@@ -152,7 +152,7 @@ impl SavedRun {
         let part = |name: &str| self.plan.get(name).cloned().unwrap_or_default();
         let mut warnings: Vec<String> = serde_json::from_value(part("warnings"))?;
         warnings.push(format!(
-            "{RUN_FILE} was lost and made anew from the trials: nobody knows the machine, the servers and other warnings any more"
+            "{RUN_FILE} was missing and has been rebuilt from the trials: host details, server details and earlier warnings are lost"
         ));
         Ok(RunResult {
             format: FORMAT,
@@ -213,7 +213,7 @@ impl SavedRun {
         let journal = self.journal()?;
         if (&*facts.run, &*facts.cell, facts.trial) != (&*journal.run, cell, trial) {
             return Err(Misuse(format!(
-                "{} holds trial {} of `{}` of the run {}: it was put there by hand; put everything back where it was",
+                "{} contains trial {} of `{}` from the run {}: it was moved manually; restore the original layout",
                 folder.display(), facts.trial, facts.cell, facts.run
             ))
             .into());
@@ -227,7 +227,7 @@ impl SavedRun {
         self.journal
             .get_or_init(read)
             .as_ref()
-            .map_err(|error| Misuse(format!("nobody knows whose trials these are: {error}")))
+            .map_err(|error| Misuse(format!("cannot identify the run of these trials: {error}")))
     }
 
     /// The trials of `cell` that were saved, in their order; the one that another lockbench carries out right now is not.
@@ -282,6 +282,6 @@ mod tests {
         fs::remove_file(folder.path().join(JOURNAL_FILE)).unwrap();
         assert_eq!(run.trials_of("cell").unwrap().len(), 2);
         let error = SavedRun::open(folder.path()).unwrap().trial("cell", 1).unwrap_err();
-        assert!(error.to_string().starts_with("nobody knows whose"), "{error}");
+        assert!(error.to_string().starts_with("cannot identify the run"), "{error}");
     }
 }

@@ -99,7 +99,7 @@ impl<'a> Scorecard<'a> {
 pub fn table(lines: &[Line]) -> String {
     let mut table = Table::new();
     table.load_style(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
-    table.set_header(["", "case", "must be", "found", "seconds"]);
+    table.set_header(["", "case", "expected", "found", "seconds"]);
     for line in lines {
         table.add_row([
             if line.right { "ok" } else { "WRONG" }.to_owned(),
@@ -112,7 +112,7 @@ pub fn table(lines: &[Line]) -> String {
     let rows: Vec<String> = table.lines().map(|row| row.trim_end().to_owned()).collect();
     let Score { caught, cleared } = Score::of(lines);
     format!(
-        "{}\n\ncaught {} of {}, cleared {} of {}\n",
+        "{}\n\ndetected {} of {}, passed {} of {}\n",
         rows.join("\n"),
         caught.right,
         caught.all,
@@ -123,8 +123,8 @@ pub fn table(lines: &[Line]) -> String {
 
 /// Keeps the score of this build where [`load`] finds it.
 pub fn keep(score: &Score) -> Result<()> {
-    let path = path().context("no folder for caches: set XDG_CACHE_HOME or HOME")?;
-    let folder = path.parent().context("a cache has a folder")?;
+    let path = path().context("no cache directory: set XDG_CACHE_HOME or HOME")?;
+    let folder = path.parent().context("the cache path has no parent directory")?;
     fs::create_dir_all(folder).with_context(|| format!("could not create {}", folder.display()))?;
     write_json(&path, score)
 }

@@ -77,7 +77,7 @@ impl SupervisorLink {
     pub async fn status(&mut self, pid: u32) -> Result<Option<String>> {
         match self.ask(&Request::Status(pid)).await? {
             Reply::Status(status) => Ok(status),
-            other => bail!("the supervisor cannot tell how process {pid} is: {other:?}"),
+            other => bail!("the supervisor could not report the state of process {pid}: {other:?}"),
         }
     }
 
@@ -104,7 +104,7 @@ impl SupervisorLink {
     pub async fn counts(&mut self, name: &str) -> Result<Counts> {
         match self.ask(&Request::Counts(name.to_owned())).await? {
             Reply::Counts(counts) => Ok(counts),
-            other => bail!("the supervisor cannot tell what came through {name}: {other:?}"),
+            other => bail!("the supervisor could not report the traffic on {name}: {other:?}"),
         }
     }
 
@@ -130,7 +130,7 @@ impl SupervisorLink {
 
     async fn clean_up(&mut self) -> Result<()> {
         self.done(&Request::End).await?;
-        timeout(PATIENCE, self.child.wait()).await.context("the supervisor does not end")??;
+        timeout(PATIENCE, self.child.wait()).await.context("the supervisor did not exit")??;
         Ok(())
     }
 
@@ -144,7 +144,7 @@ impl SupervisorLink {
     async fn ask(&mut self, request: &Request) -> Result<Reply> {
         let mut line = serde_json::to_vec(request)?;
         line.push(b'\n');
-        self.input.write_all(&line).await.context("the supervisor is gone")?;
+        self.input.write_all(&line).await.context("the supervisor has exited")?;
         self.reply().await
     }
 
@@ -156,7 +156,7 @@ impl SupervisorLink {
         };
         let line = line
             .context("could not read from the supervisor")?
-            .context("the supervisor is gone")?;
-        serde_json::from_str(&line).context("the supervisor's answer makes no sense")
+            .context("the supervisor has exited")?;
+        serde_json::from_str(&line).context("invalid reply from the supervisor")
     }
 }

@@ -93,7 +93,7 @@ fn private_folder() -> io::Result<PathBuf> {
     DirBuilder::new().mode(0o700).create(&folder).map_err(|error| {
         let place = temporary.display();
         io::Error::other(format!(
-            "no folder can be made in {place} ({error}): set TMPDIR to one of yours"
+            "cannot create a directory in {place} ({error}): set TMPDIR to a writable directory"
         ))
     })?;
     Ok(folder)
@@ -270,7 +270,7 @@ fn failed(error: &io::Error) -> Reply {
 }
 
 fn unknown(pid: u32) -> io::Error {
-    io::Error::new(io::ErrorKind::NotFound, format!("no server of ours has process id {pid}"))
+    io::Error::new(io::ErrorKind::NotFound, format!("no managed server has process id {pid}"))
 }
 
 /// How a process ended, in words.
@@ -278,6 +278,6 @@ pub(crate) fn in_words(status: ExitStatus) -> String {
     match (status.code(), status.signal().and_then(|signal| Signal::try_from(signal).ok())) {
         (Some(code), _) => format!("ended with exit code {code}"),
         (None, Some(signal)) => format!("was killed by {signal}"),
-        (None, None) => "ended in an unknown way".to_owned(),
+        (None, None) => "ended with an unknown status".to_owned(),
     }
 }

@@ -84,7 +84,7 @@ impl Testbed {
         let mut nodes = self.backends().flat_map(Backend::nodes);
         match nodes.find(|(name, _)| *name != witness.name && infos[name].is_same(&witness.info)) {
             Some((name, address)) => Err(Failure::environment(anyhow!(
-                "{} and {name} at {address} are the same server: a witness that is loaded and broken with the lock proves nothing; name another server, or leave it out to have one started",
+                "{} and {name} at {address} are the same server: the resource store must be isolated from the lock's load and faults; use another server, or omit it to start a managed one",
                 witness.place()
             ))),
             None => Ok(()),
@@ -213,7 +213,7 @@ impl Testbed {
             return Ok(());
         }
         Err(Failure::environment(anyhow!(
-            "{}: {taken} of the names of this run exist there already, such as {}; they are not ours to delete: set another `prefix`",
+            "{}: {taken} of this run's keys already exist, such as {}; lockbench will not delete them: set another `prefix`",
             server.place(),
             objects.example()
         )))
@@ -281,7 +281,7 @@ impl Testbed {
     /// The server `name`, which must be ours, as a process, and who keeps it.
     pub fn own(&mut self, name: &str) -> anyhow::Result<(&mut dyn OwnServer, &mut SupervisorLink)> {
         let own = self.backends.iter_mut().find_map(|backend| backend.own_server(name));
-        let own = own.with_context(|| format!("{name} is not ours"))?;
+        let own = own.with_context(|| format!("{name} is not a managed server"))?;
         Ok((own, &mut self.link))
     }
 
@@ -291,7 +291,7 @@ impl Testbed {
     ///
     /// When it has the host's.
     pub fn clock(&mut self, name: &str) -> anyhow::Result<&mut WallClock> {
-        self.clocks.get_mut(name).with_context(|| format!("{name} has the clock of the host"))
+        self.clocks.get_mut(name).with_context(|| format!("{name} uses the host clock"))
     }
 
     /// What the wall clock of the server `name` is ahead of the monotonic clock of this host, nanoseconds, give or take the
@@ -303,7 +303,7 @@ impl Testbed {
     pub async fn clock_ahead(&self, name: &str) -> anyhow::Result<i64> {
         let node = self.backends().flat_map(Backend::nodes).find(|(node, _)| node == name);
         let (_, address) = node.with_context(|| format!("the run has no server {name}"))?;
-        clock_ahead(&address).await.with_context(|| format!("{name} does not tell its time"))
+        clock_ahead(&address).await.with_context(|| format!("{name} did not report its time"))
     }
 
     /// What gives the agents of a trial clocks of their own, with a new folder for them; `None` if no fault sets any.
@@ -316,7 +316,7 @@ impl Testbed {
 
     /// Makes the process `pid` stand still (SIGSTOP); it goes on when all ends, in whatever way, if not before.
     pub async fn make_stand_still(&mut self, pid: u32) -> anyhow::Result<Process> {
-        let process = Process::now(pid).context("it is gone")?;
+        let process = Process::now(pid).context("the server is down")?;
         // First how to undo it: whatever happens to us, it must not stand still for ever.
         self.link.note_stopped(pid).await?;
         process.signal(Signal::SIGSTOP)?;

@@ -158,20 +158,20 @@ fn trouble(before: Reading, now: Reading) -> Option<Trouble> {
     let set = now.wall - before.wall - passed - slept;
     if slept > SLEEP {
         return Some(Trouble::Clocks(format!(
-            "the host slept for {}: leases ran out meanwhile, and no figure counts that time",
+            "the host was suspended for {}: leases kept expiring, and the metrics exclude that time",
             seconds(slept)
         )));
     }
     if set.abs() > STEP {
         let way = if set > 0 { "forward" } else { "back" };
         return Some(Trouble::Clocks(format!(
-            "the wall clock of the host was set {way} by {}: servers count leases on it",
+            "the wall clock of the host was set {way} by {}: this affects lease expiry on the servers",
             seconds(set.abs())
         )));
     }
     (passed > STANDSTILL).then(|| {
         Trouble::Lockbench(format!(
-            "lockbench itself stood still for {}: faults and counters of servers were late by as much",
+            "the controller stalled for {}: faults and server counter samples were delayed by as much",
             seconds(passed)
         ))
     })
@@ -210,12 +210,12 @@ mod tests {
             Some(Trouble::Clocks(words)) => words,
             other => panic!("{other:?}"),
         };
-        assert!(clocks((250, 60_250, 60_250)).starts_with("the host slept for 60.00 s"));
+        assert!(clocks((250, 60_250, 60_250)).starts_with("the host was suspended for 60.00 s"));
         assert!(clocks((250, 250, 3_250)).contains("was set forward by 3.00 s"));
         assert!(clocks((250, 250, -750)).contains("was set back by 1.00 s"));
         let late = seen(3_000, 3_000, 3_000).unwrap();
         assert!(matches!(late, Trouble::Lockbench(_)), "the clocks are as they were: {late:?}");
-        assert!(late.words().starts_with("lockbench itself stood still for 3.00 s"));
+        assert!(late.words().starts_with("the controller stalled for 3.00 s"));
     }
 
     #[test]

@@ -117,7 +117,10 @@ pub(crate) async fn run_spec(stage: &mut Stage<'_>, job: &TrialSpec) -> Result<T
         LockObjects { prefix: &names.lock_prefix, keys: names.keys, of: &of, kept: &kept };
     stage.testbed.claim(&job.cell.needs, objects, attempt).await?;
     lay_out(job, &names.register, attempt).await.map_err(|error| {
-        Failure::environment(anyhow!("could not lay out the register of {}: {error}", id(job)))
+        Failure::environment(anyhow!(
+            "could not initialize the protected resource of {}: {error}",
+            id(job)
+        ))
     })?;
     let visitor = visitor(stage, job);
     let quiet = neighbour::quiet(visitor.as_ref(), &mut stage.signals).await?;
@@ -375,6 +378,6 @@ async fn hopeless(stage: &mut Stage<'_>, watched: &Watched, ends: &[AgentEnd]) -
     // Whoever wants to stop measures nothing more: it does not matter who has not come back from a fault.
     let stopping = stage.signals.exit().is_some();
     let silent = if stopping { Vec::new() } else { stage.testbed.silent().await };
-    let gone = silent.first().map(|server| format!("{server} does not answer any more"));
+    let gone = silent.first().map(|server| format!("{server} stopped responding"));
     watched.harm.broken.clone().or(stopped).or(gone)
 }

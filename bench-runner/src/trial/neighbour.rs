@@ -79,7 +79,7 @@ impl Visitor {
         thread::Builder::new()
             .name("neighbour".into())
             .spawn(work)
-            .context("could not start the neighbour")?;
+            .context("could not start the neighbour probe")?;
         Ok(Probe { stop, samples })
     }
 }

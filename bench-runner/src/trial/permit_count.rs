@@ -69,7 +69,7 @@ impl Census {
             seed: 0,
         };
         let strategy = (self.entry.build)(&self.options)
-            .map_err(|_| LockError::Unsupported("its options were good before"))?;
+            .map_err(|_| LockError::Unsupported("previously validated options are invalid"))?;
         let instance: Box<dyn LockInstance> = strategy.open(&setup, Rc::new(Silent)).await?;
         let mut client = instance.client(0).await?;
         let give_up = Moment::now() + self.patience;

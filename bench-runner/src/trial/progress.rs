@@ -157,7 +157,7 @@ fn line(standing: &Standing) -> String {
     let rate = standing.granted as f64 / standing.since.as_secs_f64().max(0.001);
     let fault = standing.fault.as_ref().map(|fault| format!(" | {fault}")).unwrap_or_default();
     format!(
-        "trial {}/{} | {} left | {rate:.0} grants/s | {}{fault} | {}",
+        "trial {}/{} | {} left | {rate:.0} acq/s | {}{fault} | {}",
         standing.current,
         standing.trials,
         humantime::format_duration(Duration::from_secs(standing.remaining().as_secs())),
@@ -237,7 +237,7 @@ mod tests {
         bar.set_message(line(&standing));
         bar.tick();
         let shown = terminal.0.lock().unwrap().clone();
-        for figure in ["trial 100/120", "59m 50s left", "12346 grants/s", "1234 violations"] {
+        for figure in ["trial 100/120", "59m 50s left", "12346 acq/s", "1234 violations"] {
             assert!(shown.contains(figure), "{figure}: {shown}");
         }
     }

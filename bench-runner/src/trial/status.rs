@@ -43,12 +43,12 @@ impl Standing {
         let trial = format!("trial=\"{}\"", label(&self.label));
         let fault = self.fault.as_ref().map(|fault| format!("fault=\"{}\"", label(fault)));
         let gauges = [
-            ("lockbench_progress_trials", "", "Trials that are planned.", self.trials as f64),
-            ("lockbench_progress_trial", "", "The trial under way, from 1.", self.current as f64),
+            ("lockbench_progress_trials", "", "Planned trials.", self.trials as f64),
+            ("lockbench_progress_trial", "", "Current trial, starting at 1.", self.current as f64),
             (
                 "lockbench_progress_remaining_seconds",
                 "seconds",
-                "About how long the run still takes.",
+                "Estimated time remaining.",
                 self.remaining().as_secs_f64(),
             ),
         ];
@@ -59,12 +59,12 @@ impl Standing {
         let counters = [
             (
                 "lockbench_progress_grants",
-                "Grants so far, controls included.",
+                "Acquisitions so far, including controls.",
                 self.granted_before.saturating_add(self.granted),
             ),
             (
                 "lockbench_progress_violations",
-                "Violations under locks in trials that are judged, of kinds that count, outside controls.",
+                "Counted lock violations in checked trials, excluding controls.",
                 self.violations,
             ),
         ];
@@ -72,9 +72,9 @@ impl Standing {
             head(name, ("counter", ""), help, out)?;
             sample(&format!("{name}_total"), "", Some(value as f64), out)?;
         }
-        head("lockbench_progress_now", ("info", ""), "What is under way.", out)?;
+        head("lockbench_progress_now", ("info", ""), "Current activity.", out)?;
         sample("lockbench_progress_now_info", &trial, Some(1.0), out)?;
-        head("lockbench_progress_fault", ("info", ""), "The fault that is under way.", out)?;
+        head("lockbench_progress_fault", ("info", ""), "Active fault.", out)?;
         sample(
             "lockbench_progress_fault_info",
             &fault.unwrap_or_default(),

@@ -78,7 +78,7 @@ fn the_plan_of_another_run_decides_nothing() {
     fs::copy(lax.latest().join("plan.json"), strict.latest().join("plan.json")).unwrap();
     let mixed = strict.command(&["gate", "runs/latest"]).ends();
     assert_eq!(mixed.code, Some(2), "{mixed:?}");
-    assert!(mixed.stderr.contains("are of different runs"), "{mixed:?}");
+    assert!(mixed.stderr.contains("belong to different runs"), "{mixed:?}");
 }
 
 #[test]

@@ -102,5 +102,5 @@ fn the_clock_of_somebodys_server_cannot_be_set() {
     let bench = Bench::new(&format!("{}{address}\n", scenario("redis-lua", "5ms", "clock-jump")));
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(2), "{ended:?}");
-    assert!(ended.stderr.contains("clock-jump needs a server that lockbench started"), "{ended:?}");
+    assert!(ended.stderr.contains("clock-jump needs a managed server"), "{ended:?}");
 }

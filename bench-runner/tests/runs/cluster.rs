@@ -118,13 +118,13 @@ fn a_lock_moves_with_its_slot_and_is_not_lost() {
 #[test]
 fn who_cannot_live_in_a_cluster_or_be_hit_there_is_told_at_once() {
     for (strategy, fault, told) in [
-        ("redlock: { backend: redis-cluster }", "none", "a key is one slot on one master"),
+        ("redlock: { backend: redis-cluster }", "none", "each key belongs to one master"),
         ("redis-lua-fenced: { backend: redis-cluster }", "none", "may be on different servers"),
-        ("etcd-mutex: { backend: redis-cluster }", "none", "lives on etcd alone"),
-        ("redis-lua", "migrate-slot", "its keys are in no slots of a Cluster"),
+        ("etcd-mutex: { backend: redis-cluster }", "none", "runs only on etcd"),
+        ("redis-lua", "migrate-slot", "it does not run on Redis Cluster"),
         (NATIVE, "split-brain", "its servers have no sentinels"),
-        (NATIVE, "failover", "say replication: reset in its block"),
-        (NATIVE, "partition-servers", "say how: reset in its block"),
+        (NATIVE, "failover", "set replication: reset on the fault"),
+        (NATIVE, "partition-servers", "set how: reset on the fault"),
     ] {
         let ended = Bench::new(&scenario(strategy, "5ms", fault)).run(&[]).ends();
         assert_eq!(ended.code, Some(2), "{strategy}: {ended:?}");

@@ -85,7 +85,7 @@ fn what_is_slower_is_found_and_what_is_not_alike_is_refused() {
     let series = [this.as_str(), &this, &that];
     let trend = bench.command(&[&["trend", "throughput"], &series[..]].concat()).ends();
     assert_eq!(trend.code, Some(0), "{trend:?}");
-    assert!(trend.stdout.contains("no change is shown"), "{trend:?}");
+    assert!(trend.stdout.contains("no change detected"), "{trend:?}");
     assert!(trend.stdout.contains("environment.cpu_count"), "{trend:?}");
     let picture = [&["trend", "response.p99", "--format", "svg"], &series[..]].concat();
     assert!(bench.command(&picture).ends().stdout.starts_with("<svg "));
@@ -119,7 +119,7 @@ fn what_the_machine_did_between_two_runs_is_not_called_a_change_of_the_lock() {
     let slower = bench.command(&["compare", &calm, &busy]).ends();
     assert_eq!(slower.code, Some(1), "it may be worse: {slower:?}");
     assert!(slower.stdout.contains("worse?") && !slower.stdout.contains("WORSE"), "{slower:?}");
-    assert!(slower.stdout.contains("may be the machine"), "{slower:?}");
+    assert!(slower.stdout.contains("the host may be the cause"), "{slower:?}");
     let faster = bench.command(&["compare", &busy, &calm]).ends();
     assert_eq!(faster.code, Some(0), "nothing looks worse: {faster:?}");
     assert!(faster.stdout.contains("better?") && !faster.stdout.contains("better ("), "{faster:?}");

@@ -76,7 +76,7 @@ fn a_closed_load_on_somebodys_server_is_refused() {
     let ended = Bench::new(&text).run(&[]).ends();
     assert_eq!(ended.code, Some(2), "{ended:?}");
     assert!(ended.stderr.contains("scenario.yaml:13:"), "{ended:?}");
-    assert!(ended.stderr.contains("no upper rate"), "{ended:?}");
+    assert!(ended.stderr.contains("no maximum rate"), "{ended:?}");
 }
 
 #[test]
@@ -87,8 +87,8 @@ fn callers_who_ask_again_and_again_are_held_against_the_ceiling() {
     let bench = Bench::new(&format!("{text}{load}"));
     for ended in [bench.run(&[]).ends(), bench.command(&["plan", "scenario.yaml"]).ends()] {
         assert_eq!(ended.code, Some(2), "{ended:?}");
-        assert!(ended.stderr.contains("400/s of callers who wait"), "{ended:?}");
-        assert!(ended.stderr.contains("above its ceiling of 600/s"), "{ended:?}");
+        assert!(ended.stderr.contains("400/s from waiting clients"), "{ended:?}");
+        assert!(ended.stderr.contains("exceed its ceiling of 600/s"), "{ended:?}");
     }
     let patient = text.replace("[redis-lua]", "[redis-lua: { retry: { fixed: 50ms } }]");
     let planned =
@@ -154,7 +154,7 @@ fn of_long_ago(mut stream: TcpStream) {
 
 #[test]
 fn a_server_that_is_too_old_is_refused() {
-    refused(&listener(of_long_ago), &["its version 2.6.9 is too old", "2.6.12 or newer"]);
+    refused(&listener(of_long_ago), &["version 2.6.9 is too old", "2.6.12 or newer"]);
 }
 
 #[test]
@@ -269,7 +269,7 @@ fn what_may_hurt_is_recorded_and_foreign_keys_are_left_alone() {
     assert_eq!(run["environment"]["transport"]["protocol"], "tcp");
     let register = &run["environment"]["register"];
     assert_eq!((&register["nodelay"], &register["response_timeout"]), (&true.into(), &"2s".into()));
-    assert!(run["warnings"].to_string().contains("forgets locks"), "{run}");
+    assert!(run["warnings"].to_string().contains("locks may be evicted"), "{run}");
     assert!(run["cells"][0]["cost"]["commands_per_grant"].is_null(), "others use it too");
     let mut keys: Vec<String> = server.ask(&["KEYS", "*"]);
     keys.sort();
@@ -285,7 +285,7 @@ fn a_witness_that_is_the_server_under_test_is_refused_under_any_name() {
         let ended = Bench::new(&text).run(&[]).ends();
         assert_eq!(ended.code, Some(code), "{ended:?}");
         assert!(ended.stderr.contains(words), "{ended:?}");
-        assert!(ended.stderr.contains("leave it out to have one started"), "{ended:?}");
+        assert!(ended.stderr.contains("omit it to start a managed one"), "{ended:?}");
     };
     refused(&format!("{}/2", server.url()), 2, "the witness is the server under test");
     // Under another name only the server itself can tell.

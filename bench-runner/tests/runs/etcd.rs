@@ -64,7 +64,7 @@ fn somebodys_cluster_is_used_and_keeps_what_is_not_ours() {
     assert_eq!(cell["violations"]["leak"]["verdict"], "valid", "{cell:#}");
     assert!(cell["cost"]["commands_per_grant"].is_null(), "others use it too");
     let warnings = bench.run_json()["warnings"].to_string();
-    assert!(warnings.contains("whether its members sync each change"), "{warnings}");
+    assert!(warnings.contains("whether members fsync each write"), "{warnings}");
     let left: Vec<String> = cluster.keys().into_iter().map(|(key, _)| key).collect();
     assert_eq!(left, ["lockbench", "lockbench:precious", "somebody"]);
 }
@@ -85,7 +85,7 @@ fn what_is_no_cluster_is_refused_before_any_load() {
     refused(&format!("etcd://127.0.0.1:{}", free_port()), "connection refused");
     let redis = RedisServer::start(&[]);
     let address = format!("etcd://127.0.0.1:{}", redis.port());
-    refused(&address, "does not speak the protocol of etcd");
+    refused(&address, "does not speak the etcd protocol");
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = silent.local_addr().unwrap().port();
     refused(&format!("etcd://127.0.0.1:{port}"), "no answer within 5 s");
@@ -122,10 +122,10 @@ async fn shut(client: &mut Client) -> Result<(), Error> {
 fn users_are_told_what_they_lack_and_what_is_printed_is_enough() {
     let cluster = EtcdCluster::start(1);
     let as_user = |user: &str| cluster.url().replace("etcd://", &format!("etcd://{user}@"));
-    refused(&as_user("root:canary"), "it knows no users");
+    refused(&as_user("root:canary"), "authentication is disabled");
     cluster.ask(shut);
-    refused(&cluster.url(), "it wants a user");
-    refused(&as_user("root:canary-wrong"), "user or password are wrong");
+    refused(&cluster.url(), "authentication required");
+    refused(&as_user("root:canary-wrong"), "wrong user or password");
     let backends = format!("backends: {{ etcd: \"{}\" }}", as_user("root:canary"));
     let bench = Bench::new(&scenario(&backends));
     let printed = bench.command(&["plan", "scenario.yaml", "--acl"]).ends();
@@ -135,7 +135,7 @@ fn users_are_told_what_they_lack_and_what_is_printed_is_enough() {
     for (number, command) in commands.enumerate() {
         if number == 2 {
             // It is there, and may do nothing yet.
-            refused(&as_user("lockbench:PASSWORD"), "may not write there");
+            refused(&as_user("lockbench:PASSWORD"), "has no write permission");
         }
         let words = command.split(' ').skip(1);
         let done = Command::new("etcdctl")

@@ -66,7 +66,7 @@ fn f8_two_masters_grant_the_same_lock_and_the_one_without_replicas_no_lock_that_
     let seen = |cell: &Value| count(cell, "mutual-exclusion") > 0;
     let (bench, cell) = measured(&replicated(NATIVE, "200ms", 3, fault));
     assert!(seen(&cell), "{:?}", injections(&bench, &cell));
-    assert!(proof(&bench, &cell).contains("both said that they were the master"), "{cell}");
+    assert!(proof(&bench, &cell).contains("both reported the master role"), "{cell}");
     // Sentinels take as long as they take: perhaps longer than the window.
     let split = |cell: &Value| proved(cell).0 == 1;
     let (bench, cell) = measured(&replicated(WAITING, "200ms", 3, fault));
@@ -79,9 +79,9 @@ fn who_has_no_replicas_or_no_sentinels_is_told_at_once() {
     for (strategy, fault, told) in [
         ("redis-lua", "failover", "its servers have no replicas"),
         (NATIVE, "split-brain", "needs sentinels"),
-        ("redlock: { backend: redis-replicated }", "none", "one master for all its votes"),
-        ("redlock: { backend: redis-cluster }", "none", "a key is one slot on one master"),
-        ("zookeeper-mutex: { backend: redis }", "none", "lives on zookeeper alone"),
+        ("redlock: { backend: redis-replicated }", "none", "all its votes from one master"),
+        ("redlock: { backend: redis-cluster }", "none", "each key belongs to one master"),
+        ("zookeeper-mutex: { backend: redis }", "none", "runs only on zookeeper"),
     ] {
         let text = scenario(strategy, "5ms", fault);
         let text =

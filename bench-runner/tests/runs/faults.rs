@@ -22,7 +22,7 @@ fn r1_a_holder_that_pauses_longer_than_its_lease_is_not_alone_any_more() {
     assert!(finding["past_lease"].as_u64() > Some(0), "{finding}");
     assert_eq!(finding["exposures"], 1, "one fault that struck is one chance");
     let injection = &injections(&bench, &cell)[0];
-    assert!(injection["proof"].as_str().unwrap().contains("stood still"), "{injection}");
+    assert!(injection["proof"].as_str().unwrap().contains("paused"), "{injection}");
     let time = |name: &str| injection[name].as_u64().unwrap();
     assert!(time("ended") - time("begun") >= 1_200_000_000, "{injection}");
 }
@@ -178,7 +178,9 @@ fn faults_whose_turn_comes_too_late_do_not_begin_after_the_window() {
     let (bench, cell) = measured(&steady("redis-lua", "50ms", fault));
     let told = injections(&bench, &cell);
     assert!(told.iter().all(|it| it["unproved"].is_null()), "{told:#?}");
-    let missed = |it: &&Value| it["missed"].as_str().is_some_and(|why| why.contains("turn"));
+    let missed = |it: &&Value| {
+        it["missed"].as_str().is_some_and(|why| why.contains("ended before the injection"))
+    };
     assert!(told.iter().filter(missed).count() > 0, "{told:#?}");
     harmless(&cell);
 }
@@ -192,7 +194,10 @@ fn a_fault_that_struck_nobody_leaves_the_verdict_unknown() {
     let finding = &cell["violations"]["mutual-exclusion"];
     assert_eq!(finding["verdict"], "unknown", "{cell}");
     let reason = finding["reason"].as_str().unwrap();
-    assert!(reason.contains("no caller of the victim came to between-get-and-del"), "{reason}");
+    assert!(
+        reason.contains("no client of the target agent reached between-get-and-del"),
+        "{reason}"
+    );
     assert!(injections(&bench, &cell)[0]["proof"].is_null());
 }
 
@@ -238,7 +243,7 @@ fn a_client_that_gets_little_of_its_processor_is_slow_and_right() {
     assert_eq!(proved(&cell).0, 1, "{injections:?}");
     harmless(&cell);
     let proof = injections[0]["proof"].as_str().unwrap();
-    assert!(proof.contains("it stood still for"), "{proof}");
+    assert!(proof.contains("paused for"), "{proof}");
 }
 
 #[test]

@@ -84,7 +84,7 @@ fn points_that_make_no_sense_are_dashes_with_their_reason() {
         Some(2),
         "`atomic` and `lost-signal` fit no cell of these locks: {ended:?}"
     );
-    for words in ["guard `atomic` fits no cell", "caller `lost-signal` fits no cell"] {
+    for words in ["guard `atomic` applies to no cell", "caller `lost-signal` applies to no cell"] {
         assert!(ended.stderr.contains(words), "{words}: {ended:?}");
     }
 }

@@ -43,12 +43,12 @@ fn who_is_cut_off_from_the_lock_comes_back_and_has_done_no_harm() {
     let injections = injections(&bench, &cell);
     for injection in injections.iter().filter(|it| it["missed"].is_null()) {
         let proof = injection["proof"].as_str().unwrap();
-        assert!(proof.contains("held") && proof.contains("had no answer for"), "{injection}");
+        assert!(proof.contains("blocked") && proof.contains("had no reply for"), "{injection}");
         let time = |name: &str| injection[name].as_u64().unwrap();
         assert!(time("ended") - time("begun") >= 120_000_000, "{injection}");
     }
     let run = bench.run_json();
-    assert!(run["warnings"].to_string().contains("through proxies"), "{}", run["warnings"]);
+    assert!(run["warnings"].to_string().contains("use proxies"), "{}", run["warnings"]);
     let own = &run["environment"]["networks"][0]["links"]["redis"]["own_cost_us"];
     assert!(own.is_number(), "the cost of the proxy is printed: {run}");
 }
@@ -60,7 +60,7 @@ fn connections_that_are_reset_are_made_anew_and_nothing_is_broken() {
     assert!(proved(&cell).0 >= 1, "{cell}");
     harmless(&cell);
     let injections = injections(&bench, &cell);
-    assert!(proof(&injections).contains(" at once; a PING"), "{injections:?}");
+    assert!(proof(&injections).contains(" initially; a PING"), "{injections:?}");
     assert!(proof(&injections).ends_with("failed"), "{injections:?}");
     assert!(cell["errors"]["lost"].as_u64() > Some(0), "callers noticed: {cell}");
 }
@@ -110,7 +110,7 @@ fn f15_a_round_trip_longer_than_the_lease_gives_out_dead_leases() {
     let (bench, cell) = measured(&text);
     assert_eq!(proved(&cell).0, 1, "{:?}", injections(&bench, &cell));
     let injections = injections(&bench, &cell);
-    assert!(proof(&injections).contains("under way at once; a PING"), "{injections:?}");
+    assert!(proof(&injections).contains("buffered initially; a PING"), "{injections:?}");
     assert!(count(&cell, "grant-born-dead") > 0, "{cell}");
 }
 
@@ -120,7 +120,7 @@ fn a_delay_that_outlasts_the_patience_of_the_controller_is_proved() {
     let text = steady("redis-lua", "5ms", fault).replace("measure: 2500ms", "measure: 7s");
     let (bench, cell) = measured(&text);
     let injections = injections(&bench, &cell);
-    assert!(proof(&injections).contains("had no answer yet"), "{injections:?}");
+    assert!(proof(&injections).contains("was still pending"), "{injections:?}");
 }
 
 #[test]
@@ -132,7 +132,7 @@ fn r19_a_grant_whose_reply_is_lost_blocks_the_lock_until_its_lease_ends() {
     assert!(cell["errors"]["lost"].as_u64() > Some(0), "{cell}");
     harmless(&cell);
     let injections = injections(&bench, &cell);
-    assert!(proof(&injections).contains(" were lost in all"), "{injections:?}");
+    assert!(proof(&injections).contains(" were dropped in total"), "{injections:?}");
 }
 
 #[test]

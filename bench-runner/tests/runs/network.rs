@@ -54,7 +54,7 @@ fn a_round_trip_is_as_long_as_the_scenario_says() {
     assert_eq!(run["scenario"]["network"]["rtt"], "20ms");
     assert_eq!(run["cells"][0]["options"]["network"]["rtt"], "20ms");
     let warnings = run["warnings"].to_string();
-    assert!(warnings.contains("through a proxy"), "{warnings}");
+    assert!(warnings.contains("use a proxy"), "{warnings}");
 }
 
 #[test]

@@ -123,7 +123,7 @@ fn what_is_no_server_is_refused_before_any_load() {
     refused(&at(free_port()), "connection refused");
     let redis = RedisServer::start(&[]);
     // It waits for the end of a line that never comes.
-    refused(&at(redis.port()), "is a PostgreSQL server listening there");
+    refused(&at(redis.port()), "check that PostgreSQL is listening");
     let chatty = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = chatty.local_addr().unwrap().port();
     std::thread::spawn(move || {
@@ -132,7 +132,7 @@ fn what_is_no_server_is_refused_before_any_load() {
             let _ = stream.read(&mut [0; 1024]);
         }
     });
-    refused(&at(port), "does not speak the protocol of PostgreSQL");
+    refused(&at(port), "does not speak the PostgreSQL protocol");
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     refused(&at(silent.local_addr().unwrap().port()), "no answer within 5 s");
 }
@@ -140,12 +140,12 @@ fn what_is_no_server_is_refused_before_any_load() {
 #[test]
 fn users_are_told_what_they_lack() {
     let server = PostgresServer::start_with_password("canary");
-    refused(&server.url("postgres"), "it wants a password");
+    refused(&server.url("postgres"), "password required");
     let with = |password: &str, database: &str| {
         server.url(database).replace("lockbench@", &format!("lockbench:{password}@"))
     };
-    refused(&with("canary-wrong", "postgres"), "user or password are wrong");
-    refused(&with("canary", "nowhere"), "put a database that exists");
+    refused(&with("canary-wrong", "postgres"), "wrong user or password");
+    refused(&with("canary", "nowhere"), "the name of an existing database");
     let (_, ended) = run(&format!("backends: {{ postgres: \"{}\" }}", with("canary", "postgres")));
     assert_eq!(ended.code, Some(0), "{ended:?}");
 }
@@ -154,7 +154,7 @@ fn users_are_told_what_they_lack() {
 fn a_standby_is_refused() {
     let primary = PostgresServer::start();
     let standby = PostgresServer::standby_of(&primary);
-    refused(&standby.url("postgres"), "give the address of the primary");
+    refused(&standby.url("postgres"), "use the address of the primary");
 }
 
 #[test]

@@ -96,7 +96,7 @@ fn the_same_server_twice_is_no_quorum() {
         assert_eq!(ended.code, Some(code), "{ended:?}");
         assert!(ended.stderr.contains(words), "{ended:?}");
     };
-    refused(&one, 2, "this server is a node of the quorum already");
+    refused(&one, 2, "this server is already a node of the quorum");
     // Under another name only the server itself can tell.
     refused(&one.replace("127.0.0.1", "localhost"), 3, "are the same server");
 }
@@ -105,10 +105,10 @@ fn the_same_server_twice_is_no_quorum() {
 fn nodes_that_make_no_quorum_are_complained_of() {
     for (backend, words) in [
         ("{ managed: { nodes: 2 } }", "nodes"),
-        ("{ managed: { nodes: 4 } }", "no more dead ones than one of 3"),
+        ("{ managed: { nodes: 4 } }", "no more failures than one of 3"),
         ("[redis://127.0.0.1:1, redis://127.0.0.1:2]", "3 to 9 nodes"),
-        ("redis://127.0.0.1:1", "one server is no quorum"),
-        ("[managed, managed, managed]", "a node in a list is an address"),
+        ("redis://127.0.0.1:1", "a quorum needs more than one server"),
+        ("[managed, managed, managed]", "each node in the list must be an address"),
         ("{ managd: {} }", "managed"),
     ] {
         let bench = Bench::new(&scenario(&format!("backends: {{ redis-quorum: {backend} }}")));
@@ -126,5 +126,5 @@ fn the_nodes_of_one_cluster_are_no_quorum() {
     let list = format!("backends: {{ redis-quorum: [\"{}\"] }}", addresses.join("\", \""));
     let ended = Bench::new(&scenario(&list)).run(&[]).ends();
     assert_eq!(ended.code, Some(3), "{ended:?}");
-    assert!(ended.stderr.contains("a key is one slot on one master"), "{ended:?}");
+    assert!(ended.stderr.contains("each key belongs to one master"), "{ended:?}");
 }

@@ -104,7 +104,7 @@ fn d1_a_server_that_is_killed_for_good_ends_the_run_in_part_without_a_busy_loop(
     assert!(after - before < 4.0, "{} s of CPU", after - before);
     let ended = running.ends();
     assert_eq!(ended.code, Some(4), "{ended:?}");
-    assert!(ended.stderr.contains("redis does not answer any more"), "{ended:?}");
+    assert!(ended.stderr.contains("redis stopped responding"), "{ended:?}");
     let cell = cell(&bench);
     assert!(outcome(&cell, "granted") > 0 && outcome(&cell, "error") > 0, "{}", cell["outcomes"]);
     assert!(cell["errors"]["unreachable"].as_u64() > Some(0), "{}", cell["errors"]);
@@ -336,7 +336,7 @@ fn d17_a_lockbench_that_stood_still_says_so() {
     let ended = running.ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
     let warnings = bench.run_json()["warnings"].to_string();
-    assert!(warnings.contains("lockbench itself stood still for"), "{warnings}");
+    assert!(warnings.contains("the controller stalled for"), "{warnings}");
 }
 
 /// What was noted of the first trial of the only cell.
@@ -422,7 +422,7 @@ fn damage_history(bench: &Bench, run: &Path) {
     fs::write(&history, b"no history").unwrap();
     let judged = bench.command(&["judge", path]).ends();
     assert!(matches!(judged.code, Some(2 | 3)), "{judged:?}");
-    assert!(judged.stderr.contains("is no history"), "{judged:?}");
+    assert!(judged.stderr.contains("is not a valid history"), "{judged:?}");
 }
 
 #[test]
@@ -496,7 +496,7 @@ fn t16_books_that_do_not_balance_are_a_bug_of_ours() {
     fs::write(&saved, result.to_string()).unwrap();
     let resumed = bench.run(&["--resume", "runs/latest"]).ends();
     assert_eq!(resumed.code, Some(70), "{resumed:?}");
-    assert!(resumed.stdout.contains("a bug of lockbench: "), "{resumed:?}");
+    assert!(resumed.stdout.contains("internal error: "), "{resumed:?}");
     assert_eq!(bench.run_json()["trusted"], false);
 }
 

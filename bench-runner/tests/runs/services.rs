@@ -134,7 +134,7 @@ backends:
         fs::write(bench.folder.path().join("short.yaml"), &short).unwrap();
         let folder = bench.latest();
         let told = bench.command(&["run", "short.yaml", "--only", only]).ends();
-        assert!(told.stderr.contains("was cut off") && told.stderr.contains("clean"), "{told:?}");
+        assert!(told.stderr.contains("was aborted") && told.stderr.contains("clean"), "{told:?}");
         let mut clean = vec!["clean", folder.to_str().unwrap()];
         if only.starts_with("postgres") {
             // What a run keeps of its scenario has no users and passwords.
@@ -145,7 +145,7 @@ backends:
         }
         let cleaned = bench.command(&clean).ends();
         assert_eq!(cleaned.code, Some(0), "{cleaned:?}");
-        assert!(cleaned.stdout.contains("cut off: 1 trial;"), "{cleaned:?}");
+        assert!(cleaned.stdout.contains("aborted: 1 trial;"), "{cleaned:?}");
         // PostgreSQL frees a lock with the connection of its holder.
         let none = cleaned.stdout.contains("; 0 locks were still there");
         assert!(!none || only.starts_with("postgres"), "{cleaned:?}");

@@ -224,7 +224,7 @@ fn a_command_that_the_owner_took_away_is_named() {
     let bench = Bench::new(&scenario(&redis.url(), &witness.url(), "[redis-lua]", "200ms"));
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(3), "{ended:?}");
-    assert!(ended.stderr.contains("does not know EVALSHA"), "{ended:?}");
+    assert!(ended.stderr.contains("does not support EVALSHA"), "{ended:?}");
 }
 
 #[test]
@@ -237,7 +237,7 @@ fn two_runs_at_once_do_not_meet_and_both_say_that_they_share() {
         assert_eq!(ended.code, Some(0), "{ended:?}");
         let run = bench.run_json();
         let warnings = run["warnings"].to_string();
-        assert!(warnings.contains("redis: others were connected"), "{warnings}");
+        assert!(warnings.contains("redis: other clients were connected"), "{warnings}");
         for cell in run["cells"].as_array().unwrap() {
             assert_eq!(cell["verdict"], "valid", "{cell}");
             assert!(cell["cost"]["commands_per_grant"].is_null(), "{cell}");
@@ -254,7 +254,7 @@ fn a_run_alone_does_not_say_that_it_shares() {
     let bench = Bench::new(&scenario(&redis.url(), &witness.url(), "[redis-lua]", "200ms"));
     assert_eq!(bench.run(&[]).ends().code, Some(0));
     let warnings = bench.run_json()["warnings"].to_string();
-    assert!(!warnings.contains("others were connected"), "{warnings}");
+    assert!(!warnings.contains("other clients were connected"), "{warnings}");
 }
 
 #[test]
@@ -289,16 +289,16 @@ fn what_a_killed_run_left_is_told_and_exactly_that_is_deleted() {
     assert_eq!(told.code, Some(2), "{told:?}");
     fs::write(bench.folder.path().join("short.yaml"), text.replace("5s", "100ms")).unwrap();
     let told = bench.command(&["run", "short.yaml", "--only", "*lock-only*"]).ends();
-    assert!(told.stderr.contains("was cut off") && told.stderr.contains("clean"), "{told:?}");
+    assert!(told.stderr.contains("was aborted") && told.stderr.contains("clean"), "{told:?}");
 
     let cleaned = bench.command(&["clean", folder]).ends();
     assert_eq!(cleaned.code, Some(0), "{cleaned:?}");
-    assert!(cleaned.stdout.contains("cut off: 1 trial;"), "{cleaned:?}");
+    assert!(cleaned.stdout.contains("aborted: 1 trial;"), "{cleaned:?}");
     for server in [&redis, &witness] {
         assert_eq!(server.ask::<Vec<String>>(&["KEYS", "*"]), ["lockbench:precious"]);
     }
     let again = bench.command(&["clean", folder]).ends();
-    assert!(again.stdout.contains("cut off: 0 trials;"), "{again:?}");
+    assert!(again.stdout.contains("aborted: 0 trials;"), "{again:?}");
 }
 
 #[test]

@@ -134,7 +134,7 @@ fn an_ensemble_behind_tls_is_measured_if_this_host_trusts_its_certificate() {
     assert_eq!(ensemble.children("/lab"), [""; 0]);
     let (_bench, ended) = run(others.path(), &at("zookeepers"));
     assert_eq!(ended.code, Some(3), "{ended:?}");
-    assert!(ended.stderr.contains("does this host trust its certificate"), "{ended:?}");
+    assert!(ended.stderr.contains("this host trusts the certificate"), "{ended:?}");
     let (_bench, ended) = run(own.path(), &at("zookeeper"));
     assert_eq!(ended.code, Some(3), "{ended:?}");
     assert!(ended.stderr.contains("zookeepers://"), "{ended:?}");

@@ -20,7 +20,7 @@ fn a_leftover_hold_that_shuts_others_out_is_neither_valid_nor_recovered() {
     );
     assert_eq!((&cell["verdict"], count(&cell, "phantom-hold")), (&"violated".into(), 1));
     assert_eq!(cell["injections"]["stuck"], 1);
-    assert_reported(&bench, "text", "2 clients shut out");
+    assert_reported(&bench, "text", "2 clients locked out");
 }
 
 #[test]

@@ -50,7 +50,7 @@ fn what_is_slower_is_measured_again_and_fails_and_offline_too() {
     let bench = Bench::new(&scenario("30ms", AGAINST_BASE));
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(1), "{ended:?}");
-    assert!(ended.stderr.contains("measured again: 2 cells"), "{ended:?}");
+    assert!(ended.stderr.contains("re-ran 2 cells"), "{ended:?}");
     assert!(ended.stdout.contains("; again throughput "), "{ended:?}");
     let run = bench.run_json();
     assert_eq!(trials(&run), [10, 10], "five trials, and five more of base and candidate");
@@ -108,7 +108,7 @@ fn a_saved_run_is_a_base_on_the_same_machine_only() {
     let same = run.to_str().unwrap();
     let itself = bench.command(&["gate", same, "--baseline", "runs/latest"]).ends();
     assert_eq!(itself.code, Some(1), "{itself:?}");
-    assert!(itself.stdout.contains("runs/latest is this very run"), "{itself:?}");
+    assert!(itself.stdout.contains("runs/latest is the current run"), "{itself:?}");
     let elsewhere = bench.folder.path().join("elsewhere");
     fs::create_dir(&elsewhere).unwrap();
     for file in ["plan.json", "run.json"] {

@@ -108,9 +108,9 @@ fn every_violation_is_told_and_drawn() {
 #[test]
 fn an_overlap_says_whose_lease_was_over() {
     let (_, told) = history(CELL, &["--violation", "1"]);
-    assert!(told.stdout.contains("<-- two certainly hold one lock"), "{}", told.stdout);
-    assert!(told.stdout.contains("its lease is over"), "{}", told.stdout);
-    assert!(told.stdout.contains("writes, and the register takes it"), "{}", told.stdout);
+    assert!(told.stdout.contains("<-- two definite holders"), "{}", told.stdout);
+    assert!(told.stdout.contains("lease expires"), "{}", told.stdout);
+    assert!(told.stdout.contains("write accepted"), "{}", told.stdout);
 }
 
 #[test]
@@ -136,17 +136,17 @@ fn harm_to_the_register_says_who_wrote_in_between() {
     let line = listed.stdout.lines().find(|line| line.contains(" lost-update: ")).unwrap();
     let number = line.split_whitespace().nth(1).unwrap();
     let (_, told) = history(CELL, &["--violation", number]);
-    assert!(told.stdout.contains("<-- a write made from what was no longer so"), "{}", told.stdout);
-    assert!(told.stdout.contains(" wrote in step "), "{}", told.stdout);
+    assert!(told.stdout.contains("<-- write based on a stale read"), "{}", told.stdout);
+    assert!(told.stdout.contains(" wrote in resource step "), "{}", told.stdout);
 }
 
 #[test]
 fn what_cannot_be_told_is_said_with_a_remedy() {
     for (cell, arguments, said) in [
-        (CELL, &["--violation", "999"][..], "has no violation 999: they go from 1 to"),
+        (CELL, &["--violation", "999"][..], "has no violation 999: valid numbers are 1 to"),
         (CELL, &["--violation", "0"], "a number from 1, or `list`"),
         (CELL, &["--violation", "1", "--trial", "7"], "there is no trial 7"),
-        (CELL, &["--violation", "--svg", "it.svg"], "which one is to be drawn?"),
+        (CELL, &["--violation", "--svg", "it.svg"], "select the violation to draw"),
         (CELL, &["--violation", "1", "--key", "0"], "cannot be used with"),
         (CELL, &["--svg", "it.svg"], "--violation"),
         ("no-such-cell", &["--violation", "1"], "the run has no cell `no-such-cell`"),

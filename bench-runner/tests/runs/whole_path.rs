@@ -148,7 +148,7 @@ fn gates_of_cells_that_nobody_asked_for_are_left_out_and_the_others_decide() {
     let resumed = bench.run(&["--resume", "runs/latest"]).ends();
     for ended in again.iter().chain([&part, &resumed]) {
         assert_eq!(ended.code, Some(0), "{ended:?}");
-        let told = format!("only `redis-set-nx.*` was asked for: 1 cell; gate {no_data}\n");
+        let told = format!("filter `redis-set-nx.*`: 1 cell; gate {no_data}\n");
         assert!(ended.stdout.contains(&told), "{ended:?}");
     }
     let junit = bench.command(&["report", "runs/latest", "--format", "junit"]).ends().stdout;
@@ -328,7 +328,7 @@ fn a_server_that_dies_ends_the_run_in_part() {
     kill(Pid::from_raw(redis.try_into().unwrap()), Signal::SIGKILL).unwrap();
     let ended = running.ends_within(PATIENCE);
     assert_eq!(ended.code, Some(4), "{ended:?}");
-    assert!(ended.stderr.contains("redis does not answer any more"), "{ended:?}");
+    assert!(ended.stderr.contains("redis stopped responding"), "{ended:?}");
     assert_eq!(bench.run_json()["partial"], true);
 }
 
@@ -380,7 +380,7 @@ fn trials_that_were_put_elsewhere_are_not_taken_for_those_of_another_cell() {
     }
     let judged = bench.command(&["judge", "runs/latest"]).ends();
     assert_eq!(judged.code, Some(2), "{judged:?}");
-    assert!(judged.stderr.contains("it was put there by hand"), "{judged:?}");
+    assert!(judged.stderr.contains("it was moved manually"), "{judged:?}");
 }
 
 #[test]
@@ -500,7 +500,7 @@ fn a_lost_result_is_made_anew_from_the_trials() {
     assert!(told.stderr.contains("lockbench judge"), "{told:?}");
     let judged = bench.command(&["judge", "runs/latest"]).ends();
     assert_eq!(judged.code, Some(0), "{judged:?}");
-    assert!(judged.stdout.contains("made anew from the trials"), "{judged:?}");
+    assert!(judged.stdout.contains("rebuilt from the trials"), "{judged:?}");
     let after = bench.run_json();
     for same in ["run", "scenario", "controls", "gates", "trusted", "partial"] {
         assert_eq!(before[same], after[same], "{same}");

@@ -66,7 +66,7 @@ fn somebodys_ensemble_is_used_and_keeps_what_is_not_ours() {
     assert_eq!(ended.code, Some(0), "{ended:?}");
     assert_eq!(exclusion(&cell(&bench)), "valid");
     let warnings = bench.run_json()["warnings"].to_string();
-    assert!(warnings.contains("whether its servers sync each change"), "{warnings}");
+    assert!(warnings.contains("whether servers fsync each write"), "{warnings}");
     let mut left = ensemble.children("/");
     left.sort_unstable();
     assert_eq!(left, ["somebody", "zookeeper"]);
@@ -81,7 +81,10 @@ fn the_session_that_an_ensemble_grants_is_told_and_judged_by() {
     let bench = Bench::new(&scenario(&backends).replace("renewed: 4s", "renewed: 1s"));
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
-    assert!(ended.stdout.contains("granted sessions of 4.00s where 1.00s was asked"), "{ended:?}");
+    assert!(
+        ended.stdout.contains("session timeout of 4.00s instead of the requested 1.00s"),
+        "{ended:?}"
+    );
     let cell = cell(&bench);
     let timeout = &cell["session_timeout"];
     assert_eq!(
@@ -107,15 +110,15 @@ fn refused(address: &str, words: &str) {
 #[test]
 fn what_cannot_be_used_is_refused_before_any_load() {
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(200));
-    refused(&format!("{}/nowhere", ensemble.connect_string()), "is not there; create it");
+    refused(&format!("{}/nowhere", ensemble.connect_string()), "does not exist; create it");
     refused(&format!("127.0.0.1:{}", free_port()), "connection refused");
     // It waits for the end of a line that never comes.
     let redis = RedisServer::start(&[]);
-    refused(&format!("127.0.0.1:{}", redis.port()), "is a ZooKeeper server listening there");
+    refused(&format!("127.0.0.1:{}", redis.port()), "check that ZooKeeper is listening");
     let chatty = doorway(|_, client| {
         let _ = client.write_all(b"HTTP/1.1 400 Bad Request\r\n\r\n");
     });
-    refused(&chatty, "what answers there is no ZooKeeper server");
+    refused(&chatty, "not a ZooKeeper server");
 }
 
 #[test]
@@ -140,7 +143,7 @@ fn what_the_plan_prints_is_enough_for_a_user_and_shuts_nobody_out() {
     let (bench, ended) = run(&format!("backends: {{ zookeeper: \"zookeeper://{address}\" }}"));
     assert_eq!(ended.code, Some(0), "{ended:?}");
     assert_eq!(exclusion(&cell(&bench)), "valid");
-    refused(&address.replace("PASSWORD", "canary"), "the user may not create nodes there");
+    refused(&address.replace("PASSWORD", "canary"), "the user may not create nodes");
     // The rest is as open as before.
     ensemble.create("/somebody");
 }
@@ -190,7 +193,7 @@ fn an_ensemble_that_does_not_tell_what_it_is_is_used_and_what_is_lost_is_named()
     let run = bench.run_json();
     assert!(run["environment"]["servers"]["zookeeper-1"]["version"].is_null());
     let warnings = run["warnings"].to_string();
-    assert!(warnings.contains("does not answer to `srvr`"), "{warnings}");
+    assert!(warnings.contains("does not answer `srvr`"), "{warnings}");
 }
 
 #[test]
@@ -200,7 +203,7 @@ fn addresses_and_numbers_that_make_no_sense_are_complained_of() {
         ("\"redis://127.0.0.1:1\"", "not a zookeeper:// or zookeepers:// URL"),
         ("\"zookeeper://zk.example.com:2181\"", "has no ceiling"),
         ("\"zookeeper://127.0.0.1:99999\"", "127.0.0.1:99999 has no port from 1 to 65535"),
-        ("{ managed: {}, disposable: true }", "needs no such key"),
+        ("{ managed: {}, disposable: true }", "does not apply to a managed server"),
     ] {
         let bench = Bench::new(&scenario(&format!("backends: {{ zookeeper: {backend} }}")));
         let ended = bench.command(&["plan", "scenario.yaml"]).ends();

@@ -27,7 +27,7 @@ fn r16_a_grant_outlives_the_leader_that_is_killed_right_after_it() {
     let (bench, cell) = measured(&scenario("300ms", fault));
     assert_eq!(proved(&cell), (1, 1), "{cell}");
     let proof = proof(&bench, &cell);
-    assert!(proof.contains("led, was killed and has ended"), "{proof}");
+    assert!(proof.contains("was the leader and was killed"), "{proof}");
     harmless(&cell);
 }
 
@@ -42,7 +42,7 @@ fn r17_without_a_quorum_nobody_is_granted_anything_and_nothing_is_lost() {
     let (bench, cell) = measured(&scenario("300ms", fault));
     assert!(begun(&cell), "{cell}");
     let proof = proof(&bench, &cell);
-    assert!(proof.contains("nobody served any more"), "{proof}");
+    assert!(proof.contains("the ensemble stopped serving"), "{proof}");
     assert!(grants(&cell, "during").unwrap() <= 4, "{}", cell["availability"]);
     harmless(&cell);
 }
@@ -80,7 +80,7 @@ fn f1f_who_lost_its_session_works_on_beside_the_next_and_a_fence_refuses_its_wri
         let told = cell["loss_notice_us"]["count"].as_u64();
         overlapped(cell) && told > Some(0)
     });
-    assert!(proof(&bench, &open).contains("no server knows them any more"));
+    assert!(proof(&bench, &open).contains("no longer exist on any server"));
     let (_bench, fenced) = with("fence", &|cell| {
         proved(cell).1 >= 1 && cell["stale_writes"]["rejected"].as_u64() > Some(0)
     });

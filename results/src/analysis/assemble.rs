@@ -248,7 +248,7 @@ impl<'a> Assembly<'a> {
             let read: u64 = read.map(|part| part.finished).sum();
             match agent.finished {
                 Some(said) if said != read => self.troubles.push(format!(
-                    "agent {} says that it finished {said} operations, its histories hold {read}",
+                    "agent {} reported {said} finished operations, but its histories contain {read}",
                     agent.agent
                 )),
                 _ => {}
@@ -266,7 +266,7 @@ impl<'a> Assembly<'a> {
             };
             if ended || own().any(went_on) {
                 self.troubles.push(format!(
-                    "agent {} is said to have been killed, but its history goes on after that",
+                    "agent {} was reported as killed, but its history has later events",
                     agent.agent
                 ));
             }

@@ -25,7 +25,7 @@ pub(crate) fn forgotten(history: &History, key: u32, booked: &HashSet<OpId>, tal
     tally.expose(gone.len() as u64);
     tally.breach(gone.len() as u64, || {
         let what = format!(
-            "{} of the writes that callers were told had succeeded stand nowhere, the first that of {}",
+            "{} of the acknowledged writes are missing, the first from {}",
             gone.len(),
             Named(*first)
         );

@@ -48,7 +48,7 @@ fn count(history: &History, tally: &mut Tally) {
 fn unsure(history: &History) -> Option<&'static str> {
     let looks = |hold: &Hold| hold.contended && hold.has(flags::CHECKING_CALLER);
     history.holds.iter().any(looks).then_some(
-        "who was granted the lock did not look at its lease while it worked, and a caller like this is sure of it only until it last looked",
+        "holders did not check their lease while working, and this caller's hold is definite only up to its last check",
     )
 }
 
@@ -124,7 +124,7 @@ fn late_writes(hold: &Hold, later: &[Hold], epsilon: Nanos, tally: &mut Tally) {
 
 fn tell_of_write(earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
     let what = format!(
-        "{} wrote under key {} after {} had entered, granted {} after the former's last passed check",
+        "{} wrote under key {} after {} had entered, having acquired it {} after the former's last successful check",
         Named(earlier.op),
         later.key,
         Named(later.op),
@@ -136,13 +136,13 @@ fn tell_of_write(earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
 fn tell(earlier: &Hold, later: &Hold, to: u64) -> (String, Vec<Event>) {
     let lease = if later.start >= earlier.valid_until() {
         let late = Millis(later.start - earlier.valid_until());
-        format!("the lease of the former had ended {late} before the latter was granted")
+        format!("the first lease had expired {late} before the second acquisition")
     } else if later.start >= later.valid_until() {
-        "the lease of the latter had ended before it was granted".to_owned()
+        "the second lease had expired before acquire returned".to_owned()
     } else if within_leases(earlier, later).is_none() {
-        "nobody knows whether both leases were good".to_owned()
+        "lease validity is unknown".to_owned()
     } else {
-        "both leases were good".to_owned()
+        "both leases were valid".to_owned()
     };
     let what = format!(
         "{}{} and {}{} held key {} together for {}; {lease}",

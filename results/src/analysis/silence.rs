@@ -27,7 +27,7 @@ pub(crate) fn hear(events: &[Event], injections: &mut [Injection]) {
         };
         if begun < last && first < ended && events.iter().any(speaks) {
             injection.unproved =
-                Some(format!("{} went on while it is said to have stood still", injection.target));
+                Some(format!("{} recorded events while reported as paused", injection.target));
             injection.workers = Some(vec![(0, u32::MAX)]);
         }
     }

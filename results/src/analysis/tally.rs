@@ -122,7 +122,7 @@ impl Tally {
     fn decided(self, history: &History, verdict: Verdict, reason: Option<String>) -> Finding {
         let (verdict, reason) = match &history.truncated {
             _ if self.0.count > 0 => (Verdict::Violated, None),
-            Some(why) => (Verdict::Unknown, Some(format!("the history is not whole: {why}"))),
+            Some(why) => (Verdict::Unknown, Some(format!("the history is incomplete: {why}"))),
             None => (verdict, reason),
         };
         Finding { verdict, reason, ..self.0 }

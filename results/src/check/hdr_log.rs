@@ -33,13 +33,13 @@ const LEGEND: &str =
 #[non_exhaustive]
 pub enum HdrLogError {
     /// Not a line of a log.
-    #[error("line {line} of the histogram log is none of its kind")]
+    #[error("line {line} of the histogram log is malformed")]
     Malformed {
         /// Counted over the entries, from 1.
         line: usize,
     },
     /// A line that says what this build does not know.
-    #[error("the histogram log has a histogram called `{tag}`, which this build does not know")]
+    #[error("the histogram log contains an unknown histogram `{tag}`")]
     UnknownTag {
         /// What it is called.
         tag: String,

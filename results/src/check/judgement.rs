@@ -91,7 +91,7 @@ pub enum JudgeError {
         source: HdrLogError,
     },
     /// The histograms are not those of the result.
-    #[error("the histograms in {path} do not fit the result beside it")]
+    #[error("the histograms in {path} do not match the trial result")]
     Mismatch {
         /// Which.
         path: PathBuf,
@@ -133,7 +133,9 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
     // What decides the verdict comes first, and so do the numbers of its violations.
     findings.sort_by_key(|finding| !facts.counted.contains(&finding.kind));
     let granted = (contradictions > 0).then(|| {
-        format!("{contradictions} operations ended as granted although they asked for a lock and got none")
+        format!(
+            "{contradictions} operations ended as granted although their acquire did not succeed"
+        )
     });
     let imbalance = imbalance(&facts, &history, figures.finished()).or(granted);
     let imbalance = imbalance.or_else(|| strangers(&history));
@@ -190,10 +192,7 @@ fn bound_chances(finding: &mut Finding, met: u64) {
     if finding.kind.is_damage() {
         finding.exposures = finding.exposures.min(met.max(finding.count));
         if finding.exposures == 0 {
-            cast_doubt(
-                finding,
-                &format!("nobody else wanted the same lock meanwhile{UNCONTENDED}"),
-            );
+            cast_doubt(finding, &format!("no other client requested a held lock{UNCONTENDED}"));
         }
     }
 }
@@ -243,8 +242,9 @@ fn imbalance(facts: &TrialFacts, history: &History, recorded: u64) -> Option<Str
     }
     let told = facts.agents.iter().map(|agent| agent.finished);
     let told = told.reduce(|sum, finished| Some(sum?.saturating_add(finished?))).flatten()?;
-    (told != recorded)
-        .then(|| format!("agents finished {told} operations, but their histories hold {recorded}"))
+    (told != recorded).then(|| {
+        format!("agents finished {told} operations, but their histories contain {recorded}")
+    })
 }
 
 /// Whom the register saw and the histories do not know. Of a trial with faults, or without all its histories, nobody can
@@ -255,7 +255,7 @@ fn strangers(history: &History) -> Option<String> {
     }
     let (count, first) = history.encounters.unexplained(&history.holds, epsilon(history))?;
     Some(format!(
-        "the register saw others beside {count} operations that had their lock alone by the histories, the first {}",
+        "the resource saw concurrent access during {count} operations that the histories show as exclusive, starting with {}",
         Named(first)
     ))
 }

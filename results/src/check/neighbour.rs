@@ -28,10 +28,10 @@ pub(crate) fn remark(latency: &NeighbourLatency) -> String {
     };
     let failed = match latency.failed {
         0 => String::new(),
-        failed => format!("; {failed} had no answer"),
+        failed => format!("; {failed} had no reply"),
     };
     format!(
-        "a neighbour's GET took {} beside this load and {} without it{failed}",
+        "a neighbour's GET took {} under this load and {} without it{failed}",
         side(latency.loaded.as_ref()),
         side(latency.quiet.as_ref())
     )

@@ -26,7 +26,7 @@ impl Checker for Balance {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(accounts) = &history.aftermath.accounts else {
-            return tally.undecided(history, "the registers could not be read");
+            return tally.undecided(history, "the protected resources could not be read");
         };
         let review = Review::of(accounts, history);
         for overwritten in &review.overwritten {
@@ -36,7 +36,7 @@ impl Checker for Balance {
         }
         for half in &review.halves {
             tally.breach(1, || {
-                let what = format!("the transfer of {} is there by half", Named(*half));
+                let what = format!("the transfer of {} was only half applied", Named(*half));
                 (what, evidence::of(history, &[*half]))
             });
         }
@@ -55,14 +55,17 @@ fn tell(accounts: &[Account], Overwritten { account, before, after }: &Overwritt
     let by = before.map(|before| format!(" after {}", Named(before.op))).unwrap_or_default();
     match after {
         Some(after) => format!(
-            "{} held {held}{by}, and {} took it for {} and wrote {}",
+            "{} had balance {held}{by}, but {} read {} and wrote {}",
             account.name,
             Named(after.op),
             after.seen,
             after.left
         ),
         None => {
-            format!("{} held {held}{by}, and holds {} in the end", account.name, account.balance)
+            format!(
+                "{} had balance {held}{by}, but its final balance is {}",
+                account.name, account.balance
+            )
         }
     }
 }

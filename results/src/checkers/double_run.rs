@@ -20,7 +20,7 @@ impl Checker for DoubleRun {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(jobs) = &history.aftermath.jobs else {
-            return tally.undecided(history, "the register could not be read");
+            return tally.undecided(history, "the protected resource could not be read");
         };
         for job in jobs {
             let review = Review::of(job, history);
@@ -30,7 +30,7 @@ impl Checker for DoubleRun {
                     let (first, again) = (doubled.first, doubled.again);
                     let how = if doubled.overlapping { "at the same time" } else { "afterwards" };
                     let what = format!(
-                        "{} ran for tick {} by {}, and {how} by {}",
+                        "{} was run for tick {} by {}, and {how} by {}",
                         job.name,
                         first.tick,
                         Named(first.op),

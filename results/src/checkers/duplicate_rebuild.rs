@@ -23,7 +23,7 @@ impl Checker for DuplicateRebuild {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(entries) = &history.aftermath.cache else {
-            return tally.undecided(history, "the register could not be read");
+            return tally.undecided(history, "the protected resource could not be read");
         };
         for entry in entries {
             let wanted = entry.rebuilds.iter().filter(|rebuild| rebuild.missed > 1);
@@ -37,7 +37,7 @@ impl Checker for DuplicateRebuild {
                 }
             }
         }
-        tally.conclude(history, "no value was missed by two readers")
+        tally.conclude(history, "no value had cache misses from two readers")
     }
 }
 

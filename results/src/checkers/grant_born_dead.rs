@@ -21,7 +21,7 @@ impl Checker for GrantBornDead {
         for hold in history.holds.iter().filter(dead) {
             tally.breach_at(hold.start, || {
                 let what = format!(
-                    "the lease of {} on key {} had ended {} before acquire returned",
+                    "the lease of {} on key {} had expired {} before acquire returned",
                     Named(hold.op),
                     hold.key,
                     Millis(hold.start - hold.valid_until())
@@ -29,7 +29,7 @@ impl Checker for GrantBornDead {
                 (what, vec![granted(hold)])
             });
         }
-        tally.conclude(history, "no grant")
+        tally.conclude(history, "no acquisition")
     }
 }
 

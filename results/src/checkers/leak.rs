@@ -20,7 +20,7 @@ impl Checker for Leak {
         let mut tally = Tally::new(self.kind());
         tally.expose(history.holds.len() as u64);
         let Some(leftovers) = &history.aftermath.leftovers else {
-            return tally.undecided(history, "nobody looked for what the lock left behind");
+            return tally.undecided(history, "the server was not checked for leftover lock state");
         };
         let mut ours = false;
         for leftover in leftovers.iter().filter(|leftover| leftover.expires_in_ms.is_none()) {
@@ -32,10 +32,10 @@ impl Checker for Leak {
             tally.breach(1, || (what, last_user(history, &leftover.name)));
         }
         if ours {
-            let reason = "what was left may be that of callers who still waited when the trial was over, and were cancelled";
+            let reason = "the leftover state may belong to waiting clients that were cancelled at the end of the trial";
             return tally.undecided(history, reason);
         }
-        tally.conclude(history, "no grant")
+        tally.conclude(history, "no acquisition")
     }
 }
 

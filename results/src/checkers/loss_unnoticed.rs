@@ -42,6 +42,6 @@ impl Checker for LossUnnoticed {
                 });
             }
         }
-        tally.conclude(history, "no contended grant")
+        tally.conclude(history, "no contended acquisition")
     }
 }

@@ -27,7 +27,7 @@ impl Checker for LostUpdate {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(pools) = &history.aftermath.pools else {
-            return tally.undecided(history, "the register could not be read");
+            return tally.undecided(history, "the protected resource could not be read");
         };
         let mut by_key: BTreeMap<u32, Vec<&Pool>> = BTreeMap::new();
         for pool in pools {
@@ -36,7 +36,7 @@ impl Checker for LostUpdate {
         for pools in by_key.values() {
             judge(history, pools, &mut tally);
         }
-        tally.conclude(history, "nothing was taken")
+        tally.conclude(history, "the counter was never decremented")
     }
 }
 
@@ -55,7 +55,7 @@ fn judge(history: &History, pools: &[&Pool], tally: &mut Tally) {
         };
         if difference > 0 {
             words.push(format!(
-                "{}: the counter went from {} to {}, but {} were taken",
+                "{}: the counter went from {} to {}, but {} were deducted",
                 pool.name,
                 pool.initial,
                 pool.remaining,
@@ -70,7 +70,7 @@ fn judge(history: &History, pools: &[&Pool], tally: &mut Tally) {
     let forgotten: Vec<OpId> = acknowledged.filter(|op| !taken.contains(op)).copied().collect();
     if let Some(first) = forgotten.first() {
         words.push(format!(
-            "{} of the takings that callers were told had succeeded stand nowhere, the first that of {}",
+            "{} of the acknowledged decrements are missing, the first from {}",
             forgotten.len(),
             Named(*first)
         ));

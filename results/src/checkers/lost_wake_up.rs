@@ -57,7 +57,7 @@ impl Checker for LostWakeUp {
                 }
             }
         }
-        tally.conclude_if_tried(history, "the lock was never free while somebody waited")
+        tally.conclude_if_tried(history, "the lock was never free while a client waited")
     }
 }
 

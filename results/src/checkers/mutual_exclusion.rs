@@ -13,7 +13,7 @@ impl Checker for MutualExclusion {
     }
 
     fn check(&self, history: &History) -> Finding {
-        overlaps::judge(self.kind(), history, "no contended grant")
+        overlaps::judge(self.kind(), history, "no contended acquisition")
     }
 }
 
@@ -35,6 +35,6 @@ mod tests {
         };
         assert!(reason(flags::CHECKING_CALLER, false).ends_with(UNCONTENDED));
         assert!(!reason(flags::CHECKING_CALLER, true).ends_with(UNCONTENDED));
-        assert!(reason(flags::CHECKING_CALLER, true).contains("did not look at its lease"));
+        assert!(reason(flags::CHECKING_CALLER, true).contains("did not check their lease"));
     }
 }

@@ -37,13 +37,13 @@ impl Checker for NonOwnerRelease {
                 }
             }
         }
-        tally.conclude(history, "no release of a contended grant said what it did")
+        tally.conclude(history, "no release of a contended lock reported its effect")
     }
 }
 
 fn tell(hold: &Hold, successor: &Hold) -> (String, Vec<Event>) {
     let what = format!(
-        "the release of {} removed a grant of key {} that was not its own: {} had been granted in between",
+        "the release of {} removed another client's lock on key {}: {} had acquired it in between",
         Named(hold.op),
         hold.key,
         Named(successor.op)

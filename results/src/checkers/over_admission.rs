@@ -28,7 +28,7 @@ impl Checker for OverAdmission {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(sets) = &history.aftermath.admissions else {
-            return tally.undecided(history, "the register could not be read");
+            return tally.undecided(history, "the protected resource could not be read");
         };
         let mut set_back = false;
         for set in sets {
@@ -41,7 +41,8 @@ impl Checker for OverAdmission {
             }
         }
         if set_back {
-            return tally.undecided(history, "the clock of the witness was set back meanwhile");
+            return tally
+                .undecided(history, "the resource store's clock was set back during the trial");
         }
         tally.conclude(history, "the limit was never reached: measure longer, or with fewer users")
     }
@@ -64,7 +65,7 @@ fn counting(history: &History, set: &Admissions, tally: &mut Tally) {
 /// The admission itself may be innocent: it names as well whose write made the register forget somebody.
 fn tell(history: &History, set: &Admissions, one: &Admitted) -> (String, Vec<Event>) {
     let mut what = format!(
-        "{}: {} was let in at {} µs of the witness's clock, when {} were used up",
+        "{}: {} was admitted at {} µs on the resource store's clock, exceeding the limit of {}",
         set.name,
         Named(one.op),
         one.stamp_us,
@@ -97,14 +98,11 @@ fn culprit<'a>(
     let mut written: Vec<&Hold> = history.holds.iter().filter(before).collect();
     written.sort_unstable_by_key(|other| other.wrote);
     if let Some(late) = written.last().filter(|last| last.wrote > hold.entered) {
-        return Some((
-            late,
-            "had been let in before, and wrote that only after the former had looked",
-        ));
+        return Some((late, "was admitted earlier, but wrote only after the former had read"));
     }
     let undid = |pair: &&[&Hold]| pair[1].entered < pair[0].wrote;
     let undone = written.windows(2).rev().find(undid)?;
-    Some((undone[1], "had undone what others had written since it looked"))
+    Some((undone[1], "had overwritten updates made since its read"))
 }
 
 fn lapsing(history: &History, set: &Admissions, tally: &mut Tally) {
@@ -112,7 +110,7 @@ fn lapsing(history: &History, set: &Admissions, tally: &mut Tally) {
     for Pair { earlier, later, apart } in too_close(history, set) {
         tally.breach(1, || {
             let what = format!(
-                "{}: {} and {} were let in at most {} apart, allowed is one in {} ms",
+                "{}: {} and {} were admitted at most {} apart, but the limit is one per {} ms",
                 set.name,
                 Named(earlier.op),
                 Named(later.op),

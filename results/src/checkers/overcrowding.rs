@@ -37,14 +37,14 @@ impl Checker for Overcrowding {
                 }
             });
         }
-        tally.conclude(history, "never did more want to come than the resource stands")
+        tally.conclude(history, "demand never exceeded the resource's capacity")
     }
 }
 
 impl Overcrowding {
     fn tell(&self, visitor: &Hold, other: Option<&Hold>) -> (String, Vec<Event>) {
         let what = format!(
-            "{} came to resource {} in step {}, when {} or more were there already",
+            "{} entered resource {} in step {}, while {} or more clients were already inside",
             Named(visitor.op),
             visitor.key,
             visitor.entered,

@@ -25,7 +25,7 @@ impl Checker for Oversell {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(pools) = &history.aftermath.pools else {
-            return tally.undecided(history, "the register could not be read");
+            return tally.undecided(history, "the protected resource could not be read");
         };
         for pool in pools {
             let takings = distinct(pool);
@@ -41,18 +41,15 @@ impl Checker for Oversell {
                 continue;
             }
             tally.breach(count, || {
-                let what = format!(
-                    "{}: {} taken of {} that there were",
-                    pool.name,
-                    takings.len(),
-                    initial
-                );
+                let what =
+                    format!("{}: {} sold from a stock of {}", pool.name, takings.len(), initial);
                 let late = history.holds.iter().filter(|hold| excess.contains(&hold.op));
                 let evidence = late.take(SHOWN).flat_map(|hold| [granted(hold), ended(hold)]);
                 (what, evidence.collect())
             });
         }
-        tally.conclude_if_tried(history, "stock never sold out: measure longer, or with less of it")
+        tally
+            .conclude_if_tried(history, "stock never sold out: measure longer, or reduce the stock")
     }
 }
 

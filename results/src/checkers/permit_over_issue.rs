@@ -37,7 +37,7 @@ impl Checker for PermitOverIssue {
             });
         }
         self.count_again(history, &mut tally);
-        tally.conclude(history, "never did more want a permit than there are")
+        tally.conclude(history, "demand never exceeded the number of permits")
     }
 }
 
@@ -53,7 +53,7 @@ impl PermitOverIssue {
             let off = free.saturating_sub(limit).max(gone);
             if off > 0 {
                 let what = format!(
-                    "key {} began with {limit} permits and had {free} when everything had come to rest",
+                    "key {} started with {limit} permits and had {free} after all operations ended",
                     pool.key
                 );
                 tally.breach(off, || (what, Vec::new()));
@@ -63,7 +63,7 @@ impl PermitOverIssue {
 
     fn tell(&self, hold: &Hold, inside: &Inside<'_>) -> (String, Vec<Event>) {
         let what = format!(
-            "{} was granted a permit of key {} when {} others had one, and there are {}",
+            "{} acquired a permit for key {} while {} others held one, with a limit of {}",
             Named(hold.op),
             hold.key,
             inside.len() - 1,

@@ -31,7 +31,7 @@ impl Checker for PhantomHold {
         }
         match lockouts.iter().find(|lockout| !lockout.proved) {
             Some(stuck) => tally.undecided(history, &stuck.describe(history).0),
-            None => tally.conclude(history, "no grant"),
+            None => tally.conclude(history, "no acquisition"),
         }
     }
 }

@@ -13,8 +13,7 @@ impl Checker for ReaderWriterOverlap {
     }
 
     fn check(&self, history: &History) -> Finding {
-        let nobody =
-            "no grant that a writer wanted meanwhile, and none of a writer that anybody wanted";
+        let nobody = "no contended acquisition involved a writer";
         overlaps::judge(self.kind(), history, nobody)
     }
 }

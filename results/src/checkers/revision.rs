@@ -23,7 +23,7 @@ impl Checker for Revisions {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(documents) = &history.aftermath.documents else {
-            return tally.undecided(history, "the register could not be read");
+            return tally.undecided(history, "the protected resource could not be read");
         };
         for document in documents {
             tally.expose(document.revisions.len() as u64);
@@ -45,7 +45,7 @@ fn tell(document: &Document, Undone { revision, before }: &Undone) -> String {
     let current = before.map_or(0, |before| before.seen + 1);
     let by = before.map(|before| format!(" by {}", Named(before.op))).unwrap_or_default();
     format!(
-        "{} was written anew by {} from revision {}, although it was at revision {current} already{by}",
+        "{} was overwritten by {} based on revision {}, although it was already at revision {current}{by}",
         document.name,
         Named(revision.op),
         revision.seen

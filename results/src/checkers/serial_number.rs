@@ -26,12 +26,12 @@ impl Checker for SerialNumber {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(serials) = &history.aftermath.serials else {
-            return tally.undecided(history, "the register could not be read");
+            return tally.undecided(history, "the protected resource could not be read");
         };
         for series in serials {
             judge(history, series, &mut tally);
         }
-        tally.conclude(history, "no number was drawn")
+        tally.conclude(history, "no number was allocated")
     }
 }
 
@@ -42,7 +42,7 @@ fn judge(history: &History, series: &Series, tally: &mut Tally) {
         let count = review.out_of_order.len();
         tally.breach(count as u64, || {
             let what = format!(
-                "{}: {count} numbers were drawn twice or used out of order, the first {} by {}",
+                "{}: {count} numbers were allocated twice or used out of order, the first {} by {}",
                 series.name,
                 first.number,
                 Named(first.op)
@@ -56,7 +56,7 @@ fn judge(history: &History, series: &Series, tally: &mut Tally) {
         let count = review.gaps.len();
         tally.breach(count as u64, || {
             let what = format!(
-                "{}: {count} numbers were drawn and never used, the first {} by {}, which came to its end",
+                "{}: {count} numbers were allocated but never used, the first {} by {}, which ran to completion",
                 series.name,
                 first.number,
                 Named(first.op)

@@ -25,7 +25,7 @@ impl Checker for StaleTransition {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(files) = &history.aftermath.orders else {
-            return tally.undecided(history, "the register could not be read");
+            return tally.undecided(history, "the protected resource could not be read");
         };
         for file in files {
             tally.expose(file.transitions.len() as u64);
@@ -53,7 +53,7 @@ fn tell(file: &OrderFile, stale: &Stale) -> String {
     let current = before.map_or(0, |before| before.to);
     let by = before.map(|before| format!(" by {}", Named(before.op))).unwrap_or_default();
     format!(
-        "order {} of {} was made {to} by {}, which had found it {from}, although it was {} already{by}",
+        "order {} of {} was set to {to} by {}, which had read it as {from}, although it was already {}{by}",
         step.order,
         file.name,
         Named(step.op),

@@ -33,7 +33,7 @@ impl Checker for StaleWriteAccepted {
                 }
             }
         }
-        tally.conclude(history, "no contended grant came to the register")
+        tally.conclude(history, "no contended acquisition accessed the resource")
     }
 }
 
@@ -52,7 +52,7 @@ fn overtaken_by<'a>(hold: &Hold, later: &'a [Hold], step: Nanos) -> Option<&'a H
 
 fn tell(hold: &Hold, later: &Hold) -> (String, Vec<Event>) {
     let what = format!(
-        "a write of {} under key {} was taken as step {}, although {} had been granted the lock later and answered as step {}",
+        "a write by {} under key {} was accepted as step {}, although the later holder {} had accessed the resource in step {}",
         Named(hold.op),
         hold.key,
         hold.wrote,

@@ -60,7 +60,7 @@ impl Checker for Starvation {
         }
         tally.conclude_if_tried(
             history,
-            &format!("no key was granted {} times: measure longer", GRANTS_PER_WORKER * workers),
+            &format!("no key was acquired {} times: measure longer", GRANTS_PER_WORKER * workers),
         )
     }
 }
@@ -129,7 +129,7 @@ impl Counts {
 
 fn tell(holds: &[Hold], suspect: &Suspect) -> (String, Vec<Event>) {
     let what = format!(
-        "{} waited {} for key {} while {} operations that had come later were served",
+        "{} waited {} for key {} while {} later operations were served",
         Named(suspect.op),
         Millis(suspect.to - suspect.from),
         holds[0].key,

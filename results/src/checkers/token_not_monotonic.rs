@@ -28,7 +28,7 @@ impl Checker for TokenNotMonotonic {
             rising(grants, step, &mut tally);
             unique(grants, step, &mut tally);
         }
-        tally.conclude(history, "no two grants of a lock with a token")
+        tally.conclude(history, "no lock was acquired twice with a token")
     }
 }
 
@@ -69,7 +69,7 @@ fn unique(grants: &[TokenGrant], step: Nanos, tally: &mut Tally) {
 
 fn tell(earlier: &TokenGrant, later: &TokenGrant) -> (String, Vec<Event>) {
     let what = format!(
-        "{} was granted key {} with token {}, and {} after it with token {}",
+        "{} acquired key {} with token {}, and {} acquired it later with token {}",
         Named(earlier.op),
         earlier.key,
         earlier.token,

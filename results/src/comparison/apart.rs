@@ -8,7 +8,7 @@ use super::column::{Change, Outcome};
 use crate::run::RunResult;
 
 /// Why the trials of such runs are not enough.
-pub const APART: &str = "the runs are of different times, so it may be the machine; variants of one run, measured in turns, can tell";
+pub const APART: &str = "the runs were measured at different times, so the host may be the cause; confirm with interleaved variants in one run";
 
 /// Takes back what `change` shows of two such runs; what it looks like is kept.
 pub(super) fn take_back(change: &mut Change) {

@@ -167,7 +167,7 @@ pub fn paired<'r>(
 pub fn doubt((side, run): (&str, &RunResult)) -> Option<String> {
     let what = match run.distrust() {
         Some(why) => format!("is untrusted: {why}"),
-        None if run.partial => "was measured in part only".to_owned(),
+        None if run.partial => "has only partial results".to_owned(),
         None => return None,
     };
     Some(format!("the {side} {} {what}", run.run))
@@ -257,7 +257,7 @@ fn is_more(
 
 fn undecided(side: &str, cell: &CellResult) -> Option<String> {
     let why = match Metric::Violations.measure(cell) {
-        None => "nobody looked".to_owned(),
+        None => "not checked".to_owned(),
         Some(_) => Metric::Violations.doubt(cell)?,
     };
     Some(format!("{side}: {why}"))

@@ -93,7 +93,7 @@ fn too_few_trials_are_no_data_and_never_same() {
     let comparison = of(&with(&CALM[..3]), &with(&[50.0, 51.0, 52.0]));
     assert_eq!(comparison.outcome(), Outcome::NoData);
     let why = throughput(&comparison).why.clone().unwrap();
-    assert!(why.ends_with("4 of each can"), "{why}");
+    assert!(why.ends_with("each side needs 4"), "{why}");
     assert_eq!(of(&with(&[1.0]), &with(&[1.0])).outcome(), Outcome::NoData);
 }
 

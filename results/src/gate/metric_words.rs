@@ -40,17 +40,17 @@ const SINGLE: [(&str, &str, &str); 10] = [
     ("KIND", "violations of one kind, such as mutual-exclusion or oversell", "oversell == 0"),
     (
         "KIND.trials",
-        "trials in which a violation of this kind, or of any that counts (violations.trials), was seen",
+        "trials with a violation of this kind, or of any counted kind (violations.trials)",
         "mutual-exclusion.trials >= 9",
     ),
     (
         "exposures",
-        "chances for a violation; stands behind `where`, so that a cell with fewer has no data",
+        "opportunities for a violation; used in `where`, so that a cell with fewer has no data",
         "violations == 0 where exposures >= 1000",
     ),
     (
         "damage",
-        "harm done to the register, whatever the overlaps",
+        "data anomalies in the protected resource, regardless of overlaps",
         "damage == 0 where guard == cas",
     ),
     ("throughput", meanings::THROUGHPUT, "throughput >= 800/s"),

@@ -245,7 +245,7 @@ impl<'a> Reader<'a> {
         })?;
         match metric {
             Metric::Kind(kind) | Metric::BrokenTrials(Some(kind)) if !kind.is_judged() => {
-                Err(error(offset, format!("judging `{}` is not built yet", kind.name()), None))
+                Err(error(offset, format!("checking `{}` is not supported yet", kind.name()), None))
             }
             metric => Ok(metric),
         }
@@ -328,7 +328,7 @@ impl<'a> Reader<'a> {
         let at = self.at;
         if self.comparison()? != Comparison::AtLeast {
             let remedy = Some("write exposures >= NUMBER".to_owned());
-            return Err(error(at, "exposures can only be asked for with >=", remedy));
+            return Err(error(at, "exposures can only be compared with >=", remedy));
         }
         let (offset, word) = self.expect_word("a number")?;
         let count = word
@@ -356,7 +356,7 @@ const fn described(unit: Unit) -> &'static str {
     match unit {
         Unit::Count => "a whole number",
         Unit::Rate => "a rate",
-        Unit::Share => "a share",
+        Unit::Share => "a percentage or fraction",
         Unit::Micros => "a duration with a unit",
         Unit::Number => "a number",
     }
@@ -370,7 +370,7 @@ fn remedy(unit: Unit) -> String {
         Unit::Micros => "80ms, 1.5s or 200us",
         Unit::Number => "2.5",
     };
-    format!("write it like {example}")
+    format!("use a value such as {example}")
 }
 
 pub(crate) fn did_you_mean(name: &str) -> String {

@@ -119,7 +119,7 @@ fn complaints_say_where_and_what_instead() {
     );
     assert_eq!(
         told("response.p99 < 80"),
-        (15, "`80` is not a duration with a unit; write it like 80ms, 1.5s or 200us".into())
+        (15, "`80` is not a duration with a unit; use a value such as 80ms, 1.5s or 200us".into())
     );
     assert_eq!(
         told("violations = 0"),
@@ -321,6 +321,6 @@ proptest! {
 #[test]
 fn a_kind_that_nobody_looks_for_yet_is_refused() {
     let refused = Gate::parse("split-grant == 0").unwrap_err();
-    assert_eq!(refused.message, "judging `split-grant` is not built yet");
+    assert_eq!(refused.message, "checking `split-grant` is not supported yet");
     assert!(Gate::parse("starvation == 0").is_ok());
 }

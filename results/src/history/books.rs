@@ -100,15 +100,15 @@ pub struct Rebuild {
     pub missed: u64,
 }
 
-/// How a limiter counts.
+/// Rate limiting algorithm.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Algorithm {
-    /// At most `limit` in each window of the witness's clock; windows begin at multiples of their length.
+    /// At most `limit` per window of the resource store's clock; windows start at multiples of their length.
     Fixed,
-    /// At most `limit` in every half-open stretch of the length of a window.
+    /// At most `limit` in any half-open interval of one window's length.
     SlidingLog,
-    /// A bucket of `limit` tokens that is filled again within one window, steadily.
+    /// A bucket of `limit` tokens, refilled at a constant rate over one window.
     TokenBucket,
 }
 

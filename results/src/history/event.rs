@@ -182,20 +182,20 @@ impl StepOutcome {
     }
 }
 
-/// How one operation ended, seen by the user of the lock.
+/// Outcome of an operation, as seen by the client.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum Outcome {
-    /// The lock was granted and the work done.
+    /// The lock was acquired and the work completed.
     Granted = 0,
-    /// The lock was not granted in time.
+    /// The lock was not acquired in time.
     Denied = 1,
-    /// The workload turned the operation away: sold out, over the limit.
+    /// The workload rejected the operation (sold out, rate limited).
     Refused = 2,
-    /// It certainly had no effect.
+    /// The operation failed and definitely had no effect.
     Error = 3,
     /// It may have had an effect.
     Unknown = 4,

@@ -71,26 +71,26 @@ impl Injection {
     }
 }
 
-/// How faults went, in numbers.
+/// Fault injection counts.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Injections {
-    /// How many were due.
+    /// Scheduled injections.
     pub planned: u64,
-    /// How many provably had their effect.
+    /// Injections with a confirmed effect.
     pub proved: u64,
-    /// Of these, how many struck a holder who could then meet another: the chances that a lock had to fail.
+    /// Confirmed injections that affected a holder that could then overlap with another: opportunities for a violation.
     pub hit: u64,
-    /// The locks that those whom they struck held then, all together.
+    /// Total locks held by the affected clients at injection time.
     #[serde(default)]
     pub locks: u64,
-    /// The application instances that held them. Where the callers of an instance share a session, these are the sessions
-    /// that were struck with something to lose: `locks / sessions` goes with each.
+    /// Application instances that held those locks. If an instance's clients share a session, this counts the affected sessions, each
+    /// holding `locks / sessions` on average.
     #[serde(default)]
     pub sessions: u64,
-    /// Keys that were held then, and were never granted again although somebody wanted them.
+    /// Keys held at injection time that were requested but never acquired again.
     #[serde(default)]
     pub stuck: u64,
-    /// Holders who were struck and learned only from their release that the lock was gone.
+    /// Affected holders that learned of the lock loss only on release.
     #[serde(default)]
     pub untold: u64,
 }
@@ -141,8 +141,8 @@ pub(crate) fn doubt(injections: &[Injection]) -> Option<String> {
     let (count, due) = (unproved.len(), injections.len());
     let first = unproved.into_iter().next()?;
     Some(match due {
-        1 => format!("the fault that was due is not proved: {first}"),
-        due => format!("{count} of {due} faults that were due are not proved: {first}"),
+        1 => format!("the scheduled fault was not confirmed: {first}"),
+        due => format!("{count} of {due} scheduled faults were not confirmed: {first}"),
     })
 }
 
@@ -153,17 +153,18 @@ pub(crate) fn idle(injections: &[Injection], locks: u64) -> String {
     if let Some(outage) = away.filter_map(outage).min() {
         let outage = outage.div_ceil(1_000_000);
         return format!(
-            "whoever held a lock was done with it before anybody was granted one again, {outage} ms later, or nobody else wanted it; let the work last longer than that"
+            "holders finished before acquisitions resumed {outage} ms later, or their locks were uncontended; make the work last longer than that"
         );
     }
     if locks > 0 {
-        return "whoever a fault struck was done with his lock, or nobody else wanted it; let the work last longer, or more callers want the same key".to_owned();
+        return "affected holders had finished, or their locks were uncontended; make the work last longer, or use more clients per key".to_owned();
     }
     let missed = injections.iter().find_map(|injection| injection.missed.as_deref());
     let why = missed.map(|missed| format!(": {missed}")).unwrap_or_default();
     let of_servers = injections.iter().any(|it| it.workers.is_none() && it.struck().is_some());
-    let point = if of_servers { "" } else { ", and `point: after-grant` whoever has just got it" };
-    format!("no fault struck while a lock was held{why}; `every` strikes more often{point}")
+    let point =
+        if of_servers { "" } else { ", and `point: after-grant` right after an acquisition" };
+    format!("no fault was injected while a lock was held{why}; `every` injects more often{point}")
 }
 
 #[cfg(test)]
@@ -191,7 +192,7 @@ pub(crate) mod tests {
         let silent =
             Injection { proof: None, unproved: Some("it ran on".into()), ..pause(100, None) };
         let told = doubt(&[pause(10, None), silent]);
-        let expected = "1 of 2 faults that were due are not proved: it ran on";
+        let expected = "1 of 2 scheduled faults were not confirmed: it ran on";
         assert_eq!(told.as_deref(), Some(expected));
         assert_eq!(doubt(&[pause(10, None)]), None);
         let missed =
@@ -199,7 +200,7 @@ pub(crate) mod tests {
         assert_eq!(doubt(std::slice::from_ref(&missed)), None, "it certainly did nothing");
         assert_eq!(
             idle(&[missed], 0),
-            "no fault struck while a lock was held: nobody came; `every` strikes more often, and `point: after-grant` whoever has just got it"
+            "no fault was injected while a lock was held: nobody came; `every` injects more often, and `point: after-grant` right after an acquisition"
         );
     }
 }

@@ -195,7 +195,7 @@ pub enum HistoryError {
         source: io::Error,
     },
     /// The file is no history, or its header is damaged.
-    #[error("{} is no history: byte {offset}: {problem}", path.display())]
+    #[error("{} is not a valid history: byte {offset}: {problem}", path.display())]
     Malformed {
         /// Which file.
         path: PathBuf,
@@ -215,7 +215,7 @@ pub enum HistoryError {
         reason: String,
     },
     /// The header does not fit into its place.
-    #[error("the header of {} takes {length} bytes, at most {} fit", path.display(), HEADER_BYTES - 16)]
+    #[error("the header of {} is {length} bytes, over the limit of {}", path.display(), HEADER_BYTES - 16)]
     HeaderTooLong {
         /// Which file.
         path: PathBuf,
@@ -224,7 +224,7 @@ pub enum HistoryError {
     },
     /// Two histories whose times cannot be compared.
     #[error(
-        "{} and {} were recorded on different clocks (another boot, host or time namespace); judge them apart",
+        "{} and {} were recorded on different clocks (another boot, host or time namespace); check them separately",
         first.display(), second.display()
     )]
     ClocksDiffer {
@@ -234,7 +234,7 @@ pub enum HistoryError {
         second: PathBuf,
     },
     /// The history of another trial.
-    #[error("{} was recorded in {found}, not in {expected}: put the right file back", path.display())]
+    #[error("{} was recorded in {found}, not in {expected}: restore the correct file", path.display())]
     OtherTrial {
         /// Which file.
         path: PathBuf,

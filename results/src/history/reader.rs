@@ -84,7 +84,7 @@ impl HistoryReader {
         let file = regular_file::open(path).map_err(|e| HistoryError::file("open", path, e))?;
         let length = file.metadata().map_err(|e| HistoryError::file("read", path, e))?.len();
         if length > FILE_BYTES_MAX {
-            let problem = format!("{length} bytes is more than any history has");
+            let problem = format!("{length} bytes exceeds the history size limit");
             return Err(HistoryError::malformed(path, FILE_BYTES_MAX, problem));
         }
         let (header, source) = if path.extension().is_some_and(|e| e == "jsonl") {
@@ -93,8 +93,7 @@ impl HistoryReader {
             open_blocks(path, file)?
         };
         if header.format != FORMAT {
-            let problem =
-                format!("format {} is not {FORMAT}, the one this build reads", header.format);
+            let problem = format!("unsupported format {}, expected {FORMAT}", header.format);
             return Err(HistoryError::malformed(path, 16, problem));
         }
         Ok(Self { path: path.to_owned(), header, source, ending: None, read: 0, few: Vec::new() })
@@ -137,7 +136,7 @@ impl HistoryReader {
             Some(Ending::Unfinished(what) | Ending::Damaged(what)) => {
                 Some(format!("truncated at {what}"))
             }
-            None => Some("not read to its end".to_owned()),
+            None => Some("not fully read".to_owned()),
         }
     }
 
@@ -184,12 +183,12 @@ fn open_blocks(path: &Path, file: File) -> Result<(Header, Source), HistoryError
     };
     let length = short_number(&bytes, 8) as usize;
     if length > HEADER_BYTES - 16 {
-        let problem = format!("a header of {length} bytes does not fit");
+        let problem = format!("invalid header length of {length} bytes");
         return Err(HistoryError::malformed(path, 8, problem));
     }
     let text = &bytes[16..16 + length];
     if crc32c::crc32c(text) != short_number(&bytes, 12) {
-        return Err(HistoryError::malformed(path, 12, "the checksum of the header differs"));
+        return Err(HistoryError::malformed(path, 12, "header checksum mismatch"));
     }
     let header = serde_json::from_slice(text)
         .map_err(|e| HistoryError::malformed(path, 16, format!("header: {e}")))?;
@@ -268,7 +267,7 @@ impl Blocks {
         let slot = number(self.bytes(), 8);
         match found {
             Err(Ending::Unfinished(_)) if slot.checked_add(1) != Some(block) => {
-                Err(Ending::Damaged(format!("block {block}: the file was cut before it")))
+                Err(Ending::Damaged(format!("block {block}: unexpected end of file")))
             }
             _ => found,
         }
@@ -281,12 +280,12 @@ impl Blocks {
             .map_err(|error| damaged(&format!("could not be read: {error}")))?;
         let bytes = &self.bytes()[..length];
         if length < BLOCK_HEAD_BYTES {
-            return Err(if length == 0 { self.stops_here() } else { damaged("cut short") });
+            return Err(if length == 0 { self.stops_here() } else { damaged("incomplete data") });
         }
         let (size, checksum) = (short_number(bytes, 0), short_number(bytes, 4));
         let (found, records) = (number(bytes, 8), short_number(bytes, 16) as usize);
         if found != block {
-            return Err(damaged(&format!("its number is {found}")));
+            return Err(damaged(&format!("unexpected block number {found}")));
         }
         if size == 0 && checksum == 0 && start == self.slot_start {
             // Still open; whole records only.
@@ -300,17 +299,17 @@ impl Blocks {
             || size != records * RECORD_BYTES
             || BLOCK_HEAD_BYTES + size > length
         {
-            return Err(damaged("its length does not fit"));
+            return Err(damaged("invalid length"));
         }
         if crc32c::crc32c(&bytes[8..BLOCK_HEAD_BYTES + size]) != checksum {
-            return Err(damaged("checksum differs"));
+            return Err(damaged("checksum mismatch"));
         }
         if ended {
             let total = number(bytes, 24);
             return Err(if total == read {
                 Ending::Whole
             } else {
-                damaged(&format!("{read} records, but its end says {total}"))
+                damaged(&format!("{read} records, but the trailer declares {total}"))
             });
         }
         self.take(block, records, false);
@@ -360,11 +359,11 @@ impl Lines {
         match serde_json::from_str::<End>(&self.line) {
             Ok(End { end }) if end == read => Err(Ending::Whole),
             Ok(End { end }) => {
-                let problem = format!("{read} events, but its end says {end}");
+                let problem = format!("{read} events, but the trailer declares {end}");
                 Err(damaged(self.number, &problem))
             }
             Err(_) if !self.line.ends_with('\n') => Err(Ending::Unfinished(format!(
-                "line {}: its writer stopped in the middle of it",
+                "line {}: its writer stopped mid-line",
                 self.number
             ))),
             Err(_) => Err(damaged(self.number, &error.to_string())),

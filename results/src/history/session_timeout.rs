@@ -3,14 +3,13 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The timeout of the sessions by which a lock lives. Of two, the one that was granted longer is greater: who waits behind
-/// a client that died may have to wait for that long.
+/// Session timeout of a session-based lock. Ordered by the negotiated timeout, which is how long a dead client may block waiters.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 pub struct SessionTimeout {
-    /// What the servers granted, microseconds.
+    /// Timeout set by the servers, in microseconds.
     pub granted_us: u64,
-    /// What the client asked for, microseconds.
+    /// Timeout requested by the client, in microseconds.
     pub asked_us: u64,
 }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::history::event::{Event, Nanos};
 
-/// Three-valued: a violation is proved, none was seen, or nobody can tell.
+/// Result of a check: a violation is proved, none was seen, or the history is inconclusive.
 ///
 /// Ordered so that `max` merges: violated beats unknown beats valid.
 #[derive(
@@ -15,7 +15,7 @@ use crate::history::event::{Event, Nanos};
 pub enum Verdict {
     /// No violation in a complete history with enough exposures.
     Valid,
-    /// The history cannot decide; the finding says why.
+    /// The history is inconclusive; the finding gives the reason.
     Unknown,
     /// At least one violation is proved.
     Violated,
@@ -29,19 +29,19 @@ pub enum Verdict {
 pub enum ViolationKind {
     /// A1: two definite holds of one key intersect.
     MutualExclusion,
-    /// A2: a write was applied after a later grant's.
+    /// A2: a write was applied after that of a later holder.
     StaleWriteAccepted,
-    /// A3: a later grant carries no higher token.
+    /// A3: a later acquisition did not get a higher token.
     TokenNotMonotonic,
-    /// A4: a release removed somebody else's grant.
+    /// A4: a release removed another client's lock.
     NonOwnerRelease,
     /// A5: a lost lease was used without notice.
     LossUnnoticed,
-    /// A6: something of a lock outlived its users.
+    /// A6: lock state remained after its clients finished.
     Leak,
-    /// A7: more sold than there was.
+    /// A7: units were sold beyond available stock.
     Oversell,
-    /// A8: an acknowledged change is gone.
+    /// A8: an acknowledged update was lost.
     LostUpdate,
     /// A9: rebuilt more than once.
     DuplicateRebuild,
@@ -49,23 +49,23 @@ pub enum ViolationKind {
     OverAdmission,
     /// A11: served out of order.
     FifoInversion,
-    /// A12: a writer beside somebody else.
+    /// A12: a writer overlapped with another holder.
     ReaderWriterOverlap,
     /// A13: more holders than permits.
     PermitOverIssue,
-    /// A14: passed over too often.
+    /// A14: a waiter was overtaken too often.
     Starvation,
     /// A15: a job ran twice.
     DoubleRun,
-    /// A16: a grant that nobody believes in.
+    /// A16: the server keeps a lock that no client believes it holds.
     PhantomHold,
-    /// A17: a release that reported what it did not do.
+    /// A17: a release misreported its effect.
     FalseRelease,
-    /// A18: free, wanted, and nobody woken.
+    /// A18: the lock was free, but no waiter was woken.
     LostWakeUp,
     /// A19: owned on two servers at once.
     SplitGrant,
-    /// A20: the lease had ended before it was handed out.
+    /// A20: the lease had expired before acquire returned.
     GrantBornDead,
 }
 
@@ -135,34 +135,33 @@ impl ViolationKind {
     pub const fn demand(self) -> &'static str {
         match self {
             Self::MutualExclusion => "A lock has one holder at a time",
-            Self::StaleWriteAccepted => "The register must not take a write of an older grant",
-            Self::TokenNotMonotonic => "A later grant must carry a higher fencing token",
-            Self::NonOwnerRelease => "A release must remove no grant but its own",
-            Self::LossUnnoticed => "A holder that lost its lock must be told",
+            Self::StaleWriteAccepted => {
+                "The resource must not accept a write from an earlier holder"
+            }
+            Self::TokenNotMonotonic => "A later acquisition must have a higher fencing token",
+            Self::NonOwnerRelease => "A release must not remove another client's lock",
+            Self::LossUnnoticed => "A holder that loses its lock must be notified",
             Self::Leak => {
-                "Whatever a lock leaves on its server must go away by itself; what is left here stays for \
-                 ever, and may bar a key for ever"
+                "Lock state left on the server must expire; otherwise it may block a key forever"
             }
-            Self::Oversell => "Nothing can be sold more often than it was there",
-            Self::LostUpdate => {
-                "What a caller was told had been written must not be undone by another"
-            }
+            Self::Oversell => "Sales must not exceed the available stock",
+            Self::LostUpdate => "An acknowledged write must not be lost to another client's write",
             Self::DuplicateRebuild => {
-                "A value that expired is rebuilt once, by whoever has the lock"
+                "An expired value must be rebuilt only once, by the lock holder"
             }
-            Self::OverAdmission => "A limiter must let in no more than its rule allows",
-            Self::FifoInversion => "A queue must serve those first who came first",
-            Self::ReaderWriterOverlap => "A writer must be alone",
+            Self::OverAdmission => "A rate limiter must not admit more requests than its limit",
+            Self::FifoInversion => "Queued clients must be served in arrival order",
+            Self::ReaderWriterOverlap => "A writer must have exclusive access",
             Self::PermitOverIssue => {
-                "There must be no more holders than permits, and as many permits in the end as in the beginning"
+                "Holders must not outnumber permits, and the total number of permits must stay constant"
             }
-            Self::Starvation => "A waiter must not be passed over for ever",
+            Self::Starvation => "A waiter must not be overtaken indefinitely",
             Self::DoubleRun => "A job takes effect once for each tick",
             Self::PhantomHold => "The server must not keep a lock that no client believes it holds",
-            Self::FalseRelease => "A release must not report what it did not do",
-            Self::LostWakeUp => "A lock that is free and wanted must be handed over",
+            Self::FalseRelease => "A release must report its effect correctly",
+            Self::LostWakeUp => "A free lock must be handed to a waiting client",
             Self::SplitGrant => "A lock must not be owned on two servers at once",
-            Self::GrantBornDead => "A grant must be good when it arrives",
+            Self::GrantBornDead => "A lease must still be valid when acquire returns",
         }
     }
 

@@ -3,12 +3,12 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Grants to callers who had slept before, by what had woken them.
+/// Acquisitions after a wait, by wake-up cause.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct WakeUps {
-    /// A message that the lock had been given back.
+    /// A release notification.
     pub message: u64,
-    /// The end of the lease that they had seen: until then no message had come.
+    /// Expiry of the last observed lease, with no notification received.
     pub lease_end: u64,
 }
 

@@ -7,23 +7,23 @@ use crate::analysis::window::Window;
 use crate::history::event::Nanos;
 use crate::history::injection::Injection;
 
-/// Grants before the first fault had its effect, while any was at work, and at all other times.
+/// Acquisitions before, during and after faults.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Availability {
-    /// Until the first fault had its effect.
+    /// Before the first fault took effect.
     pub before: Phase,
-    /// While a fault was at work. One that does not last takes no time.
+    /// While a fault was active. Instantaneous faults add no time.
     pub during: Phase,
-    /// Since then, faults that came later apart.
+    /// After the first fault, excluding later faults.
     pub after: Phase,
 }
 
-/// What was granted in a part of the windows.
+/// Acquisitions in one phase of the measured windows.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Phase {
-    /// Grants.
+    /// Acquisitions.
     pub grants: u64,
-    /// How long that part was, nanoseconds, over all trials.
+    /// Duration of the phase over all trials, in nanoseconds.
     pub ns: u64,
 }
 

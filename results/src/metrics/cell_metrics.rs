@@ -5,36 +5,36 @@ use serde::{Deserialize, Serialize};
 
 use crate::stats::percentiles::Percentiles;
 
-/// A figure of every trial, with its middle and its ends.
+/// A per-trial metric with its median and range.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Spread {
-    /// The middle.
+    /// Median.
     pub median: f64,
-    /// The smallest.
+    /// Minimum.
     pub min: f64,
-    /// The largest.
+    /// Maximum.
     pub max: f64,
     /// In the order of the trials.
     pub per_trial: Vec<f64>,
 }
 
-/// How hand-overs of exclusive keys went.
+/// Handoff counts for exclusive keys.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HandOvers {
     /// To an operation that was already waiting when the lock was released: the samples of `hand_over_us`.
     pub to_waiter: u64,
-    /// To a newcomer although somebody was already waiting.
+    /// To a new arrival, ahead of an existing waiter.
     pub barged: u64,
-    /// To a newcomer while nobody waited.
+    /// To a new arrival, with no waiters.
     pub idle: u64,
-    /// Grants before the release of the one before: no hand-over at all.
+    /// Acquisitions before the previous holder's release, which are not handoffs.
     pub overlapped: u64,
 }
 
-/// What a plain GET on the lock's server took, from when it was due, over all trials.
+/// Latency of a plain GET on the lock server from its scheduled start, over all trials.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct NeighbourLatency {
-    /// Beside the load, within the windows.
+    /// Under load, within the measured windows.
     pub loaded: Option<Percentiles>,
     /// Before the load began.
     pub quiet: Option<Percentiles>,
@@ -42,43 +42,43 @@ pub struct NeighbourLatency {
     pub failed: u64,
 }
 
-/// How the grants were shared out among the workers.
+/// Distribution of acquisitions among workers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Fairness {
-    /// Jain's index of the grants per worker: 1 is equal, 1/workers is one worker gets all. The lowest trial.
+    /// Jain's index of acquisitions per worker, in the lowest trial: 1 is equal, 1/workers means one worker got them all.
     pub jain: Option<f64>,
-    /// Grants that passed over an operation which had called acquire earlier, all trials.
+    /// Acquisitions that overtook an earlier acquire call, over all trials.
     pub overtakes: Option<u64>,
-    /// The longest time from acquire called to an answer or the end of the run.
+    /// The longest time from an acquire call to its return or the end of the run.
     pub longest_wait_us: Option<f64>,
 }
 
-/// Whether something else than the lock was the limit, in any trial; `null` where nobody can tell.
+/// Whether something other than the lock was the bottleneck in any trial; `null` if unknown.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Saturation {
     /// The agents could not keep up with the load.
     pub generator: Option<bool>,
-    /// The witness used nine tenths of a core or more.
+    /// The resource store used at least 90% of a core.
     pub witness: Option<bool>,
 }
 
-/// Where a wall second of the busiest key goes, as shares of 1 (mean of the trials).
+/// Breakdown of wall time on the busiest key, as fractions of 1 (mean of the trials).
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct TimeSplit {
-    /// Somebody held the lock, steps at the register included.
+    /// Held, including resource accesses.
     pub work: f64,
-    /// Free, and wanted.
+    /// Free, with waiters.
     pub hand_over: f64,
-    /// Free, and not wanted.
+    /// Free, without waiters.
     pub idle: f64,
 }
 
-/// What the busiest key can carry at most: 1 / (mean hold + mean hand-over).
+/// Throughput limit of the busiest key: 1 / (mean hold time + mean handoff latency).
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct SerialCeiling {
-    /// Grants per second that the key could carry (mean of the trials).
+    /// Maximum possible acquisitions per second (mean of the trials).
     pub per_second: f64,
-    /// Grants per second that it carried.
+    /// Achieved acquisitions per second.
     pub achieved: f64,
     /// Achieved / possible.
     pub efficiency: f64,

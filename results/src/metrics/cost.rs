@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What a grant costs, everything included that the window saw.
+/// Cost per acquisition, including all activity in the measured window.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Cost {
     /// Commands that the lock's server executed.
@@ -14,13 +14,13 @@ pub struct Cost {
     pub agent_cpu_us_per_grant: Option<f64>,
     /// CPU time of the lock's server.
     pub server_cpu_us_per_grant: Option<f64>,
-    /// How often the lock's servers, all together, had their log put on the disk.
+    /// Log fsyncs, summed over the lock servers.
     #[serde(default)]
     pub syncs_per_grant: Option<f64>,
-    /// How long they waited for the disk meanwhile.
+    /// Time spent waiting for those fsyncs.
     #[serde(default)]
     pub sync_us_per_grant: Option<f64>,
-    /// How often they told a client of a change that it had watched for.
+    /// Watch notifications sent to clients.
     #[serde(default)]
     pub watches_per_grant: Option<f64>,
 }

@@ -6,17 +6,17 @@ use serde::{Deserialize, Serialize};
 use crate::history::event::Outcome;
 use crate::stats::percentiles::Percentiles;
 
-/// One value for each way in which an operation can end.
+/// One value per operation outcome.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
 pub struct PerOutcome<T> {
-    /// The lock was granted and the work done.
+    /// The lock was acquired and the work completed.
     pub granted: T,
-    /// The lock was not granted in time.
+    /// The lock was not acquired in time.
     pub denied: T,
-    /// The workload turned the operation away.
+    /// The workload rejected the operation.
     pub refused: T,
-    /// It certainly had no effect.
+    /// The operation failed and definitely had no effect.
     pub error: T,
     /// It may have had an effect.
     pub unknown: T,

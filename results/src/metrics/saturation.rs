@@ -37,7 +37,7 @@ pub(crate) fn generator(
     let whole = !facts.agents.iter().any(AgentFacts::gone);
     let missed = |scheduled: &u64| whole && (begun as f64) < BEGUN_MIN * *scheduled as f64;
     if let Some(scheduled) = facts.scheduled.filter(missed) {
-        reasons.push(format!("only {begun} of {scheduled} scheduled operations were begun"));
+        reasons.push(format!("only {begun} of {scheduled} scheduled operations were started"));
     }
     reasons
 }

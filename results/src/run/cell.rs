@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// Which point of the matrix this is. Written by the plan, copied unchanged into every result.
+/// Identity of a cell. Written by the plan and copied unchanged into every result.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct CellHead {
     /// Readable, path-safe, unique within the run.
@@ -15,23 +15,23 @@ pub struct CellHead {
     pub workload: String,
     /// Name of the load.
     pub load: String,
-    /// How careful the code under the lock is.
+    /// Client behaviour under the lock.
     pub caller: String,
-    /// What the register itself refuses.
+    /// Resource-side protection.
     pub guard: String,
-    /// What is broken meanwhile; `none` if nothing.
+    /// The injected fault, or `none`.
     pub fault: String,
     /// Name of its variant of the scenario, if there are variants.
     #[serde(default)]
     pub variant: Option<String>,
-    /// The swept values in short, if anything is swept for it: `workers-16+lease-1s`; in full under `options`.
+    /// Short form of the swept values, if any: `workers-16+lease-1s`. The full values are under `options`.
     #[serde(default)]
     pub swept: Option<String>,
     /// Each axis value in full, defaults included.
     pub options: Value,
-    /// Whether this point makes sense.
+    /// Whether this cell is applicable.
     pub applicable: bool,
-    /// Why it does not.
+    /// Why it is not applicable.
     pub reason: Option<String>,
 }
 

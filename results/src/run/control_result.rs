@@ -5,22 +5,21 @@ use serde::{Deserialize, Serialize};
 
 use crate::history::verdict::Verdict;
 
-/// What became of a control.
+/// Result of a control.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ControlResult {
-    /// Beside which workload.
+    /// The workload it ran on.
     pub workload: String,
     /// Name of the control.
     pub control: String,
-    /// What was found; `null` if it could not be run.
+    /// Actual verdict; `null` if it could not be run.
     pub verdict: Option<Verdict>,
-    /// What had to be found.
+    /// Expected verdict.
     pub expected: Verdict,
-    /// Grants per second; `null` if it was not measured. A control is the same in every run, so this says how fast the
-    /// machine was.
+    /// Acquisitions per second; `null` if not measured. Controls are identical across runs, so this indicates host speed.
     #[serde(default)]
     pub throughput: Option<f64>,
-    /// Why it did not give the right answer, if it did not.
+    /// Why the verdict was not as expected, if so.
     #[serde(default)]
     pub reason: Option<String>,
 }

@@ -43,19 +43,21 @@ pub enum RunFileError {
 #[non_exhaustive]
 pub enum Unfit {
     /// Larger than any result.
-    #[error("larger than {SIZE_MAX} bytes, and no result of a run is")]
+    #[error("larger than {SIZE_MAX} bytes, the limit for a run result")]
     TooLarge,
     /// More entries than any result has.
-    #[error("more than {ENTRIES_MAX} {what}, and no result of a run has so many")]
+    #[error("more than {ENTRIES_MAX} {what}, the limit for a run result")]
     TooMany {
         /// Of what.
         what: &'static str,
     },
     /// Not the result of a run.
-    #[error("not the result of a run: {0}; put an unchanged copy there, or run the scenario again")]
+    #[error("not a valid run result: {0}; restore an unmodified copy, or run the scenario again")]
     Malformed(serde_json::Error),
     /// Written by another version.
-    #[error("format {found}, and this build reads {FORMAT}; use the lockbench that wrote it")]
+    #[error(
+        "format {found}, but this build reads {FORMAT}; use the lockbench version that wrote it"
+    )]
     Format {
         /// Its version.
         found: u64,

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What became of a rule. Only `pass` is green.
+/// Status of a gate. Only `pass` is a success.
 ///
 /// Ordered so that `max` merges: fail beats no-data beats pass.
 #[derive(
@@ -11,20 +11,20 @@ use serde::{Deserialize, Serialize};
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum GateOutcome {
-    /// Every matching cell keeps it.
+    /// Every matching cell satisfies the rule.
     Pass,
-    /// Nobody can tell.
+    /// Not enough data to decide.
     NoData,
-    /// A matching cell breaks it.
+    /// A matching cell violates the rule.
     Fail,
 }
 
-/// A rule and what became of it.
+/// A gate and its result.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct GateResult {
-    /// As its author wrote it.
+    /// The rule as written.
     pub rule: String,
-    /// The answer.
+    /// The result.
     pub outcome: GateOutcome,
     /// Ids of the cells that it was applied to.
     pub cells: Vec<String>,
@@ -40,9 +40,9 @@ pub struct GateDetail {
     pub cell: String,
     /// `fail` or `no-data`.
     pub outcome: GateOutcome,
-    /// What was measured, in words.
+    /// The measured value, as text.
     pub measured: String,
-    /// What is allowed, in words.
+    /// The threshold, as text.
     pub allowed: String,
     /// The command that shows it.
     #[serde(default)]

@@ -5,14 +5,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::text::quantity::quantity;
 
-/// What was left out on purpose: nobody misses its data.
+/// Cells and gates skipped by a filter; these do not count as missing data.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LeftOut {
-    /// What the ids of cells had to match.
+    /// The pattern that cell ids had to match.
     pub only: String,
-    /// Ids of those that did not.
+    /// Ids of the skipped cells.
     pub cells: Vec<String>,
-    /// Rules that can say nothing without them, as they were written.
+    /// Rules that cannot be evaluated without those cells, as written.
     pub gates: Vec<String>,
 }
 
@@ -22,7 +22,7 @@ impl LeftOut {
         let Self { only, cells, gates } = self;
         let cells = quantity(cells.len(), "cell");
         let gates: Vec<String> = gates.iter().map(|rule| format!("; gate {rule}")).collect();
-        format!("left out, because only `{only}` was asked for: {cells}{}", gates.concat())
+        format!("skipped by the filter `{only}`: {cells}{}", gates.concat())
     }
 }
 

@@ -103,7 +103,7 @@ impl Latency {
     pub(crate) fn endless(self, percentile: Percentile, cell: &CellResult) -> Option<String> {
         let (what, count) = match self {
             Self::Recovery => ("keys that never recovered", cell.injections?.stuck),
-            Self::LossNotice => ("holders who were never told", cell.injections?.untold),
+            Self::LossNotice => ("holders that were never notified", cell.injections?.untold),
             _ if cell.is_lower_bound(self.name(), percentile) => {
                 ("operations unfinished when the trial ended", cell.outcomes?.cancelled)
             }
@@ -259,24 +259,24 @@ impl Metric {
             return latency.endless(percentile, cell);
         }
         if cell.trials == 0 {
-            return Some("no trial was judged".to_owned());
+            return Some("no trial was checked".to_owned());
         }
         let undecided = self.kinds(cell).into_iter().find_map(|kind| match cell.finding(kind) {
             None if self == Self::Damage => None,
-            None => Some(format!("{} was not looked for", kind.name())),
+            None => Some(format!("{} was not checked", kind.name())),
             Some(FindingSummary { verdict: Verdict::Unknown, reason, .. }) => Some(format!(
                 "{} is unknown: {}",
                 kind.name(),
-                reason.as_deref().unwrap_or("the history cannot decide")
+                reason.as_deref().unwrap_or("the history is inconclusive")
             )),
             Some(FindingSummary { incomplete: true, .. }) => {
-                Some(format!("{} was not decided in every trial", kind.name()))
+                Some(format!("{} was inconclusive in some trials", kind.name()))
             }
             Some(_) => None,
         });
         undecided.or_else(|| match self {
             Self::Violations | Self::BrokenTrials(None) if cell.counted.is_empty() => {
-                Some("no kind counts".to_owned())
+                Some("no violation kind is counted".to_owned())
             }
             _ => None,
         })

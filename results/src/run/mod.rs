@@ -53,18 +53,18 @@ pub use crate::run::left_out::LeftOut;
 /// Version of `run.json` that this build writes and reads.
 pub const FORMAT: u32 = 1;
 
-/// Everything that a run found out.
+/// The complete result of a run.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct RunResult {
     /// Version of this file: 1.
     pub format: u32,
     /// Id of the run.
     pub run: String,
-    /// Whether every control gave the right answer.
+    /// Whether every control had its expected verdict.
     pub trusted: bool,
     /// Whether something planned was not measured.
     pub partial: bool,
-    /// What it was measured on.
+    /// The host and servers used.
     pub environment: Value,
     /// The scenario with every default.
     pub scenario: Value,
@@ -74,16 +74,16 @@ pub struct RunResult {
     pub controls: Vec<ControlResult>,
     /// One entry per rule.
     pub gates: Vec<GateResult>,
-    /// Cells and rules that were left out on purpose; `null` if the whole scenario was asked for.
+    /// Cells and gates skipped by a filter; `null` if the whole scenario was selected.
     #[serde(default)]
     pub left_out: Option<LeftOut>,
-    /// How fast its locks are beside their originals, in words; only those of which it was measured, by the name of the strategy.
+    /// Performance relative to the upstream client library, as text, by strategy name; only where measured.
     #[serde(default)]
     pub calibrations: BTreeMap<String, String>,
-    /// What every reader of the results should know.
+    /// Warnings about the run.
     #[serde(default)]
     pub warnings: Vec<String>,
-    /// The folder in which it is for who reads it now; never saved, because runs are moved.
+    /// The current run directory; never saved, because runs can be moved.
     #[serde(skip)]
     pub folder: Option<String>,
 }
@@ -111,20 +111,20 @@ impl RunResult {
         let why = if self.trusted {
             return None;
         } else if self.controls.iter().any(ControlResult::wrong) {
-            "a control gave the wrong answer"
+            "a control had an unexpected verdict"
         } else if self.controls.iter().all(ControlResult::right) {
-            "its recordings do not hold what its agents did"
+            "its histories do not match what its agents did"
         } else {
-            "not every control gave an answer"
+            "some controls have no verdict"
         };
         Some(why)
     }
 }
 
-/// What was measured at one point of the matrix, over all trials.
+/// Results of one cell, over all trials.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct CellResult {
-    /// Which point.
+    /// Identity of the cell.
     #[serde(flatten)]
     pub head: CellHead,
     /// The worst verdict of the counted kinds; `null` if nothing was run.
@@ -135,97 +135,95 @@ pub struct CellResult {
     /// The kinds of violation that decide the verdict.
     #[serde(default)]
     pub counted: Vec<ViolationKind>,
-    /// Every kind of violation; `null` for one that was not looked for.
+    /// Findings by kind of violation; `null` for kinds that were not checked.
     pub violations: BTreeMap<ViolationKind, Option<FindingSummary>>,
-    /// Harm done to the register: violations of the damaging kinds, counted or not. `null` if none was looked for.
+    /// Data anomalies in the protected resource, whether or not their kinds are counted; `null` if none was checked.
     pub damage: Option<u64>,
-    /// What became of the writes of holders who came after a later one; `null` if nobody looked.
+    /// Outcomes of writes by stale holders; `null` if not checked.
     #[serde(default)]
     pub stale_writes: Option<StaleWrites>,
-    /// How many trials the figures are made of.
+    /// Number of trials behind the metrics.
     pub trials: u32,
-    /// In how many of those that could be judged a kind that counts was breached; `null` without any.
+    /// Conclusive trials with a counted violation; `null` if no trial was conclusive.
     #[serde(default)]
     pub broken_trials: Option<Rate>,
-    /// What each trial said, by the metrics that runs are compared by.
+    /// Per-trial values of the metrics used to compare runs.
     #[serde(default)]
     pub per_trial: BTreeMap<String, Vec<Option<f64>>>,
-    /// Operations of the windows by how they ended.
+    /// Operations in the measured windows, by outcome.
     pub outcomes: Option<PerOutcome<u64>>,
-    /// Grants per second, whether or not the lock lasted until the work was done; who was turned away under it is not
-    /// counted. This and the other rates are those of whole trials; `null` without any.
+    /// Acquisitions per second, whether or not the lease outlasted the work. Excludes requests rejected after acquiring the lock. Like
+    /// the other rates, it uses only complete trials; `null` without any.
     pub throughput: Option<Spread>,
-    /// Share of the offered operations that were granted and carried out within the service level.
+    /// SLO attainment: the fraction of offered operations that acquired the lock and completed within the SLO.
     pub goodput: Option<f64>,
-    /// Operations per second that were offered: scheduled, or begun by a closed load.
+    /// Offered operations per second: scheduled, or started by a closed-loop load.
     pub offered: Option<f64>,
-    /// Intended start to release acknowledged. With a closed load this is the service time.
+    /// Scheduled start to release acknowledged. With a closed-loop load this is the service time.
     pub response_us: Option<LatencyByOutcome>,
     /// The percentiles that unfinished operations could raise, such as `response.p99`; with the prefix `per-trial.` if that
     /// holds for a value in `per_trial`. Unfinished operations are ranked among the granted ones. `null` in older results.
     #[serde(default)]
     pub lower_bounds: Option<Vec<String>>,
-    /// Acquire called to granted or denied.
+    /// Acquire call to acquisition or denial.
     pub wait_us: Option<LatencyByOutcome>,
-    /// Granted to release sent.
+    /// Acquisition to release sent.
     pub hold_us: Option<LatencyByOutcome>,
     /// Release sent to acknowledged.
     pub release_us: Option<LatencyByOutcome>,
-    /// Intended start to released by the pacer; `null` for a closed load.
+    /// Scheduled start to dispatch by the pacer; `null` for a closed-loop load.
     pub pacer_lag_us: Option<Percentiles>,
-    /// Released by the pacer to taken by a worker; `null` for a closed load.
+    /// Dispatch by the pacer to pickup by a worker; `null` for a closed-loop load.
     pub queue_us: Option<Percentiles>,
-    /// Release sent by one holder to the grant of one that was already waiting.
+    /// Handoff latency: release sent to acquisition by a client that was already waiting.
     pub hand_over_us: Option<Percentiles>,
-    /// How hand-overs went, in numbers.
+    /// Handoff counts.
     #[serde(default)]
     pub hand_overs: Option<HandOvers>,
-    /// How the grants were shared out.
+    /// Distribution of acquisitions among workers.
     pub fairness: Option<Fairness>,
-    /// What a grant costs.
+    /// Cost per acquisition.
     pub cost: Option<Cost>,
-    /// What woke callers before they were granted a lock, whole trials; `null` where the lock does not tell, nobody slept, or
-    /// an agent died.
+    /// Wake-up causes over whole trials; `null` if the lock does not report them, no client waited, or an agent died.
     #[serde(default)]
     pub wake_ups: Option<WakeUps>,
-    /// How long the lock's servers wait for a sign of life before they free what a client holds; `null` if the lock does not
-    /// live by sessions.
+    /// How long the servers wait for a heartbeat before freeing a client's locks; `null` if the lock does not use sessions.
     #[serde(default)]
     pub session_timeout: Option<SessionTimeout>,
-    /// What a plain GET on the lock's server took beside the load and without it; `null` if nobody probed it.
+    /// Latency of a plain GET on the lock server with and without load; `null` if not probed.
     #[serde(default)]
     pub neighbour_us: Option<NeighbourLatency>,
-    /// Fault begins to the next grant of a key that was held then.
+    /// Fault start to the next acquisition of a key held at that time.
     pub recovery_us: Option<Percentiles>,
-    /// How faults went; `null` if none was due.
+    /// Fault injection counts; `null` if none was scheduled.
     #[serde(default)]
     pub injections: Option<Injections>,
-    /// Grants before, during and after faults; `null` if none had its effect.
+    /// Acquisitions before, during and after faults; `null` if no fault took effect.
     #[serde(default)]
     pub availability: Option<Availability>,
-    /// Fault had its effect to the holder whom it struck being told that its lock is gone.
+    /// Time from a fault taking effect until the affected holder is notified of the lock loss.
     pub loss_notice_us: Option<Percentiles>,
-    /// Whether something else than the lock was the limit.
+    /// Whether something other than the lock was the bottleneck.
     pub saturated: Option<Saturation>,
     /// CPU utilisation of the host in the busiest trial, percent.
     #[serde(default)]
     pub host_cpu_percent: Option<u64>,
-    /// Where a wall second of the busiest key goes.
+    /// Breakdown of wall time on the busiest key.
     #[serde(default)]
     pub time_split: Option<TimeSplit>,
-    /// What one key can carry at most, and how near it came.
+    /// Per-key throughput limit and its utilisation.
     #[serde(default)]
     pub ceiling: Option<SerialCeiling>,
-    /// What the workload sold, if it sells.
+    /// Sales results, for flash sale workloads.
     #[serde(default)]
     pub sale: Option<Sale>,
-    /// Whom the workload let in, if it is a limiter.
+    /// Admission results, for rate limiter workloads.
     #[serde(default)]
     pub admission: Option<Admission>,
-    /// How well the workload served its readers, if it is a cache.
+    /// Cache results, for cache workloads.
     #[serde(default)]
     pub cache: Option<Cache>,
-    /// What the workload did to its register, besides selling.
+    /// Other workload-specific results.
     #[serde(flatten)]
     pub business: Business,
     /// Every second of every trial's window.
@@ -234,7 +232,7 @@ pub struct CellResult {
     /// The slowest commands of each server.
     #[serde(default)]
     pub slowlog: BTreeMap<String, Vec<SlowCommand>>,
-    /// Errors of locks and registers by class, whole trials.
+    /// Lock and resource errors by class, over whole trials.
     #[serde(default)]
     pub errors: BTreeMap<String, u64>,
     /// Failed requests with their reasons, including background and per-node requests.
@@ -243,7 +241,7 @@ pub struct CellResult {
     /// Operations of the window whose release failed, and whose outcome is neither `error`, `unknown` nor `cancelled`.
     #[serde(default)]
     pub failed_releases: Option<u64>,
-    /// What a reader of this cell should know.
+    /// Notes about this cell.
     #[serde(default)]
     pub notes: Vec<String>,
 }

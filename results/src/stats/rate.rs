@@ -8,16 +8,16 @@ const LEVEL: f64 = 0.05;
 /// Halvings of the interval in which a bound is looked for: more than a number can tell apart.
 const HALVINGS: u32 = 50;
 
-/// Trials in which something was seen, of all, with the exact (Clopper-Pearson) bounds of its share at 95 %.
+/// Trials with an occurrence out of all trials, with the exact (Clopper-Pearson) 95% confidence interval.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Rate {
     /// Trials in which it was seen.
     pub seen: u32,
-    /// All trials that could tell.
+    /// All conclusive trials.
     pub of: u32,
-    /// The share is at least this.
+    /// Lower bound of the proportion.
     pub low: f64,
-    /// The share is at most this.
+    /// Upper bound of the proportion.
     pub high: f64,
 }
 

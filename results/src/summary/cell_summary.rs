@@ -288,7 +288,7 @@ fn annotate(cell: &mut CellResult, trials: &[Judgement], cores: Option<f64>) {
             cell.notes.push(format!("trial {trial} is partial: {partial}"));
         }
         if let Some(imbalance) = &result.imbalance {
-            cell.notes.push(format!("trial {trial} is a bug of lockbench: {imbalance}"));
+            cell.notes.push(format!("trial {trial} has an internal error: {imbalance}"));
         }
         let machine = saturation::machine(figures.agent_cpu_us, figures.window_ns, cores);
         for reason in figures.generator_saturated.iter().chain(&machine) {
@@ -297,12 +297,12 @@ fn annotate(cell: &mut CellResult, trials: &[Judgement], cores: Option<f64>) {
         if figures.scripts_reloaded > 0 {
             let times = quantity(figures.scripts_reloaded, "time");
             cell.notes.push(format!(
-                "trial {trial}: {times} a server did not know a script, and it was loaded"
+                "trial {trial}: a script missing from a server's cache was loaded {times}"
             ));
         }
         if let Some(channel) = figures.channels_left.first() {
             let count = figures.channels_left.len();
-            cell.notes.push(format!("trial {trial}: after all clients had gone, somebody still listened to {count} channels of the lock, such as {channel}"));
+            cell.notes.push(format!("trial {trial}: {count} lock channels still had subscribers after all clients exited, such as {channel}"));
         }
     }
     cell.notes.extend(cell.session_timeout.and_then(other_than_asked));
@@ -313,7 +313,7 @@ fn other_than_asked(timeout: SessionTimeout) -> Option<String> {
     let SessionTimeout { granted_us, asked_us } = timeout;
     let [granted, asked] = [granted_us, asked_us].map(|us| wording::duration(us as f64));
     (granted_us != asked_us).then(|| {
-        format!("the servers granted sessions of {granted} where {asked} was asked for: so long, a dead client keeps its locks")
+        format!("the servers set a session timeout of {granted} instead of the requested {asked}: a dead client keeps its locks that long")
     })
 }
 

@@ -28,7 +28,7 @@ pub(crate) fn judge(cell: &mut CellResult, trials: &[Judgement]) {
     let never = wording::by_reason(never.into_iter());
     cell.notes.extend(never.map(|(kinds, why)| {
         let were = if kinds.contains(',') { "were" } else { "was" };
-        format!("{kinds} {were} not tried: {why}")
+        format!("{kinds} {were} not exercised: {why}")
     }));
     let verdicts: Vec<Verdict> = trials.iter().map(|trial| verdict(&cell.counted, trial)).collect();
     cell.verdict = verdicts.iter().copied().max();
@@ -96,7 +96,7 @@ fn summary(kind: ViolationKind, trials: &[Judgement]) -> Option<FindingSummary> 
     }
     if missing > 0 {
         verdict = verdict.max(Verdict::Unknown);
-        reason = reason.or_else(|| Some("not every trial was looked at".to_owned()));
+        reason = reason.or_else(|| Some("not every trial was checked".to_owned()));
     }
     let (count, exposures) = (all(|f| f.count), all(|f| f.exposures));
     let trials_broken = broken(found.iter().map(|finding| finding.verdict));

@@ -38,7 +38,7 @@ pub(crate) fn remark(head: &CellHead, trials: &[&TrialFigures]) -> Option<String
     let noise = ERRORS_MIN * early_error.hypot(late_error);
     (apart > noise && apart > PART_MIN * early.max(late)).then(|| {
         format!(
-            "not steady: {} grants/s in the first third of the windows, {} in the last; give it a longer warmup, unless something runs out",
+            "not steady: {} acquisitions/s in the first third of the windows, {} in the last; increase warmup, unless a resource is being depleted",
             wording::number(early),
             wording::number(late)
         )
@@ -100,7 +100,7 @@ mod tests {
         let trials = [trial(&rising), trial(&rising)];
         let words = told("closed", &trials).expect("it doubled");
         assert!(
-            words.contains("205 grants/s in the first third of the windows, 400 in"),
+            words.contains("205 acquisitions/s in the first third of the windows, 400 in"),
             "{words}"
         );
         assert_eq!(told("ramp", &trials), None, "it is meant to rise");

@@ -34,33 +34,25 @@ impl Breach {
             ViolationKind::NonOwnerRelease => {
                 let called = last(EventKind::ReleaseCall)?;
                 let answered = last(EventKind::ReleaseReturn).unwrap_or(called);
-                (called, answered.at, "a release removes the grant of another")
+                (called, answered.at, "releases another client's lock")
             }
             ViolationKind::GrantBornDead => {
                 let granted = last(EventKind::AcquireReturn)?;
-                (granted, granted.at, "granted when its lease was over")
+                (granted, granted.at, "acquired with an expired lease")
             }
             ViolationKind::LostWakeUp => {
                 let waiter = last(EventKind::AcquireCall)?;
-                (
-                    waiter,
-                    woken(waiter, evidence, lanes, true)?,
-                    "free and wanted, and nobody is woken",
-                )
+                (waiter, woken(waiter, evidence, lanes, true)?, "lock is free, no waiter is woken")
             }
             ViolationKind::Starvation => {
                 let waiter = last(EventKind::AcquireCall)?;
-                (
-                    waiter,
-                    woken(waiter, evidence, lanes, false)?,
-                    "waits while later ones are served",
-                )
+                (waiter, woken(waiter, evidence, lanes, false)?, "overtaken by later requests")
             }
             ViolationKind::Leak => return None,
             kind if kind.is_damage() => return damage(kind, lanes),
             _ => {
                 let event = evidence.last()?;
-                (event, event.at, "here it was proved")
+                (event, event.at, "violation detected here")
             }
         };
         Some(Self { from: begin.at, to: to.max(begin.at), lane: at(begin)?, words })
@@ -75,12 +67,12 @@ fn overlap(evidence: &[Event], lanes: &[Lane]) -> Option<Breach> {
     let end = ends.map(|event| event.at).min().unwrap_or(later.at);
     let lane = |op| lanes.iter().position(|lane| lane.op == op);
     if end > later.at {
-        let words = "two certainly hold one lock";
+        let words = "two definite holders";
         return Some(Breach { from: later.at, to: end, lane: lane(later.op)?, words });
     }
     let place = lane(earlier.op)?;
     let at = lanes[place].wrote()?.at;
-    Some(Breach { from: at, to: at, lane: place, words: "a write after another had entered" })
+    Some(Breach { from: at, to: at, lane: place, words: "write after another client entered" })
 }
 
 /// The last write that the register should not have had, or else the last grant that should not have been.
@@ -89,16 +81,16 @@ fn damage(kind: ViolationKind, lanes: &[Lane]) -> Option<Breach> {
         let collided = collision(lanes, lane).map(|(stretch, _, _)| stretch.at);
         let at = collided.or_else(|| Some(lanes[lane].wrote()?.at))?;
         let words = match kind {
-            _ if collided.is_some() => "a write made from what was no longer so",
-            _ if lanes[lane].writes() > 1 => "the last of the writes one of which went wrong",
-            ViolationKind::LostUpdate => "a write that was lost, or undid another",
-            _ => "the write that went wrong",
+            _ if collided.is_some() => "write based on a stale read",
+            _ if lanes[lane].writes() > 1 => "last of the suspect writes",
+            ViolationKind::LostUpdate => "lost or overwriting write",
+            _ => "violating write",
         };
         return Some(Breach { from: at, to: at, lane, words });
     }
     let named = lanes.iter().enumerate().filter(|(_, lane)| lane.named && !lane.holds.is_empty());
     let (at, lane) = named.map(|(place, lane)| (lane.begin(), place)).max()?;
-    let words = "one grant too many";
+    let words = "one holder too many";
     Some(Breach { from: at, to: at, lane, words })
 }
 

@@ -34,42 +34,41 @@ fn here(
     let victim = other().map_or_else(|| "another".to_owned(), |(place, _)| letter(place));
     Some(match violation.kind {
         ViolationKind::PermitOverIssue => {
-            format!("with {accused} there was one holder too many, and {victim} was still there")
+            format!("{accused} exceeded the holder limit while {victim} was still a holder")
         }
         kind if kind.is_overlap() && breach.to > breach.from => {
             let ran_out = other().is_some_and(|(_, lane)| {
                 lane.holds.iter().any(|hold| hold.valid_until() <= breach.from)
             });
             let whose = match violation.within_lease {
-                Some(true) => "both leases were good: the lock gave one key to two".to_owned(),
-                None => "nobody knows whether both leases were good".to_owned(),
+                Some(true) => "both leases were valid: the lock admitted two holders".to_owned(),
+                None => "lease validity is unknown".to_owned(),
                 Some(false) if ran_out => {
-                    format!("the lease of {victim} had run out, and it worked on as if it had not")
+                    format!("the lease of {victim} had expired, but it kept working")
                 }
                 Some(false) => {
-                    format!("the lease of {accused} had run out before it was granted")
+                    format!("the lease of {accused} had expired before acquire returned")
                 }
             };
             format!(
-                "for {length} both {victim} and {accused} had been told that it was theirs and had \
-                 not begun to give it back ({whose})"
+                "for {length} both {victim} and {accused} had acquired the lock and neither had started to release it ({whose})"
             )
         }
-        kind if kind.is_overlap() => format!(
-            "{accused} wrote when {victim} was inside already, after its own last look at its lease"
-        ),
+        kind if kind.is_overlap() => {
+            format!("{accused} wrote after its last lease check, when {victim} had already entered")
+        }
         ViolationKind::NonOwnerRelease => format!(
-            "the grant of {accused} had been replaced by that of {victim} before its release left, \
-             and that release reported a removal: it took the lock from {victim}"
+            "{victim} had replaced {accused} as holder before the release was sent, yet the release reported success: it removed the lock \
+             of {victim}"
         ),
         ViolationKind::GrantBornDead => {
-            format!("the lease of {accused} was over before its caller heard of it")
+            format!("the lease of {accused} had expired before acquire returned")
         }
         ViolationKind::LostWakeUp => format!(
-            "nobody held it for {length} while {accused} waited, longer than this lock may sleep"
+            "the lock was free for {length} while {accused} waited, longer than its maximum wake-up delay"
         ),
         ViolationKind::Starvation => {
-            format!("{accused} waited for {length} while others that had come later were served")
+            format!("{accused} waited for {length} while later requests were served")
         }
         kind if kind.is_damage() => damage(lanes, breach)?,
         _ => return None,
@@ -81,8 +80,8 @@ fn damage(lanes: &[Lane], breach: &Breach) -> Option<String> {
     let (stretch, step, other) = collision(lanes, breach.lane)?;
     let (accused, other) = (letter(breach.lane), letter(other));
     Some(format!(
-        "{other} wrote in step {step} of the register, between step {}, in which {accused} had read, and step {}, in \
-         which {accused} wrote: what {accused} wrote was made from what was no longer so",
+        "{other} wrote in resource step {step}, between step {} (read by {accused}) and step {} (write by {accused}): the write by \
+         {accused} was based on a stale read",
         stretch.from, stretch.to
     ))
 }

@@ -87,7 +87,7 @@ impl<'a> Trace<'a> {
     /// What it is called: `violation 3: leak`.
     pub fn title(&self) -> String {
         let Subject { number, violation, counted, .. } = self.subject;
-        let aside = if counted { "" } else { " (seen, and not counted against this lock)" };
+        let aside = if counted { "" } else { " (observed, but not counted for this lock)" };
         format!("violation {number}: {}{aside}", violation.kind.name())
     }
 

@@ -57,7 +57,7 @@ impl Moment {
             key: violation.evidence.first().map_or(0, |event| event.key),
             sign: Sign::Other,
             words: match violation.kind {
-                ViolationKind::LostWakeUp => "waits on".to_owned(),
+                ViolationKind::LostWakeUp => "still waiting".to_owned(),
                 _ => "from here on".to_owned(),
             },
             label: String::new(),
@@ -96,8 +96,8 @@ fn lease_ends(lane: &Lane, place: usize, last: Nanos) -> impl Iterator<Item = Mo
         lane: place,
         key: hold.key,
         sign: Sign::LeaseEnd,
-        words: "its lease is over".to_owned(),
-        label: "lease over".to_owned(),
+        words: "lease expires".to_owned(),
+        label: "expired".to_owned(),
         weight: 9,
     })
 }
@@ -131,19 +131,21 @@ impl Told<'_> {
     fn of_lock(&self) -> Option<(Sign, u8, &'static str, String)> {
         let (event, key) = (self.event, self.event.key);
         Some(match (event.kind, event.outcome) {
-            (EventKind::AcquireCall, _) => (Sign::Asked, 6, "asks", format!("asks for key {key}")),
+            (EventKind::AcquireCall, _) => {
+                (Sign::Asked, 6, "requests", format!("requests key {key}"))
+            }
             (EventKind::AcquireReturn, StepOutcome::Ok) => {
-                (Sign::Granted, 10, "granted", self.granted())
+                (Sign::Granted, 10, "acquired", self.granted())
             }
             (EventKind::AcquireReturn, StepOutcome::Fail) => {
                 (Sign::Refused, 8, "denied", format!("is denied key {key}"))
             }
             (EventKind::AcquireReturn, StepOutcome::Info) => {
-                let words = format!("gets no answer: perhaps key {key} was granted to it");
+                let words = format!("gets no reply: may have acquired key {key}");
                 (Sign::Refused, 8, "no answer", words)
             }
             (EventKind::Renew, StepOutcome::Info) => {
-                (Sign::Look, 3, "renews", "sends a renewal of its lease".to_owned())
+                (Sign::Look, 3, "renews", "sends a lease renewal".to_owned())
             }
             (EventKind::Renew, StepOutcome::Ok) => {
                 (Sign::Look, 4, "renewed", "its lease was renewed".to_owned())
@@ -158,20 +160,20 @@ impl Told<'_> {
     fn granted(&self) -> String {
         let Event { at, key, seq: until, .. } = *self.event;
         let lease = match until {
-            0 => "without an end".to_owned(),
+            0 => "with no expiry".to_owned(),
             until if until > at => {
                 format!("with {} of its lease left", self.ruler.length(until - at))
             }
-            until => format!("{} after its lease had ended", self.ruler.length(at - until)),
+            until => format!("{} after its lease had expired", self.ruler.length(at - until)),
         };
-        format!("is granted key {key}, {lease}")
+        format!("acquires key {key}, {lease}")
     }
 
     fn of_register(&self) -> Option<(Sign, u8, &'static str, String)> {
         let event = self.event;
         let step = match event.seq {
             0 => String::new(),
-            step => format!(" (step {step} of the register)"),
+            step => format!(" (resource step {step})"),
         };
         Some(match (event.kind, event.outcome) {
             (EventKind::Enter, StepOutcome::Ok) if self.next_is(EventKind::Read) => return None,
@@ -189,14 +191,14 @@ impl Told<'_> {
                 (Sign::Read, 7, "reads", format!("{entry}reads {}{step}", event.arg))
             }
             (EventKind::Write, StepOutcome::Ok) => {
-                (Sign::Write, 10, "writes", format!("writes, and the register takes it{step}"))
+                (Sign::Write, 10, "writes", format!("write accepted{step}"))
             }
             (EventKind::Write, StepOutcome::Fail) => {
-                let words = format!("tries to write, and the register refuses it{step}");
-                (Sign::Refused, 9, "write refused", words)
+                let words = format!("write rejected{step}");
+                (Sign::Refused, 9, "write rejected", words)
             }
             (EventKind::Write, StepOutcome::Info) => {
-                let words = "writes and gets no answer: perhaps it was taken".to_owned();
+                let words = "write gets no reply: may have been applied".to_owned();
                 (Sign::Refused, 9, "write unanswered", words)
             }
             (EventKind::Exit, StepOutcome::Ok)
@@ -208,11 +210,10 @@ impl Told<'_> {
                 (Sign::Other, 3, "leaves", format!("leaves{step}"))
             }
             _ if event.flags & flags::STALE != 0 => {
-                let words =
-                    format!("is turned away by the register, which saw a later token{step}");
-                (Sign::Refused, 9, "turned away", words)
+                let words = format!("is rejected by the resource, which saw a newer token{step}");
+                (Sign::Refused, 9, "rejected", words)
             }
-            _ => (Sign::Refused, 7, "no answer", "gets no answer of the register".to_owned()),
+            _ => (Sign::Refused, 7, "no answer", "gets no reply from the resource".to_owned()),
         })
     }
 
@@ -225,20 +226,16 @@ impl Told<'_> {
         let (label, words) = match (event.kind, event.outcome) {
             (EventKind::ReleaseCall, _) => ("releases", "sends its release"),
             (EventKind::Lapse, _) => {
-                ("lets it lapse", "is done, and lets its lease run out on purpose")
+                ("left to expire", "finishes and deliberately lets its lease expire")
             }
             (_, StepOutcome::Info) => {
-                ("release unanswered", "gets no answer to its release: perhaps it took effect")
+                ("release unanswered", "release gets no reply: may have taken effect")
             }
-            (_, StepOutcome::Fail) => ("release failed", "its release failed, without effect"),
+            (_, StepOutcome::Fail) => ("release failed", "release fails with no effect"),
             (_, StepOutcome::Ok) => match Released::from_code(event.arg) {
-                Some(Released::Removed) => {
-                    ("removed", "its release is answered: a grant was removed")
-                }
-                Some(Released::NotHeld) => {
-                    ("not held", "its release is answered: nothing of its own was there")
-                }
-                _ => ("answered", "its release is answered, without a word on what it removed"),
+                Some(Released::Removed) => ("removed", "release returns: a lock was removed"),
+                Some(Released::NotHeld) => ("not held", "release returns: lock not held"),
+                _ => ("answered", "release returns without reporting its effect"),
             },
         };
         (Sign::Release, 8, label, words.to_owned())
@@ -247,26 +244,24 @@ impl Told<'_> {
     fn of_others(&self) -> Option<(Sign, u8, &'static str, String)> {
         let event = self.event;
         Some(match event.kind {
-            EventKind::Start => (Sign::Other, 1, "", "takes up its operation".to_owned()),
+            EventKind::Start => (Sign::Other, 1, "", "starts its operation".to_owned()),
             EventKind::Token => {
                 (Sign::Other, 5, "token", format!("has fencing token {}", event.arg))
             }
             EventKind::Check if event.outcome == StepOutcome::Ok => {
-                (Sign::Look, 7, "looks: good", "looks at its lease: good".to_owned())
+                (Sign::Look, 7, "check: valid", "checks its lease: valid".to_owned())
             }
-            EventKind::Check => {
-                (Sign::Look, 9, "looks: gone", "looks at its lease: gone".to_owned())
-            }
+            EventKind::Check => (Sign::Look, 9, "check: lost", "checks its lease: lost".to_owned()),
             EventKind::LostSignal => {
-                (Sign::Look, 9, "told of loss", "is told that its lock is lost".to_owned())
+                (Sign::Look, 9, "loss signal", "is notified that its lock is lost".to_owned())
             }
             EventKind::Finish => {
                 let outcome =
-                    Outcome::from_code(event.arg).map_or("in no known way", Outcome::name);
+                    Outcome::from_code(event.arg).map_or("unrecognized outcome", Outcome::name);
                 (Sign::Other, 2, "", format!("ends: {outcome}"))
             }
             EventKind::Enqueued => {
-                (Sign::Other, 4, "queued", format!("is number {} of the queue", event.arg))
+                (Sign::Other, 4, "queued", format!("is queued at position {}", event.arg))
             }
             EventKind::PoolWait => {
                 let words = format!("waited {} for a connection", self.ruler.length(event.arg));

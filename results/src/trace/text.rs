@@ -43,12 +43,12 @@ fn people(trace: &Trace<'_>) -> Vec<String> {
                 lane.op.worker(),
                 lane.agent,
                 lane.instance,
-                if lane.named { "" } else { ", which came in between" }
+                if lane.named { "" } else { ", which intervened" }
             )
         })
         .collect();
     if lines.is_empty() {
-        lines.push("no operation is known to stand behind it".to_owned());
+        lines.push("not attributable to a specific operation".to_owned());
     }
     lines
 }
@@ -84,7 +84,7 @@ fn story(trace: &Trace<'_>, room: usize) -> Vec<String> {
     let lines = lines.map(|(line, at)| format!("  {at:>width$}  {}  {}", line.who, line.words));
     let mut lines: Vec<String> = std::iter::once(String::new()).chain(lines).collect();
     if left > 0 {
-        lines.push(format!("  ({left} more events that explain less are left out)"));
+        lines.push(format!("  ({left} less relevant events omitted)"));
     }
     lines
 }
@@ -94,8 +94,8 @@ fn faults(trace: &Trace<'_>) -> Vec<Told> {
     let told = trace.faults.iter().take(FAULTS_MAX).flat_map(|window| {
         let line = |at, words| Told { at, who: "!".to_owned(), words };
         let undone = window.to.filter(|_| !window.is_instant());
-        let over = undone.map(|at| line(at, format!("{} is over", window.fault)));
-        let words = format!("{} strikes {}", window.fault, plain(&window.target));
+        let over = undone.map(|at| line(at, format!("{} ends", window.fault)));
+        let words = format!("{} affects {}", window.fault, plain(&window.target));
         std::iter::once(line(window.from, words)).chain(over)
     });
     told.collect()

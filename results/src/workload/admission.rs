@@ -8,16 +8,16 @@ use crate::history::books::Admissions;
 use crate::workload::allowance::{Decision, replay};
 use crate::workload::lapse::denials;
 
-/// Whom a limiter let in and whom it turned away, over all trials.
+/// Rate limiter results, over all trials.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Admission {
-    /// Users that were asked for, added over the trials.
+    /// Users with requests, summed over the trials.
     pub users: u64,
-    /// Operations that were let in.
+    /// Admitted operations.
     pub admitted: u64,
-    /// Operations that were turned away.
+    /// Rejected operations.
     pub refused: u64,
-    /// Of these, although the rule had room. A loss, not a violation; `null` if the witness's clock was set back.
+    /// Of these, rejected while under the limit, which is not a violation; `null` if the resource store's clock was set back.
     pub wrongly_refused: Option<u64>,
 }
 

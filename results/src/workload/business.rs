@@ -12,23 +12,23 @@ use crate::workload::reentry::Reentry;
 use crate::workload::transfers::{Transfers, transfers};
 use crate::workload::transitions::{Transitions, transitions};
 
-/// The figures of a workload's own business; `null` for everything that it does not do.
+/// Workload-specific metrics; `null` where not applicable.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Business {
-    /// What became of serial numbers.
+    /// Serial number results.
     pub numbers: Option<Numbers>,
-    /// What became of the ticks of scheduled jobs.
+    /// Scheduled job results.
     pub runs: Option<Runs>,
-    /// What became of the states of orders.
+    /// Order state results.
     pub transitions: Option<Transitions>,
-    /// What became of the money on accounts.
+    /// Account transfer results.
     pub transfers: Option<Transfers>,
-    /// How readers and writers of documents fared.
+    /// Document reader and writer results.
     pub reading: Option<Reading>,
-    /// What became of permits.
+    /// Semaphore permit results.
     pub permits: Option<Permits>,
-    /// What became of callers that took the lock which they held.
+    /// Reentrant acquire results.
     pub reentry: Option<Reentry>,
 }
 

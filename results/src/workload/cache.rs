@@ -12,26 +12,26 @@ use crate::history::operation::Operation;
 use crate::stats::percentiles::Percentiles;
 use crate::workload::rebuilds::{Kind, duplicates};
 
-/// How well a cache served its readers, over all trials. Reads are those of the windows, rebuilds those of whole trials.
+/// Cache results over all trials. Reads cover the measured windows; rebuilds cover whole trials.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Cache {
     /// Reads that found the value fresh.
     pub hits: u64,
-    /// Reads that did not, and asked for the lock.
+    /// Reads that missed and requested the lock.
     pub missed: u64,
     /// Hits / reads.
     pub hit_ratio: Option<f64>,
-    /// Of the missed ones: served with the expired value, while another reader rebuilt it.
+    /// Misses served with the expired value while another reader rebuilt it.
     pub served_stale: u64,
-    /// Acquire called to granted, of readers that then found the value rebuilt by another one.
+    /// Acquire latency of readers that then found the value already rebuilt.
     pub reader_wait_us: Option<Percentiles>,
     /// Rebuilds that began.
     pub rebuilds: u64,
-    /// Of these, while another one of the same epoch was certainly still being made.
+    /// Of these, while another rebuild of the same epoch was definitely in progress.
     pub concurrent_duplicates: u64,
     /// Of these, after another one of the same epoch had been written.
     pub serial_duplicates: u64,
-    /// Of these, after others of the same epoch that had ended without a value or were never heard of again: no breach.
+    /// Of these, after earlier rebuilds of the same epoch produced no value or never finished; not a violation.
     pub excused_duplicates: u64,
     /// Values that were written over a newer one.
     pub stale_overwrites: u64,

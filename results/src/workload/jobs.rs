@@ -8,18 +8,18 @@ use serde::{Deserialize, Serialize};
 use crate::analysis::checker::History;
 use crate::history::books::{Job, Run};
 
-/// What became of the ticks of all jobs.
+/// Results of all scheduled jobs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Runs {
     /// Ticks for which a run took effect.
     pub ticks: u64,
-    /// Ticks between the first and the last that anybody began to run for which no run took effect.
+    /// Ticks for which no run took effect, between the first and the last attempted tick.
     pub missed: u64,
     /// Runs that took effect beyond the first of their tick.
     pub doubled: u64,
     /// Of these, begun before another of the same tick had ended.
     pub overlapping: u64,
-    /// Ticks that a caller began which was then cut short, and that another ran.
+    /// Ticks run by another client after the first was interrupted.
     pub retried: u64,
 }
 

@@ -10,18 +10,18 @@ use crate::history::books::{Numbered, Series};
 use crate::history::event::OpId;
 use crate::workload::late_write::Current;
 
-/// What became of the numbers of all series.
+/// Serial number results of all series.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Numbers {
-    /// Numbers that were drawn, repetitions included.
+    /// Numbers allocated, including duplicates.
     pub drawn: u64,
-    /// Numbers that were used, repetitions included.
+    /// Numbers used, including duplicates.
     pub issued: u64,
-    /// Draws that did not know the one before, and uses in another order than the draws.
+    /// Allocations that missed the previous one, and numbers used out of allocation order.
     pub out_of_order: u64,
-    /// Numbers that were drawn and never used.
+    /// Numbers allocated but never used.
     pub gaps: u64,
-    /// Of these, drawn by a caller that died, was cancelled or never got an answer: no lock can prevent them.
+    /// Of these, allocated by a client that died, was cancelled or got no reply; no lock can prevent them.
     pub torn: u64,
 }
 

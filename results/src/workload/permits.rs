@@ -11,16 +11,16 @@ use crate::analysis::checker::{History, Wait};
 use crate::history::event::{Nanos, OpId};
 use crate::history::hold::{Hold, NO_RELEASE};
 
-/// What became of the permits of a semaphore.
+/// Semaphore permit results.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Permits {
-    /// How many there are for each key.
+    /// Permits per key.
     pub limit: u64,
-    /// The most callers that were at one resource at one time, by the steps of the witness.
+    /// Peak concurrent clients at one resource, as recorded by the resource store.
     pub most: u64,
-    /// How many were missing after everything had come to rest, added over keys and trials; `null` if nobody could count them.
+    /// Permits missing after all operations ended, summed over keys and trials; `null` if they could not be counted.
     pub lost: Option<u64>,
-    /// How many there were then that nobody had put in, added in the same way.
+    /// Surplus permits after all operations ended, summed in the same way.
     pub surplus: Option<u64>,
 }
 

@@ -10,20 +10,20 @@ use crate::history::event::{Nanos, flags};
 use crate::stats::percentiles::Percentiles;
 use crate::workload::late_write::Current;
 
-/// How readers and writers of documents fared. Rates are means of the trials, counts are added over them.
+/// Document reader and writer results. Rates are means of the trials; counts are sums.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Reading {
-    /// Locks granted to readers per second.
+    /// Read lock acquisitions per second.
     pub reads_per_second: f64,
-    /// Locks granted to writers per second.
+    /// Write lock acquisitions per second.
     pub writes_per_second: f64,
-    /// Readers under whose eyes the document changed.
+    /// Reads during which the document changed.
     pub torn: u64,
-    /// Revisions that were made from one that was no longer current, and undid another.
+    /// Writes based on a stale revision that overwrote another.
     pub overwritten: u64,
-    /// Acquire called to granted or given up, of readers.
+    /// Reader wait time, from the acquire call to acquisition or timeout.
     pub reader_wait_us: Option<Percentiles>,
-    /// The same of writers.
+    /// Writer wait time, measured in the same way.
     pub writer_wait_us: Option<Percentiles>,
 }
 

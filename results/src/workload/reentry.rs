@@ -7,16 +7,16 @@ use crate::history::event::Nanos;
 use crate::history::operation::Operation;
 use crate::stats::percentiles::Percentiles;
 
-/// What became of callers that asked for their own lock once more, added over the trials.
+/// Reentrant acquire results, summed over the trials.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Reentry {
-    /// Let in at once or after a while, with their first lease still good.
+    /// Re-entered while the first lease was still valid.
     pub entered: u64,
-    /// Granted the lock when their first lease had run out: they had waited for themselves.
+    /// Acquired only after the first lease expired: the client blocked on its own lock.
     pub waited_out: u64,
-    /// Given nothing: their patience ended before their own lease did, or somebody else came first.
+    /// Not acquired: timed out before the client's own lease expired, or another client acquired it first.
     pub denied: u64,
-    /// From asking for it again to the answer.
+    /// Latency of the reentrant acquire.
     pub wait_us: Option<Percentiles>,
 }
 

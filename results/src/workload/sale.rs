@@ -13,28 +13,28 @@ use crate::stats::median::median;
 
 const NANOS_PER_MICRO: f64 = 1e3;
 
-/// What was sold, over all trials.
+/// Sales results, over all trials.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Sale {
-    /// Distinct orders that the register holds.
+    /// Distinct orders stored in the resource.
     pub sold: u64,
     /// Stocks that were opened: items times rounds.
     pub rounds: u64,
-    /// Orders per second of the window that were made: buyers who found their lock gone made none.
+    /// Orders placed per second of the window; buyers that detected a lost lock placed none.
     pub orders_per_second: Option<f64>,
-    /// First look to sold out, median of the stocks that sold out.
+    /// Median time from first read to sell-out, over the stocks that sold out.
     pub sell_out_us: Option<f64>,
-    /// Buyers were turned away although so many pieces were never sold.
+    /// Units left unsold although buyers were rejected.
     pub undersold: u64,
-    /// Orders that the register holds more than once.
+    /// Orders stored more than once.
     pub duplicates: u64,
-    /// Operations of the window with which a buyer came back after it had been denied the lock.
+    /// Operations in the window that were retries after a denied acquire.
     #[serde(default)]
     pub retries: Option<u64>,
     /// Operations of the window that submitted an order for the second time.
     #[serde(default)]
     pub doubles: Option<u64>,
-    /// Operations of the window that were refused before they asked for the lock.
+    /// Operations in the window that were rejected before requesting the lock.
     #[serde(default)]
     pub refused_before_lock: Option<u64>,
 }

@@ -3,11 +3,11 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Operations that came to the register although a later holder had been there, over all trials, warm-up included.
+/// Operations that accessed the resource after a later holder, over all trials, including warm-up.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct StaleWrites {
-    /// Whose write the register took: as many breaches as `stale-write-accepted` has.
+    /// Stale writes accepted; equals the count of `stale-write-accepted`.
     pub accepted: u64,
-    /// Whose read or write the fence refused, which is what it is for; `null` without the guard `fence`.
+    /// Stale reads or writes rejected by fencing; `null` without the guard `fence`.
     pub rejected: Option<u64>,
 }

@@ -10,16 +10,16 @@ use crate::history::books::{Account, Move};
 use crate::history::event::OpId;
 use crate::workload::late_write::Current;
 
-/// What became of the money on all accounts.
+/// Transfer results of all accounts.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Transfers {
-    /// Transfers of which at least one half was made.
+    /// Transfers with at least one side applied.
     pub made: u64,
-    /// Writes of a balance that did not follow from the one before.
+    /// Balance writes inconsistent with the previous balance.
     pub overwritten: u64,
-    /// Transfers with one half only, by callers that died, were cancelled or never got an answer: no lock can prevent them.
+    /// Half-applied transfers by clients that died, were cancelled or got no reply; no lock can prevent them.
     pub torn: u64,
-    /// What all accounts held at the beginning, less what they hold in the end; negative if there is more.
+    /// Initial total balance minus final total balance; negative if the total grew.
     pub missing: i64,
 }
 

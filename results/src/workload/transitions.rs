@@ -9,7 +9,7 @@ use crate::analysis::checker::History;
 use crate::history::books::{OrderFile, Transition};
 use crate::workload::late_write::Current;
 
-/// What became of the orders of all files.
+/// State transition results of all orders.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Transitions {
     /// Orders that made a transition.

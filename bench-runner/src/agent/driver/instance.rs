@@ -90,9 +90,9 @@ impl Instance {
         let recorder = Rc::new(Recorder::new(Box::new(writer(assignment, number, &history)?)));
         let probe = Rc::new(Listener::new(Rc::clone(&recorder), trap));
         let workload = workload(assignment)?;
-        let timer = Timer::new().context("could not make a timer")?;
+        let timer = Timer::new().context("could not create a timer")?;
         let entry = strategies::catalog::roster::find(&assignment.strategy)
-            .ok_or_else(|| anyhow!("no strategy is called `{}`", assignment.strategy))?;
+            .ok_or_else(|| anyhow!("unknown strategy `{}`", assignment.strategy))?;
         let strategy = (entry.build)(&assignment.strategy_options)?;
         let around = Surroundings {
             terms: Rc::new(Terms { readers: strategy.modes().shared, ..terms(assignment)? }),
@@ -336,7 +336,7 @@ fn writer(assignment: &Assignment, instance: u32, name: &str) -> Result<HistoryW
 
 fn workload(assignment: &Assignment) -> Result<Box<dyn Workload>> {
     let entry = workloads::catalog::find(&assignment.workload)
-        .ok_or_else(|| anyhow!("no workload is called `{}`", assignment.workload))?;
+        .ok_or_else(|| anyhow!("unknown workload `{}`", assignment.workload))?;
     Ok((entry.build)(&assignment.workload_options)?)
 }
 
@@ -345,8 +345,8 @@ fn terms(assignment: &Assignment) -> Result<Terms> {
     let guard = Guard::ALL.into_iter().find(|guard| guard.name() == assignment.guard);
     let lock = assignment.lock;
     Ok(Terms {
-        caller: caller.ok_or_else(|| anyhow!("no caller is called `{}`", assignment.caller))?,
-        guard: guard.ok_or_else(|| anyhow!("no guard is called `{}`", assignment.guard))?,
+        caller: caller.ok_or_else(|| anyhow!("unknown caller `{}`", assignment.caller))?,
+        guard: guard.ok_or_else(|| anyhow!("unknown guard `{}`", assignment.guard))?,
         patience: lock.patience,
         lease: lock.policy(),
         readers: false,
@@ -358,10 +358,9 @@ async fn register(assignment: &Assignment, workload: &dyn Workload) -> Result<Op
     if !workload.register() {
         return Ok(None);
     }
-    let witness = assignment
-        .witness
-        .as_deref()
-        .with_context(|| format!("{} needs a witness, and none is given", assignment.workload))?;
+    let witness = assignment.witness.as_deref().with_context(|| {
+        format!("{} needs a witness, but none is configured", assignment.workload)
+    })?;
     let prefix = assignment.register_prefix.clone();
     let setup = RegisterSetup { witness: ServerAddress::new(witness), prefix };
     Ok(Some(Register::connect(&setup).await?))

@@ -189,7 +189,7 @@ impl Backend for EtcdCluster {
         if self.is_managed() {
             return Vec::new();
         }
-        vec!["etcd: whether others used it meanwhile is not known".to_owned()]
+        vec!["etcd: could not check for other clients during the run".to_owned()]
     }
 
     /// Deletes all keys, and what is remembered of them: a history that grows makes later trials slower.

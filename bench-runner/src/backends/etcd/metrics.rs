@@ -23,7 +23,7 @@ pub async fn fetch(address: &str, path: &str) -> Result<String> {
         let mut answer = Vec::new();
         stream.read_to_end(&mut answer).await?;
         let answer = String::from_utf8_lossy(&answer);
-        let (_, page) = answer.split_once("\r\n\r\n").context("the answer is no HTTP")?;
+        let (_, page) = answer.split_once("\r\n\r\n").context("the response is not HTTP")?;
         anyhow::Ok(page.to_owned())
     };
     match timeout(PATIENCE, asking).await {

@@ -55,7 +55,7 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, F
     first.info.warnings.extend(refusals.iter().map(|why| format!("could not check {why}")));
     let leaderless = found.iter().all(|member| member.info.role.is_none());
     if leaderless || found.len() <= refusals.len() {
-        let what = "too few of its members answer: there is no quorum; start more of them";
+        let what = "no quorum: too few members respond; start more members";
         return Err(refuse(&address, what));
     }
     let connected = answered_by_any(async || connect(&address, PATIENCE).await).await;
@@ -64,8 +64,7 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, F
     Ok(EtcdCluster::new(address, found, client))
 }
 
-const SYNCS: &str =
-    "etcd: whether its members sync each change to disk before they answer is not known";
+const SYNCS: &str = "etcd: could not check whether members fsync each write before replying";
 
 /// Member `place` (from 0) of those in `address`.
 async fn look_at(address: &ServerAddress, place: usize) -> Result<EtcdMember, Failure> {
@@ -97,10 +96,10 @@ async fn look_at(address: &ServerAddress, place: usize) -> Result<EtcdMember, Fa
     Ok(EtcdMember { name, place, address: host, process: None, info })
 }
 
-const SILENT: &str =
-    "no answer within 5 s; is an etcd server listening there, and does a firewall let us through?";
+const SILENT: &str = "no answer within 5 s; check that etcd is listening and no firewall blocks it";
 
-const NO_ETCD: &str = "what answers there does not speak the protocol of etcd; correct the address (and use etcds:// only for TLS)";
+const NO_ETCD: &str =
+    "the server does not speak the etcd protocol; correct the address (use etcds:// only for TLS)";
 
 fn refuse(address: &ServerAddress, what: &str) -> Failure {
     Failure::environment(anyhow!("etcd at {}: {what}", address.servers()))
@@ -118,23 +117,26 @@ fn in_words(error: &Error) -> String {
     let known = [
         (
             "user name is empty",
-            "it wants a user; put one into the address: etcd://user:${PASSWORD}@host:2379",
+            "authentication required; add credentials to the address: etcd://user:${PASSWORD}@host:2379",
         ),
-        ("authentication failed", "user or password are wrong; correct them in the address"),
+        ("authentication failed", "wrong user or password; correct them in the address"),
         (
             "authentication is not enabled",
-            "it knows no users; leave user and password out of the address",
+            "authentication is disabled; remove the user and password from the address",
         ),
         (
             "permission denied",
-            "the user may not write there; `lockbench plan --acl` prints what it needs",
+            "the user has no write permission; `lockbench plan --acl` prints the required permissions",
         ),
         (
             "space exceeded",
-            "it takes no writes now: its database is full; compact and defragment it, and disarm its alarm",
+            "writes are rejected: the database is full; compact and defragment it, then disarm the alarm",
         ),
-        ("learner", "it is a learner, which serves nobody; give the addresses of voting members"),
-        ("no answer within", "it does not answer to a write; has it a quorum?"),
+        (
+            "learner",
+            "the member is a learner and does not serve clients; use the addresses of voting members",
+        ),
+        ("no answer within", "a write timed out; check that the cluster has a quorum"),
     ];
     let known = known.iter().find(|(sign, _)| said.contains(sign));
     known.map_or_else(

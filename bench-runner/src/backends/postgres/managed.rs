@@ -86,12 +86,12 @@ impl Programs<'_> {
         let ended = loop {
             match self.link.status(pid).await? {
                 Some(how) => break how,
-                None if Moment::now() > give_up => bail!("initdb does not come to an end"),
+                None if Moment::now() > give_up => bail!("initdb timed out"),
                 None => sleep(Duration::from_millis(10)).await,
             }
         };
         if ended != "ended with exit code 0" {
-            bail!("initdb {ended}; {} says why", self.log.display());
+            bail!("initdb {ended}; see {}", self.log.display());
         }
         Ok(())
     }
@@ -118,10 +118,10 @@ async fn launch(
     while !answers(&address).await {
         if let Some(how) = programs.link.status(pid).await? {
             let log = programs.log.display();
-            bail!("PostgreSQL {how} before it served anybody; {log} says why");
+            bail!("PostgreSQL {how} during startup; see {log}");
         }
         if Moment::now() > give_up {
-            bail!("PostgreSQL serves nobody within {} s", READY_WITHIN.as_secs());
+            bail!("PostgreSQL is not ready after {} s", READY_WITHIN.as_secs());
         }
         sleep(Duration::from_millis(20)).await;
     }

@@ -42,7 +42,7 @@ pub async fn check(address: &ServerAddress, probe: &str) -> Result<PostgresServe
     let mut server = look_at(address).await?;
     let tried = server.connection.ask(TRY_OUT, &[&probe]).await;
     tried.map_err(|error| {
-        refuse(address, &format!("a lock could not be taken and freed: {error:#}"))
+        refuse(address, &format!("could not acquire and release a lock: {error:#}"))
     })?;
     server.info.address = Some(address.to_string());
     Ok(server)
@@ -60,7 +60,7 @@ async fn look_at(address: &ServerAddress) -> Result<PostgresServer, Failure> {
     if row.get(0) {
         return Err(refuse(
             address,
-            "it is a standby: what is locked there is not locked on its primary; give the address of the primary",
+            "the server is a standby and does not share locks with its primary; use the address of the primary",
         ));
     }
     let setting = |place: usize, name: &str| format!("{name}={}", row.get::<_, &str>(place));
@@ -80,10 +80,10 @@ async fn look_at(address: &ServerAddress) -> Result<PostgresServer, Failure> {
     })
 }
 
-const SILENT: &str = "no answer within 5 s; is a PostgreSQL server listening there, and does a firewall let us through?";
+const SILENT: &str =
+    "no answer within 5 s; check that PostgreSQL is listening and no firewall blocks it";
 
-const NO_POSTGRES: &str =
-    "what answers there does not speak the protocol of PostgreSQL; correct the address";
+const NO_POSTGRES: &str = "the server does not speak the PostgreSQL protocol; correct the address";
 
 fn refuse(address: &ServerAddress, what: &str) -> Failure {
     Failure::environment(anyhow!("postgres at {}: {what}", address.servers()))
@@ -94,19 +94,24 @@ fn no_connection(error: &Error) -> String {
     let Some(said) = error.as_db_error() else { return no_answer(error) };
     let (code, words) = (said.code(), said.message());
     let known = [
-        (SqlState::INVALID_PASSWORD, "user or password are wrong; correct them in the address"),
+        (SqlState::INVALID_PASSWORD, "wrong user or password; correct them in the address"),
         (
             SqlState::INVALID_AUTHORIZATION_SPECIFICATION,
-            "it does not let us in; correct the user, add ?sslmode=require if it wants TLS, or have its pg_hba.conf changed",
+            "access denied; correct the user, add ?sslmode=require if TLS is required, or update pg_hba.conf",
         ),
-        (SqlState::INVALID_CATALOG_NAME, "put a database that exists at the end of the address"),
-        (SqlState::INSUFFICIENT_PRIVILEGE, "`lockbench plan --acl` prints what the user needs"),
+        (SqlState::INVALID_CATALOG_NAME, "end the address with the name of an existing database"),
+        (
+            SqlState::INSUFFICIENT_PRIVILEGE,
+            "`lockbench plan --acl` prints the required permissions",
+        ),
         (SqlState::TOO_MANY_CONNECTIONS, "raise its max_connections, or lower clients"),
-        (SqlState::CANNOT_CONNECT_NOW, "wait until it serves, and run again"),
+        (SqlState::CANNOT_CONNECT_NOW, "retry when the server is ready"),
     ];
     let remedy = known.iter().find(|(known, _)| known == code);
-    remedy
-        .map_or_else(|| format!("it refused: {words}"), |(_, remedy)| format!("{remedy} ({words})"))
+    remedy.map_or_else(
+        || format!("server error: {words}"),
+        |(_, remedy)| format!("{remedy} ({words})"),
+    )
 }
 
 /// Why there is not even a refusal.
@@ -120,7 +125,7 @@ fn no_answer(error: &Error) -> String {
         }
         Some(std::io::ErrorKind::TimedOut) => SILENT.to_owned(),
         _ if words == "password missing" => {
-            "it wants a password; put one into the address: postgres://user:${PASSWORD}@host:5432/database".to_owned()
+            "password required; add it to the address: postgres://user:${PASSWORD}@host:5432/database".to_owned()
         }
         _ if error.to_string().contains("error connecting") => {
             format!("cannot connect: {words}; correct its address")

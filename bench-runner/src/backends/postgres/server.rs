@@ -138,7 +138,7 @@ impl Backend for PostgresServer {
         if self.info.managed {
             return Vec::new();
         }
-        vec!["postgres: whether others used it meanwhile is not known".to_owned()]
+        vec!["postgres: could not check for other clients during the run".to_owned()]
     }
 
     async fn refresh(&mut self) -> Result<()> {

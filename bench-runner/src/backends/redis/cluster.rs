@@ -114,7 +114,7 @@ impl RedisCluster {
         for node in self.parts.iter_mut().flat_map(RedisReplicated::members) {
             let info = Info::parse(&node.server.ask::<String>(&["CLUSTER", "INFO"]).await?);
             if info.text("cluster_state") != Some("ok") {
-                return Ok(Some(format!("{} finds the Cluster down", node.server.name)));
+                return Ok(Some(format!("{} reports that the cluster is down", node.server.name)));
             }
         }
         Ok(None)

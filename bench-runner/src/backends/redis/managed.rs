@@ -95,7 +95,7 @@ pub async fn start(link: &mut SupervisorLink, order: Order<'_>) -> Result<Manage
         }
     }
     Err(Failure::environment(anyhow!(
-        "could not start {} {ATTEMPTS} times in a row; its log is {}",
+        "could not start {} after {ATTEMPTS} attempts; see {}",
         program.display(),
         order.log.display()
     )))
@@ -185,7 +185,7 @@ async fn wait_until_ready(
             return Ok(true);
         }
         if Moment::now() > give_up {
-            bail!("the server at {address} does not answer within {} s", READY_WITHIN.as_secs());
+            bail!("the server at {address} did not respond within {} s", READY_WITHIN.as_secs());
         }
         sleep(Duration::from_millis(10)).await;
     }

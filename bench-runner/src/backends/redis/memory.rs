@@ -90,6 +90,6 @@ impl RedisServer {
 
     async fn stat(&mut self, section: &str, name: &str) -> Result<u64> {
         let info: String = self.ask(&["INFO", section]).await?;
-        Info::parse(&info).count(name).with_context(|| format!("the server tells no {name}"))
+        Info::parse(&info).count(name).with_context(|| format!("the server does not report {name}"))
     }
 }

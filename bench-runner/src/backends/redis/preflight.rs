@@ -57,12 +57,12 @@ pub async fn check(
     server.warnings = server.precondition_warnings(candidate.name);
     if server.version.is_none() {
         server.warnings.push(format!(
-            "{}: INFO is not allowed there: its version, role and persistence are not known",
+            "{}: INFO is not allowed: could not check version, role and persistence",
             candidate.name
         ));
     } else if save.is_none() {
         server.warnings.push(format!(
-            "{}: CONFIG is not allowed there: whether it keeps its data is not known",
+            "{}: CONFIG is not allowed: could not check persistence",
             candidate.name
         ));
     }
@@ -88,7 +88,7 @@ impl Candidate<'_> {
             ConnectError::Refused(error) => error,
             ConnectError::Silent => {
                 return format!(
-                    "no answer within {} s; is a Redis server listening there, and does a firewall let us through?",
+                    "no answer within {} s; check that Redis is listening and no firewall blocks it",
                     PATIENCE.as_secs()
                 );
             }
@@ -98,7 +98,7 @@ impl Candidate<'_> {
         }
         match error.kind() {
             ErrorKind::InvalidClientConfig => {
-                "not an address that lockbench understands; write redis://host:port or rediss://host:port".to_owned()
+                "invalid address; use redis://host:port or rediss://host:port".to_owned()
             }
             ErrorKind::Io if !error.is_connection_dropped() => format!(
                 "cannot connect: {}; correct its address",
@@ -111,15 +111,15 @@ impl Candidate<'_> {
     /// An error answer in words: cause and remedy.
     fn answer(&self, error: &RedisError) -> String {
         match error.code() {
-            Some("NOAUTH") => "it wants a password (NOAUTH); put one into the address: redis://user:${PASSWORD}@host:port".to_owned(),
-            Some("WRONGPASS") => "user or password are wrong (WRONGPASS); correct them in the address".to_owned(),
-            Some("NOPERM") => format!("the user may not do this (NOPERM): {}; `lockbench plan --acl` prints what it needs", self.details(error)),
+            Some("NOAUTH") => "password required (NOAUTH); add it to the address: redis://user:${PASSWORD}@host:port".to_owned(),
+            Some("WRONGPASS") => "wrong user or password (WRONGPASS); correct them in the address".to_owned(),
+            Some("NOPERM") => format!("permission denied (NOPERM): {}; `lockbench plan --acl` prints the required permissions", self.details(error)),
             Some("READONLY") => REPLICA.to_owned(),
-            Some("MASTERDOWN") => "it is a replica that has lost its master (MASTERDOWN); give the address of a running master".to_owned(),
-            Some("LOADING") => "it is still loading its data (LOADING); wait until it has, and run again".to_owned(),
+            Some("MASTERDOWN") => "the server is a replica whose master is down (MASTERDOWN); use the address of a running master".to_owned(),
+            Some("LOADING") => "the server is still loading its data (LOADING); retry when it is ready".to_owned(),
             Some("CLUSTERDOWN" | "MOVED" | "ASK" | "CROSSSLOT") => CLUSTER.to_owned(),
-            Some("DENIED") => "it is in protected mode and serves only its own host (DENIED); set a password there".to_owned(),
-            Some(code @ ("OOM" | "MISCONF" | "NOREPLICAS")) => format!("it takes no writes now ({code}): {}; repair it first", self.details(error)),
+            Some("DENIED") => "the server is in protected mode and accepts only local clients (DENIED); set a password on it".to_owned(),
+            Some(code @ ("OOM" | "MISCONF" | "NOREPLICAS")) => format!("writes are rejected ({code}): {}; repair the server first", self.details(error)),
             _ => self.unusual(error),
         }
     }
@@ -130,12 +130,12 @@ impl Candidate<'_> {
         }
         match error.kind() {
             ErrorKind::AuthenticationFailed => {
-                "user or password are wrong; correct them in the address".to_owned()
+                "wrong user or password; correct them in the address".to_owned()
             }
             ErrorKind::Server(ServerErrorKind::ResponseError) => {
-                format!("it answered: {}; is it a Redis server that we may use?", self.details(error))
+                format!("unexpected reply: {}; check that this is a Redis server you have access to", self.details(error))
             }
-            _ => "it does not speak the Redis protocol; correct the address (and use rediss:// only for TLS)".to_owned(),
+            _ => "the server does not speak the Redis protocol; correct the address (use rediss:// only for TLS)".to_owned(),
         }
     }
 
@@ -173,9 +173,8 @@ impl Candidate<'_> {
 
     fn look_at(&self, info: &Info) -> Result<(), Failure> {
         if info.flag("loading") {
-            return Err(self.refuse(
-                "it is still loading its data (LOADING); wait until it has, and run again",
-            ));
+            return Err(self
+                .refuse("the server is still loading its data (LOADING); retry when it is ready"));
         }
         if info.text("role") == Some("slave") {
             return Err(self.refuse(REPLICA));
@@ -187,14 +186,14 @@ impl Candidate<'_> {
             return Err(self.refuse(if of_quorum { ONE_CLUSTER } else { CLUSTER }));
         }
         if info.text("redis_mode") == Some("sentinel") {
-            return Err(
-                self.refuse("it is a sentinel and holds no data; give the address of a master")
-            );
+            return Err(self.refuse(
+                "the server is a sentinel and holds no data; use the address of a master",
+            ));
         }
         let version = info.text("redis_version").unwrap_or_default();
         if version_of(version).is_some_and(|version| version < OLDEST) {
             return Err(self.refuse(&format!(
-                "its version {version} is too old: locks need Redis 2.6.12 or newer"
+                "version {version} is too old: locks need Redis 2.6.12 or newer"
             )));
         }
         Ok(())
@@ -229,19 +228,19 @@ impl Candidate<'_> {
         let _ = ask::<Value>(connection, &[REMOVE, self.probe_key]).await;
         if !unknown.is_empty() {
             return Err(self.refuse(&format!(
-                "the server does not know {}, which this run needs: it is too old for it, or its owner has taken it away",
+                "the server does not support {}, which this run needs: the server is too old, or the command is disabled",
                 unknown.join(", ")
             )));
         }
         if !missing.is_empty() {
             return Err(self.refuse(&format!(
-                "the user may not run {}, which this run needs (NOPERM); `lockbench plan --acl` prints the smallest ACL",
+                "the user may not run {}, which this run needs (NOPERM); `lockbench plan --acl` prints the minimal ACL",
                 missing.join(", ")
             )));
         }
         if keys {
             return Err(self.refuse(&format!(
-                "the user may not touch the keys of this run, such as {} (NOPERM); `lockbench plan --acl` prints the smallest ACL",
+                "the user has no access to the keys of this run, such as {} (NOPERM); `lockbench plan --acl` prints the minimal ACL",
                 self.probe_key
             )));
         }
@@ -250,11 +249,11 @@ impl Candidate<'_> {
 }
 
 const REPLICA: &str =
-    "it is a replica and takes no writes (READONLY, role slave); give the address of its master";
+    "the server is a read-only replica (READONLY, role slave); use the address of its master";
 
-const CLUSTER: &str = "it runs in cluster mode (cluster-enabled yes); a lock there needs all its names in one slot, by a hash tag such as {order-7}, and finds its master by itself. Leave the address out and write `backend: redis-cluster` behind the lock, and the run starts a Cluster of its own; or give the address of a server without cluster mode";
+const CLUSTER: &str = "the server runs in cluster mode (cluster-enabled yes), where a lock must keep all its keys in one slot, using a hash tag such as {order-7}, and locate that slot's master. Remove the address and set `backend: redis-cluster` on the strategy to start a managed cluster, or use a standalone server";
 
-const ONE_CLUSTER: &str = "it is a node of a Redis Cluster, where a key is one slot on one master: a lock that a majority grants needs servers that know nothing of each other";
+const ONE_CLUSTER: &str = "the server is a Redis Cluster node, where each key belongs to one master: a quorum lock needs independent servers";
 
 /// Whether a command is denied, or was renamed or taken away as managed clouds do.
 fn is_withheld(error: &RedisError) -> bool {

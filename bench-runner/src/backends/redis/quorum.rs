@@ -36,7 +36,7 @@ impl RedisQuorum {
             let same = |other: &&RedisServer| node.info.is_same(&other.info);
             if let Some(other) = nodes[..place].iter().find(same) {
                 return Err(Failure::environment(anyhow!(
-                    "{} and {} are the same server: two votes of one server are no majority; give each node a server of its own",
+                    "{} and {} are the same server: quorum nodes must be independent; use a separate server for each node",
                     other.place(),
                     node.place()
                 )));

@@ -186,7 +186,7 @@ impl RedisReplicated {
             return Ok(false);
         }
         let port = self.master().port()?;
-        let former = self.former().context("nobody was master before")?;
+        let former = self.former().context("there is no former master")?;
         if Process::now(former.process.pid()).is_none() {
             former.raise(port, supervisor).await?;
         }
@@ -232,7 +232,7 @@ impl RedisReplicated {
             self.has_successor().await?;
         }
         if !self.is_announced().await? {
-            return Ok(Some("the sentinels do not lead to the new master".to_owned()));
+            return Ok(Some("the sentinels do not report the new master".to_owned()));
         }
         let port = self.master().port()?;
         let followers = self.members.len() - 1;
@@ -242,7 +242,10 @@ impl RedisReplicated {
                 replica.follow(Some(port)).await?;
             }
             if follows != Some(port) || !connected {
-                return Ok(Some(format!("{} does not follow its master", replica.server.name)));
+                return Ok(Some(format!(
+                    "{} is not replicating from its master",
+                    replica.server.name
+                )));
             }
         }
         let online = self.master().replication().await?.followers;
@@ -324,7 +327,7 @@ impl Backend for RedisReplicated {
         let replicas = (self.members.len() - 1).to_string();
         let reached: u64 = self.master().server.ask(&["WAIT", &replicas, "4000"]).await?;
         if reached.to_string() != replicas {
-            bail!("{reached} of {replicas} replicas were emptied in 4 s");
+            bail!("{reached} of {replicas} replicas were flushed in 4 s");
         }
         Ok(())
     }

@@ -31,7 +31,7 @@ pub async fn start(
         let (mut server, process) =
             setup.server(link, Origin::Managed(persistence), needs, None).await?;
         server.info.settings.push(format!("sentinels={sentinels}"));
-        members.push(Replica::new(server, process.context("a server of ours has a process")?));
+        members.push(Replica::new(server, process.context("managed server has no process")?));
     }
     let mut watching = Vec::new();
     for number in 1..=sentinels {
@@ -64,7 +64,7 @@ pub async fn start_cluster(
         let (mut server, process) =
             setup.server(link, Origin::Managed(persistence), needs, None).await?;
         server.info.settings.push(format!("promotion={}", promotion.name()));
-        nodes.push(Replica::new(server, process.context("a server of ours has a process")?));
+        nodes.push(Replica::new(server, process.context("managed server has no process")?));
     }
     let together = RedisCluster::form(nodes, promotion).await;
     let mut together = together.context("redis-cluster").map_err(Failure::environment)?;

@@ -82,7 +82,7 @@ pub async fn start(
             return Ok(Sentinel { at: format!("127.0.0.1:{own}"), address });
         }
     }
-    bail!("could not start sentinel {number} {ATTEMPTS} times in a row")
+    bail!("could not start sentinel {number} after {ATTEMPTS} attempts")
 }
 
 /// A sentinel writes what it learns into its settings, so they need a file of their own.
@@ -99,7 +99,7 @@ fn write_settings(folder: &Path, (own, master): (u16, u16), quorum: usize) -> Re
     }
     DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
     fs::write(folder.join("sentinel.conf"), text).with_context(|| {
-        format!("could not write the settings of a sentinel in {}", folder.display())
+        format!("could not write the sentinel configuration in {}", folder.display())
     })
 }
 

@@ -297,17 +297,16 @@ impl Backend for RedisServer {
         let others = match self.others().await {
             Some(0) => None,
             Some(_) => Some(
-                "others were connected to it during the run: the figures are shared with what they did",
+                "other clients were connected during the run: the metrics include their activity",
             ),
-            None => Some(
-                "CLIENT LIST is not allowed there: whether others used it meanwhile is not known",
-            ),
+            None => {
+                Some("CLIENT LIST is not allowed: could not check for other clients during the run")
+            }
         };
         let silent =
             self.kind != BackendKind::Witness && !tells_channels(&mut self.connection).await;
-        let channels = silent.then_some(
-            "PUBSUB is not allowed there: whether locks left channels behind is not known",
-        );
+        let channels =
+            silent.then_some("PUBSUB is not allowed: could not check for leaked channels");
         let warnings = others.into_iter().chain(channels);
         warnings.map(|warning| format!("{}: {warning}", self.name)).collect()
     }

@@ -213,7 +213,7 @@ impl Backend for ZooKeeperEnsemble {
         if self.is_managed() {
             return Vec::new();
         }
-        vec!["zookeeper: whether others used it meanwhile is not known".to_owned()]
+        vec!["zookeeper: could not check for other clients during the run".to_owned()]
     }
 
     async fn refresh(&mut self) -> Result<()> {

@@ -31,11 +31,11 @@ pub fn sessions(answer: &str, ports: &BTreeSet<u16>) -> Vec<i64> {
 pub async fn evict(address: &str, session: i64) -> Result<()> {
     let evicting = async {
         let (mut stream, alive) = take_over(address, session).await?;
-        ensure!(alive, "the server at {address} does not know session {session:#x}");
+        ensure!(alive, "the server at {address} has no session {session:#x}");
         stream.write_all(&CLOSE).await?;
         frame(&mut stream).await?;
         let (_, alive) = take_over(address, session).await?;
-        ensure!(!alive, "session {session:#x} was closed, and the server still knows it");
+        ensure!(!alive, "session {session:#x} was closed, but still exists on the server");
         Ok(())
     };
     timeout(PATIENCE, evicting).await?
@@ -63,7 +63,7 @@ async fn take_over(address: &str, session: i64) -> Result<(TcpStream, bool)> {
 /// The next piece that the server sends.
 async fn frame(stream: &mut TcpStream) -> Result<Vec<u8>> {
     let length = stream.read_u32().await?;
-    ensure!(length < 4096, "no ZooKeeper server answers like this");
+    ensure!(length < 4096, "not a ZooKeeper response");
     let mut frame = vec![0; length as usize];
     stream.read_exact(&mut frame).await?;
     Ok(frame)

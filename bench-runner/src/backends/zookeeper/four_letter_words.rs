@@ -97,7 +97,7 @@ impl Srvr {
             return Ok(Self::Waits);
         }
         let beginning: String = answer.chars().take(60).collect();
-        Err(anyhow!("no ZooKeeper server answers like this")).context(beginning)
+        Err(anyhow!("not a ZooKeeper response")).context(beginning)
     }
 }
 

@@ -26,7 +26,7 @@ pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
 const ENTRY: Entry = Entry {
     kind: BackendKind::ZooKeeper,
     key: "backends.zookeeper",
-    meaning: "a ZooKeeper ensemble: `managed: { nodes: 3 }` starts 1, 3 or 5 servers that sync every write and grant sessions from 400ms to 60s, `zookeeper://user:password@host:2181,host:2182/chroot` is somebody's, `zookeepers://` with TLS (certificates that this host trusts). The lease of a lock that lives by a session is the timeout of that session",
+    meaning: "a ZooKeeper ensemble. `managed: { nodes: 3 }` starts 1, 3 or 5 servers that fsync every write and allow session timeouts from 400ms to 60s. For an external ensemble use `zookeeper://user:password@host:2181,host:2182/chroot`, or `zookeepers://` for TLS (this host must trust the certificates). The lease of a session-based lock is its session timeout",
     sizes: &[1, 3, 5],
     size: 3,
     schemes: &["zookeeper", "zookeepers"],
@@ -37,7 +37,7 @@ const ENTRY: Entry = Entry {
         let whole = address.servers().split_once('/').filter(|(_, path)| !path.is_empty());
         let (hosts, path) = whole.unwrap_or((address.servers().trim_end_matches('/'), "lockbench"));
         format!(
-            "addauth digest lockbench:PASSWORD\ncreate /{path} \"\" auth::cdrwa\n# if it is there already: setAcl /{path} auth::cdrwa\n# then say address: {}://lockbench:PASSWORD@{hosts}/{path}",
+            "addauth digest lockbench:PASSWORD\ncreate /{path} \"\" auth::cdrwa\n# if it already exists: setAcl /{path} auth::cdrwa\n# then set address: {}://lockbench:PASSWORD@{hosts}/{path}",
             address.scheme()
         )
     },

@@ -59,18 +59,17 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsem
     Ok(ZooKeeperEnsemble::new(address, servers, client))
 }
 
-const SYNCS: &str =
-    "zookeeper: whether its servers sync each change to disk before they answer is not known";
+const SYNCS: &str = "zookeeper: could not check whether servers fsync each write before replying";
 
 /// Why nobody can take a lock from servers that said this of themselves, if nobody can.
 fn without_quorum(said: &[Srvr]) -> Option<&'static str> {
     let only_reads = |srvr: &Srvr| matches!(srvr, Srvr::Serves { mode, .. } if mode == "read-only");
     if said.iter().all(|srvr| *srvr == Srvr::Waits) {
-        return Some("it serves nobody: there is no quorum; start more of its servers");
+        return Some("not serving requests: there is no quorum; start more servers");
     }
     said.iter()
         .all(|srvr| *srvr == Srvr::Waits || only_reads(srvr))
-        .then_some("it takes no writes now: there is no quorum; start more of its servers")
+        .then_some("writes are rejected: there is no quorum; start more servers")
 }
 
 /// The server of `ensemble` with this number and place, and what it says of itself.
@@ -94,13 +93,14 @@ async fn look_at(
         }
         Srvr::Waits => {}
         Srvr::Withheld => info.warnings.push(format!(
-            "{name}: its version and its role are not known: it does not answer to `srvr`"
+            "{name}: could not check version and role: the server does not answer `srvr`"
         )),
     }
     Ok((ZooKeeperServer { name, address, process: None, info }, said))
 }
 
-const NO_ZOOKEEPER: &str = "what answers there is no ZooKeeper server; correct its address (and use zookeepers:// only for TLS)";
+const NO_ZOOKEEPER: &str =
+    "not a ZooKeeper server; correct the address (use zookeepers:// only for TLS)";
 
 fn unreachable(error: &Error) -> String {
     let refused = error
@@ -110,7 +110,7 @@ fn unreachable(error: &Error) -> String {
         return "connection refused; start the server, or correct its address".to_owned();
     }
     format!(
-        "{error:#}; is a ZooKeeper server listening there, does it answer `srvr` (write zookeepers:// for TLS), and does a firewall let us through?"
+        "{error:#}; check that ZooKeeper is listening, answers `srvr` (use zookeepers:// for TLS) and is not blocked by a firewall"
     )
 }
 
@@ -129,15 +129,15 @@ fn refuse(address: &ServerAddress, what: &str) -> Failure {
 fn no_session(address: &ServerAddress, error: &Error) -> String {
     match error.downcast_ref::<ZooKeeperError>() {
         Some(ZooKeeperError::AuthFailed) => {
-            "user or password are wrong; correct them in the address".to_owned()
+            "wrong user or password; correct them in the address".to_owned()
         }
         Some(ZooKeeperError::NoNode) => {
-            "the folder at the end of the address is not there; create it".to_owned()
+            "the chroot path in the address does not exist; create it".to_owned()
         }
         _ if is_encrypted(address) => format!(
-            "{error:#}; does it speak TLS there, does this host trust its certificate (or SSL_CERT_FILE name who signed it), and has it a quorum?"
+            "{error:#}; check that the port uses TLS, this host trusts the certificate (or SSL_CERT_FILE names its CA), and the ensemble has a quorum"
         ),
-        _ => format!("{error:#}; has it a quorum?"),
+        _ => format!("{error:#}; check that the ensemble has a quorum"),
     }
 }
 
@@ -155,10 +155,10 @@ async fn try_out(client: &Client, probe: &str) -> Result<(), ZooKeeperError> {
 fn no_node(error: &ZooKeeperError) -> String {
     match error {
         ZooKeeperError::NoAuth => {
-            "the user may not create nodes there; correct user and password in the address; `lockbench plan --acl` prints what its owner has to do".to_owned()
+            "the user may not create nodes; correct the credentials in the address; `lockbench plan --acl` prints the required permissions".to_owned()
         }
         ZooKeeperError::NoNode => {
-            "the folder at the end of the address is not there; create it".to_owned()
+            "the chroot path in the address does not exist; create it".to_owned()
         }
         error => format!("a node could not be created and deleted: {error}"),
     }
@@ -172,8 +172,8 @@ mod tests {
     fn one_server_that_takes_writes_is_enough() {
         let serves = |mode: &str| Srvr::Serves { version: "3.8.0".into(), mode: mode.into() };
         let why = |said: &[Srvr]| without_quorum(said).unwrap_or_default();
-        assert!(why(&[Srvr::Waits, Srvr::Waits]).contains("serves nobody"));
-        assert!(why(&[Srvr::Waits, serves("read-only")]).contains("takes no writes"));
+        assert!(why(&[Srvr::Waits, Srvr::Waits]).contains("not serving requests"));
+        assert!(why(&[Srvr::Waits, serves("read-only")]).contains("writes are rejected"));
         assert_eq!(why(&[Srvr::Waits, serves("follower")]), "");
         assert_eq!(why(&[Srvr::Withheld]), "");
     }

@@ -5,23 +5,23 @@ use clap::ValueEnum;
 /// Kinds of things that have a name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Kind {
-    /// Lock algorithms, and controls with a known answer.
+    /// Lock algorithms, and controls with a known verdict.
     Strategies,
-    /// What happens around a lock.
+    /// Work performed under the lock.
     Workloads,
-    /// When operations are due.
+    /// Arrival patterns of operations.
     Loads,
-    /// How careful the code under the lock is.
+    /// Client behaviour under the lock.
     Callers,
-    /// What the register refuses.
+    /// Resource-side protection.
     Guards,
-    /// What is broken meanwhile.
+    /// Faults that can be injected.
     Faults,
-    /// What gates can be set on.
+    /// Metrics available to gates.
     Gates,
-    /// What the matrix shows of a cell.
+    /// Columns of the results table.
     Columns,
-    /// Formats of reports.
+    /// Report formats.
     Reports,
     /// Built-in scenarios, for `lockbench init --from`.
     Scenarios,

@@ -41,7 +41,7 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let cleaned = runtime.block_on(clean(&directory, &plan))?;
     terminal::print(&format!(
-        "cut off: {}; still there, and deleted with their registers: {}\n",
+        "aborted: {}; deleted with their resources: {}\n",
         quantity(cleaned.trials, "trial"),
         quantity(cleaned.locks, "lock")
     ))?;

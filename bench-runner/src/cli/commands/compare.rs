@@ -21,7 +21,9 @@ pub fn run(args: &CompareArgs) -> anyhow::Result<Exit> {
             let (one, other) = (variant(&base, one)?, variant(&base, other)?);
             compare((&base, Some(one)), (&base, Some(other)))
         }
-        _ => return Err(Misuse("name two runs, or one run and two of its variants".into()).into()),
+        _ => {
+            return Err(Misuse("specify two runs, or one run and two of its variants".into()).into());
+        }
     };
     if !comparison.differences.is_empty() && !args.anyway {
         return Err(refusal(&comparison).into());
@@ -57,14 +59,16 @@ fn variant<'r>(run: &'r RunResult, name: &str) -> Result<&'r str, Misuse> {
 
 fn refusal(comparison: &Comparison) -> Misuse {
     let mut words = format!(
-        "{} and {} are not alike, so a difference between them says nothing about one cause:",
+        "{} and {} are not comparable, so a change cannot be attributed to a single cause:",
         comparison.base.run, comparison.candidate.run
     );
     for difference in &comparison.differences {
         words.push_str("\n  ");
         words.push_str(difference);
     }
-    words.push_str("\ncompare variants of one run, or say --anyway to see them side by side");
+    words.push_str(
+        "\ncompare variants of one run, or pass --anyway to compare these runs regardless",
+    );
     Misuse(words)
 }
 

@@ -83,7 +83,7 @@ fn redis() -> Finding {
         Some(version) => Finding::new(State::Good, format!("{}: {version}", program.display())),
         None => Finding::new(
             State::Lacking,
-            format!("{} does not tell its version; {REMEDY}", program.display()),
+            format!("{} does not report its version; {REMEDY}", program.display()),
         ),
     }
 }
@@ -118,13 +118,14 @@ fn disk() -> Finding {
             Finding::new(
                 state,
                 format!(
-                    "disk for runs: {shown} free (`lockbench plan` says what a scenario needs)"
+                    "disk for runs: {shown} free (`lockbench plan` estimates what a scenario needs)"
                 ),
             )
         }
-        Err(error) => {
-            Finding::new(State::Warning, format!("disk for runs: cannot be looked at: {error}"))
-        }
+        Err(error) => Finding::new(
+            State::Warning,
+            format!("disk for runs: could not check free space: {error}"),
+        ),
     }
 }
 
@@ -132,7 +133,7 @@ fn cores() -> Finding {
     match thread::available_parallelism().map(usize::from) {
         Ok(1) => Finding::new(
             State::Warning,
-            "one core: servers and generator take turns, so latencies include waiting for it",
+            "one core: servers and load generator share it, so latencies include waiting for the CPU",
         ),
         Ok(cores) => Finding::new(
             State::Good,
@@ -140,7 +141,7 @@ fn cores() -> Finding {
                 "{cores} cores (servers and generator share them: compare within one run only)"
             ),
         ),
-        Err(error) => Finding::new(State::Warning, format!("cores cannot be counted: {error}")),
+        Err(error) => Finding::new(State::Warning, format!("could not count cores: {error}")),
     }
 }
 
@@ -149,7 +150,7 @@ fn clock() -> Finding {
         Some(step) if step > CLOCK_BOUND_NS => Finding::new(
             State::Warning,
             format!(
-                "the monotonic clock steps back by {step} ns between cores: shorter overlaps prove nothing"
+                "the monotonic clock steps back by {step} ns between cores: shorter overlaps are inconclusive"
             ),
         ),
         Some(step) => Finding::new(
@@ -166,7 +167,7 @@ fn service(entry: &Entry) -> Finding {
     match (entry.program)() {
         Ok(program) => Finding::new(State::Good, format!("{name}: {}", program.display())),
         Err(failure) => {
-            let why = format!("{name} cannot be started, and only its strategies need it");
+            let why = format!("{name} is unavailable (needed only for its strategies)");
             Finding::new(State::Absent, format!("{why}: {failure}"))
         }
     }

@@ -20,7 +20,7 @@ pub fn run(args: &ExplainArgs) -> anyhow::Result<Exit> {
             || "`lockbench list` shows every name".to_owned(),
             |near| format!("did you mean `{near}`?"),
         );
-        return Err(Misuse(format!("nothing goes by the name `{name}`; {hint}")).into());
+        return Err(Misuse(format!("unknown name `{name}`; {hint}")).into());
     }
     let pages: Vec<String> = found.iter().map(crate::cli::docs::glossary::Word::page).collect();
     print(&pages.join("\n"))?;

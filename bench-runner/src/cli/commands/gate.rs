@@ -26,8 +26,7 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     }
     let left_out = result.left_out.as_ref().filter(|left_out| !left_out.gates.is_empty());
     if gates.is_empty() && left_out.is_none() {
-        let remedy =
-            "put some under `gates` of the scenario, or set it against another run with --baseline";
+        let remedy = "add `gates` to the scenario, or compare with another run using --baseline";
         return Err(Misuse(format!("{} has no gates: {remedy}", args.run.display())).into());
     }
     result.gates = gates.evaluate(&result);
@@ -58,7 +57,7 @@ fn must_belong_together(run: &SavedRun, result: &RunResult) -> Result<(), Misuse
         return Ok(());
     }
     Err(Misuse(format!(
-        "{}: plan.json and run.json are of different runs; copy both from the same folder",
+        "{}: plan.json and run.json belong to different runs; copy both from the same directory",
         run.path().display()
     )))
 }

@@ -63,7 +63,7 @@ fn acl(plan: &Plan) -> anyhow::Result<Exit> {
         }
     }
     note(&format!(
-        "# put a password in; welcome, not needed: {} (without them versions, persistence, other users and channels that are left are not known)\n",
+        "# replace PASSWORD; optional: {} (used to check versions, persistence, other clients and leaked channels)\n",
         welcome.join(" ")
     ));
     Ok(Exit::Pass)
@@ -72,7 +72,7 @@ fn acl(plan: &Plan) -> anyhow::Result<Exit> {
 fn text(plan: &Plan) -> String {
     let run = plan.cells.iter().filter(|cell| cell.head.applicable).count();
     let mut text = format!(
-        "{}\n\ncells that make sense: {run} of {}, {} each{}; {}\nabout {}, {} of it under load; about {} of histories\n",
+        "{}\n\napplicable cells: {run} of {}, {} each{}; {}\nabout {}, {} of it under load; about {} of histories\n",
         crate::scenario::syntax::diagnostic::printable(&plan.name),
         plan.cells.len(),
         quantity(plan.trials, "trial"),
@@ -99,7 +99,7 @@ fn text(plan: &Plan) -> String {
     if !second_look.is_zero() {
         let longest = whole_seconds(plan.duration() + second_look);
         line(format!(
-            "about {longest} if all that is set against a base looks worse: then it is measured again"
+            "about {longest} if every comparison with a base needs a re-run to confirm a regression"
         ));
     }
     for (kind, spec) in plan.backends.specs() {
@@ -137,7 +137,7 @@ fn loads(plan: &Plan) -> Vec<String> {
         let legs = load.legs(plan.warmup, plan.measure);
         let operations: f64 = legs.iter().map(Leg::operations).sum();
         let words = match load.arrivals() {
-            Some(_) => format!("load: {}; about {operations:.0} operations a trial", shown(load)),
+            Some(_) => format!("load: {}; about {operations:.0} operations per trial", shown(load)),
             None => format!("load: {}", shown(load)),
         };
         if !lines.contains(&words) {
@@ -155,7 +155,7 @@ fn shown(load: &Load) -> String {
 fn table(plan: &Plan) -> Table {
     let mut table = Table::new();
     table.load_style(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
-    table.set_header(["cell", "lease", "patience", "callers", "runs"]);
+    table.set_header(["cell", "lease", "timeout", "clients", "runs"]);
     for cell in &plan.cells {
         let lease = if cell.lock.renewed { "renewed " } else { "" };
         let runs = cell
@@ -172,13 +172,13 @@ fn table(plan: &Plan) -> Table {
         ]);
     }
     for control in &plan.controls {
-        let must = if control.guilty { "convicted" } else { "cleared" };
+        let must = if control.guilty { "fail" } else { "pass" };
         table.add_row([
             control.cell.head.id.clone(),
             show(control.cell.lock.lease),
             show(control.cell.lock.patience),
             control.cell.clients.total().to_string(),
-            format!("1, must be {must}"),
+            format!("1, must {must}"),
         ]);
     }
     table

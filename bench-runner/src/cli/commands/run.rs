@@ -42,7 +42,7 @@ pub fn run(args: &RunArgs) -> anyhow::Result<Exit> {
         resume: args.resume.as_deref(),
         metrics: args.metrics_address,
         loudness: if args.quiet { Loudness::Quiet } else { Loudness::Normal },
-        program: std::env::current_exe().context("cannot find my own program")?,
+        program: std::env::current_exe().context("cannot locate the lockbench executable")?,
     };
     match carry_out(order) {
         Ok(exit) => Ok(exit),
@@ -73,7 +73,7 @@ fn carry_out(order: Order<'_>) -> Result<Exit, Failure> {
         let mut abort = signals.clone();
         tokio::select! {
             done = Box::pin(execute(order, signals)) => done,
-            exit = abort.abort() => Err(Failure { exit, error: anyhow!("stopped at once; what was finished is saved") }),
+            exit = abort.abort() => Err(Failure { exit, error: anyhow!("aborted; completed trials are saved") }),
         }
     });
     // A judge that is still at work has nothing to say any more.

@@ -47,7 +47,7 @@ pub fn run(args: &SelftestArgs, quiet: bool) -> anyhow::Result<Exit> {
         let mut abort = signals.clone();
         tokio::select! {
             lines = Box::pin(all(&folder, args.seed, loudness, signals)) => lines,
-            exit = abort.abort() => Err(Failure { exit, error: anyhow!("stopped at once") }),
+            exit = abort.abort() => Err(Failure { exit, error: anyhow!("aborted") }),
         }
     });
     runtime.shutdown_background();
@@ -68,7 +68,7 @@ fn conclude(format: SelftestFormat, lines: &[Line], folder: &Path) -> anyhow::Re
     let score = Score::of(lines);
     // Without it reports say that there was none: nothing worse.
     if let Err(error) = selftest_score::keep(&score) {
-        terminal::note(&format!("the score is not kept for reports: {error:#}\n"));
+        terminal::note(&format!("could not save the score for reports: {error:#}\n"));
     }
     terminal::print(&match format {
         SelftestFormat::Text => selftest_score::table(lines),
@@ -82,7 +82,7 @@ fn conclude(format: SelftestFormat, lines: &[Line], folder: &Path) -> anyhow::Re
     }
     let folder = folder.display();
     terminal::note(&format!(
-        "what was recorded is in {folder}; `lockbench history {folder}/latest CASE` shows it\n"
+        "histories are saved in {folder}; view them with `lockbench history {folder}/latest CASE`\n"
     ));
     Ok(Exit::Gate)
 }
@@ -117,7 +117,7 @@ async fn all(
     directory.become_latest();
     let logs = directory.path().join("logs");
     fs::create_dir_all(&logs).with_context(|| format!("could not create {}", logs.display()))?;
-    let program = std::env::current_exe().context("cannot find my own program")?;
+    let program = std::env::current_exe().context("cannot locate the lockbench executable")?;
     let setup = Setup {
         plan: &plan,
         program: &program,
@@ -241,14 +241,14 @@ fn lies(recorded: &BTreeMap<About, Evidence>, folder: &Path) -> Result<Vec<Line>
     let mut lines = Vec::new();
     for lie in LIES {
         let began = Moment::now();
-        let evidence = recorded.get(&lie.about).context("every recording was made")?.clone();
+        let evidence = recorded.get(&lie.about).context("a recording is missing")?.clone();
         let noticed = (lie.tell)(evidence, &folder.join(lie.name))?;
         lines.push(Line {
             name: lie.name.to_owned(),
             group: Group::Harness,
             expected: "noticed".to_owned(),
             right: noticed.is_some(),
-            found: noticed.unwrap_or_else(|| format!("nothing shows that {}", lie.what)),
+            found: noticed.unwrap_or_else(|| format!("not detected: {}", lie.what)),
             seconds: Moment::now().since(began).as_secs_f64(),
         });
     }

@@ -35,5 +35,5 @@ fn unknown(name: &str) -> Misuse {
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
     let hint = nearest(name, &names).map(|near| format!("did you mean `{near}`? "));
     let hint = hint.unwrap_or_default();
-    Misuse(format!("there is no figure `{name}`; {hint}`lockbench list gates` shows what there is"))
+    Misuse(format!("unknown metric `{name}`; {hint}see `lockbench list gates`"))
 }

@@ -19,16 +19,18 @@ pub fn pages() -> Vec<Page> {
     ]
 }
 
-const MADE: &str = "<!-- Made from the code: `UPDATE=1 cargo test -p bench-runner --test runner_tests docs::` writes it anew. -->";
+const MADE: &str = "<!-- Generated from the code. Regenerate with `UPDATE=1 cargo test -p bench-runner --test runner_tests docs::`. -->";
 
 fn scenario() -> String {
     let mut text = format!(
-        "# The scenario file\n\n{MADE}\n\n\
-         A scenario is one YAML file. The smallest has `name`, `strategies` and `workloads`; everything else has a default.\n\
-         `lockbench init` writes one with comments, `lockbench plan FILE` says what it would run, `lockbench schema` prints a JSON Schema for editors.\n\n\
-         Values carry their unit: `250ms`, `1m 30s`, `800/s`. A duration marked *multiple* may also be `1.5x lease` or `2x work`.\n\
-         Nothing is coerced: `yes`, `010` and `1e3` are refused with what to write instead. All complaints come together, each with file, line and column, before anything starts.\n\n\
-         | key | takes | default | meaning |\n|---|---|---|---|\n"
+        "# The scenario file\n\n\
+         {MADE}\n\n\
+         A scenario is one YAML file. Only `name`, `strategies` and `workloads` are required.\n\
+         `lockbench init` creates a commented example, `lockbench plan FILE` previews the run, and `lockbench schema` prints a JSON Schema for editors.\n\n\
+         Values need a unit: `250ms`, `1m 30s`, `800/s`. A duration marked *multiple* may also be `1.5x lease` or `2x work`.\n\
+         Values are never coerced: `yes`, `010` and `1e3` are rejected with a suggested fix. All validation errors are reported together, with file, line and column, before the run starts.\n\n\
+         | key | type | default | meaning |\n\
+         |---|---|---|---|\n"
     );
     for key in keys() {
         let default = match key.default {
@@ -51,7 +53,7 @@ fn scenario() -> String {
         ("Loads", Kind::Loads),
         ("Callers", Kind::Callers),
         ("Guards", Kind::Guards),
-        ("Metrics of gates", Kind::Gates),
+        ("Gate metrics", Kind::Gates),
     ] {
         push(&mut text, format_args!("\n## {heading}\n\n"));
         for word in of(kind) {
@@ -65,15 +67,15 @@ fn scenario() -> String {
 const CELLS: &str = "
 ## Cells
 
-`strategies`, `workloads`, `load`, `callers`, `guards` and `faults` are axes and multiply; so do `variants` and every path under `sweep`. The id of a cell names its point:
-`redis-lua.seckill.closed.naive.none.none`. Where one name stands in an axis several times, the options in which they differ follow it: `redis-lua+lease-15ms`.
-The variant and the swept values come last: `redis-lua.lock-only.closed.naive.none.none.now.workers-16`. A value that is swept in the block of one strategy,
-workload or load makes cells of that one only.
-A point that makes no sense is kept with its reason and not run: a fence for a lock without tokens, `atomic` under a lock, `no-lock` without a guard
-(this is what `control-none` runs). A value that fits no cell at all is a complaint.
+A cell is one combination of the axes `strategies`, `workloads`, `load`, `callers`, `guards`, `faults`, `variants` and each path under `sweep`. Its id lists the values:
+`redis-lua.seckill.closed.naive.none.none`. If a name appears more than once in an axis, the differing options are appended: `redis-lua+lease-15ms`.
+The variant and swept values come last: `redis-lua.lock-only.closed.naive.none.none.now.workers-16`. Sweeping an option of one strategy,
+workload or load adds cells for that entry only.
+Inapplicable cells are listed with a reason and skipped: fencing with a lock that has no tokens, `atomic` under a lock, or `no-lock` without a guard
+(already covered by `control-none`). A value with no applicable cell is a validation error.
 
-With the guard `none` every kind of violation counts; with any other guard overlaps are shown and the damage decides. Leaks, starvation and lost
-wake-ups count where the strategy claims to have none.
+With the guard `none`, every kind of violation counts. With any other guard, overlaps are reported but data anomalies decide the verdict. Leaks, starvation and lost
+wake-ups count only if the strategy claims to prevent them.
 ";
 
 fn catalogue(kind: Kind) -> String {
@@ -111,7 +113,7 @@ fn options(options: &[OptionLine]) -> String {
     if options.is_empty() {
         return String::new();
     }
-    let mut text = String::from("\n| option | takes | default | meaning |\n|---|---|---|---|\n");
+    let mut text = String::from("\n| option | type | default | meaning |\n|---|---|---|---|\n");
     for option in options {
         push(
             &mut text,

@@ -88,7 +88,7 @@ const fn singular(kind: Kind) -> &'static str {
         Kind::Guards => "guard",
         Kind::Faults => "fault",
         Kind::Gates => "gate metric",
-        Kind::Columns => "column of the matrix",
+        Kind::Columns => "column of the results table",
         Kind::Reports => "report format",
         Kind::Scenarios => "scenario",
     }
@@ -132,7 +132,7 @@ pub fn of(kind: Kind) -> Vec<Word> {
         Kind::Loads => pairs(kind, &LOADS),
         Kind::Callers => Caller::ALL.iter().map(|caller| of_caller(*caller)).collect(),
         Kind::Guards => Guard::ALL.iter().map(|guard| of_guard(*guard)).collect(),
-        Kind::Faults => pairs(kind, &[("none", "nothing is broken")])
+        Kind::Faults => pairs(kind, &[("none", "no fault is injected")])
             .into_iter()
             .chain(FAULTS.into_iter().map(of_fault))
             .collect(),
@@ -161,23 +161,23 @@ const MULTIPLE: &str = "duration, or multiple of the lease or of the work";
 const LOADS: [(&str, &str); 5] = [
     (
         "closed",
-        "each worker begins its next operation when the last has ended and `think` has passed; with `spread: jitter` it thinks for half to one and a half of that, with `exponential` mostly shorter and sometimes much longer",
+        "closed-loop load: each worker starts its next operation after the previous one ends and the `think` time passes; `spread: jitter` varies think time from 0.5x to 1.5x, and `exponential` draws it from an exponential distribution",
     ),
     (
         "constant",
-        "a schedule of so many operations per second, whatever the answers; arrivals uniform or poisson",
+        "open-loop load at a fixed rate, independent of response times; arrivals are uniform or poisson",
     ),
     (
         "ramp",
-        "a schedule whose rate goes evenly from `from` to `to` over the measured window; it begins with `from` in the warm-up",
+        "open-loop load that changes linearly from `from` to `to` over the measured window; the warm-up runs at `from`",
     ),
     (
         "spike",
-        "a schedule of `base` operations per second that jumps to `peak` (or `times` the base), `at` after the begin of the measured window (0s if left out: the opening) and `for` so long",
+        "open-loop load that jumps from the `base` rate to `peak` (or `times` the base), starting `at` into the measured window (default 0s) and lasting `for`",
     ),
     (
         "steps",
-        "a schedule that goes through `rates`, staying `each` on every step; the first holds in the warm-up, the last until the end",
+        "open-loop load that steps through `rates`, holding every rate for `each`; the first also applies during warm-up, and the last continues to the end",
     ),
 ];
 
@@ -197,10 +197,10 @@ fn pairs(kind: Kind, pairs: &[(&str, &str)]) -> Vec<Word> {
 
 fn of_caller(caller: Caller) -> Word {
     let summary = match caller {
-        Caller::Naive => "never looks again",
-        Caller::Deadline => "looks before each write whether its lease is still good",
+        Caller::Naive => "never rechecks the lock after acquiring it",
+        Caller::Deadline => "checks before each write that its lease has not expired",
         Caller::LostSignal => {
-            "looks before each write whether its lease is still good and whether the client says it was lost"
+            "checks before each write that its lease has not expired and no lock loss was signalled"
         }
     };
     pairs(Kind::Callers, &[(caller.name(), summary)]).remove(0)
@@ -208,31 +208,29 @@ fn of_caller(caller: Caller) -> Word {
 
 fn of_guard(guard: Guard) -> Word {
     let summary = match guard {
-        Guard::None => "the register takes every write",
-        Guard::Fence => "each access carries the fencing token, and older tokens are refused",
-        Guard::Cas => "a write names the value it read, and is refused if that has changed",
-        Guard::Atomic => "the whole decision is one atomic step; for no-lock only",
+        Guard::None => "the resource accepts every write",
+        Guard::Fence => "each access carries the fencing token, and older tokens are rejected",
+        Guard::Cas => {
+            "compare-and-set: a write is rejected if the value has changed since it was read"
+        }
+        Guard::Atomic => "the check and the update are one atomic step; for no-lock only",
     };
     pairs(Kind::Guards, &[(guard.name(), summary)]).remove(0)
 }
 
 fn of_fault(entry: &fault::Entry) -> Word {
     let hits = match entry.target {
-        Target::Client => "one agent by chance",
-        Target::Process => "the server under test, started by lockbench",
-        Target::Data => "the data of the server under test, ours or disposable",
-        Target::Scripts => {
-            "the scripts that the server under test keeps, which is ours or disposable"
-        }
-        Target::Link => "links between callers and a server, which are lockbench's own",
-        Target::Replicas => "a replicated Redis or a Redis Cluster, started by lockbench",
-        Target::Slots => "a Redis Cluster, started by lockbench",
-        Target::Sentinels => "a replicated Redis with sentinels, started by lockbench",
-        Target::Clock => {
-            "the wall clock of the server under test, started by lockbench, or of one agent"
-        }
-        Target::Ensemble => "servers under test that elect a leader, started by lockbench",
-        Target::Session => "the sessions of one agent with servers that lockbench started",
+        Target::Client => "one random agent",
+        Target::Process => "the server under test (managed)",
+        Target::Data => "the data of the server under test (managed or disposable)",
+        Target::Scripts => "the script cache of the server under test (managed or disposable)",
+        Target::Link => "proxied links between clients and a server",
+        Target::Replicas => "a replicated Redis or a Redis Cluster (managed)",
+        Target::Slots => "a Redis Cluster (managed)",
+        Target::Sentinels => "a replicated Redis with sentinels (managed)",
+        Target::Clock => "the wall clock of the server under test (managed) or of one agent",
+        Target::Ensemble => "servers under test that elect a leader (managed)",
+        Target::Session => "one agent's sessions with managed servers",
     };
     let option = |path: &str, form: &str, default: &str, meaning: &str| OptionLine {
         path: path.to_owned(),
@@ -241,16 +239,21 @@ fn of_fault(entry: &fault::Entry) -> Word {
         meaning: meaning.to_owned(),
     };
     let mut options = vec![
-        option("at", MULTIPLE, "1s", "from the begin of the measured window to the first time"),
-        option("every", MULTIPLE, "", "from one time to the next; once only if left out"),
+        option(
+            "at",
+            MULTIPLE,
+            "1s",
+            "time from the start of the measured window to the first injection",
+        ),
+        option("every", MULTIPLE, "", "interval between injections; injected once if omitted"),
     ];
     if let Some(usual) = entry.lasts {
-        let meaning = "how long it lasts each time; rest: until the measured window ends";
+        let meaning = "duration of each injection; rest: until the measured window ends";
         options.push(option("for", &format!("{MULTIPLE}, or {REST}"), usual, meaning));
     }
     if entry.points {
         let points: Vec<&str> = Point::ALL.iter().map(|point| point.name()).collect();
-        let meaning = "where a caller has to be: from the moment it is due, the fault waits for one of the victim's callers to come there";
+        let meaning = "injection point: from its scheduled start, the fault waits until a client of the target agent reaches this point";
         options.push(option("point", &points.join(" | "), "", meaning));
     }
     for FaultOption { name, takes, default, goes_with, meaning } in entry.options {
@@ -267,7 +270,7 @@ fn of_fault(entry: &fault::Entry) -> Word {
         kind: Kind::Faults,
         name: entry.name.to_owned(),
         summary: entry.summary.to_owned(),
-        facts: vec![format!("hits: {hits}")],
+        facts: vec![format!("target: {hits}")],
         text: entry.page.to_owned(),
         options,
     }
@@ -275,10 +278,10 @@ fn of_fault(entry: &fault::Entry) -> Word {
 
 fn of_strategy(entry: &strategy::Entry) -> Word {
     let role = match entry.role {
-        Role::Lock => "a lock that people choose",
-        Role::NoLock => "the business case without any lock; needs the guard cas or atomic",
-        Role::Control { guilty: true } => "a control: must be convicted",
-        Role::Control { guilty: false } => "a control: must be cleared",
+        Role::Lock => "a lock under test",
+        Role::NoLock => "the workload without a lock; needs the guard cas or atomic",
+        Role::Control { guilty: true } => "a control: must show violations",
+        Role::Control { guilty: false } => "a control: must pass",
     };
     let needs: Vec<&str> = entry.needs.iter().map(|need| need.name()).collect();
     let needs = if needs.is_empty() { "no server".to_owned() } else { needs.join(", ") };
@@ -286,9 +289,9 @@ fn of_strategy(entry: &strategy::Entry) -> Word {
     facts.push(format!("claims: {}", claims(entry)));
     facts.extend(modes(entry));
     if entry.one_process {
-        facts.push("works among callers of one process only".into());
+        facts.push("works only within one process".into());
     }
-    facts.extend(entry.calibration.map(|it| format!("beside its original: {it}")));
+    facts.extend(entry.calibration.map(|it| format!("compared with the upstream client: {it}")));
     Word {
         kind: Kind::Strategies,
         name: entry.name.to_owned(),
@@ -304,11 +307,11 @@ fn modes(entry: &strategy::Entry) -> Option<String> {
     let modes = (entry.build)(&Value::Null).ok()?.modes();
     let named = [
         (modes.exclusive, "alone"),
-        (modes.shared, "together with other readers"),
-        (modes.permits, "as one of so many permits"),
+        (modes.shared, "shared (read)"),
+        (modes.permits, "semaphore permit"),
     ];
     let had: Vec<&str> = named.into_iter().filter(|(had, _)| *had).map(|(_, way)| way).collect();
-    (modes != Modes::EXCLUSIVE).then(|| format!("can be had: {}", had.join(", ")))
+    (modes != Modes::EXCLUSIVE).then(|| format!("modes: {}", had.join(", ")))
 }
 
 fn claims(entry: &strategy::Entry) -> String {

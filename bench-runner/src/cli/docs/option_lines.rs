@@ -90,7 +90,7 @@ fn form(root: &Value, schema: &Value) -> String {
         "object" => {
             let keys = schema.get("properties").and_then(Value::as_object);
             keys.map_or_else(
-                || "block".to_owned(),
+                || "mapping".to_owned(),
                 |keys| format!("{{ {} }}", keys.keys().cloned().collect::<Vec<_>>().join(", ")),
             )
         }

@@ -10,7 +10,7 @@ use crate::os::process::Process;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "expire-session",
-    summary: "the servers end the sessions of one agent, which lives and does not know",
+    summary: "expires the sessions of one running agent without notifying it",
     page: PAGE,
     target: Target::Session,
     lasts: None,
@@ -23,13 +23,13 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-All sessions that one agent, chosen by chance, has with ZooKeeper or PostgreSQL are ended there at once, as when they expire: whatever was
-held in them is free. The agent finds its connections closed and hears of the end when it connects again. The agent is paused for those few milliseconds, at `point` if one is given, so that it cannot reclaim a session. Only for servers that lockbench started.
+Terminates all ZooKeeper or PostgreSQL sessions of one random agent on the server, as if they had expired, which frees their locks.
+The agent sees its connections close and learns of the expiry when it reconnects. It is paused for those few milliseconds, at `point` if set, so that it cannot reclaim a session. Managed servers only.
 
-**Proof.** The servers, asked for each of these sessions, do not know it any more.
+**Proof.** The servers confirm that none of the sessions exists any more.
 
-**What to expect.** The next one in the queue is granted the lock at once, and the one who held it works on beside it until it is told: a
-caller that listens (`lost-signal`) stops within a round trip or so, one that does not goes on to the end, and only a fence at the register stops its
+**What to expect.** The next waiter acquires the lock immediately, while the previous holder keeps working until it is notified.
+A `lost-signal` client stops within about one round trip. Other clients run to completion, and only fencing at the resource blocks their
 writes.
 ";
 
@@ -64,7 +64,7 @@ impl Fault for ExpireSession {
         self.ambush.lift(scene).await;
         ensure!(ended > 0, "agent {number} had no session");
         Ok(Some(format!(
-            "{ended} sessions of agent {number} were ended, and no server knows them any more"
+            "{ended} sessions of agent {number} were terminated and no longer exist on any server"
         )))
     }
 

@@ -9,7 +9,7 @@ use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "kill-client",
-    summary: "one agent is killed and does not come back",
+    summary: "kills one agent without restarting it",
     page: PAGE,
     target: Target::Client,
     lasts: None,
@@ -20,14 +20,14 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The process of one agent, chosen by chance, is killed (SIGKILL) with all its instances. It does not come back: the others
-go on. With `point` it kills itself at the moment when one of its callers comes there. With `every`, one after the other
-dies; there must be more agents than that.
+Kills one random agent (SIGKILL) with all its instances. It is not restarted, and the other agents continue.
+With `point`, the agent kills itself when one of its clients reaches that point. With `every`, each injection kills
+another agent, so there must be more agents than injections.
 
-**Proof.** The process was waited for and has ended by this signal. Everything it had recorded is read.
+**Proof.** The exit status shows that the signal killed the process. Everything it recorded is still read.
 
-**What to expect.** Its locks are held by nobody until their leases end: `recovery` says for how long. A lock without a
-lease, or one that died before it got one (`point: after-setnx`), is never free again.
+**What to expect.** Its locks are orphaned until their leases expire; `recovery` measures how long. A lock without a
+lease, or whose holder died before setting one (`point: after-setnx`), is never freed.
 ";
 
 /// How the end of a process is told that was killed so.
@@ -54,8 +54,8 @@ impl Fault for KillClient {
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let Some(number) = self.victim else { return Ok(None) };
         let Some(how) = scene.agents.obituary(number)? else { return Ok(None) };
-        ensure!(how.ends_with(KILLED), "agent {number} {how} by itself");
-        Ok(Some(format!("the process of agent {number} has ended: {how}")))
+        ensure!(how.ends_with(KILLED), "agent {number} {how} independently of the fault");
+        Ok(Some(format!("agent {number} terminated: {how}")))
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {

@@ -11,7 +11,7 @@ use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "pause-client",
-    summary: "one agent stands still and goes on later, as in a stop-the-world garbage collection",
+    summary: "pauses one agent, like a stop-the-world garbage collection",
     page: PAGE,
     target: Target::Client,
     lasts: Some("1.5x lease"),
@@ -22,13 +22,13 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The process of one agent, chosen by chance, is stopped (SIGSTOP) with all its instances, threads and renewals, and goes on
-(SIGCONT) when `for` has passed. With `point` it stops itself at the moment when one of its callers comes there.
+Pauses one random agent (SIGSTOP), including all its instances, threads and lease renewals, and resumes it
+(SIGCONT) after `for`. With `point`, the agent pauses itself when one of its clients reaches that point.
 
-**Proof.** The system reports the process as stopped, and still does when it is over.
+**Proof.** The OS reports the process as stopped at both the start and the end of the fault.
 
-**What to expect.** A pause longer than the lease lets another caller in, and the paused one goes on with its work beside
-it: no lock service can prevent that, only a guard at the register can. A pause that is shorter must do no harm.
+**What to expect.** If the pause outlasts the lease, another client acquires the lock and the paused client resumes work
+concurrently. No lock service can prevent this; only resource-side protection can. A shorter pause must be harmless.
 ";
 
 struct PauseClient {
@@ -51,12 +51,12 @@ impl Fault for PauseClient {
 
     async fn proof(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
         let stopped = self.victim.filter(|(_, process)| process.stands_still());
-        Ok(stopped.map(|(number, _)| format!("the process of agent {number} stood still")))
+        Ok(stopped.map(|(number, _)| format!("agent {number} was paused")))
     }
 
     async fn lasted(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
         let still = self.victim.is_none_or(|(_, process)| process.stands_still());
-        ensure!(still, "it went on before it was over");
+        ensure!(still, "the agent resumed before the fault ended");
         Ok(None)
     }
 

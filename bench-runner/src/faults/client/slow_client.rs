@@ -17,7 +17,7 @@ use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "slow-client",
-    summary: "one agent gets little of its processor: it stands still again and again",
+    summary: "starves one agent of CPU by pausing it repeatedly",
     page: PAGE,
     target: Target::Client,
     lasts: Some("1.5x lease"),
@@ -32,7 +32,7 @@ const STILL: FaultOption = FaultOption {
     takes: Takes::Length,
     default: "18ms",
     goes_with: None,
-    meaning: "how long it stands still each time",
+    meaning: "duration of each pause",
 };
 
 const RUNS: FaultOption = FaultOption {
@@ -40,18 +40,18 @@ const RUNS: FaultOption = FaultOption {
     takes: Takes::Length,
     default: "2ms",
     goes_with: None,
-    meaning: "how long it runs in between",
+    meaning: "running time between pauses",
 };
 
 const PAGE: &str = "\
-The process of one agent, chosen by chance, is stopped (SIGSTOP) for `still` and goes on (SIGCONT) for `runs`, over and
-over until `for` has passed, as on a machine whose processors are taken by others.
+Repeatedly pauses one random agent (SIGSTOP) for `still` and resumes it (SIGCONT) for `runs`, until `for`
+has passed. This simulates a host under CPU contention.
 
-**Proof.** The system reports the process as stopped, three times before it counts; at the end it must have stood still for
-a quarter of the time that was meant at least.
+**Proof.** The OS reports the process as stopped three times. By the end, it must have been paused for
+at least a quarter of the intended time.
 
-**What to expect.** Everything of that agent takes longer, renewals included. As long as no stop is as long as a lease,
-a lock must do its work; who computes for most of its lease will overrun it.
+**What to expect.** Everything in the agent slows down, including renewals. A lock must stay correct while each pause is
+shorter than the lease, but a holder that computes for most of its lease will overrun it.
 ";
 
 /// Stops that are seen before it counts as begun.
@@ -99,8 +99,7 @@ impl Fault for SlowClient {
     async fn proof(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
         let Some(victim) = &self.victim else { return Ok(None) };
         let enough = victim.stops.count.load(Ordering::Relaxed) >= SEEN;
-        Ok(enough
-            .then(|| format!("the process of agent {} stood still {SEEN} times", victim.number)))
+        Ok(enough.then(|| format!("agent {} was paused {SEEN} times", victim.number)))
     }
 
     async fn lasted(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
@@ -109,9 +108,9 @@ impl Fault for SlowClient {
         let all = Moment::now().since(victim.since);
         let meant = all.mul_f64(self.still.as_secs_f64() / (self.still + self.runs).as_secs_f64());
         if stood < meant / 4 {
-            bail!("it stood still for {stood:?} of {all:?} only");
+            bail!("paused for only {stood:?} of {all:?}");
         }
-        Ok(Some(format!("it stood still for {stood:?} of {all:?}")))
+        Ok(Some(format!("paused for {stood:?} of {all:?}")))
     }
 
     async fn heal(&mut self, _: &mut Scene<'_>) -> Result<()> {

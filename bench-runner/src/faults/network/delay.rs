@@ -14,7 +14,7 @@ use crate::proxy::counts::Traffic;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "delay",
-    summary: "what goes through a link between callers and a server arrives later",
+    summary: "adds latency between clients and a server",
     page: PAGE,
     target: Target::Link,
     lasts: Some("1.5x lease"),
@@ -29,7 +29,7 @@ const BY: FaultOption = FaultOption {
     takes: Takes::Length,
     default: "1.2x lease",
     goes_with: None,
-    meaning: "how much longer a round trip takes",
+    meaning: "latency added to each round trip",
 };
 
 const WAY: FaultOption = FaultOption {
@@ -37,19 +37,19 @@ const WAY: FaultOption = FaultOption {
     takes: Takes::Word(&["out", "back", "both"]),
     default: "out",
     goes_with: None,
-    meaning: "where it takes longer: on the way to the server, on the way back, or half on each",
+    meaning: "direction to delay: requests, replies, or half on each",
 };
 
 const PAGE: &str = "\
-The proxies on the links between the callers of one agent, or of all, and one server hold every byte for a while before
-they pass it on; nothing is lost, and order is kept. What is under way when it is over arrives as late as it was to.
+The proxies between one server and the clients of one agent, or of all agents, delay every byte.
+Nothing is lost or reordered. Data in flight when the fault ends keeps its full delay.
 
-**Proof.** The proxy has bytes under way that have arrived and were not passed on, and a PING of the controller through the
-same link takes as much longer.
+**Proof.** The proxy has buffered bytes that it has not yet forwarded, and a controller PING over the
+same link is delayed by the requested amount.
 
-**What to expect.** With `link: register`, a write that is sent under a good lease arrives when the lock is somebody
-else's: checking the clock before the write does not help, a fence at the register does. With `link: redis`, a grant
-whose request or reply took longer than the lease is over before its caller hears of it.
+**What to expect.** With `link: register`, a write sent under a valid lease arrives after another client has acquired the
+lock. Checking the lease before writing does not help; fencing at the resource does. With `link: redis`, if the acquire
+request or reply takes longer than the lease, the lease has expired by the time acquire returns.
 ";
 
 struct Delay {
@@ -96,7 +96,7 @@ impl Fault for Delay {
             }
             bytes += waiting;
         }
-        Ok(Some(format!("the proxy had {bytes} bytes under way at once")))
+        Ok(Some(format!("the proxy had {bytes} bytes buffered initially")))
     }
 
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
@@ -106,15 +106,13 @@ impl Fault for Delay {
             let (since, answer) = link.echo.outcome();
             words = Some(match answer {
                 Some(Answer::Heard(after)) if after < self.by => {
-                    bail!("a PING was answered after {after:?} already")
+                    bail!("a PING returned after only {after:?}")
                 }
                 Some(Answer::Heard(after)) => {
-                    format!("a PING, before answered after {usual:?}, took {after:?}")
+                    format!("a PING (normally {usual:?}) took {after:?}")
                 }
-                Some(Answer::Broken) => bail!("the connection of a PING broke"),
-                None => format!(
-                    "a PING, before answered after {usual:?}, had no answer yet after {since:?}"
-                ),
+                Some(Answer::Broken) => bail!("the PING connection was lost"),
+                None => format!("a PING (normally {usual:?}) was still pending after {since:?}"),
             });
         }
         Ok(words)

@@ -9,7 +9,7 @@ use crate::proxy::condition::{Condition, Flow};
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "drop-subscriptions",
-    summary: "messages to those who listen for them are lost with their connections, and nobody can listen again meanwhile",
+    summary: "drops Pub/Sub messages, resets their connections and blocks new subscriptions",
     page: PAGE,
     target: Target::Link,
     lasts: Some("100ms"),
@@ -20,14 +20,14 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The proxies on the links between the callers of one agent, or of all, and the server of the lock throw away the next message
-of any channel and reset its connection at that moment; whoever asks for a subscription until `for` has passed, loses that
-connection too. All other commands and replies go through.
+The proxies between the lock server and the clients of one agent, or of all agents, drop the next message
+on any channel and reset its connection. Until `for` has passed, any connection that tries to subscribe is also
+reset. All other commands and replies pass through.
 
-**Proof.** The proxy counts the bytes of messages and of requests to subscribe that it threw away.
+**Proof.** The proxy counts the dropped bytes of messages and subscribe requests.
 
-**What to expect.** A lock whose waiters ask again and again has no subscriptions, and the verdict is `unknown`. Waiters that
-sleep until they are told (Redisson) miss the release, and sleep until the lease that they saw runs out: see the longest
+**What to expect.** A polling lock has no subscriptions, so the verdict is `unknown`. Waiters that
+rely on notifications (Redisson) miss the release and sleep until the lease they last saw expires: see the maximum
 `hand-over`.
 ";
 
@@ -64,13 +64,13 @@ impl Fault for DropSubscriptions {
             return Ok(None);
         }
         let (messages, requests) = self.lost(scene).await?;
-        Ok((messages + requests > 0).then(|| "the proxy broke a subscription".to_owned()))
+        Ok((messages + requests > 0).then(|| "the proxy dropped a subscription".to_owned()))
     }
 
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let (messages, requests) = self.lost(scene).await?;
         Ok(Some(format!(
-            "{messages} bytes of messages and {requests} bytes of requests for them were lost in all"
+            "{messages} bytes of messages and {requests} bytes of subscribe requests were dropped in total"
         )))
     }
 

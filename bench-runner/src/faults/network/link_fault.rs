@@ -19,7 +19,7 @@ pub const LINK: FaultOption = FaultOption {
     takes: Takes::Word(&["redis", REGISTER]),
     default: "redis",
     goes_with: None,
-    meaning: "where the links lead: to the server of the lock, or to the witness, which keeps the register",
+    meaning: "link to affect: to the lock server, or to the resource store (witness)",
 };
 
 /// The link to the witness.
@@ -31,7 +31,7 @@ pub const AGENTS: FaultOption = FaultOption {
     takes: Takes::Word(&[ONE, "all"]),
     default: ONE,
     goes_with: None,
-    meaning: "whose links: those of one agent by chance, or of all",
+    meaning: "agents to affect: one at random, or all",
 };
 
 /// The links of one agent.
@@ -125,7 +125,7 @@ impl LinkFault {
         }
         for link in &mut self.links {
             let ready = link.echo.ready();
-            if !ready.with_context(|| format!("{} did not work before", link.id))? {
+            if !ready.with_context(|| format!("{} was already down before the fault", link.id))? {
                 return Ok(false);
             }
         }
@@ -183,7 +183,7 @@ impl LinkFault {
             if answers(through.server(), SERVER_ANSWERS).await
                 && !answers(through.address(), PATIENCE).await
             {
-                bail!("{} does not answer any more, but its server does", link.id);
+                bail!("{} no longer responds, although its server does", link.id);
             }
         }
         Ok(())

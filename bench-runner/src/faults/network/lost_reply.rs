@@ -11,7 +11,7 @@ use crate::proxy::condition::{Condition, Flow};
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "lost-reply",
-    summary: "requests reach the server, but the replies are lost and their connections break",
+    summary: "delivers requests, but drops the replies and resets their connections",
     page: PAGE,
     target: Target::Link,
     lasts: Some("0.5x lease"),
@@ -28,19 +28,19 @@ const COMMAND: FaultOption = FaultOption {
     takes: Takes::Text,
     default: ANY,
     goes_with: None,
-    meaning: "a word of the commands whose replies are lost, such as SET; any: all of them",
+    meaning: "drop only replies to commands containing this word, such as SET; any: all commands",
 };
 
 const PAGE: &str = "\
-The proxies on the links between the callers of one agent, or of all, and one server pass requests on and throw the replies
-away, and reset the connection at that moment, as one that breaks in between does. With `command` only replies to
-commands that contain this word are lost.
+The proxies between one server and the clients of one agent, or of all agents, forward each request, drop its reply
+and reset the connection, as if it had failed mid-request. With `command`, only replies to
+commands containing that word are dropped.
 
-**Proof.** The proxy counts the bytes of replies that it threw away and the connections that it reset.
+**Proof.** The proxy counts the dropped reply bytes and the reset connections.
 
-**What to expect.** The outcome of such an operation is *unknown*. If it was an acquire that the server granted, the lock is
-held by nobody who knows of it, until its lease ends; without a lease (`redis-setnx-expire` with `command: SETNX`), for ever.
-A client that sends it again by itself may block itself, or count itself in twice.
+**What to expect.** The outcome of an affected operation is *unknown*. If an acquire succeeded on the server, the lock is
+orphaned until its lease expires, or forever if it has no lease (`redis-setnx-expire` with `command: SETNX`).
+A client that retries automatically may block on its own lock or increment its hold count twice.
 ";
 
 struct LostReply {
@@ -79,13 +79,13 @@ impl Fault for LostReply {
             return Ok(None);
         }
         let (bytes, _) = self.lost(scene).await?;
-        Ok((bytes > 0).then(|| format!("the proxy threw the first {bytes} bytes of replies away")))
+        Ok((bytes > 0).then(|| format!("the proxy dropped the first {bytes} bytes of replies")))
     }
 
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let (bytes, connections) = self.lost(scene).await?;
         let connections = quantity(connections, "connection");
-        Ok(Some(format!("{} and {connections} were lost in all", quantity(bytes, "byte"))))
+        Ok(Some(format!("{} and {connections} were dropped in total", quantity(bytes, "byte"))))
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {

@@ -12,7 +12,7 @@ use crate::proxy::condition::{Condition, Door, Flow};
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "partition",
-    summary: "nothing gets through between callers and a server, in silence or with an error",
+    summary: "partitions clients from a server, silently or with connection resets",
     page: PAGE,
     target: Target::Link,
     lasts: Some("1.5x lease"),
@@ -29,7 +29,7 @@ const HOW: FaultOption = FaultOption {
     takes: Takes::Word(&[SILENT, "reset"]),
     default: SILENT,
     goes_with: None,
-    meaning: "silent: connections stay and nothing arrives, as behind a cable that was pulled; reset: connections break at once, and so does each new one",
+    meaning: "silent: connections stay open but deliver nothing, as with an unplugged cable; reset: existing and new connections are reset immediately",
 };
 
 const WAY: FaultOption = FaultOption {
@@ -37,20 +37,20 @@ const WAY: FaultOption = FaultOption {
     takes: Takes::Word(&["both", "out", "back"]),
     default: "both",
     goes_with: Some(("how", SILENT)),
-    meaning: "what is held back: everything, only what callers send, or only what the server answers",
+    meaning: "traffic to block: both directions, requests only, or replies only",
 };
 
 const PAGE: &str = "\
-The proxies on the links between the callers of one agent, or of all, and one server stop passing anything on. With
-`how: silent` connections stay and bytes wait; when it is over they arrive, as those do that TCP sends again. With
-`how: reset` connections break at once.
+The proxies between one server and the clients of one agent, or of all agents, stop forwarding. With
+`how: silent`, connections stay open and the data arrives when the partition heals, like TCP retransmissions. With
+`how: reset`, connections are reset immediately.
 
-**Proof.** The proxy counts the bytes that it holds back, or the connections that it reset, and a PING of the controller
-through the same link, which was answered before, is not answered until the end. After that the link answers again.
+**Proof.** The proxy counts the blocked bytes or reset connections. A controller PING over the same link
+succeeds before the fault, gets no reply during it, and succeeds again afterwards.
 
-**What to expect.** Who holds a lock and is cut off from its server can neither extend nor release it: when its lease has
-run out, somebody else gets it, and a caller that does not look at the clock works on beside them. `way: back` is worse
-than it looks: the server grants, and nobody hears of it.
+**What to expect.** A partitioned holder can neither extend nor release its lock. Once the lease expires, another client
+acquires the lock, and a holder that does not check its lease keeps working concurrently. With `way: back`,
+acquires also succeed on the server without the client knowing.
 ";
 
 struct Partition {
@@ -110,9 +110,9 @@ impl Fault for Partition {
             (bytes, resets) = (bytes + held, resets + reset);
         }
         Ok(Some(if silent {
-            format!("the proxy held {bytes} bytes back at once")
+            format!("the proxy blocked {bytes} bytes initially")
         } else {
-            format!("the proxy reset {} at once", quantity(resets, "connection"))
+            format!("the proxy reset {} initially", quantity(resets, "connection"))
         }))
     }
 
@@ -123,15 +123,13 @@ impl Fault for Partition {
             let (since, answer) = link.echo.outcome();
             match answer {
                 Some(Answer::Heard(after)) => {
-                    bail!("a PING was answered after {after:?}, in the middle of it")
+                    bail!("a PING returned after {after:?} during the partition")
                 }
                 Some(Answer::Broken) => {
-                    words = Some(format!("a PING, before answered after {usual:?}, failed"));
+                    words = Some(format!("a PING (normally {usual:?}) failed"));
                 }
                 None => {
-                    words = Some(format!(
-                        "a PING, before answered after {usual:?}, had no answer for {since:?}"
-                    ));
+                    words = Some(format!("a PING (normally {usual:?}) had no reply for {since:?}"));
                 }
             }
         }

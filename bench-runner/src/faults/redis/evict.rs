@@ -9,7 +9,7 @@ use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target}
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "evict",
-    summary: "the server under test throws out what its policy allows, locks among it, as one that runs short of memory",
+    summary: "forces the server under test to evict keys, including locks, as under memory pressure",
     page: PAGE,
     target: Target::Process,
     lasts: None,
@@ -27,18 +27,18 @@ const POLICY: FaultOption = FaultOption {
     takes: Takes::Word(&["allkeys-lru", "allkeys-random", "volatile-lru", "volatile-ttl"]),
     default: "allkeys-lru",
     goes_with: None,
-    meaning: "`maxmemory-policy` of the server meanwhile: of all keys, or only of those with a time to live, as leases have",
+    meaning: "`maxmemory-policy` during the fault: evict any key, or only keys with a TTL, such as leased locks",
 };
 
 const PAGE: &str = "\
-`CONFIG SET maxmemory` to next to nothing under an evicting policy, as soon as there is anything on the server, and
-back again in the same piece, so that no caller is refused for want of memory in between (that is `out-of-memory`).
-Only for a server that lockbench started.
+As soon as the server has keys, lowers `maxmemory` to almost zero under an eviction policy with `CONFIG SET`, and
+restores it in the same step, so that no client gets an OOM error (see `out-of-memory` for that).
+Managed servers only.
 
-**Proof.** The server counts the keys that it evicted (`evicted_keys`).
+**Proof.** The server counts the evicted keys (`evicted_keys`).
 
-**What to expect.** Whoever asks next is granted what a holder still works under. The `volatile` policies prefer exactly the
-keys that have a lease, and leave counters of fencing tokens alone. A server of locks should have `noeviction`.
+**What to expect.** The next client acquires a lock that is still in use. The `volatile` policies evict exactly the
+keys that have a lease, and keep fencing token counters. A lock server should use `noeviction`.
 ";
 
 struct Evict {

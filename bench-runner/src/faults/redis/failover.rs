@@ -14,7 +14,7 @@ use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "failover",
-    summary: "the master of a replicated Redis, or of a lock in a Cluster, dies, and a replica takes its place",
+    summary: "kills the master of a replicated Redis, or a lock's master in a Cluster, and promotes a replica",
     page: PAGE,
     target: Target::Replicas,
     lasts: Some("1ms"),
@@ -32,7 +32,7 @@ const REPLICATION: FaultOption = FaultOption {
     takes: Takes::Word(&[SILENT, RESET, HEALTHY]),
     default: SILENT,
     goes_with: None,
-    meaning: "silent: the replicas hear nothing for a while before the master dies, and it does not know; reset: it does; healthy: they hear of everything until it dies",
+    meaning: "silent: replication is cut before the kill without the master noticing; reset: the master notices; healthy: replication continues until the kill",
 };
 
 const CUT_FOR: FaultOption = FaultOption {
@@ -40,26 +40,26 @@ const CUT_FOR: FaultOption = FaultOption {
     takes: Takes::Length,
     default: "1x lease",
     goes_with: None,
-    meaning: "how long they hear nothing before: at least as long as a lease, or a lock that they know of stands in the way of those that are lost. Nothing where replication is healthy",
+    meaning: "how long replication is cut before the kill. Use at least one lease, or an already replicated lock masks the lost ones. Not used with healthy replication",
 };
 
 const PAGE: &str = "\
-The master is killed (SIGKILL) right after it granted something, if possible, and a replica takes its place: put there by its sentinels if it has any
-(`backends: { redis-replicated: { managed: { sentinels: 3 } } }`), or by lockbench, as an operator would. Clients find the new master as theirs do: they ask
-the sentinels, or all servers for their role. When `for` has passed the old one comes back as a replica.
+Kills the master (SIGKILL), if possible right after an acquisition. A replica is promoted by the sentinels, if there are any
+(`backends: { redis-replicated: { managed: { sentinels: 3 } } }`), or by lockbench acting as the operator. Clients discover the new master by querying
+the sentinels, or the role of each server. After `for`, the old master rejoins as a replica.
 
-In a Redis Cluster it is the master of a lock that is held at that moment. The other masters put its replica in its place, or lockbench does with `CLUSTER FAILOVER TAKEOVER`
-(`backends: { redis-cluster: { managed: { promotion: operator } } }`). No link can be put between the nodes of a Cluster: there the master turns its replicas away (`replication: reset`), or they
-hear of everything (`healthy`).
+In a Redis Cluster, the target is the master of a currently held lock. The other masters promote its replica, or lockbench does with `CLUSTER FAILOVER TAKEOVER`
+(`backends: { redis-cluster: { managed: { promotion: operator } } }`). Links between Cluster nodes cannot be proxied, so either the master rejects its replicas (`replication: reset`) or
+replication continues (`healthy`).
 
-Replication is asynchronous: what the master granted is lost if it dies before a replica has heard of it. To have that happen each time and not by chance, replicas are cut
-off for a while before (`replication: silent` or `reset`).
+Replication is asynchronous: a lock is lost if the master dies before replicating it. To reproduce this reliably, replication is cut
+for a while before the kill (`replication: silent` or `reset`).
 
-**Proof.** The process of the master has ended, it had written what no replica has (unless replication was healthy), and a replica says that it is the master.
+**Proof.** The master process has exited, it had unreplicated writes (unless replication was healthy), and a replica reports the master role.
 
-**What to expect.** A lock whose grant no replica has is gone while its holder works, and somebody else gets it. One that waits for replicas
-is granted to nobody while they are cut off, and none is lost. With `healthy` it is a race of microseconds: tell it as a rate.
-Who is done before another is master meets nobody: let the work last longer than that takes, or the verdict is `unknown`.
+**What to expect.** An unreplicated lock disappears while its holder is working, and another client acquires it. A lock that waits for replicas
+is unavailable while replication is cut, and is never lost. With `healthy`, the race window is microseconds, so measure it as a rate.
+A holder that finishes before the promotion cannot overlap with another: make the work outlast the failover, or the verdict is `unknown`.
 ";
 
 /// Nobody writes for so long: somebody works under a lock, and others wait.
@@ -161,7 +161,7 @@ impl Failover {
         let lost = written.saturating_sub(replicated.heard().await?);
         self.stage = Stage::Orphaned { lost };
         if lost == 0 && !self.is_healthy() {
-            bail!("the replicas had everything when the master died");
+            bail!("the replicas were fully caught up when the master died");
         }
         if !replicated.heals_itself() {
             replicated.promote().await?;
@@ -210,7 +210,7 @@ impl Fault for Failover {
         let after = followed.since(died).as_millis();
         let heir = &replicated.master().server.name;
         Ok(Some(format!(
-            "the process of the master has ended with {lost} bytes that no replica has, and {heir} was master after {after} ms"
+            "the master exited with {lost} unreplicated bytes, and {heir} was master after {after} ms"
         )))
     }
 

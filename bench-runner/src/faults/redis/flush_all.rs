@@ -9,7 +9,7 @@ use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "flush-all",
-    summary: "everything on the server under test is deleted, the locks that are held among it",
+    summary: "deletes all data on the server under test, including held locks",
     page: PAGE,
     target: Target::Data,
     lasts: None,
@@ -20,12 +20,12 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-`FLUSHALL` on the server under test, as soon as there is anything on it. Only for a server that lockbench
-started, or whose address says `disposable: true`.
+Runs `FLUSHALL` on the server under test as soon as it has keys. Only for managed servers,
+or external servers marked `disposable: true`.
 
-**Proof.** The server says how many keys there are (`DBSIZE`) right before it deletes them.
+**Proof.** The server reports its key count (`DBSIZE`) immediately before the flush.
 
-**What to expect.** Whoever asks next is granted what a holder still works under.
+**What to expect.** The next client acquires a lock that is still in use.
 ";
 
 #[derive(Default)]
@@ -46,7 +46,7 @@ impl Fault for FlushAll {
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         self.began = Some(Moment::now());
         let keys = scene.testbed.victim()?.flush().await?;
-        Ok((keys > 0).then(|| format!("the server had {}, and then none", quantity(keys, "key"))))
+        Ok((keys > 0).then(|| format!("the server flushed {}", quantity(keys, "key"))))
     }
 
     async fn heal(&mut self, _: &mut Scene<'_>) -> Result<()> {

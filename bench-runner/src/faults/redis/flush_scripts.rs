@@ -7,7 +7,7 @@ use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "flush-scripts",
-    summary: "the server under test forgets every script that it was given",
+    summary: "flushes the script cache of the server under test",
     page: PAGE,
     target: Target::Scripts,
     lasts: None,
@@ -18,12 +18,12 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-`SCRIPT FLUSH` on the server under test. Only for a lock that sends scripts, and for a server that lockbench started, or whose
-address says `disposable: true`.
+Runs `SCRIPT FLUSH` on the server under test. Only for locks that use scripts, on managed servers or
+external servers marked `disposable: true`.
 
-**Proof.** The server says that it is done.
+**Proof.** The server acknowledges the command.
 
-**What to expect.** Nothing that a caller notices: the next release finds its script unknown and sends it again.
+**What to expect.** No effect on the application: the next release finds its script missing and reloads it.
 ";
 
 struct FlushScripts;
@@ -36,7 +36,7 @@ impl Fault for FlushScripts {
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         scene.testbed.victim()?.forget_scripts().await?;
-        Ok(Some("the server has forgotten its scripts".to_owned()))
+        Ok(Some("the server flushed its script cache".to_owned()))
     }
 
     async fn heal(&mut self, _: &mut Scene<'_>) -> Result<()> {

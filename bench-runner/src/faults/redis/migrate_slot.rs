@@ -12,7 +12,7 @@ use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "migrate-slot",
-    summary: "the slot of a held lock moves to another master of a Redis Cluster",
+    summary: "migrates the slot of a held lock to another Redis Cluster master",
     page: PAGE,
     target: Target::Slots,
     lasts: Some("100ms"),
@@ -23,14 +23,14 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The slot of a lock that is held moves to the next master, in the steps of an operator: `CLUSTER SETSLOT` with `IMPORTING` and `MIGRATING`, `MIGRATE` of the
-key, and when `for` has passed `MIGRATE` of what is left and `SETSLOT` with `NODE` at all masters. In between the old master sends clients on with `ASK`, afterwards with `MOVED`.
-The slot stays where it is then; the next time it moves on.
+Migrates the slot of a held lock to the next master as an operator would: `CLUSTER SETSLOT` with `IMPORTING` and `MIGRATING`, then `MIGRATE` for the
+key. After `for`, it migrates the remaining keys and runs `SETSLOT` with `NODE` on all masters. The old master redirects clients with `ASK` during the migration and `MOVED` afterwards.
+The slot is not moved back; the next injection moves it on.
 
-**Proof.** `MIGRATE` found the key of the lock, which it moves in a single step.
+**Proof.** `MIGRATE` found the lock key, which it moves atomically.
 
-**What to expect.** No lock is lost: the key takes its owner and what is left of its lease along. A script that names several keys of which some are not there, as those by which
-Redisson gives a lock back, is refused with `TRYAGAIN` until the slot has arrived.
+**What to expect.** No lock is lost: the key keeps its owner and remaining lease. A multi-key script with some keys missing, such as
+Redisson's release script, fails with `TRYAGAIN` until the migration completes.
 ";
 
 /// How long a lock may take to be held at the right moment.

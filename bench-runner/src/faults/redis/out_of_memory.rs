@@ -8,7 +8,7 @@ use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "out-of-memory",
-    summary: "the server under test has no memory left and refuses every command that needs some",
+    summary: "makes the server under test reject every command that needs memory",
     page: PAGE,
     target: Target::Process,
     lasts: Some("1.5x lease"),
@@ -19,15 +19,15 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-`CONFIG SET maxmemory` to next to nothing under `noeviction`, and back when `for` has passed. Only for a server that
-lockbench started.
+Lowers `maxmemory` to almost zero under `noeviction` with `CONFIG SET`, and restores it after `for`.
+Managed servers only.
 
-**Proof.** The server refuses a SET of the controller with `OOM`, at the begin and at the end, and counts how many commands it
-has refused so.
+**Proof.** The server rejects a controller SET with `OOM` at both the start and the end of the fault, and counts the
+rejected commands.
 
-**What to expect.** Nobody is granted a lock meanwhile: callers hear a clear refusal, which has done nothing. Locks that
-are held stay. A release that only deletes is still carried out; one that writes is refused, and its lock stays until its
-lease ends.
+**What to expect.** Every acquire fails with a definite error and has no effect. Held locks remain.
+A release that only deletes still succeeds. A release that writes is rejected, and its lock remains until the
+lease expires.
 ";
 
 struct OutOfMemory {
@@ -46,17 +46,17 @@ impl Fault for OutOfMemory {
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let full = !scene.testbed.victim()?.takes_a_key().await?;
-        Ok(full.then(|| "the server refused a SET with OOM".to_owned()))
+        Ok(full.then(|| "the server rejected a SET with OOM".to_owned()))
     }
 
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let redis = scene.testbed.victim()?;
         if redis.takes_a_key().await? {
-            bail!("the server took a SET in the middle of it");
+            bail!("the server accepted a SET during the fault");
         }
         let before = self.before.as_ref().map_or(0, |(_, refused)| *refused);
         let refused = redis.refused_for_memory().await?.saturating_sub(before);
-        Ok(Some(format!("{refused} commands were refused in all")))
+        Ok(Some(format!("{refused} commands were rejected in total")))
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
@@ -64,7 +64,7 @@ impl Fault for OutOfMemory {
         let redis = scene.testbed.victim()?;
         redis.set_memory(&memory).await?;
         if !redis.takes_a_key().await? {
-            bail!("the server still refuses a SET for want of memory");
+            bail!("the server still rejects a SET with OOM");
         }
         Ok(())
     }

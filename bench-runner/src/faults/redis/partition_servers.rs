@@ -11,7 +11,7 @@ use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "partition-servers",
-    summary: "replicas hear nothing from their master, which goes on serving its clients",
+    summary: "partitions the replicas from their master, which keeps serving clients",
     page: PAGE,
     target: Target::Replicas,
     lasts: Some("1.5x lease"),
@@ -22,14 +22,14 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The links between the master of a replicated Redis and all its replicas are cut. Its clients reach it as before, and so do sentinels, which see no reason
-to replace it. When it is over, replicas catch up. In a Redis Cluster, where no link can be put between nodes, the master of a lock that is held turns its replicas away
+Cuts the links between the master of a replicated Redis and all its replicas. Clients and sentinels still reach the master, so no failover
+occurs. The replicas catch up when the partition heals. Links between Redis Cluster nodes cannot be proxied, so there the master of a held lock rejects its replicas
 (`how: reset`).
 
-**Proof.** The master has written what its replicas do not have, and with `how: reset` it counts no replicas any more; at the end they still lack it.
+**Proof.** The master has unreplicated writes and, with `how: reset`, reports no connected replicas. The replicas still lag at the end of the fault.
 
-**What to expect.** Nothing happens to a lock that does not care for replicas: only a failover at that moment would lose it. One that waits for them
-is granted to nobody.
+**What to expect.** A lock that does not wait for replicas is unaffected, unless a failover happens at the same time. A lock that waits for replicas
+is unavailable.
 ";
 
 /// How long nobody may write anything that replicas could lack.
@@ -72,14 +72,14 @@ impl Fault for PartitionServers {
             return Ok(None);
         }
         Ok(Some(format!(
-            "replicas lacked {bytes} bytes at once, and the master saw {known} of them"
+            "replicas initially lagged by {bytes} bytes, and the master saw {known} of them"
         )))
     }
 
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         match scene.replicated()?.0.unreplicated().await? {
-            0 => bail!("a replica has everything before it was over"),
-            bytes => Ok(Some(format!("{bytes} bytes in the end"))),
+            0 => bail!("a replica caught up before the fault ended"),
+            bytes => Ok(Some(format!("{bytes} bytes at the end"))),
         }
     }
 

@@ -25,7 +25,7 @@ pub const HOW: FaultOption = FaultOption {
     takes: Takes::Word(&[SILENT, RESET]),
     default: SILENT,
     goes_with: None,
-    meaning: "silent: the master goes on believing in its replicas; reset: it knows that it has none any more",
+    meaning: "silent: the master still considers its replicas connected; reset: it sees them disconnect",
 };
 
 /// The links that are there to be cut.

@@ -14,7 +14,7 @@ use crate::os::process::Process;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "split-brain",
-    summary: "a master stands still until a replica takes its place, goes on, and does not know",
+    summary: "pauses a master until a replica is promoted, then resumes it as a second master",
     page: PAGE,
     target: Target::Sentinels,
     lasts: Some("1.5x lease"),
@@ -25,13 +25,13 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The process of the master is stopped (SIGSTOP) until the sentinels have put a replica in its place, and goes on (SIGCONT). It believes that it is the master still, and so do clients that
-are connected to it. Half of their connections then break, as when an application is started again: these clients ask the sentinels and find the new master. When `for`
-has passed the old one is told to follow the new one; sentinels would tell it themselves after some ten seconds.
+Pauses the master (SIGSTOP) until the sentinels promote a replica, then resumes it (SIGCONT). It still acts as master for its connected
+clients. Half of their connections are then closed, as in an application restart, and those clients discover the new master through the sentinels. After `for`,
+the old master is reconfigured as a replica; the sentinels would do this themselves after about ten seconds.
 
-**Proof.** Two servers say that they are the master.
+**Proof.** Two servers report the master role.
 
-**What to expect.** Each of them grants the same lock. One that waits for replicas is granted by the old master to nobody, because it has none any more.
+**What to expect.** The same lock can be acquired on both. A lock that waits for replicas cannot be acquired on the old master, which has none left.
 ";
 
 /// How long a replica may take to be master, and sentinels to say so.
@@ -50,7 +50,7 @@ impl SplitBrain {
         let (name, pid) = (master.server.name.clone(), master.process.pid());
         self.began = Some(Moment::now());
         let stopped = scene.testbed.make_stand_still(pid).await;
-        self.stopped = Some(stopped.with_context(|| format!("could not stop {name}"))?);
+        self.stopped = Some(stopped.with_context(|| format!("could not pause {name}"))?);
         Ok(())
     }
 
@@ -58,7 +58,7 @@ impl SplitBrain {
     async fn go_on(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         if let Some(process) = self.stopped.take() {
             let went_on = scene.testbed.let_go_on(process).await;
-            went_on.context("the master could not be made to go on")?;
+            went_on.context("could not resume the master")?;
         }
         Ok(())
     }
@@ -98,20 +98,20 @@ impl Fault for SplitBrain {
             return Ok(None);
         }
         let heir = replicated.master().server.name.clone();
-        let former = replicated.former().context("nobody took the place of the master")?;
+        let former = replicated.former().context("no replica was promoted")?;
         let both = former.replication().await?.follows.is_none();
         let left = former.server.break_connections(2).await?;
         let name = &former.server.name;
         Ok(both.then(|| {
             let left = quantity(left, "connection");
-            format!("{name} and {heir} both said that they were the master; {left} to {name} broke")
+            format!("{name} and {heir} both reported the master role; closed {left} to {name}")
         }))
     }
 
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let Some(former) = scene.replicated()?.0.former() else { return Ok(None) };
         let told = former.replication().await?.follows.is_some();
-        Ok(told.then(|| "the sentinels ended it before it was over".to_owned()))
+        Ok(told.then(|| "the sentinels resolved the split brain before the fault ended".to_owned()))
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {

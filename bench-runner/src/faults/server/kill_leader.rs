@@ -12,7 +12,7 @@ use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "kill-leader",
-    summary: "the leader of the ensemble under test is killed, and comes back as one of the others",
+    summary: "kills the leader of the ensemble under test and restarts it as a follower",
     page: PAGE,
     target: Target::Ensemble,
     lasts: Some("1s"),
@@ -23,15 +23,15 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The servers say who leads; its process is killed (SIGKILL), and started again in the same folder when `for` has passed. With
-`point` it dies at the moment when a caller of one agent, chosen by chance, has come there; that agent stands still until the
-process has ended, some milliseconds. Only for an ensemble that lockbench started.
+Kills the server that reports itself as leader (SIGKILL), and restarts it with the same data directory after `for`. With
+`point`, the kill happens when a client of one random agent reaches that point; the agent is paused for a few milliseconds until the
+server has exited. Managed ensembles only.
 
-**Proof.** The process of the server that said it leads was waited for and has ended, and is still gone when it is over; then
-another one says that it leads, or nobody does yet.
+**Proof.** The leader's process has exited and is still down at the end of the fault. By then
+another server reports itself as leader, or none has been elected yet.
 
-**What to expect.** Nobody is granted anything until the others have elected a leader. Sessions survive that, and so does every grant: no
-lock is granted twice.
+**What to expect.** No acquire succeeds until a new leader is elected. Sessions and held locks survive the election, so no
+lock has two holders.
 ";
 
 /// What a server says that leads.
@@ -79,15 +79,15 @@ impl Fault for KillLeader {
         let Some(leader) = self.leader(scene).await else { return Ok(None) };
         self.outage.kill(scene.testbed, &leader).await?;
         self.ambush.lift(scene).await;
-        Ok(Some(format!("{leader} led, was killed and has ended")))
+        Ok(Some(format!("{leader} was the leader and was killed")))
     }
 
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         self.outage.lasts(scene.testbed)?;
         let next = self.leader(scene).await;
-        Ok(Some(
-            next.map_or("nobody led after it".to_owned(), |next| format!("{next} led after it")),
-        ))
+        Ok(Some(next.map_or("no new leader was elected".to_owned(), |next| {
+            format!("{next} became leader")
+        })))
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {

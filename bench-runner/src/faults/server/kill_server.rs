@@ -5,7 +5,7 @@ use crate::faults::server::restart_server::RestartServer;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "kill-server",
-    summary: "the server under test is killed and stays away, until the trial is over if nothing else is said",
+    summary: "kills the server under test and keeps it down, by default for the rest of the trial",
     page: PAGE,
     target: Target::Process,
     lasts: Some(REST),
@@ -16,10 +16,10 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The process of the server under test, or of some where the lock has several (`nodes`), is killed (SIGKILL). When `for` has passed, or else at the end of the measured window,
-it is started again at the same address and in the same folder. Only for a server that lockbench started.
+Kills the server under test (SIGKILL), or some of them if the lock uses several (`nodes`). After `for`, or otherwise at the end of the measured window,
+it restarts with the same address and data directory. Managed servers only.
 
-**Proof.** The process was waited for and has ended, and is still gone when it is over.
+**Proof.** The process has exited and is still down at the end of the fault.
 
-**What to expect.** A lock on several servers stays available while a majority is up. Otherwise acquires fail within their timeouts. A naive holder works on, and may.
+**What to expect.** A lock on several servers stays available while a majority is up. Otherwise acquires fail within their timeouts. A naive holder keeps working, which is not a violation.
 ";

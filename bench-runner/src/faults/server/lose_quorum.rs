@@ -10,7 +10,7 @@ use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "lose-quorum",
-    summary: "a majority of the ensemble under test is killed, and those who are left serve nobody",
+    summary: "kills a majority of the ensemble under test, making the rest unavailable",
     page: PAGE,
     target: Target::Ensemble,
     lasts: Some("1.5x lease"),
@@ -21,14 +21,14 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The processes of a bare majority of the servers, chosen by chance, are killed (SIGKILL), and started again in the same folders
-when `for` has passed. It is over when all servers serve again. With `point` that begins when a caller of one agent, chosen by chance, has come
-there; that agent stands still until the processes have ended, some milliseconds. Only for an ensemble that lockbench started.
+Kills a random bare majority of the servers (SIGKILL), and restarts them with the same data directories
+after `for`. The fault ends when all servers are serving again. With `point`, it starts when a client of one random agent reaches
+that point; the agent is paused for a few milliseconds until the servers have exited. Managed ensembles only.
 
-**Proof.** The processes were waited for and have ended, and each of the others says that it serves nobody, at the begin and at the end.
+**Proof.** The processes have exited, and every remaining server reports that it is not serving at both the start and the end of the fault.
 
-**What to expect.** Nobody is granted anything, however long it lasts. Time stands still for sessions, so that a lock that was held is
-held afterwards; its holder is told that it may be lost, and one that does not listen works on, rightly as it turns out.
+**What to expect.** No acquire succeeds during the outage. Sessions do not expire without a quorum, so a held lock is still
+held afterwards. Its holder is notified of a possible loss; one that ignores the signal keeps working, which is safe in this case.
 ";
 
 struct LoseQuorum {
@@ -75,13 +75,13 @@ impl Fault for LoseQuorum {
         }
         let names = self.outage.down().join(", ");
         let lost = self.serving(scene).await.is_empty();
-        Ok(lost.then(|| format!("{names} were killed and have ended, and nobody served any more")))
+        Ok(lost.then(|| format!("{names} were killed, and the ensemble stopped serving")))
     }
 
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         self.outage.lasts(scene.testbed)?;
         match self.serving(scene).await.first() {
-            Some(name) => bail!("{name} served in the middle of it"),
+            Some(name) => bail!("{name} served requests during the fault"),
             None => Ok(None),
         }
     }

@@ -37,7 +37,7 @@ impl Outage {
     pub fn lasts(&self, testbed: &mut Testbed) -> Result<()> {
         for name in &self.down {
             if testbed.pid_of(name).ok().and_then(Process::now).is_some() {
-                bail!("somebody has started {name} again");
+                bail!("{name} was restarted unexpectedly");
             }
         }
         Ok(())
@@ -65,7 +65,7 @@ impl Outage {
         while let Some(name) = self.coming.last() {
             let (server, link) = testbed.own(name)?;
             if let Some(how) = link.status(server.pid()).await? {
-                bail!("{name} {how} when it was started again");
+                bail!("{name} {how} on restart");
             }
             if !server.serves().await {
                 return Ok(false);

@@ -9,7 +9,7 @@ use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "pause-server",
-    summary: "the server under test stands still and goes on later; leases run on meanwhile",
+    summary: "pauses the server under test while leases keep expiring",
     page: PAGE,
     target: Target::Process,
     lasts: Some("1.5x lease"),
@@ -20,14 +20,14 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The process of the server under test, or of some where the lock has several (`nodes`), is stopped (SIGSTOP) and goes on (SIGCONT) when `for` has passed. Only for a server
-that lockbench started.
+Pauses the server under test (SIGSTOP), or some of them if the lock uses several (`nodes`), and resumes it (SIGCONT) after `for`.
+Managed servers only.
 
-**Proof.** The system reports the process as stopped, and still does when it is over.
+**Proof.** The OS reports the process as stopped at both the start and the end of the fault.
 
-**What to expect.** Nobody is granted anything meanwhile. If it lasts longer than a lease, the lock of a holder who still
-works has run out by then, and somebody else gets it at once. Who is done by then meets nobody: let the work last longer than the pause, under a
-lease that is renewed, or the verdict is `unknown`. A lock on several servers goes on while a majority of them does.
+**What to expect.** No acquire succeeds during the pause. If it outlasts the lease, a working holder's lock expires
+and another client acquires it as soon as the server resumes. A holder that has finished by then cannot overlap: make the work outlast the pause, with a
+renewed lease, or the verdict is `unknown`. A lock on several servers stays available while a majority is running.
 ";
 
 struct PauseServer {
@@ -42,7 +42,7 @@ impl Fault for PauseServer {
         for name in &names {
             let pid = scene.testbed.pid_of(name)?;
             let stopped = scene.testbed.make_stand_still(pid).await;
-            let process = stopped.with_context(|| format!("could not stop {name}"))?;
+            let process = stopped.with_context(|| format!("could not pause {name}"))?;
             self.stopped.push((name.clone(), process));
         }
         Ok(Hit::servers(&names))
@@ -55,12 +55,12 @@ impl Fault for PauseServer {
     async fn proof(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
         let all = self.stopped.iter().all(|(_, process)| process.stands_still());
         let names: Vec<&str> = self.stopped.iter().map(|(name, _)| name.as_str()).collect();
-        Ok(all.then(|| format!("the process of {} stood still", names.join(", "))))
+        Ok(all.then(|| format!("paused {}", names.join(", "))))
     }
 
     async fn lasted(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
         for (name, process) in &self.stopped {
-            ensure!(process.stands_still(), "{name} went on before it was over");
+            ensure!(process.stands_still(), "{name} resumed before the fault ended");
         }
         Ok(None)
     }
@@ -68,7 +68,7 @@ impl Fault for PauseServer {
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         while let Some((name, process)) = self.stopped.pop() {
             let went_on = scene.testbed.let_go_on(process).await;
-            went_on.with_context(|| format!("{name} could not be made to go on"))?;
+            went_on.with_context(|| format!("could not resume {name}"))?;
         }
         Ok(())
     }

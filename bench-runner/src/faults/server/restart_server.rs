@@ -9,7 +9,7 @@ use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "restart-server",
-    summary: "the server under test is killed and started again, with the data that its persistence kept",
+    summary: "kills the server under test and restarts it with its persisted data",
     page: PAGE,
     target: Target::Process,
     lasts: Some("1ms"),
@@ -20,15 +20,15 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The process of the server under test, or of some where the lock has several (`nodes`), is killed (SIGKILL), stays away for `for`, and is started again at the same address
-and in the same folder: what its persistence kept is there again (`backends: { redis: { managed: { persistence: aof-always } } }`),
-what it did not keep is not. Only for a server that lockbench started.
+Kills the server under test (SIGKILL), or some of them if the lock uses several (`nodes`), and restarts it after `for` with the same address
+and data directory. Only persisted data survives (`backends: { redis: { managed: { persistence: aof-always } } }`).
+Managed servers only.
 
-**Proof.** The process was waited for and has ended.
+**Proof.** The process has exited.
 
-**What to expect.** A server without persistence forgets every lock: as soon as it is back, somebody else is granted what
-a holder still works under. That is some 20 ms later than `for` says, because it has to start: let the work last 100 ms or more, or the holder is done by then.
-A killed process loses nothing that it handed to the system: this is not a loss of power.
+**What to expect.** A server without persistence loses all locks, so after the restart another client acquires a lock that is
+still in use. Startup adds about 20 ms to `for`: make the work last at least 100 ms, or the holder finishes first.
+Writes already passed to the OS survive, so this does not simulate a power failure.
 ";
 
 /// Killed by [`Fault::inject`], back with [`Fault::heal`].
@@ -59,7 +59,7 @@ impl Fault for RestartServer {
 
     async fn proof(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
         let names = self.outage.down().join(", ");
-        let killed = format!("the process of {names} was killed and has ended");
+        let killed = format!("killed {names}");
         Ok((!names.is_empty()).then_some(killed))
     }
 

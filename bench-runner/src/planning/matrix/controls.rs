@@ -32,8 +32,8 @@ pub fn controls(
     let entry = workloads::catalog::find(name)
         .ok_or_else(|| Complaint::at(place, format!("unknown workload `{name}`")))?;
     let built = (entry.build)(&exposed).map_err(|error| {
-        Complaint::at(place, format!("{name} cannot be laid out for its controls: {error}"))
-            .remedy("say controls: false to go without them")
+        Complaint::at(place, format!("could not set up {name} for its controls: {error}"))
+            .remedy("set controls: false to skip them")
     })?;
     let mut all = Vec::new();
     for control in CONTROLS {

@@ -47,7 +47,7 @@ pub fn too_many(scenario: &Scenario) -> Option<Complaint> {
     .map(|values| values.max(1))
     .fold(1_usize, usize::saturating_mul);
     (cells > MOST).then(|| {
-        Complaint::of_file(format!("the axes multiply to {cells} cells"))
+        Complaint::of_file(format!("the axes expand to {cells} cells"))
             .remedy(format!("at most {MOST}; split the scenario"))
     })
 }

@@ -28,21 +28,21 @@ pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Complai
     Err(if entry.needs.contains(&BackendKind::RedisQuorum) {
         let problem = if in_cluster {
             format!(
-                "in a Cluster a key is one slot on one master: all votes of {name} would be those of one server"
+                "in a Cluster each key belongs to one master, so all votes of {name} would come from one server"
             )
         } else {
             format!(
-                "{name} on {} would have one master for all its votes, and lose them together",
+                "{name} on {} would get all its votes from one master, a single point of failure",
                 home.value.name()
             )
         };
-        Complaint::at(home.place, problem)
-            .remedy("it needs servers that know nothing of each other: leave backend out")
+        Complaint::at(home.place, problem).remedy("it needs independent servers: remove `backend`")
     } else if needed.is_empty() {
-        Complaint::at(home.place, format!("{name} lives on no server")).remedy("leave backend out")
+        Complaint::at(home.place, format!("{name} does not use a server"))
+            .remedy("remove `backend`")
     } else {
-        Complaint::at(home.place, format!("{name} lives on {needed} alone"))
-            .remedy("leave backend out")
+        Complaint::at(home.place, format!("{name} runs only on {needed}"))
+            .remedy("remove `backend`")
     })
 }
 
@@ -54,7 +54,7 @@ pub fn scattered(wanted: &Wanted, strategy: &dyn Strategy) -> Option<Complaint> 
     let apart = objects.iter().find(|object| slot_of(object) != slot_of("LOCK"))?;
     let name = wanted.name;
     let problem = format!(
-        "{name} keeps {apart} beside its lock LOCK, and in a Cluster they may be on different servers"
+        "{name} uses {apart} as well as its lock key LOCK, and in a Cluster they may be on different servers"
     );
-    Some(Complaint::at(home.place, problem).remedy("leave backend out, or take another lock"))
+    Some(Complaint::at(home.place, problem).remedy("remove `backend`, or choose another lock"))
 }

@@ -196,7 +196,7 @@ fn short_lease(
     }
     complaints.push(
         Complaint::at(place(asked.lease.as_ref().map(|lease| lease.place), workload), words)
-            .remedy("give a longer lease, or say allow-short-lease: true where this is meant"),
+            .remedy("increase the lease, or set allow-short-lease: true if this is intended"),
     );
     None
 }
@@ -215,17 +215,14 @@ pub fn ceiling_complaint(
                 place,
                 format!("a load of {rate}/s is above the ceiling of {}/s", ceiling.operations),
             )
-            .remedy("lower the rate, or ask the owner of the server for more"),
+            .remedy("lower the rate, or ask the server's owner for a higher ceiling"),
         );
     }
     (callers > ceiling.connections).then(|| {
         Complaint::at(
             place,
-            format!(
-                "{callers} callers are above the ceiling of {} connections",
-                ceiling.connections
-            ),
+            format!("{callers} clients exceed the ceiling of {} connections", ceiling.connections),
         )
-        .remedy("lower clients, or ask the owner of the server for more")
+        .remedy("reduce clients, or ask the server's owner for a higher ceiling")
     })
 }

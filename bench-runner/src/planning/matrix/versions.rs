@@ -91,7 +91,7 @@ fn values(swept: &[&Swept]) -> Value {
 /// The complaint that all versions together have too many cells, if they do.
 pub fn too_many(cells: usize, most: usize) -> Option<Complaint> {
     (cells > most).then(|| {
-        Complaint::of_file(format!("variants and sweep multiply to {cells} cells"))
+        Complaint::of_file(format!("variants and sweep expand to {cells} cells"))
             .remedy(format!("at most {most}; split the scenario"))
     })
 }

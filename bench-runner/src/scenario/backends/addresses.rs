@@ -28,7 +28,7 @@ impl Terms {
     pub fn complaint(&self, shown: &str, loopback: bool, place: Place) -> Option<Complaint> {
         (!loopback && self.ceiling.is_none()).then(|| {
             Complaint::at(place, format!("{shown} is not on this host and has no ceiling")).remedy(
-                "say what its owner allows: { address: .., ceiling: { operations: 20000/s, connections: 200 } }",
+                "set the limits that its owner allows: { address: .., ceiling: { operations: 20000/s, connections: 200 } }",
             )
         })
     }
@@ -74,7 +74,8 @@ pub fn written<'n>(
             let only_by_address =
                 disposable.map(|(node, _)| node).or(ceiling.map(|(node, _)| node));
             if let Some(node) = only_by_address {
-                complaints.push(Complaint::at(node.place, "a managed server needs no such key"));
+                complaints
+                    .push(Complaint::at(node.place, "this key does not apply to a managed server"));
             }
             Some(Written::Managed(node))
         }
@@ -94,7 +95,7 @@ fn ceiling(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Ceiling> {
     fields.finish(complaints);
     let (Some(operations), Some(connections)) = (operations, connections) else {
         complaints.push(
-            Complaint::at(node.place, "a ceiling has two sides")
+            Complaint::at(node.place, "a ceiling needs both `operations` and `connections`")
                 .remedy("write ceiling: { operations: 20000/s, connections: 200 }"),
         );
         return None;

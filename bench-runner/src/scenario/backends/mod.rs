@@ -159,15 +159,17 @@ impl WantedBackends {
         {
             complaints.push(
                 Complaint::at(witness.place, "the witness is the server under test")
-                    .remedy("a witness that is loaded and broken with the lock proves nothing; name another server, or leave it out to have one started"),
+                    .remedy("the resource store must be isolated from the lock's load and faults; use another server, or omit it to start a managed one"),
             );
         }
         for (place, node) in self.redis_quorum.iter().enumerate() {
             if self.redis_quorum[..place].iter().any(|other| same_server(&other.value, &node.value))
             {
                 complaints.push(
-                    Complaint::at(node.place, "this server is a node of the quorum already")
-                        .remedy("two votes of one server are no majority; give each node a server of its own"),
+                    Complaint::at(node.place, "this server is already a node of the quorum")
+                        .remedy(
+                            "quorum nodes must be independent; use a separate server for each node",
+                        ),
                 );
             }
         }

@@ -110,8 +110,10 @@ pub fn quorum(
             found.map_or_else(Vec::new, |(nodes, backend)| managed(nodes, backend))
         }
         Shape::Scalar(_) => {
-            complaints
-                .push(Complaint::at(node.place, "one server is no quorum").remedy(QUORUM_FORM));
+            complaints.push(
+                Complaint::at(node.place, "a quorum needs more than one server")
+                    .remedy(QUORUM_FORM),
+            );
             Vec::new()
         }
     }
@@ -127,7 +129,8 @@ fn addresses(
         let value = backend(item, environment, complaints)?;
         if matches!(value, RedisBackend::Managed { .. }) {
             complaints.push(
-                Complaint::at(item.place, "a node in a list is an address").remedy(QUORUM_FORM),
+                Complaint::at(item.place, "each node in the list must be an address")
+                    .remedy(QUORUM_FORM),
             );
             return None;
         }
@@ -150,7 +153,7 @@ fn managed_nodes(node: &Node, complaints: &mut Vec<Complaint>) -> Option<(usize,
 /// What is wrong with an even number of nodes, if it is one.
 fn even(nodes: usize, place: Place) -> Option<Complaint> {
     let less = nodes - 1;
-    let words = format!("a majority of {nodes} nodes bears no more dead ones than one of {less}");
+    let words = format!("a quorum of {nodes} nodes tolerates no more failures than one of {less}");
     let remedy = format!("write {less} or {} nodes", nodes + 1);
     nodes.is_multiple_of(2).then(|| Complaint::at(place, words).remedy(remedy))
 }

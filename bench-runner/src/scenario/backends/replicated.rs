@@ -42,8 +42,8 @@ pub fn managed<'n>(
     }
     let mut block = Fields::open(node, backend, complaints)?;
     let managed = block.need(MANAGED, || {
-        Complaint::at(node.place, format!("{backend} is started by the run itself"))
-            .remedy("write `managed`, or leave it out")
+        Complaint::at(node.place, format!("{backend} must be a managed backend"))
+            .remedy("write `managed`, or omit it")
     });
     block.finish(complaints);
     Fields::open(managed?, MANAGED, complaints)

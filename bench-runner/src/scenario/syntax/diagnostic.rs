@@ -51,7 +51,7 @@ impl Complaint {
         match nearest(word, known) {
             Some(near) => self.remedy(format!("did you mean `{near}`?")),
             None if known.is_empty() => self.remedy("there is none in this build"),
-            None => self.remedy(format!("known are: {}", known.join(", "))),
+            None => self.remedy(format!("expected one of: {}", known.join(", "))),
         }
     }
 }
@@ -94,7 +94,7 @@ impl Source {
         if count > MOST {
             push(&mut text, format_args!("the other {} are not shown\n", count - MOST));
         }
-        let noun = if count == 1 { "complaint" } else { "complaints" };
+        let noun = if count == 1 { "validation error" } else { "validation errors" };
         push(&mut text, format_args!("{count} {noun}; nothing was started\n"));
         text
     }
@@ -189,8 +189,8 @@ mod tests {
             .suggest("strategey", &["strategies", "name"]);
         assert_eq!(
             source.render(&[complaint]),
-            "a.yaml:2:1: unknown key `strategey`\n  |\n2 | strategey: y\n  | ^^^^^^^^^\n  \
-             = did you mean `strategies`?\n\n1 complaint; nothing was started\n"
+            "a.yaml:2:1: unknown key `strategey`\n  |\n2 | strategey: y\n  | ^^^^^^^^^\n  = did you mean `strategies`?\n\n1 validation \
+             error; nothing was started\n"
         );
     }
 

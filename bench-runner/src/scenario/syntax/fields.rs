@@ -39,11 +39,8 @@ impl<'n> Fields<'n> {
             return Some(Self { what, pairs, asked: Vec::new(), missing: Vec::new() });
         }
         complaints.push(
-            Complaint::at(
-                node.place,
-                format!("{what} must be a block of keys, not {}", node.kind()),
-            )
-            .remedy("write keys with values, or remove it to have the defaults"),
+            Complaint::at(node.place, format!("{what} must be a mapping, not {}", node.kind()))
+                .remedy("write key: value pairs, or remove it to use the defaults"),
         );
         None
     }
@@ -103,8 +100,9 @@ impl<'n> Fields<'n> {
 
 /// The complaint about something that a build has only with this feature of cargo.
 pub fn left_out(place: Place, name: &str, feature: &str) -> Complaint {
-    let message =
-        format!("`{name}` is not in this build, which was made without the feature `{feature}`");
+    let message = format!(
+        "`{name}` is not in this build, which was compiled without the feature `{feature}`"
+    );
     Complaint::at(place, message).remedy(format!(
         "build lockbench with it: `cargo build --release --features {feature}` (`scripts/setup` installs what that needs)"
     ))

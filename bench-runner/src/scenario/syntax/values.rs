@@ -69,7 +69,7 @@ pub fn scalar<'n>(
         _ => {
             complaints.push(
                 Complaint::at(node.place, format!("{what} must be {wanted}, not {}", node.kind()))
-                    .remedy("give it a value, or remove the key to have its default"),
+                    .remedy("set a value, or remove the key to use the default"),
             );
             None
         }
@@ -124,7 +124,7 @@ pub fn parse_length(text: &str) -> Result<Length, (String, String)> {
     }
     let text = text.trim();
     if text.starts_with('-') {
-        return Err((format!("`{text}` is negative"), "durations begin at 0s".into()));
+        return Err((format!("`{text}` is negative"), "durations must be at least 0s".into()));
     }
     if !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.') {
         return Err((format!("`{text}` has no unit"), format!("write {text}s or {text}ms")));

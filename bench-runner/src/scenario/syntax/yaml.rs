@@ -70,7 +70,7 @@ impl Node {
             _ if self.is_empty() => "nothing",
             Shape::Scalar(_) => "a single value",
             Shape::List(_) => "a list",
-            Shape::Map(_) => "a block of keys",
+            Shape::Map(_) => "a mapping",
         }
     }
 }
@@ -86,7 +86,7 @@ pub fn read(text: &str, complaints: &mut Vec<Complaint>) -> Result<Node, Complai
             "the file is longer than {} KiB",
             MAX_BYTES / 1024
         ))
-        .remedy("a scenario is a page or two; is this the right file?"));
+        .remedy("check that this is a scenario file"));
     }
     let options = granit_parser::options! {
         flow_nesting_limit: MAX_DEPTH,
@@ -112,8 +112,8 @@ impl<'t> Builder<'t, '_> {
             match event {
                 Event::StreamStart | Event::DocumentStart(..) => {}
                 Event::StreamEnd | Event::DocumentEnd => {
-                    return Err(Complaint::of_file("the file holds no scenario")
-                        .remedy("`lockbench init` writes one to begin with"));
+                    return Err(Complaint::of_file("the file contains no scenario")
+                        .remedy("`lockbench init` creates a starter scenario"));
                 }
                 event => break self.node(event, span, 0)?,
             }
@@ -123,8 +123,11 @@ impl<'t> Builder<'t, '_> {
             match event {
                 Event::StreamEnd => return Ok(root),
                 Event::DocumentStart(..) => {
-                    return Err(Complaint::at(place(self.text, span), "a second document begins")
-                        .remedy("one file holds one scenario"));
+                    return Err(Complaint::at(
+                        place(self.text, span),
+                        "unexpected second document",
+                    )
+                    .remedy("use one file per scenario"));
                 }
                 _ => {}
             }
@@ -181,7 +184,7 @@ impl<'t> Builder<'t, '_> {
 
     fn alias(&mut self, anchor: usize, place: Place) -> Result<Node, Complaint> {
         let Some((node, size)) = self.anchors.get(&anchor) else {
-            return Err(Complaint::at(place, "this alias stands inside what it names"));
+            return Err(Complaint::at(place, "recursive alias"));
         };
         let size = *size;
         let node = node.clone();
@@ -193,7 +196,7 @@ impl<'t> Builder<'t, '_> {
         self.nodes += more;
         if self.nodes > MAX_NODES {
             return Err(Complaint::at(place, format!("more than {MAX_NODES} values"))
-                .remedy("aliases that repeat aliases multiply"));
+                .remedy("nested aliases multiply the number of values"));
         }
         Ok(())
     }
@@ -248,7 +251,7 @@ impl<'t> Builder<'t, '_> {
         let line = self.text[..first.place.start].matches('\n').count() + 1;
         self.complaints.push(
             Complaint::at(pair.place, format!("duplicate key `{}`", pair.key))
-                .remedy(format!("it stands in line {line} already; keep one of the two")),
+                .remedy(format!("already defined on line {line}; remove one of them")),
         );
     }
 }
@@ -267,12 +270,12 @@ fn merge(value: Node) -> Result<Vec<Pair>, Complaint> {
             }
             Ok(all)
         }
-        Shape::Scalar(_) => Err(Complaint::at(value.place, "`<<` merges blocks of keys only")),
+        Shape::Scalar(_) => Err(Complaint::at(value.place, "`<<` can only merge mappings")),
     }
 }
 
 fn refused_tag(place: Place, tag: &str) -> Complaint {
-    Complaint::at(place, format!("tags such as `{tag}` mean nothing here"))
+    Complaint::at(place, format!("tags such as `{tag}` are not supported"))
         .remedy("write the value without its tag")
 }
 
@@ -292,7 +295,7 @@ fn unreadable(text: &str, error: &granit_parser::ScanError) -> Complaint {
             format!("nested deeper than {MAX_DEPTH} levels"),
         );
     }
-    let complaint = Complaint::at(Place { start, end: start + 1 }, format!("not YAML: {info}"));
+    let complaint = Complaint::at(Place { start, end: start + 1 }, format!("invalid YAML: {info}"));
     let line = text[..start.min(text.len())].rfind('\n').map_or(0, |at| at + 1);
     if text.get(line..).is_some_and(|rest| {
         rest.lines().next().is_some_and(|line| {

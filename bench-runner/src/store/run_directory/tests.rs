@@ -33,8 +33,8 @@ fn a_bad_out_folder_is_a_usage_error_with_a_remedy() {
     std::os::unix::fs::symlink("nowhere", &dangling).unwrap();
     for (bad, says) in [
         (file.join("below"), "--out"),
-        (file, "not a folder"),
-        (dangling, "not a folder"),
+        (file, "not a directory"),
+        (dangling, "not a directory"),
         (PathBuf::from("/proc/1"), "--out"),
     ] {
         let failure = RunDirectory::create(Some(&bad), "sale", "lockbench").unwrap_err();

@@ -43,7 +43,7 @@ impl Lockout<'_> {
         let ops = self.victims(history).map(|wait| wait.op).chain(delayed.map(|hold| hold.op));
         let workers: BTreeSet<u32> = ops.map(OpId::worker).collect();
         let what = format!(
-            "key {}: {} shut out for {}: {}",
+            "key {}: {} locked out for {}: {}",
             self.key,
             quantity(workers.len(), "client"),
             Millis(self.to.saturating_sub(self.from)),

@@ -126,7 +126,7 @@ fn goodput_is_a_share_of_what_was_scheduled() {
         &[operation(0, [0, 1, 5]), operation(1, [0, 10, 30]), denied(2, [0, 2])],
     );
     assert_eq!((figures.good, figures.offered), (Some(1), 4));
-    assert_eq!(figures.generator_saturated, ["only 3 of 4 scheduled operations were begun"]);
+    assert_eq!(figures.generator_saturated, ["only 3 of 4 scheduled operations were started"]);
 }
 
 #[test]

@@ -32,7 +32,7 @@ fn the_log_looks_as_the_tools_of_hdr_histogram_expect() {
 #[test]
 fn what_is_no_log_is_refused() {
     let told = |log: &str| read(log.as_bytes()).unwrap_err().to_string();
-    assert_eq!(told("nonsense\n"), "line 1 of the histogram log is none of its kind");
+    assert_eq!(told("nonsense\n"), "line 1 of the histogram log is malformed");
     assert!(told("Tag=speed,1.0,2.0,3.0,HISTFAAA\n").contains("`speed`"));
     assert!(told("Tag=queue,1.0,2.0,3.0,HISTFAAA\n").contains("cannot be decoded"));
     assert!(read(b"").unwrap().is_empty());

@@ -149,7 +149,7 @@ fn meeting(after: Nanos, left: StepOutcome) -> Option<String> {
 #[test]
 fn a_register_that_sees_somebody_whom_the_histories_do_not_know_is_told() {
     let told = meeting(20, StepOutcome::Ok).unwrap();
-    assert!(told.contains("beside 1 operations") && told.contains("worker 1"), "{told}");
+    assert!(told.contains("during 1 operations") && told.contains("worker 1"), "{told}");
     assert_eq!(meeting(5, StepOutcome::Ok), None, "they had the lock together");
     assert_eq!(meeting(20, StepOutcome::Info), None, "the first may be there for ever");
 }
@@ -182,7 +182,7 @@ fn the_dead_come_to_no_end_of_their_own() {
     let agent = &mut facts.agents[0];
     (agent.obituary, agent.finished) = (Some("was killed by SIGKILL".to_owned()), None);
     let result = judge(trial(100, 0, &facts).path()).unwrap().result;
-    assert!(result.partial.unwrap().contains("agent 0 is said to have been killed"));
+    assert!(result.partial.unwrap().contains("agent 0 was reported as killed"));
     assert_eq!(result.findings[0].verdict, Verdict::Unknown);
 }
 

@@ -155,7 +155,7 @@ fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2]) -> Change {
         return change;
     }
     if figure.better == Better::More && [change.base, change.candidate] == [Some(0.0); 2] {
-        change.why = Some("0 on both sides: it could not have become less".to_owned());
+        change.why = Some("0 on both sides: no decrease is possible".to_owned());
         return change;
     }
     let ratio = change.candidate.zip(change.base).map(|(candidate, base)| candidate / base);
@@ -224,7 +224,7 @@ fn too_few([base, candidate]: [usize; 2], cells: usize) -> String {
     let needed = trials_needed(cells);
     let cells = quantity(cells, "cell");
     format!(
-        "so few trials ({base} and {candidate}) cannot show any difference in {cells}; {needed} of each can"
+        "too few trials ({base} and {candidate}) to detect a difference in {cells}; each side needs {needed}"
     )
 }
 

@@ -65,7 +65,7 @@ pub fn svg(trend: &Trend) -> String {
         let span = [trend.runs.first(), trend.runs.last()];
         let span: Vec<String> = span.into_iter().flatten().map(|run| plain(run)).collect();
         let words =
-            format!("{}; a dashed line: the run is not like the one before", span.join(" to "));
+            format!("{}; dashed line: not comparable with the previous run", span.join(" to "));
         svg.text("faint", (MARGIN, height - 14.0), &words);
     });
     svg.finish()
@@ -121,7 +121,7 @@ fn changes(svg: &mut Svg, trend: &Trend, series: &Series, frame: &Frame) {
         .iter()
         .map(|shift| format!("{} {}", plain(&trend.runs[shift.run]), shift.words(trend)))
         .collect();
-    let words = if told.is_empty() { "no change is shown".to_owned() } else { told.join("; ") };
+    let words = if told.is_empty() { "no change detected".to_owned() } else { told.join("; ") };
     svg.text("faint", (LEFT, frame.top + CHART + 16.0), &words);
 }
 

@@ -16,7 +16,7 @@ pub fn text(trend: &Trend) -> String {
         lines.extend(cell(trend, series));
     }
     if !trend.breaks.is_empty() {
-        lines.extend([String::new(), "runs that are not like the one before:".to_owned()]);
+        lines.extend([String::new(), "runs not comparable with the previous run:".to_owned()]);
     }
     for change in &trend.breaks {
         lines.push(format!("  {}", plain(&trend.runs[change.run])));
@@ -24,7 +24,7 @@ pub fn text(trend: &Trend) -> String {
     }
     lines.push(String::new());
     lines.push(format!(
-        "a change is a step between levels that a t-test shows with p < {P_MAX} (E-divisive means); one at a run that is not like the one before need not be due to what you changed"
+        "a change is a level shift with p < {P_MAX} in a t-test (E-divisive means); if the run is not comparable with the previous one, the different setup may be the cause"
     ));
     lines.join("\n") + "\n"
 }
@@ -40,7 +40,7 @@ fn cell(trend: &Trend, series: &Series) -> Vec<String> {
     let mut lines =
         vec![format!("  {heights}  {low} to {high}, {}", quantity(known.len(), "value"))];
     if series.changes.is_empty() {
-        lines.push("  no change is shown".to_owned());
+        lines.push("  no change detected".to_owned());
     }
     for shift in &series.changes {
         let run = plain(&trend.runs[shift.run]);

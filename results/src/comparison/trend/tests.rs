@@ -48,7 +48,7 @@ fn what_was_not_measured_or_cannot_be_trusted_is_no_value() {
     runs[2].cells.clear();
     let trend = trend("throughput", &runs).expect("it is a metric");
     assert_eq!(trend.cells[0].values, [Some(1000.0), None, None]);
-    assert!(text(&trend).contains("no change is shown"));
+    assert!(text(&trend).contains("no change detected"));
 }
 
 #[test]

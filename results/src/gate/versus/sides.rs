@@ -42,7 +42,7 @@ impl<'r> Sides<'r> {
         doubted("candidate", run)?;
         let planned = run.scenario.get("trials").and_then(serde_json::Value::as_u64);
         let planned = planned.and_then(|trials| usize::try_from(trials).ok());
-        let planned = planned.ok_or("the run does not say how many trials were planned")?;
+        let planned = planned.ok_or("the run does not record how many trials were planned")?;
         let (mut pairs, mut unpaired) = (Vec::new(), Vec::new());
         let mut add = |base, candidate, whole| {
             let Paired { pairs: both, unpaired: one } = paired(base, candidate, whole);
@@ -116,7 +116,9 @@ fn baseline<'r>(
         None => return Err(format!("the baseline {name} was not read")),
     };
     if base.run == run.run {
-        return Err(format!("the baseline {name} is this very run; name another by its folder"));
+        return Err(format!(
+            "the baseline {name} is the current run; specify another run directory"
+        ));
     }
     doubted("base", base)?;
     let found = differences(base, run);
@@ -128,7 +130,7 @@ fn baseline<'r>(
         more => format!("; and {more} more"),
     };
     let shown: Vec<String> = found.into_iter().take(DIFFERENCES_SHOWN).collect();
-    Err(format!("the baseline is not alike: {}{more}", shown.join("; ")))
+    Err(format!("the baseline is not comparable: {}{more}", shown.join("; ")))
 }
 
 fn doubted(side: &str, run: &RunResult) -> Result<(), String> {

@@ -67,7 +67,7 @@ pub fn is_meant(text: &str) -> bool {
 /// [`GateError`] for the first thing that is not understood.
 pub fn parse(text: &str) -> Result<Versus, GateError> {
     let mut reader = Reader::open(text)?;
-    let (offset, name) = reader.expect_word("what is compared")?;
+    let (offset, name) = reader.expect_word("the metric to compare")?;
     let subject = match FIGURES.iter().find(|figure| figure.name == name) {
         Some(figure) => Subject::Figure { figure, allowance: allowance(figure, &mut reader)? },
         None if name == "violations" => Subject::Violations,
@@ -80,8 +80,8 @@ pub fn parse(text: &str) -> Result<Versus, GateError> {
     let base = base(&mut reader)?;
     let (conditions, exposures) = reader.conditions()?;
     if exposures.is_some() {
-        let remedy = Some("ask for them in a rule without a base".to_owned());
-        return Err(error(text.len(), "exposures go with a limit, not with a base", remedy));
+        let remedy = Some("move the condition to a rule without `versus`".to_owned());
+        return Err(error(text.len(), "exposures cannot be used in a `versus` rule", remedy));
     }
     Ok(Versus { subject, base, conditions })
 }
@@ -89,8 +89,8 @@ pub fn parse(text: &str) -> Result<Versus, GateError> {
 fn unknown(offset: usize, name: &str) -> GateError {
     let names: Vec<&str> = FIGURES.iter().map(|figure| figure.name).chain(["violations"]).collect();
     let remedy = nearest(name, &names)
-        .map_or_else(|| format!("known are: {}", names.join(", ")), did_you_mean);
-    error(offset, format!("`{name}` is not compared with a base"), Some(remedy))
+        .map_or_else(|| format!("expected one of: {}", names.join(", ")), did_you_mean);
+    error(offset, format!("`{name}` cannot be compared with a base"), Some(remedy))
 }
 
 fn allowance(figure: &Figure, reader: &mut Reader<'_>) -> Result<f64, GateError> {
@@ -98,13 +98,13 @@ fn allowance(figure: &Figure, reader: &mut Reader<'_>) -> Result<f64, GateError>
         Better::More => ('-', "-5%"),
         Better::Less => ('+', "+10%"),
     };
-    let (offset, word) = reader.expect_word("how much it may change")?;
+    let (offset, word) = reader.expect_word("the allowed change")?;
     let remedy = || Some(format!("write {} {example}", figure.name));
     let number = word.strip_suffix('%').filter(|number| number.starts_with(sign));
     let number = number.and_then(|number| number.parse().ok()).filter(|n: &f64| n.is_finite());
     let allowance = number.filter(|allowance| figure.better == Better::Less || *allowance > -100.0);
     allowance.ok_or_else(|| {
-        let message = format!("`{word}` is not how much worse {} may be", figure.name);
+        let message = format!("`{word}` is not a valid regression tolerance for {}", figure.name);
         error(offset, message, remedy())
     })
 }
@@ -117,7 +117,7 @@ fn base(reader: &mut Reader<'_>) -> Result<Base, GateError> {
         "baseline" => Ok(Base::Baseline(name.to_owned())),
         _ => {
             let remedy = "write versus variant NAME or versus baseline RUN".to_owned();
-            Err(error(offset, format!("`{word}` is no kind of base"), Some(remedy)))
+            Err(error(offset, format!("unknown base type `{word}`"), Some(remedy)))
         }
     }
 }

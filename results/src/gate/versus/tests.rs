@@ -70,10 +70,10 @@ fn what_cannot_be_read_says_where_and_what_to_write() {
         ("throughput -inf% versus variant base", 11, "write throughput -5%"),
         ("throughput versus variant base", 11, "write throughput -5%"),
         ("throughputs -5% versus variant base", 0, "did you mean `throughput`?"),
-        ("damage versus variant base", 0, "is not compared with a base"),
+        ("damage versus variant base", 0, "cannot be compared with a base"),
         ("throughput -5% versus base", 26, "the name of the base is missing"),
         ("throughput -5% versus branch main", 22, "versus variant NAME"),
-        ("violations versus variant base where exposures >= 5", 51, "without a base"),
+        ("violations versus variant base where exposures >= 5", 51, "without `versus`"),
     ] {
         let error = Gate::parse(rule).unwrap_err();
         assert_eq!(error.offset, offset, "{rule}: {error}");
@@ -197,7 +197,7 @@ fn a_saved_run_is_a_base_if_it_is_alike_and_another() {
     assert_eq!((waiting.outcome, suspects.len()), (GateOutcome::NoData, 1), "{waiting:#?}");
     let (failed, _) = against(&base, &with(&[("base", &[slow.clone(), slow].concat())]));
     assert_eq!(failed.outcome, GateOutcome::NoData, "it may be the machine: {failed:#?}");
-    assert!(failed.details[0].measured.contains("of different times"), "{failed:#?}");
+    assert!(failed.details[0].measured.contains("at different times"), "{failed:#?}");
     assert!(failed.details[0].command.starts_with("lockbench compare main 2026"), "{failed:#?}");
 
     let mut elsewhere = base.clone();
@@ -210,5 +210,5 @@ fn a_saved_run_is_a_base_if_it_is_alike_and_another() {
     assert_eq!(against(&base, &run).0.outcome, GateOutcome::Pass);
     let (itself, _) = against(&run, &run);
     assert_eq!(itself.outcome, GateOutcome::NoData);
-    assert!(itself.details[0].measured.contains("this very run"), "{itself:#?}");
+    assert!(itself.details[0].measured.contains("the current run"), "{itself:#?}");
 }

@@ -97,8 +97,8 @@ fn the_schema_in_the_docs_is_fresh() {
 #[test]
 fn what_is_no_result_is_refused_in_words() {
     let told = |json: &[u8]| parse(json).unwrap_err().to_string();
-    let unfit = |json: &[u8]| told(json).starts_with("not the result of a run: ");
-    assert!(told(br#"{"format": 2}"#).starts_with("format 2, and this build reads 1"));
+    let unfit = |json: &[u8]| told(json).starts_with("not a valid run result: ");
+    assert!(told(br#"{"format": 2}"#).starts_with("format 2, but this build reads 1"));
     assert!(told(b"[1, 2]").contains("line 1 column"));
     let deep = format!(r#"{{"format": 1, "scenario": {}"#, r#"{"a":"#.repeat(100_000));
     for text in [b"".as_slice(), b"[1, 2]", "[".repeat(100_000).as_bytes(), deep.as_bytes()] {
@@ -113,7 +113,7 @@ fn a_file_that_is_no_result_is_named() {
     std::fs::write(&path, "[").unwrap();
     let told = super::load(&path).unwrap_err().to_string();
     assert!(told.starts_with(path.to_str().unwrap()), "{told}");
-    assert!(told.contains("not the result of a run: "), "{told}");
+    assert!(told.contains("not a valid run result: "), "{told}");
 }
 
 #[test]

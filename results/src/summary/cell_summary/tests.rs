@@ -112,7 +112,7 @@ fn a_kind_whose_case_never_came_up_decides_nothing() {
     let never = trial(1.0, vec![overlap(), untried()]);
     let cell = cell_result(&head, &counted, None, &[never.clone(), never.clone()]);
     assert_eq!((cell.verdict, cell.finding(SALE)), (Some(Verdict::Valid), None));
-    assert!(cell.notes.contains(&"oversell was not tried: no exposure".to_owned()));
+    assert!(cell.notes.contains(&"oversell was not exercised: no exposure".to_owned()));
     let once = trial(1.0, vec![overlap(), found(SALE, 0, 5, Verdict::Valid)]);
     let cell = cell_result(&head, &counted, None, &[never, once]);
     let sale = cell.finding(SALE).unwrap();
@@ -185,6 +185,11 @@ fn what_a_reader_should_know_of_sessions_and_channels_is_a_note() {
         Some(SessionTimeout { granted_us: 4_000_000, asked_us: 1_000_000 });
     trial.result.figures.channels_left = vec!["waiters:{0}".to_owned()];
     let [channel, session] = &of(&[trial]).notes[..] else { panic!("two notes") };
-    assert!(channel.ends_with("listened to 1 channels of the lock, such as waiters:{0}"));
-    assert!(session.contains("sessions of 4.00s where 1.00s was asked for"), "{session}");
+    assert!(channel.ends_with(
+        "1 lock channels still had subscribers after all clients exited, such as waiters:{0}"
+    ));
+    assert!(
+        session.contains("session timeout of 4.00s instead of the requested 1.00s"),
+        "{session}"
+    );
 }

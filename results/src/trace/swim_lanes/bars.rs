@@ -36,7 +36,7 @@ impl Bars<'_> {
         if to - from >= 1.0 {
             self.svg.line("wait", (from, level), (to, level));
         }
-        let words = format!("waits since {}", self.ruler.instant(asked));
+        let words = format!("waiting since {}", self.ruler.instant(asked));
         if !self.frame.shows(asked) && width_of(&words) < to - from {
             self.svg.text("label faint", (LEFT, level + 16.0), &words);
         }
@@ -61,7 +61,7 @@ impl Bars<'_> {
             self.svg.line("lease-end", (to, level - 6.0), (to, level + 6.0));
         }
         let words = match over {
-            Nanos::MAX => "lease without end".to_owned(),
+            Nanos::MAX => "no expiry".to_owned(),
             until => format!("lease until {}", self.ruler.instant(until)),
         };
         if ends && to + 6.0 + width_of(&words) <= RIGHT {

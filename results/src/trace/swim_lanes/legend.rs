@@ -17,13 +17,13 @@ enum Shape {
 
 const SHAPES: [(Shape, &str); 8] = [
     (Shape::Line("wait"), "waits"),
-    (Shape::Bar("perhaps"), "perhaps holds"),
-    (Shape::Bar("certain"), "certainly holds"),
-    (Shape::Line("lease"), "lease is good"),
-    (Shape::Sign(Sign::Read), "reads, or looks at its lease"),
+    (Shape::Bar("perhaps"), "possible hold"),
+    (Shape::Bar("certain"), "definite hold"),
+    (Shape::Line("lease"), "lease valid"),
+    (Shape::Sign(Sign::Read), "reads, or checks its lease"),
     (Shape::Sign(Sign::Write), "writes"),
-    (Shape::Sign(Sign::Refused), "refused, or unanswered"),
-    (Shape::Bar("breach"), "went wrong"),
+    (Shape::Sign(Sign::Refused), "rejected, or no reply"),
+    (Shape::Bar("breach"), "violation"),
 ];
 
 /// Draws it on the line at `y`.

@@ -127,7 +127,7 @@ fn axis(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, (top, bottom): (f64, f6
         svg.line("grid", (x, top), (x, bottom + 6.0));
         svg.text("mark middle", (x, bottom + 20.0), &words);
     }
-    svg.text("faint", (MARGIN, bottom + 20.0), "since the first grant");
+    svg.text("faint", (MARGIN, bottom + 20.0), "since first acquisition");
 }
 
 /// The instant at which it went wrong, and for how long it was.

@@ -98,7 +98,7 @@ fn name(lane: &Lane) -> Vec<(&'static str, String)> {
         lines.push(("faint", format!("key {}", keys.join(", "))));
     }
     if !lane.named {
-        lines.push(("faint", "came in between".to_owned()));
+        lines.push(("faint", "intervened".to_owned()));
     }
     lines
 }
