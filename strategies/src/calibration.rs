@@ -20,7 +20,7 @@ impl Display for Calibration {
         let Self { original, own_locks, one_lock, measured } = self;
         write!(
             f,
-            "our client made {own_locks:.1} times the grants/s of {original} with 16 workers on a lock each, \
+            "lockbench's client reached {own_locks:.1} times the throughput of {original} with 16 workers on separate locks, \
              and {one_lock:.1} times with 4 x 4 workers on one lock ({measured})"
         )
     }
@@ -40,7 +40,7 @@ mod tests {
         };
         assert_eq!(
             calibration.to_string(),
-            "our client made 1.5 times the grants/s of Redisson 4.8.0 with 16 workers on a lock each, \
+            "lockbench's client reached 1.5 times the throughput of Redisson 4.8.0 with 16 workers on separate locks, \
              and 2.0 times with 4 x 4 workers on one lock (2026-12-17, 2 cores)"
         );
     }

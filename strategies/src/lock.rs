@@ -47,9 +47,9 @@ impl Modes {
     /// Why the lock cannot be had in this mode, if it cannot.
     pub const fn lack(self, mode: Mode) -> Option<&'static str> {
         match mode {
-            Mode::Exclusive if !self.exclusive => Some("nobody can have this lock alone"),
-            Mode::Shared if !self.shared => Some("this lock has no readers"),
-            Mode::Permit { .. } if !self.permits => Some("this lock has no permits"),
+            Mode::Exclusive if !self.exclusive => Some("this lock does not support exclusive mode"),
+            Mode::Shared if !self.shared => Some("this lock does not support shared mode"),
+            Mode::Permit { .. } if !self.permits => Some("this lock does not support permits"),
             _ => None,
         }
     }
@@ -248,7 +248,7 @@ pub enum LockError {
         reason: String,
     },
     /// A request left and no answer came back in time, or the connection broke.
-    #[error("no answer from {server}: {reason}")]
+    #[error("no response from {server}: {reason}")]
     Lost {
         /// Which server, without credentials.
         server: String,
@@ -264,7 +264,7 @@ pub enum LockError {
         reason: String,
     },
     /// The server answered something that the protocol of this lock does not know.
-    #[error("unexpected answer from {server}: {answer}")]
+    #[error("unexpected response from {server}: {answer}")]
     Unexpected {
         /// Which server, without credentials.
         server: String,
@@ -305,7 +305,7 @@ impl LockError {
         match self.certainty() {
             Certainty::Unknown => self,
             Certainty::NotApplied => {
-                Self::Lost { server: server.to_owned(), reason: format!("half done: {self}") }
+                Self::Lost { server: server.to_owned(), reason: format!("partly applied: {self}") }
             }
         }
     }

@@ -39,7 +39,7 @@ pub fn schema<T: JsonSchema>() -> Value {
     schema_for!(T).to_value()
 }
 
-/// Options of an entry that has none: any key is refused.
+/// This entry has no options: any key is rejected.
 #[derive(Debug, Clone, Copy, Default, Serialize, serde::Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NoOptions {}

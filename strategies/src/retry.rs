@@ -11,37 +11,37 @@ use crate::clock::Moment;
 use crate::strategy::OptionError;
 use crate::units::Period;
 
-/// The pause between two tries. Timers tick in milliseconds, so a pause ends up to 1 ms late.
+/// Delay between attempts. Timers have millisecond resolution, so a delay can be up to 1 ms longer.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Retry {
-    /// Always the same, such as `5ms`.
+    /// A constant delay, such as `5ms`.
     Fixed(Period),
-    /// Evenly drawn between two bounds, from the seed of the run.
+    /// Uniformly random between two bounds, using the run's seed.
     Jitter(Jitter),
-    /// Longer after each try, from the first to the longest.
+    /// Exponential backoff from an initial delay to a maximum.
     BackOff(BackOff),
 }
 
-/// Bounds of a drawn pause.
+/// Bounds of a random delay.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Jitter {
-    /// The shortest pause.
+    /// Minimum delay.
     pub from: Period,
-    /// The longest pause.
+    /// Maximum delay.
     pub to: Period,
 }
 
-/// A pause that grows.
+/// Exponential backoff.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BackOff {
-    /// The first pause of each acquire.
+    /// Initial delay of each acquire.
     pub from: Period,
-    /// The longest pause.
+    /// Maximum delay.
     pub to: Period,
-    /// What each pause is multiplied by to give the next; 2 if left out, at least 1.
+    /// Multiplier applied after each attempt, at least 1. Default: 2.
     #[serde(default = "BackOff::default_factor")]
     pub factor: f64,
 }
@@ -85,13 +85,14 @@ impl Retry {
         };
         match self {
             Self::Fixed(every) if every.0.is_zero() => {
-                complain("fixed", "a pause of 0 would be a busy loop: write 1ms or more")
+                complain("fixed", "a delay of 0 would be a busy loop: use at least 1ms")
             }
-            Self::Jitter(Jitter { from, to }) if from > to || to.0.is_zero() => {
-                complain("jitter", "`from` must not be longer than `to`, and `to` not 0")
-            }
+            Self::Jitter(Jitter { from, to }) if from > to || to.0.is_zero() => complain(
+                "jitter",
+                "`from` must not be longer than `to`, and `to` must be greater than 0",
+            ),
             Self::BackOff(BackOff { from, to, .. }) if from > to || from.0.is_zero() => {
-                complain("back-off", "`from` must not be 0 and not be longer than `to`")
+                complain("back-off", "`from` must be greater than 0 and no longer than `to`")
             }
             Self::BackOff(BackOff { factor, .. }) if !(*factor >= 1.0 && factor.is_finite()) => {
                 complain("back-off.factor", "the factor must be 1 or more")

@@ -121,7 +121,7 @@ impl Endpoints {
     ///
     /// [`LockError::Unsupported`] when nobody said so.
     pub fn service(&self, kind: BackendKind) -> Result<&ServerAddress, LockError> {
-        let missing = LockError::Unsupported("no address of the servers that it needs was given");
+        let missing = LockError::Unsupported("no address is configured for the required servers");
         self.services.get(&kind).ok_or(missing)
     }
 }

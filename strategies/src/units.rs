@@ -37,12 +37,12 @@ impl<'de> Deserialize<'de> for Period {
             type Value = Period;
 
             fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                f.write_str("a duration with its unit, such as 250ms")
+                f.write_str("a duration with a unit, such as 250ms")
             }
 
             fn visit_str<E: de::Error>(self, text: &str) -> Result<Period, E> {
                 humantime::parse_duration(text).map(Period).map_err(|error| {
-                    E::custom(format!("`{text}` is not a duration with its unit: {error}"))
+                    E::custom(format!("`{text}` is not a duration with a unit: {error}"))
                 })
             }
 
@@ -63,7 +63,7 @@ impl JsonSchema for Period {
         json_schema!({
             "type": "string",
             "pattern": "^[0-9.]+ ?[a-zµ]+( ?[0-9.]+ ?[a-zµ]+)*$|^[0-9.]+x (lease|work)$",
-            "description": "a duration with its unit: 500us, 2ms, 1m 30s"
+            "description": "a duration with a unit: 500us, 2ms, 1m 30s"
         })
     }
 }

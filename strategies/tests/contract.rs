@@ -42,7 +42,7 @@ fn every_entry_is_named_like_its_file_and_has_a_page() {
     assert_eq!(names.len(), STRATEGIES.len(), "a name is used twice");
     for entry in STRATEGIES {
         assert!(!entry.summary.is_empty() && !entry.summary.contains('\n'), "{}", entry.name);
-        for part in ["**On the wire.**", "**Does not promise.**"] {
+        for part in ["**On the wire.**", "**Limitations.**"] {
             assert!(entry.page.contains(part), "{}: no {part}", entry.name);
         }
         let controls = matches!(entry.role, Role::Control { .. });

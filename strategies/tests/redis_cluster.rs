@@ -80,7 +80,7 @@ async fn a_cluster_whose_slots_nobody_has_cannot_be_reached() {
     let opened = RedisLink::open(&ServerAddress::new(url), Transport::default()).await;
     let error = opened.unwrap_err();
     assert_eq!(error.certainty(), Certainty::NotApplied);
-    assert!(error.to_string().contains("none of its servers says who has the slots"), "{error}");
+    assert!(error.to_string().contains("no cluster node returned a slot map"), "{error}");
 }
 
 #[tokio::test]

@@ -1,8 +1,7 @@
-//! What the server counts for each act of a lock, ours beside the real Curator, as `docs/fidelity.md` prints it.
+//! What the server counts for each act of a lock, ours beside the real Curator.
 
 use std::cell::Cell;
 use std::fmt::Write as _;
-use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -142,16 +141,16 @@ impl Caller {
     }
 }
 
-/// What is played, as the page tells it.
+/// What is played, as the snapshot names it.
 const ACTS: [&str; 8] = [
-    "take a free lock",
-    "take a free lock, two levels of parents missing",
-    "wait for a taken lock and get it",
-    "wait for a taken lock and give up",
-    "ask for a taken lock and not wait",
-    "take it again",
-    "give back what was taken twice, once",
-    "give it back",
+    "acquire a free lock",
+    "acquire a free lock, two levels of parents missing",
+    "wait and acquire",
+    "wait and time out",
+    "try a held lock without waiting",
+    "nested acquire",
+    "nested release",
+    "release",
 ];
 
 /// Repetitions, of which the cheapest counts: an idle client pings now and then.
@@ -199,9 +198,9 @@ async fn play(server: &Server, caller: &mut Caller, who: &str) -> Vec<Counted> {
     (0..ACTS.len()).map(usual).collect()
 }
 
-/// The section of the page, made of what was counted.
+/// The snapshot, made of what was counted.
 fn table(ours: &[Counted], theirs: &[Counted]) -> String {
-    let mut table = "| act | requests | writes | events | Curator: requests | writes | events |\n| --- | --- | --- | --- | --- | --- | --- |\n".to_owned();
+    let mut table = "| operation | requests | writes | events | Curator: requests | writes | events |\n| --- | --- | --- | --- | --- | --- | --- |\n".to_owned();
     for ((act, ours), theirs) in ACTS.iter().zip(ours).zip(theirs) {
         let figures = |it: &Counted| format!("{} | {} | {}", it.requests, it.writes, it.events);
         writeln!(table, "| {act} | {} | {} |", figures(ours), figures(theirs)).unwrap();
@@ -222,16 +221,5 @@ async fn each_act_costs_the_server_what_it_costs_with_curator() {
     for ((act, ours), theirs) in ACTS.iter().zip(&ours).zip(&theirs) {
         assert!(ours == theirs || GIVING_UP.contains(act), "{act}: {ours:?} and {theirs:?}");
     }
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/fidelity.md");
-    let page = std::fs::read_to_string(&path).unwrap();
-    let begin = page.find("| act | requests").expect("docs/fidelity.md has a table of requests");
-    let length = page[begin..].find("\n\n").map_or(page.len() - begin, |end| end + 1);
-    let told = table(&ours, &theirs);
-    if std::env::var_os("UPDATE").is_some() {
-        let page = format!("{}{told}{}", &page[..begin], &page[begin + length..]);
-        std::fs::write(&path, page).unwrap();
-    } else {
-        let page = &page[begin..begin + length];
-        assert_eq!(page, told, "docs/fidelity.md is not what was counted: UPDATE=1 writes it anew");
-    }
+    support::snapshot::check("zookeeper-mutex", &table(&ours, &theirs));
 }

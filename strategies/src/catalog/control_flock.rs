@@ -26,7 +26,7 @@ use crate::units::Period;
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "control-flock",
-    summary: "flock(2) on a file per key, across processes: must be cleared",
+    summary: "control: flock(2) on one file per key, across processes; must pass",
     page: PAGE,
     role: Role::Control { guilty: false },
     claims: Claims {
@@ -51,20 +51,20 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-A control with a known answer: `flock(2)` on one file per key in a private folder, so its history must be found clean across
-all processes of a host. A waiter polls and never blocks its thread. The kernel frees the lock of a process that dies. Any
-lease policy is accepted, because the lease has no end. Files stay in the folder, which goes with the trial.
+A control that must show no violations across all processes of a host: `flock(2)` on one file per key in a private directory.
+Waiters poll without blocking their thread. The kernel releases the lock of a process that dies. The lock never expires, so
+any lease policy is accepted. The files are removed with the directory after the trial.
 
-**On the wire.** Nothing; one `open` and one `flock` system call per try, one `close` per release.
+**On the wire.** Nothing. Each attempt makes one `open` and one `flock` system call, and each release one `close`.
 
-**Does not promise.** Anything between hosts, any order of waiters.
+**Limitations.** No exclusion between hosts, and no fairness.
 ";
 
 /// Options of `control-flock`.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 struct FlockOptions {
-    /// The pause between two tries; `fixed: 1ms` if left out.
+    /// Delay between attempts. Default: `fixed: 1ms`.
     retry: Retry,
 }
 
@@ -86,7 +86,8 @@ impl Strategy for FlockStrategy {
         _probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
         let folder = setup.endpoints.folder.clone();
-        let folder = folder.ok_or(LockError::Unsupported("no folder for its files was given"))?;
+        let folder = folder
+            .ok_or(LockError::Unsupported("no directory is configured for the lock files"))?;
         Ok(Box::new(Open {
             folder: folder.into(),
             identity: Rc::clone(&setup.identity),
@@ -173,7 +174,7 @@ impl LockClient for Caller {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         if request.mode != Mode::Exclusive {
             return Err(LockError::Unsupported(
-                "this lock is exclusive: it has no readers and no permits",
+                "this lock is exclusive: it supports neither shared mode nor permits",
             ));
         }
         let began = Moment::now();

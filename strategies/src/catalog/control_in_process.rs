@@ -19,7 +19,7 @@ use crate::strategy::{Claims, Entry, InstanceSetup, Role, Strategy};
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "control-in-process",
-    summary: "a fair lock in the memory of one process: must be cleared",
+    summary: "control: a fair in-memory lock within one process; must pass",
     page: PAGE,
     role: Role::Control { guilty: false },
     claims: Claims {
@@ -43,14 +43,13 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-A control with a known answer: a lock per key in the memory of the process, shared by all its instances, so its history must
-be found clean. It can be had alone, together with other readers, or as one of so many permits, and who has it alone may take it
-again. A release hands the lock to whoever has waited longest; newcomers queue behind. A caller that goes away frees what it
-holds. Any lease policy is accepted, because the lease has no end.
+A control that must show no violations: one in-memory lock per key, shared by all instances in the process. It supports
+exclusive (re-entrant), shared and semaphore modes. A release hands the lock to the longest waiter, and new clients queue
+behind. Dropping a client releases its locks. The lock never expires, so any lease policy is accepted.
 
 **On the wire.** Nothing.
 
-**Does not promise.** Anything between processes: it takes part only where one agent carries the whole load.
+**Limitations.** No exclusion between processes, so it runs only when one agent generates all the load.
 ";
 
 struct InProcess;

@@ -7,7 +7,7 @@ use crate::strategy::{Entry, Role};
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "control-none",
-    summary: "no lock and no guard: must be convicted",
+    summary: "control: no lock and no guard; must show violations",
     page: PAGE,
     role: Role::Control { guilty: true },
     claims: NOTHING,
@@ -21,10 +21,10 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-A control with a known answer: every acquire is granted at once, so the judge must convict it in every run. A run in which it
-is not convicted has shown nothing about the other strategies either.
+A control in which every acquire succeeds immediately, so the checkers must detect violations in every run. If they do not,
+the run is no evidence about the other strategies either.
 
 **On the wire.** Nothing.
 
-**Does not promise.** Anything.
+**Limitations.** No guarantees.
 ";

@@ -13,7 +13,7 @@ use crate::strategy::{BackendKind, Claims, Entry, Role};
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "control-witness",
-    summary: "a hash without expiry on the witness: must be cleared",
+    summary: "control: a hash without expiry in the resource store; must pass",
     page: PAGE,
     role: Role::Control { guilty: false },
     claims: Claims { no_leak: false, ..CLAIMS },
@@ -33,16 +33,16 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-A control with a known answer: the witness grants the lock itself, so its history must be found clean. It can be had alone,
-together with other readers, or as one of so many permits, and who has it alone may take it again.
+A control that must show no violations: the resource store (`witness`) itself holds the lock. It supports exclusive
+(re-entrant), shared and semaphore modes.
 
-**On the wire.** The lock is a hash on the witness, without expiry, with one field per grant. Acquire: `EVALSHA` of a script that
-adds ours if the others leave room for it (1 round trip per try). Release: `HDEL` of our field (1 round trip). A waiter polls. Any
-lease policy is accepted, because the lease has no end.
+**On the wire.** The lock is a hash without expiry, with one field per acquisition. Acquire: `EVALSHA` of a script that adds
+the client's field if the existing holders allow it (1 round trip per attempt). Release: `HDEL` of that field (1 round trip).
+Waiters poll. The lock never expires, so any lease policy is accepted.
 
-**Follows.** Nothing that anyone should use: it exists to catch a judge that sees violations where there are none.
+**Based on.** No library, and not meant for production: it exists to detect false positives in the checkers.
 
-**Does not promise.** A holder that dies keeps the lock for ever.
+**Limitations.** A crashed holder keeps the lock forever.
 ";
 
 /// Adds a grant if there is room for it: 1, or 0. Arguments: the owner value, and `alone`, `shared` or how many permits

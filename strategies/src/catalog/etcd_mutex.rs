@@ -29,7 +29,7 @@ use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, Role, Strategy}
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "etcd-mutex",
-    summary: "a queue of keys that live with the sessions of their owners: concurrency.Mutex of etcd's own client",
+    summary: "etcd's concurrency.Mutex: a queue of keys tied to their owners' sessions",
     page: PAGE,
     role: Role::Lock,
     claims: Claims {
@@ -54,27 +54,27 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The lock that etcd's own client brings along: whoever wants it writes a key of its own below the name of the lock, the oldest key
-holds, and each of the others waits until the key right before its own is deleted. One release wakes one waiter. A key lives as long
-as the session of its owner: a lease of etcd, which the client keeps alive by itself, so there is no lease to renew and any
-lease policy is accepted.
+The mutex of etcd's official client. Each contender writes its own key under the lock name. The oldest key holds the lock,
+and each waiter watches its predecessor, so one release wakes one waiter. A key lives as long as its owner's session, an etcd
+lease that the client keeps alive automatically, so any lease policy is accepted.
 
-**On the wire.** Acquire: one transaction, which writes `<key>/<lease in hex>` if it is not there and reads the oldest key below
-`<key>/`: 1 round trip when the lock is free. When it is not: `Range` for the newest key before its own, a watch on that key alone, the event,
-`Range` again, and `Range` for its own key, which is gone if the session ended meanwhile: 4 more. Release: `DeleteRange` of its own key, 1. Giving up: the same.
-All watches of an instance share one stream, and a session sends a sign of life every third of its length.
+**On the wire.** Acquire: one transaction creates `<key>/<lease in hex>` if absent and reads the oldest key under `<key>/` (1
+round trip if the lock is free). Contention adds 4: `Range` for the predecessor, a watch on it, `Range` again after the
+event, and `Range` for the client's own key, which is missing if the session expired. Release or timeout: `DeleteRange` of
+its own key (1 round trip). All watches of an instance share one stream, and a session sends a keep-alive every third of its
+TTL.
 
-**Follows.** etcd `client/v3/concurrency` (3.8.0-alpha.0, `c34dc7ee`): `Session` and `Mutex`, with the same names, requests and times. Our tests
-hold it against `etcdctl lock`, which is that code: each keeps the other out. Departs from it where a release fails, or a caller gives up without
-waiting for the answer: the key is deleted aside until it is gone, where the original leaves it to its caller. The fencing token is the revision at
-which the key was created.
+**Based on.** `Session` and `Mutex` of etcd `client/v3/concurrency` (3.8.0-alpha.0, `c34dc7ee`), with the same names,
+requests and timing. Tests verify mutual exclusion against `etcdctl lock`, which uses that code. If a release fails or a
+request is cancelled before its reply, this client retries the deletion in the background; upstream leaves that to the
+application. The fencing token is the key's create revision.
 
-**Does not promise.** A holder that is paused or cut off for longer than its session loses the lock and is told, if at all, only when it wakes:
-until then two hold it, and only a fence at the resource helps. After a holder's death the lock stays taken for the length of its session, which etcd counts in whole
-seconds and does not grant below one and a half election timeouts, and up to half a second more. A caller that goes away without giving back keeps the lock for as long as its
-process lives, because its session is kept alive. A caller that takes the lock again while it holds it is let in, and loses it with the first of its two releases:
-both grants are one key. With `session: instance` all callers of an instance share one session, as a program does that passes one around: then they also share the
-key, and **the lock does not keep them apart**.
+**Limitations.** A holder that is paused or partitioned beyond its session loses the lock, and learns of it only on resuming,
+if at all. Until then there are two holders, and only fencing protects the resource. After a holder crashes, the lock stays
+held for the session TTL plus up to 500 ms. etcd counts TTLs in whole seconds, with a minimum of 1.5 election timeouts. A
+worker that never releases keeps the lock for the life of its process, because the session is kept alive. A nested acquire
+succeeds but uses the same key, so the first release frees the lock. With `session: instance`, all workers of an instance
+share one session and therefore one key: **they do not exclude each other**.
 ";
 
 /// From an attempt to open a session that failed to the next one at the earliest.
@@ -287,7 +287,7 @@ impl Caller {
             let seen = answer.header().map_or(0, ResponseHeader::revision);
             let key = String::from_utf8_lossy(ahead.key()).into_owned();
             if !self.shared.watches.gone(key, seen).await {
-                let (server, reason) = (self.shared.server.clone(), "the watch was ended".into());
+                let (server, reason) = (self.shared.server.clone(), "the watch was closed".into());
                 return Err(LockError::Lost { server, reason });
             }
         }

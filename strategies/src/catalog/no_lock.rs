@@ -18,7 +18,7 @@ use crate::strategy::{Claims, Entry, InstanceSetup, OptionError, Role, Strategy}
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "no-lock",
-    summary: "no lock: the guard alone (cas or atomic) keeps the register right",
+    summary: "no lock: only the guard (cas or atomic) protects the resource",
     page: PAGE,
     role: Role::NoLock,
     claims: NOTHING,
@@ -32,14 +32,15 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-No lock at all. Every acquire is granted at once, in memory, and a release does nothing.
+Every acquire succeeds immediately, in memory, and a release does nothing.
 
-It is the business case set beside the locks: with the guard `cas` the register is changed by compare-and-set and retried,
-with `atomic` the whole decision is one atomic step on the server. If that is as fast and as safe, the lock is not needed.
+This is the lock-free baseline. With the guard `cas`, the resource is updated by compare-and-set with retries; with `atomic`,
+the whole operation is one atomic step on the server. If that is as fast and as safe, you do not need the lock.
 
 **On the wire.** Nothing.
 
-**Does not promise.** Anything. Without a guard it would be `control-none`, which is why it asks for `cas` or `atomic`.
+**Limitations.** No guarantees of its own. It requires `cas` or `atomic`, because without a guard it would equal
+`control-none`.
 ";
 
 /// What no lock promises.

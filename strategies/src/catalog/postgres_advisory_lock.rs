@@ -26,7 +26,7 @@ use crate::units::Period;
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "postgres-advisory-lock",
-    summary: "a number that PostgreSQL locks for a session or a transaction; waiters queue in the server",
+    summary: "PostgreSQL advisory lock at session or transaction level; waiters queue on the server",
     page: PAGE,
     role: Role::Lock,
     claims: Claims {
@@ -46,7 +46,7 @@ pub(super) const ENTRY: Entry = Entry {
     build: |block| {
         let options: PostgresOptions = options::read(block)?;
         if options.response_timeout.0.is_zero() {
-            let message = "a time-out of 0 would fail every request: write 10s or so".to_owned();
+            let message = "the timeout must be greater than 0, for example 10s".to_owned();
             return Err(OptionError { path: "response-timeout".to_owned(), message });
         }
         Ok(Box::new(PostgresAdvisoryLock { options }))
@@ -54,22 +54,25 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The lock that a PostgreSQL server keeps for its clients: a number that means what they agree on. Whoever comes while it is taken waits in the server, in
-the order of arrival, and is answered when it is his turn: nobody polls. The server frees it when it is given back, or when the connection of its
-holder ends. It lives in the memory of the server and is never written to disk; nothing has to be renewed, and any lease policy is accepted.
+A PostgreSQL lock on an application-defined number. Waiters block on the server in arrival order, without polling. The server
+frees the lock on release or when the holder's connection closes. The lock is never written to disk and needs no renewal, so
+any lease policy is accepted.
 
-**On the wire.** Every caller has a connection of its own. The number is the name of the lock, hashed to 64 bits (FNV-1a). With `level: session`, acquire:
-`SELECT pg_advisory_lock(number)`, and `pg_try_advisory_lock` without patience; release: `SELECT pg_advisory_unlock(number)`; 1 round trip each,
-prepared when the connection was opened. How long a caller waits is `lock_timeout`, set when it changes.
-A timeout can coincide with the grant, so `pg_advisory_unlock` follows every timeout (the server logs a warning if nothing was held). With `level: transaction`, acquire: `BEGIN; SET LOCAL lock_timeout = n; SELECT pg_advisory_xact_lock(number)` in one message;
-release: `COMMIT`.
+**On the wire.** Each worker has its own connection. The number is the 64-bit FNV-1a hash of the lock name. With
+`level: session`, acquire is `SELECT pg_advisory_lock(number)`, or `pg_try_advisory_lock` if the acquire timeout is 0, and
+release is `SELECT pg_advisory_unlock(number)`. Each takes 1 round trip and is prepared on connect. The acquire timeout is
+sent as `lock_timeout` whenever it changes. A timeout can coincide with the acquisition, so `pg_advisory_unlock` follows
+every timeout (the server logs a warning if nothing was held). With `level: transaction`, acquire is
+`BEGIN; SET LOCAL lock_timeout = n; SELECT pg_advisory_xact_lock(number)` in one message, and release is `COMMIT`.
 
-**Follows.** The functions of PostgreSQL, called as its manual describes them. Tests lock the same numbers by hand and are kept out.
+**Based on.** The advisory lock functions in the PostgreSQL manual. Tests verify mutual exclusion against direct calls with
+the same numbers.
 
-**Does not promise.** There are no fencing tokens. There is no lease either: a holder that is paused keeps the lock, and one that is cut off in silence keeps it until the server's
-TCP gives up, hours by default (`tcp_keepalives_idle`). A server that dies forgets every lock, and a standby that takes over has none of them. Behind a pooler that hands
-out connections per transaction, as PgBouncer can, a lock of a session and its release reach different sessions: use `level: transaction`
-there. With it, several locks of one caller are in one transaction and are freed together, when the last is given back. A caller that is cut short while it waits loses its connection, and what it held over it.
+**Limitations.** No fencing tokens and no lease. A paused holder keeps the lock; a silently partitioned one keeps it until
+the server's TCP connection times out, hours by default (`tcp_keepalives_idle`). A server crash loses all locks, and a
+promoted standby has none. Behind a transaction-mode pooler such as PgBouncer, a session-level acquire and its release reach
+different sessions: use `level: transaction`. At that level, all locks of a worker share one transaction and are freed
+together by the last release. A worker that is cancelled while waiting loses its connection and every lock held on it.
 ";
 
 /// From an attempt to connect that failed to the next one at the earliest.
@@ -79,20 +82,20 @@ const PAUSE: Duration = Duration::from_millis(100);
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct PostgresOptions {
-    /// What holds the lock: the `session` until it gives it back, or a `transaction` until it ends; `session` if left out.
+    /// Lock scope: `session` (held until released) or `transaction` (held until it ends). Default: `session`.
     level: Level,
-    /// How long connecting may take, and any answer beyond the patience of the caller, before the outcome is unknown; 10s if left out.
+    /// Timeout for connecting, and for a reply beyond the acquire timeout, after which the outcome is unknown. Default: 10s.
     response_timeout: Period,
 }
 
-/// What holds a lock.
+/// The scope of a lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 enum Level {
-    /// The session, until it gives it back.
+    /// Held by the session until released.
     #[default]
     Session,
-    /// The transaction, until it ends.
+    /// Held until the transaction ends.
     Transaction,
 }
 
@@ -155,7 +158,7 @@ impl Shared {
         let reason = match timeout(patience, opening).await {
             Ok(Ok(session)) => return Ok(session),
             Ok(Err(error)) => words(&error),
-            Err(_) => format!("no answer within {} ms", patience.as_millis()),
+            Err(_) => format!("timed out after {} ms", patience.as_millis()),
         };
         // Who is refused asks again at once.
         sleep(PAUSE).await;
@@ -212,7 +215,7 @@ impl Caller {
         let answer = timeout(patience, request(&session)).await;
         let Ok(answer) = answer else {
             let server = self.shared.address.to_string();
-            let reason = format!("no answer within {} ms", patience.as_millis());
+            let reason = format!("timed out after {} ms", patience.as_millis());
             return Err(LockError::Lost { server, reason });
         };
         let answer = answer.map_err(|error| self.shared.explain(&error));

@@ -20,7 +20,7 @@ use crate::units::Period;
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-lua",
-    summary: "SET NX PX, released by an atomic compare-and-delete: the lock most libraries have",
+    summary: "SET NX PX, released by an atomic compare-and-delete, as in most libraries",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,
@@ -52,29 +52,29 @@ fn commands(block: &Value) -> &'static [&'static str] {
 }
 
 const PAGE: &str = "\
-The lock that most libraries have: atomic in, atomic out.
+The lock that most libraries implement: both acquire and release are atomic.
 
-**On the wire.** Acquire: `SET key owner NX PX milliseconds` (1 round trip per try). Release: `EVALSHA` of a script that
-deletes the key only if it still holds our owner value (1 round trip). Extend: `EVALSHA` of a script that sets a new time to
-live under the same condition (1 round trip). Both scripts are loaded when a connection opens; if the server forgot them
-(restart, `SCRIPT FLUSH`), one `EVAL` follows, which loads them again, and is counted apart. With `delete: delex` the release is
-`DELEX key IFEQ owner` (Redis 8.4), with `delete: delifeq` it is `DELIFEQ key owner` (Valkey 9); a server without the command
-is refused before the trial. A waiter polls.
+**On the wire.** Acquire: `SET key owner NX PX milliseconds` (1 round trip per attempt). Release: `EVALSHA` of a script that
+deletes the key only if it still holds the client's owner value (1 round trip). Extend: `EVALSHA` of a script that resets the
+TTL under the same condition (1 round trip). Both scripts are loaded on connect. If the server loses them (restart,
+`SCRIPT FLUSH`), one `EVAL` reloads the script and is counted separately. `delete: delex` releases with
+`DELEX key IFEQ owner` (Redis 8.4), and `delete: delifeq` with `DELIFEQ key owner` (Valkey 9); a server without the command
+is rejected before the trial. Waiters poll.
 
-**Follows.** redis-py `Lock` (`34817ce2`) in its commands, redsync (v4.17.0) with one pool and redlock-rb (2.0.6) with one
-server in their release. Departs from redis-py where that has surprising defaults: there is always a lease, extending
-replaces the time to live and does not add to it, and the pause between tries is an option (redis-py: always 100 ms).
+**Based on.** The commands of redis-py `Lock` (`34817ce2`), and the single-server release of redsync (v4.17.0) and redlock-rb
+(2.0.6). Unlike redis-py's defaults, there is always a lease, extending replaces the TTL instead of adding to it, and the
+retry delay is an option (redis-py: 100 ms).
 
-**Does not promise.** It never deletes a stranger's lock. What remains: work that outlives the lease overlaps with the next
-holder, since nothing renews it; an asynchronous replica may not know the lock when it is promoted; waiters see a free lock
-only at their next poll, in no order. No re-entry: a caller that asks twice waits for itself.
+**Limitations.** It never deletes another client's lock, but the lease is not renewed, so work that outlives it overlaps with
+the next holder. A promoted asynchronous replica may not have the lock. Waiters notice a free lock only at their next poll,
+in no particular order. Not re-entrant: a nested acquire blocks on its own lock.
 ";
 
-/// How the owner is compared and the key deleted in one step.
+/// The atomic compare-and-delete used to release the lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 enum Delete {
-    /// A Lua script: every server has it.
+    /// A Lua script: works on every server.
     #[default]
     Script,
     /// `DELEX key IFEQ owner`: Redis 8.4 or newer.
@@ -87,17 +87,17 @@ enum Delete {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct LuaOptions {
-    /// The pause between two tries; `fixed: 5ms` if left out.
+    /// Delay between attempts. Default: `fixed: 5ms`.
     retry: Retry,
-    /// Connections of an instance: `per-worker`, `{ shared: n }` or `{ pool: n }`; `per-worker` if left out.
+    /// Connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`. Default: `per-worker`.
     connections: Connections,
-    /// `TCP_NODELAY`; true if left out.
+    /// Sets `TCP_NODELAY`. Default: true.
     nodelay: bool,
-    /// How long to wait for an answer before the outcome is unknown; 2s if left out.
+    /// Response timeout, after which the outcome is unknown. Default: 2s.
     response_timeout: Period,
-    /// How long connecting may take; 2s if left out.
+    /// Connection timeout. Default: 2s.
     connect_timeout: Period,
-    /// What releases the lock: `script`, `delex` or `delifeq`; `script` if left out.
+    /// Release method: `script`, `delex` or `delifeq`. Default: `script`.
     delete: Delete,
 }
 
@@ -145,10 +145,10 @@ impl Wire for Lua {
     async fn check(&self, link: &RedisLink) -> Result<(), LockError> {
         match self.delete {
             Delete::Delex if !knows(link, "DELEX").await? => Err(LockError::Unsupported(
-                "the server has no DELEX, which came with Redis 8.4: use `delete: script`",
+                "the server does not support DELEX (added in Redis 8.4): use `delete: script`",
             )),
             Delete::Delifeq if !knows(link, "DELIFEQ").await? => Err(LockError::Unsupported(
-                "the server has no DELIFEQ, which came with Valkey 9: use `delete: script`",
+                "the server does not support DELIFEQ (added in Valkey 9): use `delete: script`",
             )),
             Delete::Script | Delete::Delex | Delete::Delifeq => Ok(()),
         }

@@ -13,7 +13,7 @@ use crate::strategy::{BackendKind, Claims, Entry, Role};
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-lua-fenced",
-    summary: "redis-lua whose grants carry a rising fencing token from the same server",
+    summary: "redis-lua with an increasing fencing token from the same server",
     page: PAGE,
     role: Role::Lock,
     claims: Claims { tokens: true, ..CLAIMS },
@@ -32,17 +32,17 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The lock that most libraries have, with a number for each grant that a register can tell old holders by.
+`redis-lua` with a fencing token for each acquisition, so that the protected resource can reject stale holders.
 
-**On the wire.** Acquire: `EVALSHA` of a script that runs `SET key owner NX PX milliseconds` and, if that took the lock,
-`INCR key:token`, whose answer is the token (1 round trip per try). Release and extend: as `redis-lua`. A waiter polls.
+**On the wire.** Acquire: `EVALSHA` of a script that runs `SET key owner NX PX milliseconds` and, on success,
+`INCR key:token`, which returns the token (1 round trip per attempt). Release and extend: as in `redis-lua`. Waiters poll.
 
-**Follows.** RedissonFencedLock (4.x) in where the token comes from: a counter beside the lock, raised in the script that
-takes it. Departs from it in everything else: no hash, no re-entry, no watchdog, no messages.
+**Based on.** RedissonFencedLock (4.x), for the token only: a counter incremented by the acquire script. There is no hash,
+reentrancy, watchdog or pub/sub.
 
-**Does not promise.** The counter lives on the server of the lock and stays when the lock is free, without a time to live:
-one key per lock for ever, which is no leak. If the server loses its data, or the counter is deleted, the tokens begin
-anew at 1: a register that has seen higher ones then refuses rightful holders, and one that has not takes stale writes.
+**Limitations.** The counter is stored on the lock's server without a TTL: one permanent key per lock, which is not counted
+as a leak. If the server loses its data or the counter is deleted, tokens restart at 1. A resource that has seen higher
+tokens then rejects valid holders, and one that has not accepts stale writes.
 ";
 
 /// Takes the lock if it is free, and draws its token: the token, or nil.

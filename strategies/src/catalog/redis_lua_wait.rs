@@ -20,7 +20,7 @@ use crate::units::Period;
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-lua-wait",
-    summary: "redis-lua on a replicated Redis, with a WAIT for its replicas after each grant",
+    summary: "redis-lua on replicated Redis, with WAIT after each acquisition",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,
@@ -39,40 +39,40 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The usual cure for locks that a failover loses: who was granted one waits until replicas have it too.
+The usual mitigation for locks lost in a failover: after acquiring, the client waits for replicas to acknowledge the lock.
 
-**On the wire.** Acquire: `SET key owner NX PX milliseconds` (1 round trip per try) and, if that took the lock,
-`WAIT replicas milliseconds` on the same connection (1 round trip, as slow as the replicas). If fewer have it in time, the lock is
-given back and the caller gets an error, since nobody else has the lock. Extend: as `redis-lua`, with the same `WAIT` after it.
-What the replicas take is taken from the lease: keep `replicas-timeout` well below it.
-Release: as `redis-lua`, without one: a release that a failover loses costs time and not the lock. A waiter polls.
+**On the wire.** Acquire: `SET key owner NX PX milliseconds` (1 round trip per attempt). On success,
+`WAIT replicas milliseconds` follows on the same connection (1 round trip plus replication lag). If too few replicas
+acknowledge in time, the client releases the lock and returns an error, since no other client holds it. Extend: as in
+`redis-lua`, followed by the same `WAIT`. The wait counts against the lease, so keep `replicas-timeout` well below it.
+Release: as in `redis-lua`, without `WAIT`, because a lost release costs only time. Waiters poll.
 
-**Follows.** The advice in the documentation of `WAIT`, around the commands of `redis-lua`. Redisson does the same with all replicas, and
-is content with one of them.
+**Based on.** The `WAIT` documentation, applied to `redis-lua`. Redisson waits for all replicas, but accepts one
+acknowledgement.
 
-**Does not promise.** `WAIT` does not make Redis consistent: it says how many replicas have the lock, and not that one of these will be the next master.
-With fewer `replicas` than there are, one that never heard of the lock can be promoted. As long as replicas are
-cut off nobody is granted anything. Work that outlives the lease overlaps with the next holder. In a Cluster (`backend: redis-cluster`) a
-grant that was made while its slot moved may be given back as not confirmed.
+**Limitations.** `WAIT` does not make Redis strongly consistent: if `replicas` is less than the number of replicas, one
+without the lock can be promoted. No acquire succeeds while the replicas are partitioned. Work that outlives the lease
+overlaps with the next holder. With `backend: redis-cluster`, a lock acquired during slot migration may be released as
+unconfirmed.
 ";
 
 /// Options of `redis-lua-wait`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct WaitOptions {
-    /// The pause between two tries; `fixed: 5ms` if left out.
+    /// Delay between attempts. Default: `fixed: 5ms`.
     retry: Retry,
-    /// Connections of an instance: `per-worker`, `{ shared: n }` or `{ pool: n }`; `per-worker` if left out.
+    /// Connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`. Default: `per-worker`.
     connections: Connections,
-    /// `TCP_NODELAY`; true if left out.
+    /// Sets `TCP_NODELAY`. Default: true.
     nodelay: bool,
-    /// How long to wait for an answer before the outcome is unknown; 2s if left out.
+    /// Response timeout, after which the outcome is unknown. Default: 2s.
     response_timeout: Period,
-    /// How long connecting may take; 2s if left out.
+    /// Connection timeout. Default: 2s.
     connect_timeout: Period,
-    /// How many replicas must have the lock; 1 if left out.
+    /// Number of replicas that must acknowledge the lock. Default: 1.
     replicas: u32,
-    /// How long they may take; 1s if left out.
+    /// Timeout for replica acknowledgements. Default: 1s.
     replicas_timeout: Period,
 }
 
@@ -105,13 +105,19 @@ impl WaitOptions {
             Err(OptionError { path: path.to_owned(), message: message.to_owned() })
         };
         if self.replicas == 0 {
-            return refused("replicas", "to wait for 0 replicas is `redis-lua`: write 1 or more");
+            return refused(
+                "replicas",
+                "must be at least 1: use `redis-lua` to skip waiting for replicas",
+            );
         }
         if self.replicas_timeout.0.is_zero() {
-            return refused("replicas-timeout", "0 would wait for ever: write 1s or so");
+            return refused(
+                "replicas-timeout",
+                "0 would wait forever: use a positive timeout, for example 1s",
+            );
         }
         if self.replicas_timeout >= self.response_timeout {
-            return refused("replicas-timeout", "it must be below response-timeout");
+            return refused("replicas-timeout", "must be less than response-timeout");
         }
         Ok(())
     }
@@ -156,7 +162,7 @@ impl Waited {
         LockError::NoQuorum {
             answered: replicas as usize,
             nodes: self.replicas as usize,
-            reason: "the replicas did not have it in time".to_owned(),
+            reason: "too few replicas acknowledged the lock in time".to_owned(),
             certainty,
         }
     }

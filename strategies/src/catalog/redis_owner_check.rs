@@ -12,7 +12,7 @@ use crate::strategy::{BackendKind, Entry, Role};
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-owner-check",
-    summary: "SET NX PX, released by GET, a comparison in the client, and DEL: not atomic",
+    summary: "SET NX PX, released non-atomically by GET, a client-side comparison and DEL",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,
@@ -31,16 +31,15 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-Asks whose lock it is, and acts on an answer that may be old by then.
+Checks the owner before releasing, but the result may be stale by the time it deletes the key.
 
-**On the wire.** Acquire: `SET key owner NX PX milliseconds` (1 round trip per try). Release: `GET key`, a comparison in the
-client, and `DEL key` if the owner is ours (2 round trips; 1 if it is not). A waiter polls.
+**On the wire.** Acquire: `SET key owner NX PX milliseconds` (1 round trip per attempt). Release: `GET key`, then `DEL key`
+if the owner matches (2 round trips, or 1 on a mismatch). Waiters poll.
 
-**Follows.** Countless snippets in articles and code bases; no library at any version.
+**Based on.** A common snippet in articles and code bases, not a specific library.
 
-**Does not promise.** `GET` and `DEL` are two commands. If the lease ends between them (the point `between-get-and-del` is
-exactly there), `DEL` removes the lock of the next holder. It cannot extend a lease, does not renew, and serves waiters in
-no order. No re-entry.
+**Limitations.** If the lease expires between `GET` and `DEL` (the fault point `between-get-and-del`), `DEL` removes the next
+holder's lock. No lease extension, renewal, fairness or reentrancy.
 ";
 
 #[derive(Clone)]

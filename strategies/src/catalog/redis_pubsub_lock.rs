@@ -21,7 +21,7 @@ use crate::units::Period;
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-pubsub-lock",
-    summary: "a string, a lock in the process before it, and a message for waiters: Spring's RedisLockRegistry",
+    summary: "Spring's RedisLockRegistry: a string key behind a local lock, with pub/sub wake-ups",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,
@@ -39,37 +39,41 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The middle step between polling and Redisson: a plain string as in `redis-lua`, and a message that wakes waiters.
+Between polling and Redisson: a plain string key as in `redis-lua`, with a pub/sub message to wake waiters.
 
-**On the wire.** Workers of an instance first settle among themselves who asks the server: only one of them does. Acquire: `EVALSHA` of a script that sets
-the key to the name of the *instance* if it is free, or its time to live if it is that already (1 round trip). The first time that somebody waits, the instance subscribes to
-`<registry-key>-channel:*`, once for all locks and for ever. A waiter tries again, sleeps until the message about its lock comes or one lease is over, tries
-again, and so on. Release: `EVALSHA` of a script that unlinks the key if it is ours and publishes its name (1 round trip). Every instance hears of every release.
+**On the wire.** Workers first take a local lock, so only one per instance contacts the server. Acquire: `EVALSHA` of a
+script that sets a free key to the *instance* ID, or resets the TTL if the instance already owns it (1 round trip). On first
+contention, the instance subscribes permanently to `<registry-key>-channel:*`, which covers all locks. A waiter retries,
+sleeps until notified or for one lease, and repeats. Release: `EVALSHA` of a script that unlinks the key if the owner matches
+and publishes its name (1 round trip). Every instance receives every release.
 
-**Leases.** A renewed one is renewed at once and then every third of its length, for each lock apart: by `SET ... IFEQ` where the server knows that (Redis 8.4), else by a script. Re-entry is counted in the process; the server hears of each
-grant and of the last release.
+**Leases.** Each lock with a renewed lease is renewed immediately and then every third of the lease, with `SET ... IFEQ`
+where supported (Redis 8.4) and a script otherwise. Reentrancy is counted in the process; the server sees every acquisition
+but only the last release.
 
-**Follows.** `RedisLockRegistry` of Spring Integration 7.2.0 with `PUB_SUB_LOCK`, held against it command by command: see [fidelity](fidelity.md). Departs from it in three
-waits: patience counts once, not once for the process and once for the server; without patience there is one try, not up to three; and a waiter looks again after one lease, where the
-original sleeps through all its patience if the holder dies without a message.
+**Based on.** `RedisLockRegistry` of Spring Integration 7.2.0 with `PUB_SUB_LOCK`, verified command by command (see
+[fidelity](fidelity.md)). Waiting differs in three ways. The acquire timeout applies once, not separately to the local lock
+and the server. A timeout of 0 makes one attempt, not up to three. A waiter retries after one lease, whereas upstream sleeps
+for its whole timeout if the holder crashes without publishing.
 
-**Does not promise.** With a fixed lease, work that outlives it overlaps with the next holder. The server cannot tell the workers of an instance apart: a worker that never gives back
-keeps the others of its instance out for ever, even when the lease has ended. A message is sent once. Waiters are served in no order; no tokens.
+**Limitations.** Work that outlives a fixed lease overlaps with the next holder. The server cannot distinguish the workers of
+an instance: one that never releases blocks the others in its instance forever, even after the lease expires. Notifications
+are sent only once. No fairness or fencing tokens.
 ";
 
 /// Options of `redis-pubsub-lock`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct RegistryOptions {
-    /// What the channel is named after, as the original's keys are: those of a scenario begin with its `prefix`; `lockbench` if left out.
+    /// Prefix of the channel name. Upstream also uses it for keys; here keys use the scenario's `prefix`. Default: `lockbench`.
     registry_key: String,
-    /// Connections of an instance for commands: `per-worker`, `{ shared: n }` or `{ pool: n }`; `per-worker` if left out.
+    /// Command connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`. Default: `per-worker`.
     connections: Connections,
-    /// `TCP_NODELAY`; true if left out.
+    /// Sets `TCP_NODELAY`. Default: true.
     nodelay: bool,
-    /// How long to wait for an answer before the outcome is unknown; 2s if left out.
+    /// Response timeout, after which the outcome is unknown. Default: 2s.
     response_timeout: Period,
-    /// How long connecting may take; 2s if left out.
+    /// Connection timeout. Default: 2s.
     connect_timeout: Period,
 }
 
@@ -92,13 +96,16 @@ impl RegistryOptions {
             Err(OptionError { path: path.to_owned(), message: message.to_owned() })
         };
         if self.registry_key.is_empty() || self.registry_key.contains(['*', '?', '[', '\\']) {
-            return complain("registry-key", "it stands in a pattern: write a plain name");
+            return complain(
+                "registry-key",
+                "must be a plain name, because it is used in a subscription pattern",
+            );
         }
         if self.response_timeout.0.is_zero() {
-            return complain("response-timeout", "a time-out of 0 would fail every command");
+            return complain("response-timeout", "the response timeout must be greater than 0");
         }
         if self.connect_timeout.0.is_zero() {
-            return complain("connect-timeout", "a time-out of 0 would fail every connection");
+            return complain("connect-timeout", "the connection timeout must be greater than 0");
         }
         Ok(())
     }
@@ -124,7 +131,7 @@ impl Strategy for PubSubLock {
         probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
         let address = setup.endpoints.redis.as_ref();
-        let address = address.ok_or(LockError::Unsupported("no address of its Redis was given"))?;
+        let address = address.ok_or(LockError::Unsupported("no Redis address is configured"))?;
         let links = LinkOptions {
             connections: self.options.connections,
             transport: self.options.transport(),

@@ -12,7 +12,7 @@ use crate::strategy::{BackendKind, Entry, Role};
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-set-nx",
-    summary: "SET NX PX in one command, released by a plain DEL that asks for no owner",
+    summary: "SET NX PX, released by a plain DEL without an owner check",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,
@@ -31,18 +31,17 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-One atomic command in, one careless command out.
+An atomic acquire with an unchecked release.
 
-**On the wire.** Acquire: `SET key owner NX PX milliseconds` (1 round trip per try). Release: `DEL key` (1 round trip).
-Extend: `SET key owner XX PX milliseconds` (1 round trip). A waiter polls.
+**On the wire.** Acquire: `SET key owner NX PX milliseconds` (1 round trip per attempt). Release: `DEL key` (1 round trip).
+Extend: `SET key owner XX PX milliseconds` (1 round trip). Waiters poll.
 
-**Follows.** ShedLock's Redis provider in its default (`safeUpdate` off), read at 7.9.1-SNAPSHOT (`2495b140`): it releases
-with a plain `DEL` and extends without asking for the owner. Its key prefix and its value with host and time are not copied.
+**Based on.** ShedLock's Redis provider (7.9.1-SNAPSHOT, `2495b140`) with `safeUpdate` off, its default, which releases and
+extends without checking the owner. Its key prefix and its host-and-time value are not reproduced.
 
-**Does not promise.** A crash frees the lock after one lease, but `DEL` asks nobody: a holder whose lease ended deletes the
-lock of its successor, and a third caller then runs beside the second. `extend` asks nobody either: it can prolong a
-stranger's lock and put its own value in. What `release` reports as removed may have been a stranger's. No renewal, no order
-of waiters, no re-entry.
+**Limitations.** After a crash the lock expires with its lease. However, a holder whose lease has expired deletes its
+successor's lock, so a third client can overlap with the second. Likewise, `extend` can prolong and overwrite another
+client's lock, and a successful `release` may have removed one. No renewal, fairness or reentrancy.
 ";
 
 #[derive(Clone)]

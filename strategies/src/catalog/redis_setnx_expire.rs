@@ -32,19 +32,18 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The historical pattern, from before `SET` had options: two commands, with a window between them.
+The historical pattern from before `SET` had options: two commands with a crash window between them.
 
-**On the wire.** Acquire: `SETNX key owner`; if it answers 1, `EXPIRE key seconds` (2 round trips; 1 when the lock is
-taken). Release: `DEL key` (1 round trip). `EXPIRE` knows whole seconds only: for a lease with a fraction of a second
-`PEXPIRE key milliseconds` stands in for it. A waiter polls. The lease counts from before `EXPIRE` was sent, because only
-then does the time to live begin.
+**On the wire.** Acquire: `SETNX key owner`, then `EXPIRE key seconds` if it returns 1 (2 round trips, or 1 if the lock is
+held). Release: `DEL key` (1 round trip). Leases with fractional seconds use `PEXPIRE key milliseconds`. Waiters poll. The
+lease is counted from just before `EXPIRE` is sent, because that command starts the TTL.
 
-**Follows.** The recipe of old blog posts and of the Redis documentation of `SETNX`; no library at any version.
+**Based on.** Old blog posts and the Redis documentation of `SETNX`, not a specific library.
 
-**Does not promise.** A client that dies between the two commands leaves a key without expiry, and nobody can lock again
-until someone deletes it by hand (the point `after-setnx` is exactly there). If `EXPIRE` is refused or its answer is lost,
-the outcome of the acquire is unknown: the key may stand for ever. `DEL` asks nobody: an expired holder deletes the lock of
-its successor. It cannot extend a lease, does not renew, and serves waiters in no order.
+**Limitations.** A client that crashes between the two commands (the fault point `after-setnx`) leaves a key without expiry,
+which blocks all clients until it is deleted manually. If `EXPIRE` is rejected or its reply is lost, the outcome is unknown
+and the key may never expire. `DEL` does not check the owner, so an expired holder deletes its successor's lock. No lease
+extension, renewal or fairness.
 ";
 
 #[derive(Clone)]
@@ -99,6 +98,6 @@ fn expire(ask: &Ask) -> redis::Cmd {
 fn perhaps_held(line: &Line<'_>, error: &LockError) -> LockError {
     LockError::Lost {
         server: line.link.server().to_owned(),
-        reason: format!("the key was set, its expiry was not: {error}"),
+        reason: format!("the key was set, but setting its expiry failed: {error}"),
     }
 }

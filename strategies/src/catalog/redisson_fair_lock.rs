@@ -23,7 +23,7 @@ use crate::units::Period;
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-fair-lock",
-    summary: "RFairLock of Redisson: redisson-lock that serves its waiters in the order of their asking",
+    summary: "Redisson's RFairLock: redisson-lock with a FIFO queue of waiters",
     page: PAGE,
     role: Role::Lock,
     claims: Claims { fifo: true, ..CLAIMS },
@@ -64,30 +64,30 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-`redisson-lock` with a queue: a list of waiters, and until when each of them may stay at its head.
+`redisson-lock` with a queue of waiters, each with a deadline after which it is removed from the head.
 
-**On the wire.** Acquire: `EVALSHA` of a script that drops heads whose time is up, takes the lock if it is free and the
-caller is first, and puts the caller into `redisson_lock_queue:{key}` and `redisson_lock_timeout:{key}` if not (1 round trip).
-A waiter then subscribes to a channel of its own, `redisson_lock__channel:{key}:uuid:worker`, and goes on as with
-`redisson-lock`. Who stops waiting leaves the queue by one more script. Release: one script that tells the head of the queue
-and nobody else, and `DEL` of its latch, for which nobody waits.
+**On the wire.** Acquire: `EVALSHA` of a script that removes expired heads and takes the lock if it is free and the client is
+first; otherwise it adds the client to `redisson_lock_queue:{key}` and `redisson_lock_timeout:{key}` (1 round trip). A waiter
+subscribes to its own channel, `redisson_lock__channel:{key}:uuid:worker`, and continues as in `redisson-lock`. A waiter that
+gives up leaves the queue with another script. Release: one script that notifies only the head of the queue, then an
+asynchronous `DEL` of the latch.
 
-**A waiter's time.** It is what the caller's patience allows, `fair-lock-wait-timeout` for one without, on top of what those before it have;
-the clocks of the callers' hosts count it. A head that has died, or stopped waiting without a word, blocks the queue until then: the others
-wake, find the lock free and not theirs, and look again ten times a second. What he left in the queue goes when somebody asks for the lock
-after that, and stays on the server if nobody does, which is no leak: the lock is free all the same.
+**Queue deadlines.** A waiter's deadline is its predecessor's plus its acquire timeout (`fair-lock-wait-timeout` if it has
+none), measured by the client hosts' clocks. A head that crashes or silently stops waiting blocks the queue until its
+deadline; the other waiters then poll the free lock ten times per second. The next acquire after the deadline removes the
+stale entry. Until then it stays on the server, and is not counted as a leak because the lock is free.
 
-**Follows.** Redisson 4.8.0 (`RedissonFairLock`) with one server, held against it command by command: see
-[fidelity](fidelity.md). Departs from it where a fair lock is given back that has expired: the original says that this succeeded, whoever does it;
-here the same script tells that nothing was held. What else departs is said of `redisson-lock`.
+**Based on.** Redisson 4.8.0 (`RedissonFairLock`) on a single server, verified command by command (see
+[fidelity](fidelity.md)). Upstream reports success when any client releases an expired fair lock; this client reports that it
+was not held. See `redisson-lock` for the other differences.
 
-**A defect to choose.** With `hot-spin: true` waiters behind a head that has died ask again at once, at the speed of the network, as those of the original do:
-each sends thousands of scripts a second until the time of the head is up.
+**Optional upstream defect.** With `hot-spin: true`, waiters behind a crashed head retry without delay, as upstream does.
+Each sends thousands of scripts per second until the head's deadline.
 
-**Does not promise.** Order among callers that were not in the queue yet, nor among hosts whose clocks differ by more than
-the patience of their callers. What else `redisson-lock` does not.
-Each deadline in the queue is derived from the previous one and not from the current time. If the queue is not empty for a lease plus an acquire timeout, a
-live waiter is dropped and starts over: `fifo-inversion` reports that, and it does not count towards the verdict.
+**Limitations.** Those of `redisson-lock`, except that queued waiters are ordered. There is no ordering for clients not yet
+queued, or across hosts whose clock skew exceeds the acquire timeout. Each deadline derives from the previous one, not from
+the current time. If the queue stays non-empty for a lease plus an acquire timeout, a live waiter is dropped and starts over.
+This is reported as `fifo-inversion` and does not count towards the verdict.
 ";
 
 /// Drops heads of the queue whose time is up.
@@ -177,13 +177,13 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// The answer to the release of a lock that has expired.
 const EXPIRED: i64 = 2;
 
-/// What it has beside the options of its client.
+/// Options in addition to those of the Redisson client.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct FairOptions {
-    /// How long a caller without patience of its own may stay at the head of the queue; 5m if left out.
+    /// Time that a waiter without an acquire timeout may stay at the head of the queue. Default: 5m.
     fair_lock_wait_timeout: Period,
-    /// Waiters behind a head that has died ask again without a pause, a defect of the original; false if left out.
+    /// Reproduces an upstream defect: waiters behind a crashed head retry without delay. Default: false.
     hot_spin: bool,
 }
 
@@ -196,7 +196,7 @@ impl Default for FairOptions {
 fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     let (client, own) = own_options::read::<FairOptions>(block)?;
     if own.fair_lock_wait_timeout.0.is_zero() {
-        let message = "with 0 nobody could come to the head of the queue: write 5m or so";
+        let message = "with 0 no waiter could reach the head of the queue: use a positive timeout, for example 5m";
         let path = "fair-lock-wait-timeout".to_owned();
         return Err(OptionError { path, message: message.to_owned() });
     }

@@ -26,7 +26,7 @@ const WITH_TOKEN: [&str; COMMANDS.len() + 1] = {
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-fenced-lock",
-    summary: "RFencedLock of Redisson: redisson-lock whose grants carry a rising fencing token",
+    summary: "Redisson's RFencedLock: redisson-lock with an increasing fencing token",
     page: PAGE,
     role: Role::Lock,
     claims: Claims { tokens: true, ..CLAIMS },
@@ -40,18 +40,18 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-`redisson-lock` with a number for each grant that a register can tell old holders by.
+`redisson-lock` with a fencing token for each acquisition, so that the protected resource can reject stale holders.
 
-**On the wire.** As `redisson-lock`, but the script that takes the lock also runs `INCR redisson_lock_token:{key}`, whose
-answer is the token. Each re-entry draws a new one.
+**On the wire.** As in `redisson-lock`, but the acquire script also runs `INCR redisson_lock_token:{key}`, which returns the
+token. Each nested acquire gets a new token.
 
-**Follows.** Redisson 4.8.0 (`RedissonFencedLock.tryLockAndGetToken`) with one server, held against it command by command:
-see [fidelity](fidelity.md). One try without patience is one try here; the original's method without arguments
-waits for the lock instead. The original's `lockAndGetToken(lease)` passes over its lease; here a fixed lease is one.
+**Based on.** Redisson 4.8.0 (`RedissonFencedLock.tryLockAndGetToken`) on a single server, verified command by command (see
+[fidelity](fidelity.md)). An acquire timeout of 0 makes one attempt here, whereas upstream's no-argument method blocks.
+Upstream's `lockAndGetToken(lease)` ignores its lease; this client honours a fixed lease.
 
-**Does not promise.** The counter lives on the server of the lock and stays when the lock is free, without a time to live:
-one key per lock for ever, which is no leak. If the server loses its data, or the counter is deleted, the tokens begin
-anew at 1. What else `redisson-lock` does not.
+**Limitations.** The counter is stored on the lock's server without a TTL: one permanent key per lock, which is not counted
+as a leak. If the server loses its data or the counter is deleted, tokens restart at 1. The limitations of `redisson-lock`
+also apply.
 ";
 
 /// Takes the lock or one more hold of it and draws a token: -1 and the token; or how long it is taken for, and -1.

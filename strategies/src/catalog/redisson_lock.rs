@@ -11,7 +11,7 @@ use crate::strategy::{BackendKind, Entry, Role};
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-lock",
-    summary: "RLock of Redisson: its holder may take it again, renewed by a watchdog, waiters woken by a message",
+    summary: "Redisson's RLock: re-entrant, with watchdog renewal and pub/sub wake-ups",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,
@@ -30,51 +30,55 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The lock of Redisson, command for command: a hash of its owner and how often he holds it.
+Redisson's lock, command for command: a hash that maps the owner to its hold count.
 
-**On the wire.** Acquire: `EVALSHA` of a script that counts the owner up and sets the time to live, or answers how long the
-lock is taken for (1 round trip). If it is taken and there is patience: `SUBSCRIBE redisson_lock__channel:{key}` on the
-connection for messages, unless another worker of the instance waits there already; the script once more; then sleep
-until a message comes or the lease that was seen has run out, and so on; `UNSUBSCRIBE` when the last waiter of the instance
-has left. Without patience there is one try and no subscription. Release: `EVALSHA` of a script that counts down and, at the
-last hold, deletes the hash, publishes `0` and leaves its answer under a latch key for 16 to 20 s (1 round trip); `DEL` of
-the latch follows, for which nobody waits. First use of a script: `EVALSHA`, `SCRIPT LOAD`, `EVALSHA` (3 round trips).
+**On the wire.** Acquire: `EVALSHA` of a script that increments the hold count and sets the TTL, or returns the current
+holder's remaining TTL (1 round trip). A waiter sends `SUBSCRIBE redisson_lock__channel:{key}` on the pub/sub connection,
+unless its instance is already subscribed. It then retries, sleeps until notified or until the observed TTL elapses, and
+repeats. The instance's last waiter sends `UNSUBSCRIBE`. An acquire timeout of 0 makes one attempt without subscribing.
+Release: `EVALSHA` of a script that decrements the count and, on the last hold, deletes the hash and publishes `0`; it keeps
+its result in a latch key for 16 to 20 s (1 round trip). An asynchronous `DEL` of the latch follows. The first use of a
+script takes 3 round trips: `EVALSHA`, `SCRIPT LOAD`, `EVALSHA`.
 
-**Leases.** A fixed lease is never renewed: the watchdog belongs to leases `{ renewed: 30s }`. Its tick is one for all locks
-of an instance, every third of that time, with one script for up to 100 locks; so the first renewal of a lock comes
-between at once and a third of its lease after the grant. A holder can be told that its lock is gone: when a tick finds it so, and when
-the last renewal that succeeded is a whole lease ago. The original keeps both to itself.
+**Leases.** A fixed lease is never renewed; the watchdog runs only for leases such as `{ renewed: 30s }`. One timer per
+instance fires every third of the lease and renews up to 100 locks per script, so the first renewal comes within a third of
+the lease. Unlike upstream, this client reports a lost lock to its holder: when a renewal finds it missing, or when no
+renewal has succeeded for a whole lease.
 
-**Who is woken.** A message wakes one waiter of each instance that has any. Nobody stands in a queue: whoever asks first
-after the release gets the lock.
+**Wake-ups.** A notification wakes one waiter per instance. There is no queue: the first attempt after the release wins.
 
-**With replicas** (`backend: redis-replicated` or `redis-cluster`). Each script is followed by a `WAIT` for all replicas in the same flush, for at most `slaves-sync-timeout`;
-one of them is enough. If none has it, the lock is given back and asked for again, up to `retry-attempts` times with `retry-delay` in between. A master that
-is known to have no replicas is not waited for: so a failover loses what was granted after the last one had gone.
+**With replicas** (`backend: redis-replicated` or `redis-cluster`). Each script is pipelined with a `WAIT` for all replicas,
+limited by `slaves-sync-timeout`; one acknowledgement is enough. With none, the client releases the lock and retries up to
+`retry-attempts` times, `retry-delay` apart. It does not wait if the master is known to have no replicas, so a failover loses
+locks acquired after the last replica disconnected.
 
-**Retries.** A command that is rejected with `TRYAGAIN`, `LOADING`, `CLUSTERDOWN`, `MASTERDOWN`, `READONLY`, `BUSY` or `NOREPLICAS` is sent again after
-`retry-delay`, up to `retry-attempts` times, even past the acquire timeout.
+**Retries.** A command that is rejected with `TRYAGAIN`, `LOADING`, `CLUSTERDOWN`, `MASTERDOWN`, `READONLY`, `BUSY` or
+`NOREPLICAS` is resent after `retry-delay`, up to `retry-attempts` times, even past the acquire timeout.
 
-**Follows.** Redisson 4.8.0 (`RedissonLock`) with one server, held against it command by command: see
-[fidelity](fidelity.md). A renewed lease has one length for all locks of an instance, as the original's `lockWatchdogTimeout`.
+**Based on.** Redisson 4.8.0 (`RedissonLock`) on a single server, verified command by command (see [fidelity](fidelity.md)).
+All renewed leases of an instance have the same length, like upstream's `lockWatchdogTimeout`.
 
-**Differs on purpose.**
+**Intentional differences.**
 
-- Each worker has a connection for its commands; the workers of the original share up to 64, as with `connections: { pool: 64 }`. All channels of an
-  instance share one connection; the original opens another for every five, up to 50, and listens to no more than these carry, as here.
-- What takes a lock or gives it back is not sent again because its answer is late. With replicas the original does that, and one try may count as two holds.
-- Where a worker stops waiting for an answer, the original may renew a lock that nobody knows of; here it ends with its lease.
-- A renewal that fails stops none of the others (one that is not answered delays them), and a key that is no lock any more counts as a lock that is gone; the original leaves out the rest of its tick.
-- Behind a sharding proxy, both renew slot by slot. Redisson detects the proxy at start-up by reading the keys `test1` and `test2`. This client touches
-  no key outside the run: it switches at the first `CROSSSLOT` reply and repeats that renewal at once.
-- There is one timer for renewals. The original starts another whenever an instance holds a lock again after none, and each renews all: after 200 such turns
-  it was seen to renew 200 times as often.
-- In a Cluster the message of a release passes over all nodes, as with `shardedSubscriptionMode: OFF`; the original finds out by itself whether it can keep it to
-  those that have the slot, as it can from Redis 7 on.
+- Each worker has its own command connection; upstream shares up to 64, like `connections: { pool: 64 }`. All channels of an
+  instance share one connection; upstream opens one per five channels, up to 50. The resulting subscription limit is the
+  same.
+- An acquire or release is not resent when its reply is late. With replicas upstream resends it, so one attempt may count as
+  two holds.
+- If an acquire is cancelled before its reply, upstream may keep renewing the orphaned lock. Here it expires with its lease.
+- A failed renewal does not stop the others (an unanswered one delays them), and a key that is no longer a lock counts as
+  lost. Upstream skips the rest of that renewal round.
+- Behind a sharding proxy, both renew slot by slot. Redisson detects the proxy at start-up by reading the keys `test1` and
+  `test2`. This client touches no key outside the run: it switches at the first `CROSSSLOT` reply and repeats that renewal
+  immediately.
+- There is one renewal timer. Upstream starts another each time an instance goes from no locks to one, and each timer renews
+  all locks: after 200 such cycles it renewed 200 times as often.
+- In Redis Cluster, release notifications are broadcast to all nodes, as with `shardedSubscriptionMode: OFF`. Upstream
+  detects and uses sharded pub/sub (Redis 7 or newer).
 
-**Does not promise.** With a fixed lease, work that outlives it overlaps with the next holder. With a renewed one, a process
-that is paused for longer than the lease learns of its loss when it goes on, and a holder that hangs keeps the lock for ever. A
-message is sent once: a waiter that misses it sleeps until the lease that it saw would have ended. An acquire whose answer was lost may count
-as a hold: who asks again and then gives back once leaves the lock taken until its lease ends. An asynchronous replica
-may not know the lock when it is promoted. Waiters are served in no order.
+**Limitations.** Work that outlives a fixed lease overlaps with the next holder. With a renewed lease, a process paused
+beyond the lease learns of the loss only when it resumes, and a hung holder keeps the lock forever. A waiter that misses the
+single notification sleeps until the observed TTL elapses. An acquire whose reply was lost may count as a hold, so retrying
+and then releasing once leaves the lock held until it expires. A promoted asynchronous replica may not have the lock. No
+fairness.
 ";

@@ -22,7 +22,7 @@ use crate::strategy::{BackendKind, Entry, Role};
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-permit-semaphore",
-    summary: "RPermitExpirableSemaphore of Redisson: permits with names, each of which ends with its lease",
+    summary: "Redisson's RPermitExpirableSemaphore: each permit has an ID and a lease",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,
@@ -55,20 +55,21 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-`redisson-semaphore` that knows its permits: each has a name and a time when it ends, so that those of dead holders come back.
+`redisson-semaphore` with an ID and an expiry time for each permit, so that the permits of crashed holders are recovered.
 
-**On the wire.** Acquire: `EVALSHA` of a script that takes back a permit whose time is up, counts down, and enters the name of the new permit in
-`{key}:timeout` with the time when it ends; or answers when the next one ends (1 round trip). Waiters hear how many permits there are, as with
-`redisson-semaphore`, and sleep no longer than until the next one ends. Release: `EVALSHA` of a script that strikes the name, counts up and
-publishes (1 round trip).
+**On the wire.** Acquire: `EVALSHA` of a script that reclaims an expired permit, decrements the counter and adds the new
+permit's ID and expiry to `{key}:timeout`, or returns the next expiry time (1 round trip). Waiters are notified as in
+`redisson-semaphore`, and sleep at most until the next expiry. Release: `EVALSHA` of a script that removes the ID, increments
+the counter and publishes it (1 round trip).
 
-**Follows.** Redisson 4.8.0 (`RPermitExpirableSemaphore`) with one server, held against it command by command: see [fidelity](fidelity.md). Names are
-16 letters and digits here, 16 bytes of any kind there. The original also lends permits that never end; here every lease is fixed. What else departs from it is
-said of `redisson-lock`.
+**Based on.** Redisson 4.8.0 (`RPermitExpirableSemaphore`) on a single server, verified command by command (see
+[fidelity](fidelity.md)). IDs are 16 alphanumeric characters here and 16 arbitrary bytes upstream. Upstream also offers
+permits without expiry; here every lease is fixed. See `redisson-lock` for the other differences.
 
-**Does not promise.** With work that outlives its lease there are more callers inside than permits. The clocks of the callers' hosts say when a permit
-ends: one that runs ahead takes those of others back too early. The counter and what is left of permits that ended stay on the server for
-ever, which is no leak. If the server loses the counter, nobody is let in until an instance starts anew. No order among waiters, and no re-entry.
+**Limitations.** Work that outlives its lease leads to more holders than permits. Expiry uses the client hosts' clocks, so a
+client whose clock is ahead reclaims other clients' permits early. The counter and leftover expired permits stay on the
+server, and are not counted as leaks. If the server loses the counter, no acquire succeeds until an instance restarts. No
+fairness or reentrancy.
 ";
 
 /// Takes back permits that ended, then takes so many: `OK`; or tells when the next one ends, as `:` and the time; nil if

@@ -20,7 +20,7 @@ use crate::strategy::{BackendKind, Entry, OptionError, Role, Strategy};
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-read-write-lock",
-    summary: "RReadWriteLock of Redisson: readers share it, writers have it alone and may starve",
+    summary: "Redisson's RReadWriteLock: shared readers and exclusive writers; writers may starve",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,
@@ -54,28 +54,28 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-One hash for both locks: whether it is read or written, by whom, and how often. Who asks for the lock exclusively writes, who
-asks for it shared reads.
+One hash stores the mode (read or write), the holders and their hold counts. Exclusive requests take the write lock, and
+shared requests the read lock.
 
-**On the wire.** Acquire: `EVALSHA` of one script for readers and one for writers (1 round trip). A reader also leaves a key for
-each of its holds, `{key}:uuid:worker:rwlock_timeout:n`, whose time to live is that of the hold. Waiting is as with
-`redisson-lock`, on the channel `redisson_rwlock:{key}` that readers and writers share. Release: one script each, and `DEL` of a latch, for
-which nobody waits. When a reader goes, the lock gets the longest time to live that a remaining hold has, which takes a command for each of
-them. The last reader wakes one waiter of each instance, a writer wakes all.
+**On the wire.** Acquire: `EVALSHA` of the read or the write script (1 round trip). Each read hold also creates
+`{key}:uuid:worker:rwlock_timeout:n` with that hold's TTL. Readers and writers wait as in `redisson-lock`, on the channel
+`redisson_rwlock:{key}`. Release: one script, then an asynchronous `DEL` of the latch. A read release sets the lock's TTL to
+the longest among the remaining holds, at one command per hold. The last reader wakes one waiter per instance; a writer wakes
+all.
 
-**Re-entry.** A writer may read too, and goes on reading when it stops writing. Another hold of a writer adds its lease to what is left; one of a
-reader makes the lock last as long as the longest.
+**Reentrancy.** A writer may also take the read lock, and keeps it after releasing the write lock (a downgrade). A nested
+write adds its lease to the remaining TTL; a nested read sets the TTL to that of the longest hold.
 
-**Follows.** Redisson 4.8.0 (`RedissonReadLock`, `RedissonWriteLock`) with one server, held against it command by command: see
-[fidelity](fidelity.md). Departs from it in two wake-ups that the original misses: a writer that stops writing but goes on reading tells
-the readers who wait, and a message for all reaches also those who are about to sleep. A writer that stops reading stays renewed; in the original the
-renewal of his writing ends with it, and the lock a lease later. What else departs is said of `redisson-lock`.
+**Based on.** Redisson 4.8.0 (`RedissonReadLock`, `RedissonWriteLock`) on a single server, verified command by command (see
+[fidelity](fidelity.md)). This client delivers two wake-ups that upstream misses: a downgrade notifies waiting readers, and a
+wake-all notification also reaches waiters that are about to sleep. A writer that releases its read lock is still renewed;
+upstream stops renewing, and the write lock expires one lease later. See `redisson-lock` for the other differences.
 
-**A defect to choose.** With `silent-downgrade: true` a writer that stops writing but goes on reading tells nobody, as in the original: readers that could come in
-sleep until the lease that they saw has run out.
+**Optional upstream defect.** With `silent-downgrade: true`, a downgrade sends no notification, so eligible readers sleep
+until the observed TTL elapses.
 
-**Does not promise.** That a writer is ever served: readers come in as long as one of them is inside. A reader that wants to write waits for itself
-until its patience runs out. What else `redisson-lock` does not.
+**Limitations.** Writers can starve, because new readers are admitted while any reader holds the lock. A reader that tries to
+upgrade blocks on its own lock until the acquire timeout. The limitations of `redisson-lock` also apply.
 ";
 
 /// Lets a reader in, nil; or answers how long the lock is taken for. A writer may read what he writes.
@@ -166,11 +166,11 @@ const READ_ON: &str = "1";
 /// The end of a writer's mark.
 const WRITER: &str = ":write";
 
-/// What it has beside the options of its client.
+/// Options in addition to those of the Redisson client.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct ReadWriteOptions {
-    /// A writer that stops writing but goes on reading tells nobody, a defect of the original; false if left out.
+    /// Reproduces an upstream defect: a downgrade from write to read does not notify waiters. Default: false.
     silent_downgrade: bool,
 }
 

@@ -6,22 +6,22 @@ use crate::strategy::Entry;
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = entry(
     "redisson-red-lock",
-    "RedissonRedLock: Redisson's own idea of Redlock, which looks at no clock (deprecated there)",
+    "RedissonRedLock: Redisson's deprecated Redlock variant, without a validity check",
     PAGE,
     |block| build(Needed::Majority, block),
 );
 
 const PAGE: &str = "\
-`redisson-multi-lock` that is content with a majority of its nodes. It is not the algorithm of the Redis documentation, which is `redlock`.
+`redisson-multi-lock` that needs only a majority of its nodes. For the algorithm in the Redis documentation, see `redlock`.
 
-**On the wire.** As `redisson-multi-lock`, but each node is waited for only as long as its share of the patience, and a minority may refuse.
-Where a node refuses when a majority is held, those after it are not asked; where none refuses, all are taken. Release: on every node, also on
-those that seemed to refuse.
+**On the wire.** As in `redisson-multi-lock`, but each node gets only its share of the acquire timeout, and a minority may
+fail. If a node fails once a majority is held, the remaining nodes are skipped; if none fails, all are locked. Release goes
+to every node, including those that appeared to fail.
 
-**Follows.** Redisson 4.8.0 (`RedissonRedLock`, deprecated there), held against it command by command: see [fidelity](fidelity.md). What departs from it is said
-of `redisson-multi-lock`.
+**Based on.** Redisson 4.8.0 (`RedissonRedLock`, deprecated upstream), verified command by command (see
+[fidelity](fidelity.md)). See `redisson-multi-lock` for the differences.
 
-**Does not promise.** What makes Redlock safe by its own lights: there is no allowance for drift, and nobody looks whether the locks are still
-good when the last of them is held. A node that is cut off in silence costs every caller its time-outs, one after the other. A node that
-restarts without its data forgets the lock: where the grant stood on a bare majority, a second one follows. What else `redisson-multi-lock` does not.
+**Limitations.** It lacks Redlock's safeguards: there is no drift allowance, and no validity check after the last node is
+locked. A silently partitioned node makes every client wait through its timeouts in sequence. If a node of a bare majority
+restarts without its data, a second client can acquire the lock. See `redisson-multi-lock` for the other limitations.
 ";

@@ -15,7 +15,7 @@ use crate::strategy::{BackendKind, Claims, Entry, Role};
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-semaphore",
-    summary: "RSemaphore of Redisson: a counter of permits, which a dead holder takes along for ever",
+    summary: "Redisson's RSemaphore: a permit counter; a crashed holder's permit is lost",
     page: PAGE,
     role: Role::Lock,
     claims: Claims { no_leak: false, wake_up: false, ..CLAIMS },
@@ -41,21 +41,21 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-At most so many callers at once, counted by a number on the server. How many there are is up to who asks first. Who wants it alone has the only
-permit.
+Limits concurrent holders with a counter on the server. The first client sets the number of permits. An exclusive request
+uses a single permit.
 
-**On the wire.** Acquire: `EVALSHA` of a script that counts the permits down if there are enough (1 round trip). A waiter subscribes to
-`redisson_sc:{key}`, asks again, and sleeps until a message comes; waiting is otherwise as with `redisson-lock`. Release: `EVALSHA` of a script
-that counts up and publishes how many permits there are now (1 round trip): each instance wakes as many of its waiters. Before
-its first try an instance sets the number of permits, unless it is set (1 round trip).
+**On the wire.** Acquire: `EVALSHA` of a script that decrements the counter if enough permits remain (1 round trip). A waiter
+subscribes to `redisson_sc:{key}`, retries and sleeps until notified, otherwise as in `redisson-lock`. Release: `EVALSHA` of
+a script that increments the counter and publishes its value (1 round trip); each instance wakes that many waiters. Before
+its first attempt, an instance initializes the counter if it is absent (1 round trip).
 
-**Follows.** Redisson 4.8.0 (`RSemaphore`) with one server, held against it command by command: see [fidelity](fidelity.md). What departs from it is
-said of `redisson-lock`.
+**Based on.** Redisson 4.8.0 (`RSemaphore`) on a single server, verified command by command (see [fidelity](fidelity.md)).
+See `redisson-lock` for the differences.
 
-**Does not promise.** That a permit comes back: the server knows neither who has one nor for how long, so a lease, fixed or renewed, means nothing
-here, and a holder that dies takes its permit along for ever. Nor that there are only so many: whoever gives back what he does not have makes a
-permit. A waiter that misses a message sleeps until the next. If the server loses the number, nobody is let in until an instance
-starts anew. No order among waiters, and no re-entry: a caller that asks twice takes two permits, or waits for itself.
+**Limitations.** The server tracks neither owners nor expiry, so leases have no effect and a crashed holder's permit is lost
+forever. Releasing a permit that is not held creates an extra one. A waiter that misses a notification sleeps until the next.
+If the server loses the counter, no acquire succeeds until an instance restarts. No fairness or reentrancy: a nested acquire
+takes a second permit or blocks on its own.
 ";
 
 /// Takes so many permits, 1, or none, 0.

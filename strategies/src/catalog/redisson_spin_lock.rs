@@ -15,7 +15,7 @@ use crate::strategy::{BackendKind, Entry, Role};
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-spin-lock",
-    summary: "RSpinLock of Redisson: its holder may take it again, renewed by a watchdog, waiters look again and again",
+    summary: "Redisson's RSpinLock: re-entrant, with watchdog renewal; waiters poll with backoff",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,
@@ -42,19 +42,18 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-`redisson-lock` without its messages, for servers where publishing costs too much.
+`redisson-lock` without pub/sub, for servers where publishing is too expensive.
 
-**On the wire.** Acquire: as `redisson-lock` (1 round trip per try), but a waiter neither subscribes nor looks at how long
-the lock is taken for: it sleeps 1 ms, then twice as long each time and a little more by chance, up to 128 ms, and tries
-after each sleep. Release: `EVALSHA` of a script that counts down and deletes, without a message (1 round trip), and `DEL` of
-its latch, for which nobody waits. Leases, re-entry and watchdog: as `redisson-lock`.
+**On the wire.** Acquire: as in `redisson-lock` (1 round trip per attempt), but waiters do not subscribe and ignore the
+remaining TTL. They retry after a delay that starts at 1 ms and doubles, with jitter, up to 128 ms. Release: `EVALSHA` of a
+script that decrements and deletes without publishing (1 round trip), then an asynchronous `DEL` of the latch. Leases,
+reentrancy and the watchdog are as in `redisson-lock`.
 
-**Follows.** Redisson 4.8.0 (`RedissonSpinLock`) with one server and its default back-off, held against it command by
-command: see [fidelity](fidelity.md). The last sleep is not cut to what is left of the patience, so a denial comes up to
-128 ms late, as in the original.
+**Based on.** Redisson 4.8.0 (`RedissonSpinLock`) on a single server with the default backoff, verified command by command
+(see [fidelity](fidelity.md)). As upstream, the last delay is not capped, so an acquire can time out up to 128 ms late.
 
-**Does not promise.** What `redisson-lock` does not, and more: a free lock is found up to 128 ms late, and waiters load the
-server for as long as they wait.
+**Limitations.** Those of `redisson-lock`. In addition, a free lock is noticed up to 128 ms late, and waiters load the server
+while they wait.
 ";
 
 /// Takes the lock or one more hold of it: nil; or how long it is taken for, in milliseconds.

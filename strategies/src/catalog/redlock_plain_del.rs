@@ -7,7 +7,7 @@ use crate::strategy::Entry;
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = entry(
     "redlock-plain-del",
-    "redlock that deletes the key of whoever holds it after a try in vain",
+    "redlock that deletes other clients' keys after a failed attempt",
     PAGE,
     |block| build(block, PLAIN_DEL),
 );
@@ -15,13 +15,13 @@ pub(super) const ENTRY: Entry = entry(
 const PLAIN_DEL: Recipe = Recipe { taking_back: TakingBack::Anybodys, ..Recipe::RIGHT };
 
 const PAGE: &str = "\
-A negative control: RedLock whose loser \"sends `DEL` to all nodes\", as articles put it.
+A negative control: RedLock that \"sends `DEL` to all nodes\" after a failed attempt, as some articles describe it.
 
-**On the wire.** As `redlock`, but after a try in vain every node is sent `DEL key`, which asks for no owner. Release and extend
-compare the owner, as they should.
+**On the wire.** As in `redlock`, but a failed attempt sends `DEL key` to every node without an owner check. Release and
+extend do check the owner.
 
-**Follows.** The step \"on failure delete on all nodes\" of articles, taken at its word.
+**Based on.** A literal reading of the step \"on failure delete on all nodes\".
 
-**Does not promise.** Exclusion as soon as two callers want the lock: the one that is denied deletes the keys of the one that was
-granted it. Any contention must be found violated.
+**Limitations.** No mutual exclusion under contention: the losing client deletes the holder's keys. Any contention must show
+violations.
 ";

@@ -7,7 +7,7 @@ use crate::strategy::Entry;
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = entry(
     "redlock-sketch",
-    "redlock as one article sketches it: the keys live as long as a node may take to answer",
+    "redlock as sketched in one article: uses the node timeout as the key TTL",
     PAGE,
     |block| build(block, SKETCH),
 );
@@ -15,12 +15,12 @@ pub(super) const ENTRY: Entry = entry(
 const SKETCH: Recipe = Recipe { keys_live: KeysLive::NodeTimeout, ..Recipe::RIGHT };
 
 const PAGE: &str = "\
-A negative control: RedLock as an article sketches it, which hands the time-out of a node to `SET` for a lease.
+A negative control: RedLock that passes the node timeout to `SET` instead of the lease.
 
-**On the wire.** As `redlock`, but `SET key owner NX PX` carries `node-timeout` (50 ms) and not the lease.
+**On the wire.** As in `redlock`, but the TTL in `SET key owner NX PX` is `node-timeout` (50 ms).
 
-**Follows.** A sketch in an article, in this one mistake.
+**Based on.** A sketch in an article, for this one mistake.
 
-**Does not promise.** Exclusion for longer than `node-timeout`: the holder believes in its lease (say, one second), the nodes
-forget it after 50 ms, and the next caller is granted the lock. Any work longer than that must be found violated.
+**Limitations.** Mutual exclusion lasts only for `node-timeout`. The holder relies on its full lease, but the keys expire
+after 50 ms and the next client acquires the lock. Any longer work must show violations.
 ";

@@ -7,7 +7,7 @@ use crate::strategy::Entry;
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = entry(
     "redlock-wall-clock",
-    "redlock that measures how long a try took by the time of day",
+    "redlock that measures elapsed time with the wall clock",
     PAGE,
     |block| build(block, WALL_CLOCK),
 );
@@ -15,13 +15,13 @@ pub(super) const ENTRY: Entry = entry(
 const WALL_CLOCK: Recipe = Recipe { watch: Watch::Wall, ..Recipe::RIGHT };
 
 const PAGE: &str = "\
-A negative control: RedLock that computes its validity from the time of day, as libraries do.
+A negative control: RedLock that computes validity from the wall clock, as some libraries do.
 
-**On the wire.** As `redlock`.
+**On the wire.** As in `redlock`.
 
-**Follows.** node-redlock (5.0.0-beta.2, `Date.now()`) in its clock, and in nothing else.
+**Based on.** node-redlock (5.0.0-beta.2, `Date.now()`), for the clock only.
 
-**Does not promise.** Anything when the client's clock is set while it asks the nodes. Set back, it believes that no time has
-passed and that its lease lasts longer than the keys do; set forward, it gives back what it was granted. While nobody sets
-the clock it is as good as `redlock`.
+**Limitations.** No guarantees if the client's clock jumps during an acquire. After a backward jump, it assumes that no time
+has passed and overestimates its lease; after a forward jump, it releases a valid lock. Without clock jumps it behaves like
+`redlock`.
 ";

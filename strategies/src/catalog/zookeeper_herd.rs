@@ -12,7 +12,7 @@ use crate::zookeeper::turn::{Outcome, Turn};
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-herd",
-    summary: "the queue of zookeeper-mutex, but each waiter watches the parent: one release wakes them all",
+    summary: "zookeeper-mutex with the herd effect: all waiters watch the parent, so a release wakes them all",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,
@@ -31,19 +31,20 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The mistake that the ZooKeeper recipes warn of, to be measured beside `zookeeper-mutex`: the same queue of ephemeral, sequential
-nodes, but each waiter watches the children of the parent. Every arrival and every release is an event for every waiter, and each
-of them then asks for all children again: n events and n requests per release, where the other lock has one of each.
+The herd effect that the ZooKeeper recipes warn about, for comparison with `zookeeper-mutex`. It uses the same queue of
+ephemeral sequential nodes, but each waiter watches the parent's children. Every arrival and release makes every waiter list
+the children again: n events and n requests per release instead of one each.
 
-**On the wire.** Acquire: `create2` of `/<key>/_c_<uuid>-lock-<number>`, then `getChildren` with a watch: 2 round trips when the
-lock is free. Each event: `getChildren` with a watch again. Release: `delete`, 1. Re-entry, parents, protection and background
-deletions as in `zookeeper-mutex`. A holder's last watch is left until the next arrival or its own release fires it.
+**On the wire.** Acquire: `create2` of `/<key>/_c_<uuid>-lock-<number>`, then `getChildren` with a watch (2 round trips if
+the lock is free). Each event triggers another `getChildren` with a watch. Release: `delete` (1 round trip). Reentrancy,
+parent creation, protection and background deletion are as in `zookeeper-mutex`. A holder's last watch remains until the next
+arrival or its own release triggers it.
 
-**Follows.** The naive variant in the recipes of the ZooKeeper documentation (3.10.0-SNAPSHOT, `53a78e36`), in the frame of
-Curator (5.9.1-SNAPSHOT, `88dee99a`), which does not do this.
+**Based on.** The naive variant in the ZooKeeper recipes (3.10.0-SNAPSHOT, `53a78e36`), within the structure of Curator
+(5.9.1-SNAPSHOT, `88dee99a`), which itself avoids this mistake.
 
-**Does not promise.** Anything that `zookeeper-mutex` does not; and its requests grow with the square of the waiters. The workers
-of an instance share one watch, so the server sends one event to each instance, not to each worker.
+**Limitations.** Those of `zookeeper-mutex`, and requests grow quadratically with the number of waiters. The workers of an
+instance share one watch, so the server sends one event per instance, not per worker.
 ";
 
 const KIND: &str = "lock-";

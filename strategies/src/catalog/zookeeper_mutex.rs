@@ -12,7 +12,7 @@ use crate::zookeeper::turn::{Outcome, Turn};
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-mutex",
-    summary: "a queue of ephemeral nodes, each waiter behind its predecessor: Curator's InterProcessMutex",
+    summary: "Curator's InterProcessMutex: a queue of ephemeral nodes; each waiter watches its predecessor",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,
@@ -36,39 +36,38 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-The lock of the ZooKeeper recipes as Curator builds it: whoever wants it puts a numbered node into a queue, the lowest number
-holds, and each of the others waits for the node right before its own. One release wakes one waiter. All workers of an instance
-share one session; a node lives as long as its session, which the client keeps alive by itself, so there is no lease to renew
-and any lease policy is accepted.
+The ZooKeeper lock recipe as implemented by Curator. Each contender creates a sequential node. The lowest number holds the
+lock, and each waiter watches its predecessor, so one release wakes one waiter. All workers of an instance share one session.
+A node lives as long as that session, which the client keeps alive automatically, so any lease policy is accepted.
 
-**On the wire.** Acquire: `create2` of the ephemeral, sequential node `/<key>/_c_<uuid>-lock-<number>`, then `getChildren`
-without a watch: 2 round trips when the lock is free. When it is not, `getData` with a watch on the predecessor (never
-`exists`, which would leave a watch on a node that is gone), the event, and `getChildren` again: 4. If the parent is missing,
-`exists` from it up to the root and `createContainer` for each missing one, then `create2` again. Release: `delete`, 1. A caller
-that holds the lock takes it again, and gives that back, without a request. Giving up: `delete` of its own node, and the watch
-is taken away in the background. A node whose creation was not answered is looked for by its uuid; what cannot be deleted now is
-deleted in the background until it is gone.
+**On the wire.** Acquire: `create2` of the ephemeral sequential node `/<key>/_c_<uuid>-lock-<number>`, then `getChildren`
+without a watch (2 round trips if the lock is free). A waiter adds `getData` with a watch on its predecessor, and
+`getChildren` after the event (4 in total); `exists` would leave a watch on a deleted node. If the parent is missing, the
+client calls `exists` up to the root, `createContainer` for each missing level, and `create2` again. Release: `delete` (1
+round trip). Nested acquires and releases send nothing. On timeout, a waiter deletes its node and removes its watch in the
+background. After an unanswered create, the client searches for the node by its UUID. Failed deletions are retried in the
+background.
 
-**Follows.** Apache Curator (5.9.1-SNAPSHOT, `88dee99a`) `InterProcessMutex`: names, order (text after the last `lock-`),
-requests, retries (`ExponentialBackoffRetry`), connection states. Our tests hold it against Curator 5.9.0: each keeps the other
-out, and the server receives as many requests from either. Departs from it where its client library differs: a broken
-connection is noticed after three fifths of the session timeout without an answer (two where the server granted less than was
-asked for) and not after two thirds; a request waits for
-the next connection and does not fail at once; a waiter that gives up takes its watch along, where the original leaves it until
-it fires. The fencing token, which the original does not have, is the `czxid` of the node: it comes with the answer to `create2`,
-and rises even when the container is deleted in between and numbers begin again.
+**Based on.** `InterProcessMutex` of Apache Curator (5.9.1-SNAPSHOT, `88dee99a`): names, ordering (by the text after the last
+`lock-`), requests, retries (`ExponentialBackoffRetry`) and connection states. Tests verify mutual exclusion and request
+counts against Curator 5.9.0. The underlying client library differs in three ways. It detects a broken connection after 3/5
+of the session timeout (2/5 if the server negotiated a shorter timeout) instead of 2/3. Requests wait for reconnection
+instead of failing immediately. A waiter that times out removes its watch, whereas upstream leaves it until it fires. The
+fencing token, which Curator lacks, is the node's `czxid` from the `create2` reply. It increases even if the container is
+deleted and sequence numbers restart.
 
-**Does not promise.** A holder that is paused or cut off for longer than its session loses the lock and is told, if at all, only
-when it wakes: until then two hold it, and only a fence at the resource helps. With `loss-policy: suspended` a holder is told
-as soon as the connection breaks, with `lost` only when the session must be thought to have ended, up to 7/5 of its timeout after
-the last answer, when the server may have given the lock away. After a holder's death the lock stays taken for the session
-timeout that the server granted, and up to one tick more. Re-entry counts per caller and key. The number of a node has 32 bits
-and a sign: after 2147483647 the order breaks. Empty containers stay until the server deletes them, once a minute.
+**Limitations.** A holder that is paused or partitioned beyond its session loses the lock, and learns of it only on resuming,
+if at all. Until then there are two holders, and only fencing protects the resource. With `loss-policy: suspended`, the
+holder is notified as soon as the connection breaks. With `lost`, it is notified only when the session is presumed expired,
+up to 7/5 of the timeout after the last reply, when another client may already hold the lock. After a holder crashes, the
+lock stays held for the negotiated session timeout plus up to one tick. Reentrancy is per worker and key. Sequence numbers
+are signed 32-bit integers, so ordering breaks after 2147483647. Empty containers remain until the server deletes them, once
+a minute.
 
-**A defect of the original that ours has too.** If the servers take longer to write a node than the client waits for any answer, both look
-for the node at the next server, do not find it yet, and create another. In the end there are two. Nobody deletes the spare one: it
-blocks the queue until the session ends. Slow disks with short sessions do that (`a_slow_ensemble_gets_a_second_node_from_curator_and_from_ours`
-in `strategies/tests/zookeeper_curator.rs`).
+**Defect shared with upstream.** If the ensemble takes longer to write a node than the client waits for a reply, the client
+searches the next server, does not find the node yet, and creates another. The orphaned node blocks the queue until the
+session ends. Slow disks with short sessions trigger this (`a_slow_ensemble_gets_a_second_node_from_curator_and_from_ours` in
+`strategies/tests/zookeeper_curator.rs`).
 ";
 
 /// What the names of nodes in the queue end with, before the number.

@@ -13,7 +13,7 @@ use crate::zookeeper::turn::{Outcome, Turn};
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-read-write-lock",
-    summary: "readers and writers in one queue of ephemeral nodes: Curator's InterProcessReadWriteLock",
+    summary: "Curator's InterProcessReadWriteLock: readers and writers in one queue of ephemeral nodes",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,
@@ -32,20 +32,20 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-Readers share the lock, a writer has it alone, and all of them stand in one queue, so that neither starves the other. Who asks
-for the lock exclusively is a writer.
+Shared readers and exclusive writers wait in one queue, so neither starves the other. Exclusive requests take the write lock.
 
-**On the wire.** Writers as in `zookeeper-mutex`, with nodes called `_c_<uuid>-__WRIT__<number>`: each waits for whoever is right
-before it. Readers are called `_c_<uuid>-__READ__<number>`: `create2` and `getChildren`, and the lock is theirs if no writer
-stands before them. Otherwise `getData` with a watch on the *first* writer of the queue, the event, and `getChildren` again: a
-reader behind k writers is woken k times. A writer that also reads makes a plain ephemeral node with the number of its own
-writing node, so that it keeps its place when it stops writing. Release: `delete`, 1 round trip. Re-entry counts apart for
-reading and for writing. Everything else as in `zookeeper-mutex`.
+**On the wire.** Writers create `_c_<uuid>-__WRIT__<number>` and wait for their predecessor, as in `zookeeper-mutex`. Readers
+create `_c_<uuid>-__READ__<number>` (`create2`, `getChildren`) and hold the lock if no writer precedes them. Otherwise they
+watch the *first* writer with `getData` and repeat `getChildren` after the event, so a reader behind k writers wakes k times.
+A writer that also takes the read lock creates a plain ephemeral node with its write node's number, to keep its position
+after a downgrade. Release: `delete` (1 round trip). Read and write holds are counted separately. Everything else is as in
+`zookeeper-mutex`.
 
-**Follows.** Apache Curator (5.9.1-SNAPSHOT, `88dee99a`) `InterProcessReadWriteLock`, with the departures of `zookeeper-mutex`.
+**Based on.** `InterProcessReadWriteLock` of Apache Curator (5.9.1-SNAPSHOT, `88dee99a`), with the same differences as
+`zookeeper-mutex`.
 
-**Does not promise.** Anything that `zookeeper-mutex` does not. A reader that wants to write waits for itself until its patience
-runs out. Readers have tokens too, but only those of writers are of use to a fence.
+**Limitations.** Those of `zookeeper-mutex`. A reader that tries to upgrade blocks on its own lock until the acquire timeout.
+Readers also get tokens, but only writers' tokens are useful for fencing.
 ";
 
 const READ: &str = "__READ__";

@@ -13,7 +13,7 @@ use crate::zookeeper::turn::{Outcome, Turn};
 /// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-semaphore",
-    summary: "so many permits, handed out in order by an inner lock: Curator's InterProcessSemaphoreV2",
+    summary: "Curator's InterProcessSemaphoreV2: permits issued in order through an internal lock",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,
@@ -32,20 +32,21 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-At most so many callers at once; how many is up to whoever asks, as in the original, where each client brings its own number. With
-one permit it is a lock that does not count re-entry, Curator's `InterProcessSemaphoreMutex`: that is what it is for one who wants it
-alone.
+Limits concurrent holders. As upstream, each client supplies the number of permits. An exclusive request uses a single
+permit, which gives a mutex without reentrancy: Curator's `InterProcessSemaphoreMutex`.
 
-**On the wire.** Acquire: an inner lock `/<key>/locks` as in `zookeeper-mutex` (`create2`, `getChildren`); under it `create2` of
-`/<key>/leases/_c_<uuid>-lease-<number>` and `getChildren` of the leases with a watch. If there are no more leases than permits,
-the watch is taken away in the background, and the inner lock is given back (`delete`): 5 round trips and 1 in the background.
-Otherwise each event of the leases brings another `getChildren`. Only the holder of the inner lock watches the leases, so there is
-no herd, and everybody is served in order. Release: `delete` of the lease, 1. Everything else as in `zookeeper-mutex`.
+**On the wire.** Acquire: take the internal lock `/<key>/locks` as in `zookeeper-mutex` (`create2`, `getChildren`), then
+`create2` of `/<key>/leases/_c_<uuid>-lease-<number>` and `getChildren` on the leases with a watch. If the leases do not
+exceed the permits, the client releases the internal lock (`delete`) and removes the watch: 5 round trips, plus 1 in the
+background. Otherwise each lease event triggers another `getChildren`. Only the holder of the internal lock watches the
+leases, so there is no herd effect and waiters are served in order. Release: `delete` of the lease (1 round trip). Everything
+else is as in `zookeeper-mutex`.
 
-**Follows.** Apache Curator (5.9.1-SNAPSHOT, `88dee99a`) `InterProcessSemaphoreV2`, with the departures of `zookeeper-mutex`.
+**Based on.** `InterProcessSemaphoreV2` of Apache Curator (5.9.1-SNAPSHOT, `88dee99a`), with the same differences as
+`zookeeper-mutex`.
 
-**Does not promise.** Anything that `zookeeper-mutex` does not. All who ask pass the inner lock one after the other, also where
-permits are free. A caller that asks twice takes two permits, or waits for itself.
+**Limitations.** Those of `zookeeper-mutex`. The internal lock serializes all acquires, even when permits are free. A nested
+acquire takes a second permit or blocks on its own.
 ";
 
 #[derive(Clone)]

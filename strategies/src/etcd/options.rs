@@ -8,26 +8,26 @@ use serde::{Deserialize, Serialize};
 use crate::strategy::OptionError;
 use crate::units::Period;
 
-/// Options of a lock that lives in sessions of etcd; the length of a session is that of the original.
+/// Options of an etcd lock. The default session TTL matches upstream.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub(crate) struct EtcdOptions {
-    /// How long a session outlives its last sign of life; 60s if left out. Whole seconds: more is rounded up.
+    /// Session lifetime after the last keep-alive, rounded up to whole seconds. Default: 60s.
     pub(crate) session_ttl: Period,
-    /// Who has a session: each `worker`, or the `instance` for all of its workers; `worker` if left out.
+    /// Session scope: one per `worker` or one per `instance`. Default: `worker`.
     pub(crate) session: Owner,
-    /// How long connecting may take, and any answer, before the outcome is unknown; 10s if left out.
+    /// Connection and response timeout, after which the outcome is unknown. Default: 10s.
     pub(crate) response_timeout: Period,
 }
 
-/// Who has a session of its own.
+/// The scope of a session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Owner {
-    /// Each caller: they exclude each other.
+    /// One session per worker: workers exclude each other.
     #[default]
     Worker,
-    /// All callers of an instance together: whoever of them comes while another holds is let in.
+    /// One session per instance: its workers do not exclude each other.
     Instance,
 }
 
@@ -48,10 +48,13 @@ impl EtcdOptions {
             Err(OptionError { path: path.to_owned(), message: message.to_owned() })
         };
         if self.session_ttl.0.is_zero() {
-            return complain("session-ttl", "no server grants so short a session: write 5s or so");
+            return complain(
+                "session-ttl",
+                "the session TTL is too short for any server: use 5s, for example",
+            );
         }
         if self.response_timeout.0.is_zero() {
-            let message = "a time-out of 0 would fail every request: write 10s or so";
+            let message = "the timeout must be greater than 0, for example 10s";
             return complain("response-timeout", message);
         }
         Ok(())

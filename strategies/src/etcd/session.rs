@@ -127,7 +127,7 @@ impl EtcdSession {
         };
         timeout(self.patience, is_free).await.map_err(|_| LockError::Unreachable {
             server: self.server.clone(),
-            reason: "our last place in the queue could not be given up yet".to_owned(),
+            reason: "the previous queue entry has not been deleted yet".to_owned(),
         })
     }
 
@@ -153,7 +153,7 @@ pub(crate) async fn within<T>(
     request: impl AsyncFnMut() -> Result<T, Error>,
 ) -> Result<T, LockError> {
     let Some(answer) = answer(patience, request).await else {
-        let reason = format!("no answer within {} ms", patience.as_millis());
+        let reason = format!("timed out after {} ms", patience.as_millis());
         return Err(LockError::Lost { server: server.to_owned(), reason });
     };
     answer.map_err(|error| explain(server, &error))

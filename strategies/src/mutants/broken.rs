@@ -13,7 +13,7 @@ use crate::redis::polling::{Ask, Wire};
 use crate::strategy::BackendKind;
 
 pub(super) static IGNORES_NX: Mutant = Mutant {
-    entry: pretender("mutant-ignores-nx", "SET without NX: every acquire wins", |block| {
+    entry: pretender("mutant-ignores-nx", "SET without NX: every acquire succeeds", |block| {
         build(block, Broken::new(WayIn::IgnoresNx))
     }),
     shows: "mutual-exclusion",
@@ -22,23 +22,25 @@ pub(super) static IGNORES_NX: Mutant = Mutant {
 pub(super) static GET_THEN_SET: Mutant = Mutant {
     entry: pretender(
         "mutant-get-then-set",
-        "looks whether the key is there, then sets it",
+        "checks that the key is absent, then sets it non-atomically",
         |block| build(block, Broken::new(WayIn::GetThenSet)),
     ),
     shows: "mutual-exclusion",
 };
 
 pub(super) static REENTRANT_FOR_ALL: Mutant = Mutant {
-    entry: pretender("mutant-reentrant-for-all", "counts re-entries, whoever enters", |block| {
-        build(block, Broken::new(WayIn::CountsEveryone))
-    }),
+    entry: pretender(
+        "mutant-reentrant-for-all",
+        "treats any client's acquire as a re-entry",
+        |block| build(block, Broken::new(WayIn::CountsEveryone)),
+    ),
     shows: "mutual-exclusion",
 };
 
 pub(super) static LEASE_TOO_SHORT: Mutant = Mutant {
     entry: pretender(
         "mutant-lease-too-short",
-        "hands seconds to an option in milliseconds",
+        "passes seconds where milliseconds are expected",
         |block| build(block, Broken::new(WayIn::SecondsAsMillis)),
     ),
     shows: "mutual-exclusion",

@@ -12,14 +12,14 @@ use crate::redis::polling::{Ask, Wire, set_nx};
 use crate::strategy::BackendKind;
 
 pub(super) static PLAIN_DEL: Mutant = Mutant {
-    entry: pretender("mutant-plain-del", "releases by DEL and asks for no owner", |block| {
+    entry: pretender("mutant-plain-del", "releases with DEL, without an owner check", |block| {
         build(block, Careless::new(WayOut::PlainDel))
     }),
     shows: "non-owner-release",
 };
 
 pub(super) static SHARED_OWNER: Mutant = Mutant {
-    entry: pretender("mutant-shared-owner", "all callers go by the same owner value", |block| {
+    entry: pretender("mutant-shared-owner", "all clients use the same owner value", |block| {
         build(block, Careless::new(WayOut::SharedOwner))
     }),
     shows: "non-owner-release",

@@ -13,18 +13,16 @@ use crate::redis::polling::{Ask, Wire};
 use crate::strategy::BackendKind;
 
 pub(super) static READER_BESIDE_WRITER: Mutant = Mutant {
-    entry: pretender(
-        "mutant-reader-beside-writer",
-        "readers do not look whether somebody writes",
-        |block| build(block, Readers { take: Script::new(READ_OR_WRITE) }),
-    ),
+    entry: pretender("mutant-reader-beside-writer", "readers do not check for a writer", |block| {
+        build(block, Readers { take: Script::new(READ_OR_WRITE) })
+    }),
     shows: "reader-writer-overlap",
 };
 
 pub(super) static PERMIT_RETURNED_TWICE: Mutant = Mutant {
     entry: pretender(
         "mutant-permit-returned-twice",
-        "sends a release again whose answer came late",
+        "resends a release whose reply is late",
         |block| build(block, Counter { take: Script::new(COUNT_UP), releases: Rc::default() }),
     ),
     shows: "permit-over-issue",

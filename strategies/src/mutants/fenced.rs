@@ -16,7 +16,7 @@ const TOKENS: Claims = Claims { tokens: true, ..CLAIMS };
 pub(super) static TOKEN_STANDS_STILL: Mutant = Mutant {
     entry: Entry {
         claims: TOKENS,
-        ..pretender("mutant-token-stands-still", "hands out the same token every time", |block| {
+        ..pretender("mutant-token-stands-still", "issues the same token every time", |block| {
             build(block, Fenced::new(Draw::Never))
         })
     },
@@ -28,7 +28,7 @@ pub(super) static TOKEN_BEFORE_GRANT: Mutant = Mutant {
         claims: TOKENS,
         ..pretender(
             "mutant-token-before-grant",
-            "draws its token, then waits for the lock while others overtake it",
+            "takes its token before acquiring, so other clients can overtake it",
             |block| build(block, Fenced::new(Draw::BeforeWaiting)),
         )
     },

@@ -13,18 +13,16 @@ use crate::redis::polling::{Ask, Wire};
 use crate::strategy::BackendKind;
 
 pub(super) static NO_TTL: Mutant = Mutant {
-    entry: pretender(
-        "mutant-no-ttl",
-        "no time to live, and a caller that forgets to release",
-        |block| build(block, Forgetful::new(Life::Endless)),
-    ),
+    entry: pretender("mutant-no-ttl", "no TTL, and a client that fails to release", |block| {
+        build(block, Forgetful::new(Life::Endless))
+    }),
     shows: "leak",
 };
 
 pub(super) static LEASE_TOO_LONG: Mutant = Mutant {
     entry: pretender(
         "mutant-lease-too-long",
-        "hands milliseconds to an option in seconds",
+        "passes milliseconds where seconds are expected",
         |block| build(block, Forgetful::new(Life::MillisAsSeconds)),
     ),
     shows: "lost-wake-up",

@@ -23,7 +23,7 @@ pub(crate) const fn pretender(
     Entry {
         name,
         summary,
-        page: "A lock that is broken on purpose, only for `lockbench selftest`.",
+        page: "A deliberately broken lock, used only by `lockbench selftest`.",
         role: Role::Lock,
         claims: CLAIMS,
         renews: false,

@@ -37,7 +37,7 @@ impl Wire for Panics {
 
     async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
         self.tries.set(self.tries.get() + 1);
-        assert!(self.tries.get() != LAST, "a bug that is there on purpose");
+        assert!(self.tries.get() != LAST, "deliberately injected panic");
         set_nx(line, ask).await
     }
 

@@ -4,18 +4,21 @@ use crate::mutants::mutant::Mutant;
 use crate::redis::redlock::recipe::{Enough, Late, Recipe};
 use crate::redis::redlock::{build, entry};
 
-const PAGE: &str = "A lock that is broken on purpose, only for `lockbench selftest`.";
+const PAGE: &str = "A deliberately broken lock, used only by `lockbench selftest`.";
 
 pub(super) static TWO_OF_FIVE: Mutant = Mutant {
-    entry: entry("mutant-two-of-five", "believes in two nodes of five", PAGE, |block| {
+    entry: entry("mutant-two-of-five", "accepts two of five nodes as a quorum", PAGE, |block| {
         build(block, Recipe { enough: Enough::Two, ..Recipe::RIGHT })
     }),
     shows: "mutual-exclusion",
 };
 
 pub(super) static NEVER_LATE: Mutant = Mutant {
-    entry: entry("mutant-never-late", "does not look how long the nodes took", PAGE, |block| {
-        build(block, Recipe { late: Late::Granted, ..Recipe::RIGHT })
-    }),
+    entry: entry(
+        "mutant-never-late",
+        "ignores the time spent acquiring the nodes",
+        PAGE,
+        |block| build(block, Recipe { late: Late::Granted, ..Recipe::RIGHT }),
+    ),
     shows: "grant-born-dead",
 };

@@ -14,7 +14,7 @@ use crate::strategy::BackendKind;
 pub(super) static NEVER_TELLS_ITS_VALUE: Mutant = Mutant {
     entry: pretender(
         "sketch-never-tells-its-value",
-        "makes a unique value and does not hand it out, so nobody can unlock",
+        "does not return its unique owner value, so the lock cannot be released",
         |block| build(block, Sketch::new(Slip::NeverTells)),
     ),
     shows: "lost-wake-up",
@@ -23,7 +23,7 @@ pub(super) static NEVER_TELLS_ITS_VALUE: Mutant = Mutant {
 pub(super) static RELEASES_ANYWAY: Mutant = Mutant {
     entry: pretender(
         "sketch-releases-anyway",
-        "unlocks in `finally`, also when the lock was not granted",
+        "unlocks in `finally` even if the acquire failed",
         |block| build(block, Sketch::new(Slip::ReleasesAnyway)),
     ),
     shows: "mutual-exclusion",
@@ -32,7 +32,7 @@ pub(super) static RELEASES_ANYWAY: Mutant = Mutant {
 pub(super) static HELD_BY_ME_THEN_UNLOCK: Mutant = Mutant {
     entry: pretender(
         "sketch-held-by-me-then-unlock",
-        "asks whether it holds the lock, then unlocks: check-then-act, and a round trip more",
+        "checks ownership, then unlocks: check-then-act with an extra round trip",
         |block| build(block, Sketch::new(Slip::ChecksThenUnlocks)),
     ),
     shows: "mutual-exclusion",

@@ -20,7 +20,7 @@ use crate::units::Period;
 pub(super) static SLEEPY_WAITER: Mutant = Mutant {
     entry: pretender(
         "mutant-sleepy-waiter",
-        "promises to look again soon, and sleeps on",
+        "sleeps longer than its declared retry delay",
         |block| {
             let mut polling: PollingOptions = options::read(block)?;
             polling.validate()?;

@@ -14,8 +14,8 @@ use crate::strategy::{BackendKind, Entry, Role};
 pub(super) static ASKS_FOR_A_STRANGER: Mutant = Mutant {
     entry: Entry {
         name: "mutant-watchdog-asks-for-a-stranger",
-        summary: "holds the lock under another name than its watchdog renews it by",
-        page: "A lock that is broken on purpose, only for `lockbench selftest`.",
+        summary: "acquires and renews the lock under different names",
+        page: "A deliberately broken lock, used only by `lockbench selftest`.",
         role: Role::Lock,
         claims: CLAIMS,
         renews: true,

@@ -41,15 +41,15 @@ pub(crate) const CLAIMS: Claims = Claims {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub(crate) struct PollingOptions {
-    /// The pause between two tries; `fixed: 5ms` if left out.
+    /// Delay between attempts. Default: `fixed: 5ms`.
     pub(crate) retry: Retry,
-    /// Connections of an instance: `per-worker`, `{ shared: n }` or `{ pool: n }`; `per-worker` if left out.
+    /// Connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`. Default: `per-worker`.
     pub(crate) connections: Connections,
-    /// `TCP_NODELAY`; true if left out.
+    /// Sets `TCP_NODELAY`. Default: true.
     pub(crate) nodelay: bool,
-    /// How long to wait for an answer before the outcome is unknown; 2s if left out.
+    /// Response timeout, after which the outcome is unknown. Default: 2s.
     pub(crate) response_timeout: Period,
-    /// How long connecting may take; 2s if left out.
+    /// Connection timeout. Default: 2s.
     pub(crate) connect_timeout: Period,
 }
 
@@ -77,7 +77,7 @@ impl PollingOptions {
         match timeouts.into_iter().find(|(_, period)| period.0.is_zero()) {
             Some((name, _)) => Err(OptionError {
                 path: name.to_owned(),
-                message: "a time-out of 0 would fail every command: write 2s or so".to_owned(),
+                message: "the timeout must be greater than 0, for example 2s".to_owned(),
             }),
             None => Ok(()),
         }
@@ -170,7 +170,7 @@ impl<W: Wire> Strategy for PollingStrategy<W> {
             BackendKind::Witness => setup.endpoints.witness.as_ref(),
             _ => None,
         };
-        let address = address.ok_or(LockError::Unsupported("no address of its Redis was given"))?;
+        let address = address.ok_or(LockError::Unsupported("no Redis address is configured"))?;
         let links = Links::open(address, self.polling.links(), self.wire.scripts()).await?;
         Ok(Box::new(PollingInstance {
             wire: self.wire.clone(),
@@ -319,9 +319,9 @@ pub(crate) async fn set_nx(line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, 
 /// The length of the lease, if it is one that the lock knows.
 pub(crate) fn lease_of(request: &AcquireRequest, needs_fixed: bool) -> Result<Duration, LockError> {
     match request.lease {
-        LeasePolicy::Renewed(_) if needs_fixed => Err(LockError::Unsupported(
-            "this lock does not renew its leases: ask for a fixed lease",
-        )),
+        LeasePolicy::Renewed(_) if needs_fixed => {
+            Err(LockError::Unsupported("this lock does not renew leases: use a fixed lease"))
+        }
         lease => Ok(lease.ttl()),
     }
 }

@@ -57,6 +57,6 @@ mod tests {
     #[test]
     fn an_error_names_the_servers_and_the_reason() {
         let error = explain("zookeeper://h:1,i:2/lab", &Error::SessionExpired);
-        assert_eq!(error.to_string(), "no answer from zookeeper://h:1,i:2/lab: session expired");
+        assert_eq!(error.to_string(), "no response from zookeeper://h:1,i:2/lab: session expired");
     }
 }

@@ -8,32 +8,32 @@ use serde::{Deserialize, Serialize};
 use crate::strategy::OptionError;
 use crate::units::Period;
 
-/// Options of every lock that lives in a ZooKeeper session; the defaults are Curator's.
+/// Options of all ZooKeeper locks. The defaults match Curator.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub(crate) struct SessionOptions {
-    /// The session timeout that is asked for; 60s if left out. The server grants what its own bounds allow: 4s to 40s with a stock tick of 2s.
+    /// Requested session timeout. The server clamps it: 4s to 40s with the standard 2s tick. Default: 60s.
     pub(crate) session_timeout: Period,
-    /// How long connecting may take, and any answer, before the outcome is unknown; 15s if left out.
+    /// Connection and response timeout, after which the outcome is unknown. Default: 15s.
     pub(crate) connection_timeout: Period,
-    /// How often a request is sent again when the connection broke under it; 3 if left out.
+    /// Retries of a request after a connection loss. Default: 3.
     pub(crate) retries: u32,
-    /// The first pause before that; later ones are drawn, up to twice as long each time; 1s if left out.
+    /// Initial retry delay. Later delays are random, with an upper bound that doubles each time. Default: 1s.
     pub(crate) retry_base: Period,
-    /// What tells a holder that its lock is lost: `suspended` or `lost`; `suspended` if left out.
+    /// Connection state in which a holder treats its lock as lost: `suspended` or `lost`. Default: `suspended`.
     pub(crate) loss_policy: LossPolicy,
-    /// When a broken connection counts as a lost session, in percent of the session timeout; 100 if left out.
+    /// Time disconnected before the session counts as lost, as a percentage of the session timeout. Default: 100.
     pub(crate) expiration_percent: u32,
 }
 
-/// Which of Curator's connection states is a loss of what is held.
+/// The Curator connection state in which held locks count as lost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum LossPolicy {
-    /// The connection broke: Curator's standard policy. The session may well survive.
+    /// The connection broke, although the session may survive. Curator's standard policy.
     #[default]
     Suspended,
-    /// The session ended, or was not reached for so long that it must be thought to have.
+    /// The session expired, or was unreachable long enough to be presumed expired.
     Lost,
 }
 
@@ -59,18 +59,18 @@ impl SessionOptions {
         if self.session_timeout.0 < Duration::from_millis(1) {
             return complain(
                 "session-timeout",
-                "no server grants so short a session: write 6s or so",
+                "the session timeout is too short for any server: use 6s, for example",
             );
         }
         if self.connection_timeout.0.is_zero() {
-            let message = "a time-out of 0 would fail every request: write 15s or so";
+            let message = "the timeout must be greater than 0, for example 15s";
             return complain("connection-timeout", message);
         }
         if self.retry_base.0.is_zero() {
-            return complain("retry-base", "a pause of 0 would be a busy loop: write 10ms or more");
+            return complain("retry-base", "a delay of 0 would be a busy loop: use 10ms or more");
         }
         if !(1..=100).contains(&self.expiration_percent) {
-            return complain("expiration-percent", "write a number from 1 to 100");
+            return complain("expiration-percent", "must be between 1 and 100");
         }
         Ok(())
     }

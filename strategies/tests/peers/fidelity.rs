@@ -1,4 +1,4 @@
-//! The same commands in the same order as the original, scene by scene, and as `docs/fidelity.md` prints them.
+//! The same commands in the same order as the original, scene by scene, and as the snapshots record them.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -12,10 +12,10 @@ use crate::peers::callers::{
     Caller, FAIR_LOCK, Kind, LOCK, Length, MULTI_LOCK, READER, RED_LOCK, REGISTRY, WATCHDOG,
     WRITER, permit_semaphore, semaphore,
 };
-use crate::peers::page::{self, Act, block, cells, counted, once};
+use crate::peers::listing::{block, counted, once};
 use crate::peers::peer::Peer;
 use crate::peers::trace::Monitor;
-use crate::support::{World, entry, until};
+use crate::support::{World, entry, snapshot, until};
 
 /// How many threads the other has.
 const THREADS: u32 = 10;
@@ -23,11 +23,11 @@ const THREADS: u32 = 10;
 /// Two ways to hold one lock, and what of them is played.
 #[derive(Clone, Copy)]
 struct Cast {
-    /// The heading of its section.
+    /// The name of its snapshot.
     title: &'static str,
     holder: Kind,
     other: Kind,
-    acts: &'static [Act],
+    acts: &'static [&'static str],
     /// How often the other has sent which command when it waits.
     waits: (&'static str, u64),
     /// How many scripts all its threads have sent when they wait: the same two tries each, as a rule.
@@ -84,7 +84,7 @@ impl Scene {
     async fn play(mut self) -> Vec<[String; 2]> {
         let mut monitor = Monitor::start(self.servers()[0]).await;
         let mut told = Vec::new();
-        for (title, _) in self.cast.acts {
+        for title in self.cast.acts {
             match *title {
                 "First use" | "Free" => self.free().await,
                 "Nested" => self.nested().await,
@@ -194,40 +194,30 @@ impl Scene {
 /// The act whose commands are counted: among ten there is no order.
 const TEN_WAITERS: &str = "Ten waiters";
 
-const ACTS: [Act; 7] = [
-    ("First use", "A free lock is taken and given back by a server that knows no script yet."),
-    ("Free", "The same once more."),
-    ("Nested", "One worker takes it twice and gives it back twice."),
-    ("Contended", "The other waits, is woken by the message, and gives back in turn."),
-    (
-        TEN_WAITERS,
-        "Ten threads of the other wait, and give back in turn: how often each sent what.",
-    ),
-    ("Giving up", "The other tries once, then waits for 2 s in vain."),
-    ("Renewed", "The watchdog, whose timeout is 4 s, renews the lock until it is given back."),
-];
+const ACTS: [&str; 7] =
+    ["First use", "Free", "Nested", "Contended", TEN_WAITERS, "Giving up", "Renewed"];
 
 /// For locks that one worker cannot have twice and nobody renews.
-const PERMITS: [Act; 5] = [ACTS[0], ACTS[1], ACTS[3], ACTS[4], ACTS[5]];
+const PERMITS: [&str; 5] = [ACTS[0], ACTS[1], ACTS[3], ACTS[4], ACTS[5]];
 
 /// For locks of whose waiters several try again at once, as often as chance has it.
-const NO_CROWD: [Act; 6] = [ACTS[0], ACTS[1], ACTS[2], ACTS[3], ACTS[5], ACTS[6]];
+const NO_CROWD: [&str; 6] = [ACTS[0], ACTS[1], ACTS[2], ACTS[3], ACTS[5], ACTS[6]];
 
 /// For a lock that asks several servers in vain, as often as patience allows.
-const TOGETHER: [Act; 4] = [ACTS[0], ACTS[1], ACTS[2], ACTS[6]];
+const TOGETHER: [&str; 4] = [ACTS[0], ACTS[1], ACTS[2], ACTS[6]];
 
-/// Holds our two callers against the original's, and the page against both.
+/// Holds our two callers against the original's, and the snapshot against both.
 async fn sends_what_the_original_sends(cast: Cast) {
     let ours = Scene::ours(cast).await.play().await;
     let theirs = Scene::theirs(cast).await.play().await;
-    let mut blocks = String::new();
+    let mut blocks = Vec::new();
     for ((act, ours), theirs) in cast.acts.iter().zip(&ours).zip(&theirs) {
-        let about = format!("{}: {}", cast.title, act.0);
+        let about = format!("{}: {act}", cast.title);
         assert_eq!(once(&ours[0]), once(&theirs[0]), "{about}: the holder");
         assert_eq!(once(&ours[1]), once(&theirs[1]), "{about}: the other");
-        blocks += &block(*act, ours);
+        blocks.push(block(act, ours));
     }
-    page::says(cast.title, &blocks, Some(&cells(&ACTS, cast.acts, [&ours, &theirs])));
+    snapshot::check(cast.title, &blocks.join("\n"));
 }
 
 #[tokio::test(flavor = "local")]
@@ -254,10 +244,10 @@ async fn redisson_fenced_lock_sends_what_the_original_sends() {
 
 #[tokio::test(flavor = "local")]
 async fn redisson_read_write_lock_sends_what_the_original_sends() {
-    let title = "redisson-read-write-lock, written while another wants to read";
+    let title = "redisson-read-write-lock-writer";
     let cast = Cast { title, other: READER, acts: &NO_CROWD, ..Cast::of(WRITER) };
     sends_what_the_original_sends(cast).await;
-    let title = "redisson-read-write-lock, read while another wants to write";
+    let title = "redisson-read-write-lock-reader";
     sends_what_the_original_sends(Cast { title, holder: READER, other: WRITER, ..cast }).await;
 }
 

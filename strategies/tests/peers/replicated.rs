@@ -6,10 +6,10 @@ use test_servers::{RedisServer, ReplicatedRedis};
 
 use crate::peers::callers::{Caller, LOCK, Length, WATCHDOG};
 use crate::peers::gate::Gate;
-use crate::peers::page::{self, block};
+use crate::peers::listing::block;
 use crate::peers::peer::Peer;
 use crate::peers::trace::Monitor;
-use crate::support::until;
+use crate::support::{snapshot, until};
 
 /// What a master is told when a lock is taken and given back for the first time, and for the second.
 async fn told_twice(master: &RedisServer, caller: &mut dyn Caller) -> [String; 2] {
@@ -38,9 +38,8 @@ async fn with_a_replica_only_the_beginning_differs_from_the_original() {
     assert!(theirs[0].starts_with("WAIT 0 0\nSCRIPT LOAD\nEVALSHA "), "{}", theirs[0]);
     assert!(ours[0].starts_with("EVALSHA "), "{}", ours[0]);
     assert_eq!(ours[1], theirs[1]);
-    let act = ("Free", "A free lock is taken and given back by a server that knows the scripts.");
     let [_, again] = ours;
-    page::says("redisson-lock, with a replica", &block(act, &[again, String::new()]), None);
+    snapshot::check("redisson-lock-replicated", &block("Free", &[again, String::new()]));
 }
 
 #[tokio::test(flavor = "local")]

@@ -2,6 +2,7 @@
 #![allow(dead_code, reason = "each test file uses a part of it")]
 
 pub(crate) mod redisson;
+pub(crate) mod snapshot;
 
 use std::cell::{Cell, OnceCell};
 use std::future::Future;

@@ -235,7 +235,7 @@ impl RedisCluster {
     }
 
     fn without_slots(&self) -> LockError {
-        let reason = "none of its servers says who has the slots".to_owned();
+        let reason = "no cluster node returned a slot map".to_owned();
         LockError::Unreachable { server: self.name().to_owned(), reason }
     }
 }

@@ -17,16 +17,16 @@ use crate::redis::client::link::{RedisLink, Transport};
 use crate::redis::client::script::Script;
 use crate::strategy::ServerAddress;
 
-/// How many connections an instance opens, and who uses which.
+/// How the workers of an instance share connections.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Connections {
-    /// Each worker has its own.
+    /// One connection per worker.
     #[default]
     PerWorker,
-    /// The workers of an instance are multiplexed onto so many.
+    /// Workers are multiplexed over this many connections.
     Shared(NonZeroU32),
-    /// So many, each lent to one worker at a time; waiting for one is reported apart.
+    /// A pool of this size, each connection used by one worker at a time. Pool wait is reported separately.
     Pool(NonZeroU32),
 }
 

@@ -55,7 +55,7 @@ impl Messages {
         match tokio::time::timeout(limit, attempt).await {
             Ok(Ok(connection)) => Ok(connection.split()),
             Ok(Err(error)) => Err(self.speaker.explain(&error, Phase::Connecting)),
-            Err(_) => Err(self.late("no connection for messages", limit)),
+            Err(_) => Err(self.late("no pub/sub connection", limit)),
         }
     }
 

@@ -105,7 +105,7 @@ impl Route {
             Value::Array(words) if words.first().is_some_and(|word| says(word, "master")) => {
                 Ok(info)
             }
-            _ => Err(no_master("it is a replica")),
+            _ => Err(no_master("the server is a replica")),
         }
     }
 
@@ -125,7 +125,7 @@ impl Route {
         let told: Option<(String, u16)> =
             redis::from_redis_value(ask(info, config, &question).await?)?;
         told.map(|(host, port)| ConnectionAddr::Tcp(host, port))
-            .ok_or_else(|| no_master("the sentinels know no master of that name"))
+            .ok_or_else(|| no_master("the sentinels do not monitor a master with that name"))
     }
 }
 
@@ -166,7 +166,7 @@ async fn first<T>(
     asked: impl Iterator<Item = impl Future<Output = RedisResult<T>>>,
 ) -> RedisResult<T> {
     let mut asked: Vec<Pin<Box<_>>> = asked.map(Box::pin).collect();
-    let mut error = no_master("there is nobody to ask");
+    let mut error = no_master("no servers to query");
     std::future::poll_fn(|context| {
         let mut next = 0;
         while next < asked.len() {

@@ -296,7 +296,7 @@ impl ServerLink {
     fn failed(&self, error: &RedisError, generation: u64) -> LockError {
         let told = if error.is_timeout() {
             let limit = humantime::format_duration(self.transport.response_timeout);
-            let reason = format!("nothing within {limit}");
+            let reason = format!("timed out after {limit}");
             LockError::Lost { server: self.speaker.server.clone(), reason }
         } else {
             self.speaker.explain(error, Phase::Asking)

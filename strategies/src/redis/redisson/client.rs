@@ -339,9 +339,7 @@ impl<W: Wire> LockClient for RedissonClient<W> {
     }
 
     async fn extend(&mut self, _: &mut Lease, _: Duration) -> Result<Extension, LockError> {
-        Err(LockError::Unsupported(
-            "this lock is not extended by its holder: ask for a renewed lease",
-        ))
+        Err(LockError::Unsupported("this lock cannot be extended manually: use a renewed lease"))
     }
 
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {

@@ -99,7 +99,7 @@ impl Strategy for MultiLock {
         probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
         if setup.endpoints.redis_quorum.is_empty() {
-            return Err(LockError::Unsupported("no address of its Redis nodes was given"));
+            return Err(LockError::Unsupported("no Redis node addresses are configured"));
         }
         let (lock, mut nodes) = (PlainLock::new(), Vec::new());
         for address in &setup.endpoints.redis_quorum {
@@ -222,9 +222,7 @@ impl LockClient for MultiLockClient {
     }
 
     async fn extend(&mut self, _: &mut Lease, _: Duration) -> Result<Extension, LockError> {
-        Err(LockError::Unsupported(
-            "this lock is not extended by its holder: ask for a renewed lease",
-        ))
+        Err(LockError::Unsupported("this lock cannot be extended manually: use a renewed lease"))
     }
 
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {

@@ -18,27 +18,27 @@ use crate::units::Period;
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub(crate) struct RedissonOptions {
-    /// Connections of an instance for commands: `per-worker`, `{ shared: n }` or `{ pool: n }`; `per-worker` if left out.
+    /// Command connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`. Default: `per-worker`.
     pub(crate) connections: Connections,
-    /// `TCP_NODELAY`; true if left out.
+    /// Sets `TCP_NODELAY`. Default: true.
     pub(crate) nodelay: bool,
-    /// How long to wait for an answer before the outcome is unknown; 3s if left out.
+    /// Response timeout, after which the outcome is unknown. Default: 3s.
     pub(crate) response_timeout: Period,
-    /// How long connecting may take; 10s if left out.
+    /// Connection timeout. Default: 10s.
     pub(crate) connect_timeout: Period,
-    /// How long subscribing may take; 7500ms if left out.
+    /// Subscription timeout. Default: 7500ms.
     pub(crate) subscription_timeout: Period,
-    /// How many channels share one of the original's connections for messages; 5 if left out.
+    /// Channels per upstream pub/sub connection. Default: 5.
     pub(crate) subscriptions_per_connection: NonZeroU32,
-    /// How many such connections it may have: a client waits on so many times as many locks at once; 50 if left out.
+    /// Maximum upstream pub/sub connections. Multiplied by the channels per connection, it limits how many locks a client can wait on. Default: 50.
     pub(crate) subscription_connection_pool_size: NonZeroU32,
-    /// How long replicas may take to have what a script did, on top of the time for an answer; 1s if left out. Only where the master has some.
+    /// Timeout for replicas to acknowledge a script, added to the response timeout. Applies only if the master has replicas. Default: 1s.
     pub(crate) slaves_sync_timeout: Period,
-    /// Retries after a retryable reply such as `TRYAGAIN`, an unanswered renewal, or a write that no replica confirmed; 4 if left out. Takes part in the time to live of latches.
+    /// Retries after a retryable reply such as `TRYAGAIN`, an unanswered renewal, or a write that no replica confirmed. Also affects the latch TTL. Default: 4.
     pub(crate) retry_attempts: u32,
-    /// The pause before that, evenly drawn between two bounds; from 1s to 2s if left out.
+    /// Delay before a retry, uniformly random between two bounds. Default: 1s to 2s.
     pub(crate) retry_delay: Jitter,
-    /// How many locks one renewal script renews; 100 if left out.
+    /// Maximum locks per renewal script. Default: 100.
     pub(crate) watchdog_batch_size: u32,
 }
 
@@ -72,17 +72,18 @@ impl RedissonOptions {
             ("subscription-timeout", self.subscription_timeout),
         ];
         if let Some((name, _)) = timeouts.into_iter().find(|(_, period)| period.0.is_zero()) {
-            return complain(name, "a time-out of 0 would fail every command: write 3s or so");
+            return complain(name, "the timeout must be greater than 0, for example 3s");
         }
         if self.slaves_sync_timeout.0.is_zero() {
-            let message = "with 0 a dead replica would be waited for without end: write 1s or so";
+            let message =
+                "0 would wait forever for a failed replica: use a positive timeout, for example 1s";
             return complain("slaves-sync-timeout", message);
         }
         if self.retry_delay.from > self.retry_delay.to {
             return complain("retry-delay", "`from` must not be longer than `to`");
         }
         if self.watchdog_batch_size == 0 {
-            let message = "a batch of 0 would renew nothing: write 1 or more";
+            let message = "the batch size must be at least 1";
             return complain("watchdog-batch-size", message);
         }
         Ok(())
@@ -97,7 +98,7 @@ impl RedissonOptions {
         Err(OptionError {
             path: "watchdog-batch-size".to_owned(),
             message:
-                "a fixed lease has no watchdog: leave this out, or write `lease: { renewed: 30s }`"
+                "a fixed lease has no watchdog: remove this option, or set `lease: { renewed: 30s }`"
                     .to_owned(),
         })
     }

@@ -25,21 +25,21 @@ use crate::units::Period;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub(crate) struct SemaphoreOptions {
-    /// Connections of an instance for commands: `per-worker`, `{ shared: n }` or `{ pool: n }`; `per-worker` if left out.
+    /// Command connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`. Default: `per-worker`.
     connections: Connections,
-    /// `TCP_NODELAY`; true if left out.
+    /// Sets `TCP_NODELAY`. Default: true.
     nodelay: bool,
-    /// How long to wait for an answer before the outcome is unknown; 3s if left out.
+    /// Response timeout, after which the outcome is unknown. Default: 3s.
     response_timeout: Period,
-    /// How long connecting may take; 10s if left out.
+    /// Connection timeout. Default: 10s.
     connect_timeout: Period,
-    /// How long subscribing may take; 7500ms if left out.
+    /// Subscription timeout. Default: 7500ms.
     subscription_timeout: Period,
-    /// How many channels share one of the original's connections for messages; 5 if left out.
+    /// Channels per upstream pub/sub connection. Default: 5.
     subscriptions_per_connection: NonZeroU32,
-    /// How many such connections it may have: a client waits on so many times as many semaphores at once; 50 if left out.
+    /// Maximum upstream pub/sub connections. Multiplied by the channels per connection, it limits how many semaphores a client can wait on. Default: 50.
     subscription_connection_pool_size: NonZeroU32,
-    /// How long replicas may take to have what a script did, on top of the time for an answer; 1s if left out. Only where the master has some.
+    /// Timeout for replicas to acknowledge a script, added to the response timeout. Applies only if the master has replicas. Default: 1s.
     slaves_sync_timeout: Period,
 }
 

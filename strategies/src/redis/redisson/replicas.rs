@@ -42,7 +42,7 @@ pub(super) async fn run<T: FromRedisValue>(
         return Err(LockError::NoQuorum {
             answered: 0,
             nodes: replicas as usize,
-            reason: "no replica had it in time".to_owned(),
+            reason: "no replica acknowledged the write in time".to_owned(),
             certainty: Certainty::Unknown,
         });
     }

@@ -53,7 +53,7 @@ impl<W> Core<W> {
                 self.readers.agree(timeout)
             }
             Ending::Lease => {
-                Err(LockError::Unsupported("nobody renews its leases: ask for a fixed lease"))
+                Err(LockError::Unsupported("this lock does not renew leases: use a fixed lease"))
             }
             Ending::Never => Ok(()),
         }

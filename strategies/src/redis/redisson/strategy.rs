@@ -58,7 +58,7 @@ impl<W: Wire> Strategy for RedissonStrategy<W> {
         probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
         let address = setup.endpoints.redis.as_ref();
-        let address = address.ok_or(LockError::Unsupported("no address of its Redis was given"))?;
+        let address = address.ok_or(LockError::Unsupported("no Redis address is configured"))?;
         let instance =
             RedissonInstance::open(address, self.wire.clone(), self.client, probe).await?;
         Ok(Box::new(instance))

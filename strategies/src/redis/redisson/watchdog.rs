@@ -71,7 +71,7 @@ impl Watchdog {
             Some(before) if before != timeout => {
                 self.timeout.set(Some(before));
                 Err(LockError::Unsupported(
-                    "the watchdog of an instance renews leases of one length only",
+                    "all renewed leases of an instance must have the same length",
                 ))
             }
             _ => Ok(()),

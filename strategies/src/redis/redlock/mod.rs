@@ -76,7 +76,7 @@ impl Strategy for Redlock {
         probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
         if setup.endpoints.redis_quorum.is_empty() {
-            return Err(LockError::Unsupported("no address of its Redis nodes was given"));
+            return Err(LockError::Unsupported("no Redis node addresses are configured"));
         }
         Ok(Box::new(RedlockInstance {
             options: self.options.clone(),
@@ -177,7 +177,7 @@ impl LockClient for RedlockClient {
         Modes::EXCLUSIVE.admit(request.mode)?;
         let ttl = lease_of(request, true)?;
         if self.options.suits(ttl).is_err() {
-            return Err(LockError::Unsupported("`node-timeout` is not below the lease"));
+            return Err(LockError::Unsupported("`node-timeout` must be shorter than the lease"));
         }
         let (began, mut tries, mut doubt) = (Moment::now(), 0, None);
         loop {
@@ -199,9 +199,7 @@ impl LockClient for RedlockClient {
 
     async fn extend(&mut self, lease: &mut Lease, ttl: Duration) -> Result<Extension, LockError> {
         if lease.extensions >= self.options.extensions {
-            return Err(LockError::Unsupported(
-                "the lease was extended as often as `extensions` allows",
-            ));
+            return Err(LockError::Unsupported("the lease has reached its `extensions` limit"));
         }
         if lease.valid_until <= Moment::now() {
             return Ok(Extension::Gone);

@@ -19,14 +19,14 @@ use crate::redis::client::script::Script;
 use crate::redis::redlock::quorum::Answer;
 use crate::strategy::ServerAddress;
 
-/// In which order nodes are asked.
+/// How requests are sent to the nodes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum FanOut {
-    /// All at once: as slow as the slowest of them.
+    /// Concurrently: the latency is that of the slowest node.
     #[default]
     Parallel,
-    /// One after the other: as slow as all of them together.
+    /// One at a time: the latency is the sum over all nodes.
     Sequential,
 }
 
@@ -72,7 +72,7 @@ impl Nodes {
         let links = links?;
         let greeted = together(links.iter().map(|link| greet(link, scripts))).await;
         if greeted.iter().all(Result::is_err) {
-            let none = LockError::Unsupported("no address of its Redis nodes was given");
+            let none = LockError::Unsupported("no Redis node addresses are configured");
             return Err(greeted.into_iter().find_map(Result::err).unwrap_or(none));
         }
         for greeting in &greeted {
@@ -124,7 +124,7 @@ impl Node {
             question(&self.link).await
         };
         tokio::time::timeout(limit, asking).await.unwrap_or_else(|_| {
-            let reason = format!("nothing within {}", humantime::format_duration(limit));
+            let reason = format!("timed out after {}", humantime::format_duration(limit));
             Err(LockError::Lost { server: self.link.server().to_owned(), reason })
         })
     }

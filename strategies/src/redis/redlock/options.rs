@@ -15,21 +15,21 @@ use crate::units::Period;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub(crate) struct RedlockOptions {
-    /// In which order the nodes are asked: `parallel` or `sequential`; `parallel` if left out.
+    /// How requests are sent to the nodes: `parallel` or `sequential`. Default: `parallel`.
     pub(crate) fan_out: FanOut,
-    /// How long a node may take for one answer; 50ms if left out, and far below the lease.
+    /// Response timeout per node; keep it well below the lease. Default: 50ms.
     pub(crate) node_timeout: Period,
-    /// What the clocks of nodes and client may differ by during a lease, which is good for so much less; 1 % of it and 2ms if left out.
+    /// Clock drift allowance, subtracted from the lease. Default: 1% of the lease plus 2ms.
     pub(crate) drift: Drift,
-    /// How often one lease may be extended; 3 if left out.
+    /// Maximum extensions per lease. Default: 3.
     pub(crate) extensions: u32,
-    /// Whether extending also takes the key on nodes that have lost it; false if left out.
+    /// Whether extending also restores the key on nodes that lost it. Default: false.
     pub(crate) set_nx_on_extend: bool,
-    /// The pause between two tries; drawn between 1ms and 10ms if left out.
+    /// Delay between attempts. Default: random, from 1ms to 10ms.
     pub(crate) retry: Retry,
-    /// `TCP_NODELAY`; true if left out.
+    /// Sets `TCP_NODELAY`. Default: true.
     pub(crate) nodelay: bool,
-    /// How long connecting may take when an instance opens; 2s if left out.
+    /// Connection timeout when an instance starts. Default: 2s.
     pub(crate) connect_timeout: Period,
 }
 
@@ -49,13 +49,13 @@ impl Default for RedlockOptions {
     }
 }
 
-/// An allowance for clocks that run at different speeds.
+/// Clock drift allowance.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct Drift {
-    /// The part of the lease that grows with it; 0.01 if left out.
+    /// Allowance as a fraction of the lease. Default: 0.01.
     pub(crate) share: f64,
-    /// What is always added; 2ms if left out.
+    /// Constant added to the allowance. Default: 2ms.
     pub(crate) plus: Period,
 }
 
@@ -73,13 +73,22 @@ impl RedlockOptions {
             Err(OptionError { path: path.to_owned(), message: message.to_owned() })
         };
         if self.node_timeout.0.is_zero() {
-            return complain("node-timeout", "no node answers in no time: write 50ms or so");
+            return complain(
+                "node-timeout",
+                "the node timeout must be greater than 0, for example 50ms",
+            );
         }
         if self.connect_timeout.0.is_zero() {
-            return complain("connect-timeout", "no connection opens in no time: write 2s or so");
+            return complain(
+                "connect-timeout",
+                "the connection timeout must be greater than 0, for example 2s",
+            );
         }
         if !(0.0..1.0).contains(&self.drift.share) {
-            return complain("drift.share", "a share of the lease is at least 0 and below 1");
+            return complain(
+                "drift.share",
+                "the fraction of the lease must be at least 0 and less than 1",
+            );
         }
         Ok(())
     }
@@ -91,8 +100,8 @@ impl RedlockOptions {
         }
         let (node_timeout, lease) = (self.node_timeout, Period(lease));
         let message = format!(
-            "one silent node would use up the lease: a node may take {node_timeout}, and of a lease of {lease} \
-             the drift leaves {}; write a shorter time-out or a longer lease",
+            "one unresponsive node would use up the lease: the node timeout is {node_timeout}, and a lease of {lease} \
+             leaves {} after drift; use a shorter timeout or a longer lease",
             Period(self.good_for(lease.0))
         );
         Err(OptionError { path: "node-timeout".to_owned(), message })
@@ -157,6 +166,6 @@ mod tests {
         assert_eq!(options.suits(Duration::from_millis(101)), Ok(()));
         let error = options.suits(Duration::from_millis(100)).unwrap_err();
         assert_eq!(error.path, "node-timeout");
-        assert!(error.message.contains("of a lease of 100ms the drift leaves 97ms"), "{error}");
+        assert!(error.message.contains("a lease of 100ms leaves 97ms after drift"), "{error}");
     }
 }

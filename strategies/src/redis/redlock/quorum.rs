@@ -71,7 +71,9 @@ pub(crate) fn undecided(answers: &[Answer], certainty: Certainty) -> LockError {
     LockError::NoQuorum {
         answered: answers.len() - errors().count(),
         nodes: answers.len(),
-        reason: errors().next().map_or_else(|| "all too late".into(), ToString::to_string),
+        reason: errors()
+            .next()
+            .map_or_else(|| "all responses arrived too late".into(), ToString::to_string),
         certainty,
     }
 }

@@ -1,0 +1,42 @@
+//! Formats wire traces for comparison and for the snapshots.
+
+use std::collections::BTreeMap;
+
+/// One call after the other, what its script did included; one that is repeated stands once.
+pub(crate) fn once(told: &str) -> String {
+    let mut calls: Vec<String> = Vec::new();
+    for line in told.lines() {
+        match calls.last_mut() {
+            Some(call) if line.starts_with(' ') => call.extend([line, "\n"]),
+            _ => calls.push(format!("{line}\n")),
+        }
+    }
+    calls.dedup();
+    calls.concat()
+}
+
+/// How often each call was sent, whatever its script did: there is no order among callers who wait together.
+pub(crate) fn counted(told: &str) -> String {
+    let mut calls: BTreeMap<&str, u32> = BTreeMap::new();
+    for call in told.lines().filter(|line| !line.starts_with(' ')) {
+        *calls.entry(call).or_default() += 1;
+    }
+    let calls = calls.iter().map(|(call, times)| format!("{times} x {call}\n"));
+    calls.collect::<Vec<_>>().concat()
+}
+
+/// One act of a snapshot.
+pub(crate) fn block(title: &str, [holder, other]: &[String; 2]) -> String {
+    let holder = once(holder);
+    let other = once(other);
+    let other = if other.is_empty() { other } else { format!("\nthe other:\n\n{other}") };
+    format!("# {title}\n{holder}{other}")
+}
+
+#[test]
+fn calls_are_counted_whatever_their_scripts_did() {
+    let told = "EVALSHA A\n  GET A\nDEL A\nEVALSHA A\n  GET A\n  SET A\n".to_owned();
+    assert_eq!(counted(&told), "1 x DEL A\n2 x EVALSHA A\n");
+    assert_eq!(once(&told), told);
+    assert_eq!(once("DEL A\nDEL A\n"), "DEL A\n");
+}
