@@ -19,7 +19,8 @@ fn without_a_lock_orders_are_paid_twice() {
     assert_conserved(&outcomes);
     let finding = &findings(&outcomes)[0];
     assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
-    assert!(finding.violations[0].what.contains("already by operation"), "{finding:?}");
+    let (_, current) = finding.violations[0].what.split_once("it was already ").unwrap();
+    assert!(current.contains(" by operation"), "{finding:?}");
     assert!(!finding.violations[0].evidence.is_empty());
 }
 

@@ -24,7 +24,7 @@ fn without_a_lock_documents_change_under_their_readers_and_revisions_are_undone(
     assert_conserved(&outcomes);
     let finding = &findings(&outcomes)[0];
     assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
-    assert!(finding.violations[0].what.contains("was written anew"), "{finding:?}");
+    assert!(finding.violations[0].what.contains("was overwritten"), "{finding:?}");
     let documents = aftermath(&outcomes).documents.expect("a register");
     assert!(!documents[0].torn.is_empty());
 }

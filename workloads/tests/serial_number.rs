@@ -24,7 +24,7 @@ fn without_a_lock_numbers_come_twice() {
     assert_conserved(&outcomes);
     let finding = &findings(&outcomes)[0];
     assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
-    assert!(finding.violations[0].what.contains("drawn twice or used out of order"));
+    assert!(finding.violations[0].what.contains("allocated twice or used out of order"));
     assert!(!finding.violations[0].evidence.is_empty());
 }
 

@@ -84,7 +84,7 @@ fn a_register_that_compares_needs_no_lock() {
 fn two_registers_have_no_atomic_step() {
     let entry = workloads::catalog::find("transfer").expect("it is in the catalogue");
     let transfer = (entry.build)(&json!({})).expect("good options");
-    assert!(transfer.supports(Guard::Atomic).is_err_and(|reason| reason.contains("two registers")));
+    assert!(transfer.supports(Guard::Atomic).is_err_and(|reason| reason.contains("two resources")));
 }
 
 #[test]

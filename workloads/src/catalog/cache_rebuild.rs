@@ -27,56 +27,59 @@ use shelf::STEPS;
 /// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "cache-rebuild",
-    summary: "a read-through cache: read; on a miss lock, read again, rebuild, write",
+    summary: "a read-through cache: on a miss, lock, re-read, rebuild and write",
     page: PAGE,
     schema: options::schema::<Options>,
     build,
 };
 
 const PAGE: &str = "\
-One operation is one reader of one cached value. The value is bound to the arrival; its number is the lock key.
+Each operation reads one cached value. The arrival determines the value, whose number is the lock key.
 
-1. **Read** the cache, without the lock. Fresh: served, the operation is **granted** although it never asked for the lock.
-2. **Missed** (expired, or never made): the version that was found is the *epoch* of this miss. **Lock** the value:
-   with `others: wait`, or while there is no value at all, waiting at most `patience`, and **denied** if it was not granted;
-   with `others: stale`, one try, and whoever is not granted is served the expired value (**granted**).
-3. **Read again**, under the lock. Somebody has made a newer version meanwhile: give the lock back, **granted**.
+1. **Read** the cache without the lock. A hit ends as **granted**, without acquiring the lock.
+2. On a miss (expired or absent), the version found is the miss's *epoch*. **Lock** the value. With `others: wait`, or if no
+   value exists yet, wait up to `acquire-timeout` (**denied** on timeout). With `others: stale`, try once and serve the
+   expired value on failure (**granted**).
+3. **Re-read** under the lock. If a newer version exists, release the lock: **granted**.
 4. **Rebuild** the value, which takes `rebuild`.
-5. **Check the lease**, as carefully as the caller is. If it is gone, nothing is written; the lock is given back and the
-   operation is **granted**, because the lock was.
-6. **Write** the value as version epoch + 1, fresh for `expire-after`, in one round trip.
-7. **Give the lock back**: **granted**.
+5. **Check** the lease, as configured by `callers`. If it is lost, release without writing; the operation still counts as
+   **granted**.
+6. **Write** the value as version epoch + 1, valid for `expire-after`, in one round trip.
+7. **Release** the lock: **granted**.
 
-Reads that are served without the lock count in goodput and response, but not in grants per second: those are what the lock did.
+Reads served without the lock count towards SLO attainment (`goodput`) and response time, but not towards acquisitions per
+second.
 
-The register is fragile on purpose: it takes whatever value it is given, an older one too (a *stale overwrite*). With the guard `cas` it takes the
-value only if the version is still the one that it was made from; a reader whose value is refused is served the newer one. With `fence` reading again and
-writing carry the token of the lock, and whoever comes after a later holder is refused and served what there is. `atomic` does not apply: a rebuild is
-work outside the register. Note what `cas` does without any lock: the register stays right, and the work is still done many times.
+By design, the unguarded resource accepts any value, even an older one (a *stale overwrite*). With the guard `cas`, it
+accepts a value only if the version is unchanged; a rejected client is served the newer value. With `fence`, the re-read and
+the write carry the fencing token; a stale holder is rejected and served the current value. `atomic` does not apply, because
+the rebuild happens outside the resource. Without a lock, `cas` keeps the data correct but does not prevent duplicate
+rebuilds.
 
-**Invariant** (*duplicate-rebuild*): for each value and epoch there is one rebuild. A second one is *concurrent* if it began while another one was still being made, and
-*serial* if it began after another one had been written. It is excused if all before it had ended without a value or were never heard of again: their callers gave up,
-died, or were cut off, and somebody has to do it. The witness counts, not the clocks.
+**Invariant** (*duplicate-rebuild*): each value is rebuilt once per epoch. A duplicate is *concurrent* if it started during
+another rebuild, and *serial* if it started after another was written. It is allowed if all earlier rebuilds were abandoned
+or never finished because their clients gave up, crashed or were partitioned. The resource store determines the order, not
+client clocks.
 
 | option | default | meaning |
 |---|---|---|
-| `keys` | `1` | how many values are cached, each under a lock of its own |
-| `expire-after` | `50ms` | how long a value is fresh |
-| `rebuild` | `10ms` | how long it takes to rebuild one |
-| `others` | `wait` | what readers do while somebody else rebuilds: `wait` for it, or take the expired value (`stale`) |
+| `keys` | `1` | number of cached values, each with its own lock |
+| `expire-after` | `50ms` | time until a value expires |
+| `rebuild` | `10ms` | time to rebuild a value |
+| `others` | `wait` | what other readers do during a rebuild: `wait`, or use the expired value (`stale`) |
 ";
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 struct Options {
-    /// How many values are cached, each under a lock of its own.
+    /// Number of cached values, each with its own lock.
     #[schemars(range(min = 1))]
     keys: u32,
-    /// How long a value is fresh.
+    /// Time until a value expires.
     expire_after: Period,
-    /// How long it takes to rebuild one.
+    /// Time to rebuild a value.
     rebuild: Period,
-    /// What readers do while somebody else rebuilds.
+    /// What other readers do during a rebuild.
     others: Others,
 }
 
@@ -137,7 +140,9 @@ impl Workload for CacheRebuild {
     fn supports(&self, guard: Guard) -> Result<(), &'static str> {
         match guard {
             Guard::None | Guard::Fence | Guard::Cas => Ok(()),
-            Guard::Atomic => Err("a rebuild is work outside the register: it cannot be one step"),
+            Guard::Atomic => {
+                Err("a rebuild happens outside the protected resource, so it cannot be atomic")
+            }
         }
     }
 

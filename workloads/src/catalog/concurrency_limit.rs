@@ -30,42 +30,41 @@ use doors::STEPS;
 /// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "concurrency-limit",
-    summary: "resources that stand so many callers at one time: take a permit, visit, give it back",
+    summary: "a concurrency limit: acquire a permit, use the resource, release the permit",
     page: PAGE,
     schema: options::schema::<Options>,
     build,
 };
 
 const PAGE: &str = "\
-One operation visits a resource, which stands no more than `limit` visitors at one time. The resource is bound to the arrival; its number
-is the lock key.
+Each operation uses a resource that allows at most `limit` concurrent clients. The arrival determines the resource, whose
+number is the lock key.
 
-1. **Take** one of its `limit` permits, waiting at most `patience`; not granted: **denied**.
-2. **Come** to the resource, which notes who is there.
-3. **Work** there for `work`.
-4. **Check** the lease, as carefully as the caller is, and **go**, which the resource notes too; a visit is not counted whose end came with a
-   lease that was gone. Give the permit back: **granted**.
+1. **Acquire** one of its `limit` permits, waiting up to `acquire-timeout` (**denied** on timeout).
+2. **Enter** the resource, which records the client.
+3. **Work** for `work`.
+4. **Check** the lease, as configured by `callers`, and **leave**, which is also recorded. A visit that ends with a lost
+   lease is not counted. Release the permit: **granted**.
 
-The resource is fragile on purpose: it lets everybody in and only keeps count. With the guard `atomic` it counts for itself: step 2 lets
-the caller in only if there is room, and he tries again every millisecond until `patience` is over (then **denied**). That is
-a limit without a lock. The other guards make no sense here: a visit changes no value that could be compared, and who
-visits together has no order that a fence could keep.
+By design, the unguarded resource admits every client and only counts them. With the guard `atomic`, it enforces the limit
+without a lock: step 2 succeeds only below the limit, and is retried every millisecond until `acquire-timeout` (then
+**denied**). The other guards do not apply: there is no value to compare, and concurrent holders have no order to fence.
 
-It needs a lock with permits; one that can only be had alone does not fit.
+The strategy must support permits; exclusive-only locks do not apply.
 
-**Invariant**, for each resource: never do more than `limit` callers hold a permit (else *permit-over-issue*; a hold counts from the moment that
-acquire returned until the moment before release is sent), and never are more than `limit` visitors there by the count of the witness (else
-*over-admission*). After everything has come to rest there are as many permits as at the beginning: they are counted by taking them all. One
-that is missing is a breach as well, unless somebody died, was cancelled or got no answer who may have it: how many are gone in this way is shown,
-because some locks never get them back.
+**Invariant**, per resource: at most `limit` clients hold a permit (otherwise *permit-over-issue*), and the resource store
+counts at most `limit` concurrent clients (otherwise *over-admission*). A hold lasts from the return of acquire until just
+before the release is sent. After the load ends, the permits are counted by acquiring them all, and the total must be
+unchanged. A missing permit is a violation unless a client that crashed, was cancelled or got no reply may hold it. Such
+losses are still reported, because some locks never recover them.
 
-`permits` in run.json: the limit, the most that were out at one time, and how many were missing or too many in the end.
+`permits` in run.json reports the limit, the peak number held, and the missing or excess permits at the end.
 
 | option | default | meaning |
 |---|---|---|
-| `resources` | `1` | how many resources there are, each with permits of its own |
-| `limit` | `4` | how many callers each of them stands at one time |
-| `work` | `1ms` | how long a visit takes |
+| `resources` | `1` | number of resources, each with its own permits |
+| `limit` | `4` | maximum concurrent clients per resource |
+| `work` | `1ms` | time spent using the resource |
 ";
 
 /// How long a caller waits whom the resource itself turned away, before he tries again.
@@ -74,12 +73,12 @@ const AGAIN: Duration = Duration::from_millis(1);
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 struct Options {
-    /// How many resources there are, each with permits of its own.
+    /// Number of resources, each with its own permits.
     #[schemars(range(min = 1))]
     resources: u32,
-    /// How many callers each of them stands at one time.
+    /// Maximum concurrent clients per resource.
     limit: NonZeroU32,
-    /// How long a visit takes.
+    /// Time spent using the resource.
     work: Period,
 }
 
@@ -139,8 +138,8 @@ impl Workload for ConcurrencyLimit {
     fn supports(&self, guard: Guard) -> Result<(), &'static str> {
         match guard {
             Guard::None | Guard::Atomic => Ok(()),
-            Guard::Cas => Err("a visit changes no value that could be compared"),
-            Guard::Fence => Err("who visits together has no order that a fence could keep"),
+            Guard::Cas => Err("this workload changes no value that could be compared"),
+            Guard::Fence => Err("concurrent permit holders have no order for fencing to enforce"),
         }
     }
 

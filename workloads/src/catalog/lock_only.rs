@@ -23,42 +23,42 @@ use crate::workload::{Entry, Pick, Workload};
 /// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "lock-only",
-    summary: "take the lock, hold it, give it back; no register is touched",
+    summary: "acquire, hold and release the lock, without a protected resource",
     page: PAGE,
     schema: options::schema::<Options>,
     build,
 };
 
 const PAGE: &str = "\
-One operation:
+Each operation has three steps:
 
-1. take the lock of its key, waiting at most `patience`; not granted: the operation is **denied**;
-2. hold it for `hold`;
-3. give it back: the operation is **granted**.
+1. **Lock** the key, waiting up to `acquire-timeout` (**denied** on timeout).
+2. **Hold** the lock for `hold`.
+3. **Release** the lock: **granted**.
 
-It touches no register, so what it measures is the lock alone.
+There is no protected resource, so it measures the lock alone.
 
-**Invariant:** no two holds of one key overlap. A hold counts from the moment that acquire returned until the moment
-before release is sent.
+**Invariant:** no two holds of one key overlap. A hold lasts from the return of acquire until just before the release is
+sent.
 
 | option | default | meaning |
 |---|---|---|
-| `keys` | `1` | how many locks there are; with `pick: own` there is one per worker, and `keys` is left out |
-| `pick` | `uniform` | which one an operation asks for: `own` (each worker has its own, so nobody ever waits), `uniform` (any is as likely), `zipf` (few are asked for often; the k-th has a share proportional to 1/k) |
-| `hold` | `0ms` | how long the lock is held |
+| `keys` | `1` | number of locks; omit it with `pick: own`, which uses one per worker |
+| `pick` | `uniform` | key distribution: `own` (one key per worker, no contention), `uniform`, or `zipf` (the k-th key has a share proportional to 1/k) |
+| `hold` | `0ms` | time to hold the lock |
 
-Only the guard `none` applies: there is nothing to guard.
+Only the guard `none` applies.
 ";
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 struct Options {
-    /// How many locks there are; one per worker with `pick: own`.
+    /// Number of locks; one per worker with `pick: own`.
     #[schemars(range(min = 1))]
     keys: u32,
-    /// Which lock an operation asks for.
+    /// Key distribution.
     pick: Choice,
-    /// How long it is held.
+    /// Time to hold the lock.
     hold: Period,
 }
 
@@ -86,7 +86,7 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
     if options.pick == Choice::Own && options.keys != 1 {
         return Err(OptionError {
             path: "keys".into(),
-            message: "`pick: own` gives each worker a key of its own: leave `keys` out".into(),
+            message: "`pick: own` gives each worker its own key: remove `keys`".into(),
         });
     }
     Ok(Box::new(LockOnly { options }))
@@ -125,7 +125,7 @@ impl Workload for LockOnly {
     fn supports(&self, guard: Guard) -> Result<(), &'static str> {
         match guard {
             Guard::None => Ok(()),
-            _ => Err("lock-only touches no register, so there is nothing to guard"),
+            _ => Err("lock-only has no protected resource, so there is nothing to guard"),
         }
     }
 

@@ -29,64 +29,63 @@ use documents::STEPS;
 /// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "read-mostly",
-    summary: "documents that most callers read and a few write: do readers share, do writers get their turn?",
+    summary: "documents with many readers and few writers: measures read sharing and writer starvation",
     page: PAGE,
     schema: options::schema::<Options>,
     build,
 };
 
 const PAGE: &str = "\
-One operation reads a document or writes it anew. Which of the two, and which document, is bound to the operation; the number of the
-document is the lock key.
+Each operation reads or rewrites a document. The choice and the document are fixed per operation; the document's number is
+the lock key.
 
-**A reader**
+**Readers**
 
-1. **Locks** the document to read it: together with other readers if the lock has them, otherwise alone. Not granted: **denied**.
-2. **Reads** the number of its revision.
-3. **Works** for `work`, as one does who reads on.
-4. **Checks** the lease, as carefully as the caller is; if it is gone, nothing more is read.
-5. **Looks again** whether the document still is at that revision, and gives the lock back: **granted**. If it is not, the reader has seen
-   half of one revision and half of another: a *torn read*.
+1. **Lock** the document, in shared mode if supported and exclusively otherwise (**denied** on timeout).
+2. **Read** its revision number.
+3. **Work** for `work`.
+4. **Check** the lease, as configured by `callers`. If it is lost, skip the second read.
+5. **Re-read** the revision and release the lock: **granted**. A changed revision is a *torn read*.
 
-**A writer**
+**Writers**
 
-1. **Locks** the document alone, waiting at most `patience`; not granted: **denied**.
-2. **Reads** the revision, **works** for `work`, and **checks** the lease, as carefully as the caller is. If it is gone, nothing is
-   written; the lock is given back and the operation is **granted**, because the lock was.
-3. **Writes** what it made as the next revision, and gives the lock back: **granted**.
+1. **Lock** the document exclusively, waiting up to `acquire-timeout` (**denied** on timeout).
+2. **Read** the revision and **work** for `work`. **Check** the lease, as configured by `callers`. If it is lost, release
+   without writing; the operation still counts as **granted**.
+3. **Write** the next revision and release the lock: **granted**.
 
-| guard | |
+| guard | effect |
 |---|---|
-| `none` | the register takes every write |
-| `cas` | a write is taken only if the revision is still the one that was read, and a reader that finds another one begins anew, both until `patience` is over (then **denied**) |
-| `atomic` | a reader reads everything in one step, a writer reads and writes in one step, both after the work |
+| `none` | every write is accepted |
+| `cas` | a read or write succeeds only if the revision is unchanged; otherwise the client retries until `acquire-timeout` (then **denied**) |
+| `atomic` | each read, and each read-modify-write, is one step after the work |
 
-`fence` makes no sense here: readers that share a lock have no order that a fence could keep.
+`fence` does not apply: concurrent readers have no order for fencing to enforce.
 
-**Invariant:** no writer holds the lock of a document together with anybody else (else *reader-writer-overlap*; the hold of a reader counts
-like that of a writer, from the moment that acquire returned until the moment before release is sent), and each revision is made from the one
-before it (else *lost-update*). What a caller did that died, was cancelled or got no answer is held against nobody.
+**Invariant:** a writer's hold overlaps no other hold of the same document (otherwise *reader-writer-overlap*), and each
+revision derives from the previous one (otherwise *lost-update*). A hold lasts from the return of acquire until just before
+the release is sent. Operations that crashed, were cancelled or got no reply are not counted as violations.
 
-`reading` in run.json: locks granted to readers and to writers per second, how long each of them waited, in vain or not, torn reads, and
-revisions that undid another. A writer that later readers pass over again and again counts as *starvation* like any other waiter.
+`reading` in run.json reports read and write acquisitions per second, their wait times including timeouts, torn reads and
+overwritten revisions. A writer repeatedly overtaken by later readers counts as *starvation*, like any other waiter.
 
 | option | default | meaning |
 |---|---|---|
-| `documents` | `1` | how many documents there are, each under a lock of its own |
-| `reads` | `0.95` | share of the operations that only read, from 0 to 1 |
-| `work` | `1ms` | how long a reader reads and a writer writes, under the lock |
+| `documents` | `1` | number of documents, each with its own lock |
+| `reads` | `0.95` | fraction of operations that only read, from 0 to 1 |
+| `work` | `1ms` | work time under the lock, for readers and writers |
 ";
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 struct Options {
-    /// How many documents there are, each under a lock of its own.
+    /// Number of documents, each with its own lock.
     #[schemars(range(min = 1))]
     documents: u32,
-    /// Share of the operations that only read, from 0 to 1.
+    /// Fraction of operations that only read, from 0 to 1.
     #[schemars(range(min = 0, max = 1))]
     reads: f64,
-    /// How long a reader reads and a writer writes, under the lock.
+    /// Work time under the lock, for readers and writers.
     work: Period,
 }
 
@@ -104,7 +103,7 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
     let options: Options = options::read(block)?;
     within("documents", u64::from(options.documents), 1..=100_000)?;
     if !(0.0..=1.0).contains(&options.reads) {
-        let message = format!("{} is not a share: write a number from 0 to 1", options.reads);
+        let message = format!("{} is out of range: use a number from 0 to 1", options.reads);
         return Err(OptionError { path: "reads".into(), message });
     }
     Ok(Box::new(ReadMostly { options }))
@@ -143,7 +142,7 @@ impl Workload for ReadMostly {
     fn supports(&self, guard: Guard) -> Result<(), &'static str> {
         match guard {
             Guard::None | Guard::Cas | Guard::Atomic => Ok(()),
-            Guard::Fence => Err("readers that share a lock have no order that a fence could keep"),
+            Guard::Fence => Err("concurrent readers have no order for fencing to enforce"),
         }
     }
 

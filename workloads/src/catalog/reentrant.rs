@@ -23,45 +23,45 @@ use crate::workload::{Entry, Pick, Workload};
 /// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "reentrant",
-    summary: "take the lock, and take it again while it is held: does it know its own holder?",
+    summary: "acquire the lock again while holding it, to test reentrancy",
     page: PAGE,
     schema: options::schema::<Options>,
     build,
 };
 
 const PAGE: &str = "\
-One operation is code under a lock that calls other code, which takes the same lock:
+Each operation models a critical section that calls code which takes the same lock:
 
-1. take the lock of its key, waiting at most `patience`; not granted: the operation is **denied**;
-2. work for `work`;
-3. **take the same lock again**, waiting at most `patience`. Not granted: give the first one back, **denied**;
-4. work for `work`, and give both back, the last one first: **granted**.
+1. **Lock** the key, waiting up to `acquire-timeout` (**denied** on timeout).
+2. **Work** for `work`.
+3. **Lock the same key again**, waiting up to `acquire-timeout`. On timeout, release the outer lock: **denied**.
+4. **Work** for `work`, then release both in reverse order: **granted**.
 
-A lock that is *reentrant* knows its holder and lets it in. One that is not makes it wait for itself: until its own lease has run out, and
-the lock is free for anybody, or until its patience ends. With `patience: 1.5x lease` both can be seen. This is no violation but what such a lock
-does, and it is shown as that: how many were let in, how many waited for themselves, and for how long.
+A *reentrant* lock admits its own holder. Any other lock blocks it until its own lease expires, which frees the lock for all
+clients, or until the acquire times out. `acquire-timeout: 1.5x lease` shows both outcomes. Self-blocking is reported, with
+its count and duration, but is not a violation.
 
-**Invariant:** no two holds of one key overlap. The hold of a caller that is made to wait for itself ends when it asked again: what it does
-after that is held against nobody.
+**Invariant:** no two holds of one key overlap. The hold of a self-blocked client ends at its second acquire; its later
+actions are not counted as violations.
 
-`reentry` in run.json: callers that were let in, that were granted the lock only when their first lease had run out, and that got nothing;
-and how long the answer took.
+`reentry` in run.json counts nested acquires that re-entered, that succeeded only after the first lease expired, and that
+failed, and reports their latency.
 
 | option | default | meaning |
 |---|---|---|
-| `keys` | `1` | how many locks there are |
-| `work` | `1ms` | how long the business works before it takes the lock again, and after that |
+| `keys` | `1` | number of locks |
+| `work` | `1ms` | work time before and after the nested acquire |
 
-Only the guard `none` applies: there is nothing to guard.
+Only the guard `none` applies.
 ";
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 struct Options {
-    /// How many locks there are.
+    /// Number of locks.
     #[schemars(range(min = 1))]
     keys: u32,
-    /// How long the business works before it takes the lock again, and after that.
+    /// Work time before and after the nested acquire.
     work: Period,
 }
 
@@ -110,7 +110,7 @@ impl Workload for Reentrant {
     fn supports(&self, guard: Guard) -> Result<(), &'static str> {
         match guard {
             Guard::None => Ok(()),
-            _ => Err("reentrant touches no register, so there is nothing to guard"),
+            _ => Err("reentrant has no protected resource, so there is nothing to guard"),
         }
     }
 

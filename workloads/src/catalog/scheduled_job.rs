@@ -27,59 +27,61 @@ use timetable::STEPS;
 /// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "scheduled-job",
-    summary: "one run per tick: is it due? lock, read the mark, work, mark it done",
+    summary: "a job that must run once per tick: lock, read the completion marker, work, mark it done",
     page: PAGE,
     schema: options::schema::<Options>,
     build,
 };
 
 const PAGE: &str = "\
-One operation is one instance that tries to run one job at one tick. The job is bound to the arrival; its number is the lock key.
-The tick is the intended start of the operation divided by `every`, on the one monotonic clock of the host: no caller asks a clock
-of its own which tick it is, and all that are due in the same tick try for the same one.
+Each operation is one instance's attempt to run a job for one tick. The arrival determines the job, whose number is the lock
+key. The tick is the operation's scheduled start divided by `every`, on the host's monotonic clock. Clients do not use their
+own clocks, so all operations scheduled within a tick compete for the same run.
 
-1. **Look** at the mark of the job, without the lock. This tick or a later one is marked done: nothing to do, **refused**.
-2. **Lock** the job, waiting at most `patience`; not granted: **denied**.
-3. **Read** the mark. Marked done meanwhile: give the lock back, **refused**. Otherwise the run begins.
+1. **Pre-check** the job's completion marker without the lock. If this tick or a later one is done: **refused**.
+2. **Lock** the job, waiting up to `acquire-timeout` (**denied** on timeout).
+3. **Read** the marker. If the tick is now done, release the lock: **refused**. Otherwise the run starts.
 4. **Work** for `work`.
-5. **Check** the lease, as carefully as the caller is. If it is gone, the run is given up and leaves no effect; the lock is given
-   back and the operation is **granted**, because the lock was.
-6. **Write** the effect of the run and the mark, in one round trip.
-7. **Give the lock back**: **granted**.
+5. **Check** the lease, as configured by `callers`. If it is lost, release without writing; the operation still counts as
+   **granted**.
+6. **Write** the run's effect and the marker, in one round trip.
+7. **Release** the lock: **granted**.
 
-With a closed load every caller tries over and over, so that every tick has as many competitors as there are callers. With a schedule
-of arrivals, a rate of jobs x instances / `every` lets every instance try at every tick.
+Under closed-loop load, all clients compete for every tick. Under open-loop load, a rate of jobs x instances / `every` gives
+each instance one attempt per tick.
 
-| guard | the run |
+By design, the resource does not validate writes unless a guard is set:
+
+| guard | effect on the write |
 |---|---|
-| `none` | always takes effect |
-| `fence` | takes effect only if no later holder has read the mark: both accesses carry the token of the lock, and an older one is refused. The caller gives the lock back and is **granted**, because the lock was |
-| `cas` | takes effect only if the mark is still what was read, otherwise it is thrown away: **refused** |
-| `atomic` | steps 3 and 6 are one script before the work: the tick is claimed, or it is not |
+| `none` | always accepted |
+| `fence` | reads and writes under the lock carry the fencing token, and are rejected once a later holder has accessed the resource. The client then releases the lock; the operation still counts as **granted** |
+| `cas` | accepted only if the marker is unchanged; otherwise the run is discarded: **refused** |
+| `atomic` | steps 3 and 6 run as one script that claims the tick before the work |
 
-**Invariant**, for each job and tick, after everything has come to rest: at most one run took effect (else *double-run*; the evidence
-says whether the runs overlapped or came one after the other). A run that was given up, or whose caller died before its effect, may be
-run again by another. What a caller did that died, was cancelled or got no answer is held against nobody.
+**Invariant**, per job and tick, after the load ends: at most one run took effect (otherwise *double-run*; the evidence shows
+whether the runs overlapped). Another client may repeat a run that was abandoned, or whose client crashed before the write.
+Operations that crashed, were cancelled or got no reply are not counted as violations.
 
-`runs` in run.json: ticks that were run, ticks between the first and the last that nobody ran (`missed`), runs beyond the first
-(`doubled`, and of these `overlapping`), ticks begun by a caller that was cut short and run by another (`retried`).
+`runs` in run.json counts executed ticks, skipped ticks between the first and the last (`missed`), duplicate runs (`doubled`,
+including `overlapping`), and interrupted ticks that another client completed (`retried`).
 
 | option | default | meaning |
 |---|---|---|
-| `jobs` | `1` | how many jobs there are, each under a lock of its own |
-| `every` | `100ms` | how long a tick is, from `1ms` |
-| `work` | `1ms` | how long a run works under the lock |
+| `jobs` | `1` | number of jobs, each with its own lock |
+| `every` | `100ms` | tick interval, at least `1ms` |
+| `work` | `1ms` | work time under the lock |
 ";
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 struct Options {
-    /// How many jobs there are, each under a lock of its own.
+    /// Number of jobs, each with its own lock.
     #[schemars(range(min = 1))]
     jobs: u32,
-    /// How long a tick is.
+    /// Tick interval.
     every: Period,
-    /// How long a run works under the lock.
+    /// Work time under the lock.
     work: Period,
 }
 
@@ -97,7 +99,7 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
     let options: Options = options::read(block)?;
     within("jobs", u64::from(options.jobs), 1..=100_000)?;
     if options.every.0 < Duration::from_millis(1) {
-        let message = format!("{} is too short for a tick: write at least 1ms", options.every);
+        let message = format!("{} is too short for a tick: use at least 1ms", options.every);
         return Err(OptionError { path: "every".into(), message });
     }
     Ok(Box::new(ScheduledJob { options }))

@@ -28,54 +28,57 @@ use counter::STEPS;
 /// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "serial-number",
-    summary: "the next number of a series: lock, read, work, write, use it",
+    summary: "a sequence generator: lock, read, work, allocate the next number, use it",
     page: PAGE,
     schema: options::schema::<Options>,
     build,
 };
 
 const PAGE: &str = "\
-One operation needs the next number of a series, as an invoice does. The series is bound to the arrival; its number is the lock key.
+Each operation allocates the next number of a series, such as an invoice number. The arrival determines the series, whose
+number is the lock key.
 
-1. **Lock** the series, waiting at most `patience`; not granted: **denied**.
+1. **Lock** the series, waiting up to `acquire-timeout` (**denied** on timeout).
 2. **Read** the last number.
 3. **Work** for `work`.
-4. **Check** the lease, as carefully as the caller is. If it is gone, nothing is written; the lock is given back and the
-   operation is **granted**, because the lock was.
-5. **Draw**: write last number = what was read + 1.
-6. **Check** again. If the lease is gone now, the number was drawn for nothing: the operation ends as **unknown**.
-7. **Use** the number: append it to what was issued, in a round trip of its own.
-8. **Give the lock back**: **granted**.
+4. **Check** the lease, as configured by `callers`. If it is lost, release without writing; the operation still counts as
+   **granted**.
+5. **Allocate**: write the observed number plus one.
+6. **Check** the lease again. If it is lost, the number stays unused: **unknown**.
+7. **Use** the number: append it to the issued list, in a separate round trip.
+8. **Release** the lock: **granted**.
 
-The register is fragile on purpose: it takes whatever number it is told. What else it does is up to the guard:
+By design, the resource does not validate writes unless a guard is set:
 
-| guard | the draw |
+| guard | effect on the write |
 |---|---|
-| `none` | is always taken |
-| `fence` | is refused, like the read before it, if a later holder has read or written already: every access under the lock carries its token. The caller gives the lock back and is **granted**, because the lock was. If the number was drawn and only its use is refused, the operation ends as **unknown** |
-| `cas` | is taken, and the number used in the same step, only if the last number is still what was read; otherwise the caller goes back to step 2, until `patience` is over (then **denied**) |
-| `atomic` | steps 2 and 4 to 7 are one script after the work |
+| `none` | always accepted |
+| `fence` | reads and writes under the lock carry the fencing token, and are rejected once a later holder has accessed the resource. The client then releases the lock; the operation still counts as **granted** |
+| `cas` | accepted, and the number used in the same step, only if the last number is unchanged; otherwise the client retries from step 2 until `acquire-timeout` (then **denied**) |
+| `atomic` | steps 2 and 4 to 7 run as one script after the work |
 
-**Invariant**, for each series, after everything has come to rest: each number that was drawn is one more than the one drawn before it,
-and numbers were used in that order, each of them (else *lost-update*: of two callers that read the same last number, one
-overwrote the draw of the other). A caller that died, was cancelled or got no answer between drawing and using leaves a gap under
-a perfect lock too: such gaps are allowed, matched to their operations, and counted as `torn`.
+If `fence` rejects only step 7, the operation ends as **unknown**.
 
-`numbers` in run.json: how many were drawn and used, how many out of order, gaps, and torn ones among them.
+**Invariant**, per series, after the load ends: numbers are allocated consecutively, and all are used in that order.
+Otherwise two clients read the same number and one overwrote the other's allocation (*lost-update*). A client that crashes,
+is cancelled or gets no reply between steps 5 and 7 leaves a gap even with a correct lock. Such gaps are allowed, matched to
+their operations, and counted as `torn`.
+
+`numbers` in run.json counts allocated, used and out-of-order numbers, gaps, and torn gaps.
 
 | option | default | meaning |
 |---|---|---|
-| `series` | `1` | how many series there are, each under a lock of its own |
-| `work` | `1ms` | how long the business works under the lock |
+| `series` | `1` | number of series, each with its own lock |
+| `work` | `1ms` | work time under the lock |
 ";
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 struct Options {
-    /// How many series there are, each under a lock of its own.
+    /// Number of series, each with its own lock.
     #[schemars(range(min = 1))]
     series: u32,
-    /// How long the business works under the lock.
+    /// Work time under the lock.
     work: Period,
 }
 

@@ -37,7 +37,7 @@ pub struct RegisterSetup {
 
 /// Why a step at the register could not be carried out. A refusal by the guard is an answer, not an error.
 #[derive(Debug, Clone, thiserror::Error)]
-#[error("the witness failed: {0}")]
+#[error("the resource store (witness) failed: {0}")]
 pub struct RegisterError(LockError);
 
 impl RegisterError {

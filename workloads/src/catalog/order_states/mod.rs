@@ -30,15 +30,15 @@ use files::STEPS;
 /// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "order-states",
-    summary: "an order is paid, shipped, received or cancelled: lock, read its state, work, write the next",
+    summary: "an order state machine (pay, ship, receive, cancel): lock, read the state, work, write the next",
     page: PAGE,
     schema: options::schema::<Options>,
     build,
 };
 
 const PAGE: &str = "\
-One operation is one caller who wants to take one order one step further. The file of orders is bound to the arrival; its number is the
-lock key. Each file has one open order; when that is received or cancelled, the next one is opened.
+Each operation advances one order by one state. The arrival determines the order file, whose number is the lock key. Each
+file has one open order; when it is received or cancelled, the next one opens.
 
 ```
 created --pay--> paid --ship--> shipped --receive--> received
@@ -46,45 +46,45 @@ created --pay--> paid --ship--> shipped --receive--> received
    +----cancel-----+--> cancelled
 ```
 
-1. **Look** at the state of the open order, without the lock, and choose: a created order is paid or (one in four) cancelled, a paid
-   one is shipped or (one in four) cancelled, a shipped one is received. Many callers see the same state and want the same.
-2. **Lock** the file, waiting at most `patience`; not granted: **denied**.
-3. **Read** the state. If what the caller wants is not allowed any more: give the lock back, **refused**.
+1. **Pre-check** the state without the lock and choose the next transition. Created and paid orders are cancelled one time in
+   four. Many clients see the same state and choose the same transition.
+2. **Lock** the file, waiting up to `acquire-timeout` (**denied** on timeout).
+3. **Read** the state. If the transition is no longer valid, release the lock: **refused**.
 4. **Work** for `work`.
-5. **Check** the lease, as carefully as the caller is. If it is gone, nothing is written; the lock is given back and the
-   operation is **granted**, because the lock was.
-6. **Write** the new state, and append the transition, in one round trip.
-7. **Give the lock back**: **granted**.
+5. **Check** the lease, as configured by `callers`. If it is lost, release without writing; the operation still counts as
+   **granted**.
+6. **Write** the new state and append the transition, in one round trip.
+7. **Release** the lock: **granted**.
 
-The register is fragile on purpose: it knows no rules and takes whatever state it is told. What else it does is up to the guard:
+By design, the resource does not validate writes unless a guard is set:
 
-| guard | the write |
+| guard | effect on the write |
 |---|---|
-| `none` | is always taken |
-| `fence` | is refused, like the read before it, if a later holder has read or written already: every access under the lock carries the token of its lock. The caller gives the lock back and is **granted**, because the lock was |
-| `cas` | is taken only if the state is still what was read; otherwise the caller goes back to step 3, until `patience` is over (then **denied**) |
-| `atomic` | steps 3, 5 and 6 are one script after the work: it takes the step if it is allowed, otherwise **refused** |
+| `none` | always accepted |
+| `fence` | reads and writes under the lock carry the fencing token, and are rejected once a later holder has accessed the resource. The client then releases the lock; the operation still counts as **granted** |
+| `cas` | accepted only if the state is unchanged; otherwise the client retries from step 3 until `acquire-timeout` (then **denied**) |
+| `atomic` | steps 3, 5 and 6 run as one script after the work; an invalid transition is **refused** |
 
-**Invariant**, for each order, after everything has come to rest: its first transition leaves `created`, and each later one leaves the
-state to which the one before had led (else *lost-update*: somebody went on from a state that was no longer current, so an order was paid
-twice, or shipped after it was cancelled, and a transition that its caller was told had succeeded was overwritten). What a caller did
-that died, was cancelled or got no answer is held against nobody.
+**Invariant**, per order, after the load ends: the first transition starts from `created`, and each later one from the result
+of the previous one. Otherwise a confirmed transition was overwritten from a stale state (*lost-update*): for example, an
+order was paid twice or shipped after cancellation. Operations that crashed, were cancelled or got no reply are not counted
+as violations.
 
-`transitions` in run.json: how many orders were opened, how many transitions were made, how many from a state that was not current.
+`transitions` in run.json counts orders opened, transitions, and transitions from a stale state.
 
 | option | default | meaning |
 |---|---|---|
-| `orders` | `1` | how many orders are open at a time, each under a lock of its own |
-| `work` | `1ms` | how long the business works under the lock |
+| `orders` | `1` | number of orders open at a time, each with its own lock |
+| `work` | `1ms` | work time under the lock |
 ";
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 struct Options {
-    /// How many orders are open at a time, each under a lock of its own.
+    /// Number of orders open at a time, each with its own lock.
     #[schemars(range(min = 1))]
     orders: u32,
-    /// How long the business works under the lock.
+    /// Work time under the lock.
     work: Period,
 }
 

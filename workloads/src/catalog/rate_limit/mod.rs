@@ -27,63 +27,63 @@ use settings::{Mode, Options};
 /// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "rate-limit",
-    summary: "a limiter: lock the user, check what was let in, work, let in; or a lock that is the limit itself",
+    summary: "a rate limiter: lock the user, check the count, work, admit; or use the lock itself as the limit",
     page: PAGE,
     schema: options::schema::<Options>,
     build,
 };
 
 const PAGE: &str = "\
-One operation is one request of one user, who may be let in `limit` times per `window`. The user is bound to the arrival; its
-number is the lock key.
+Each operation is one request from a user who may be admitted `limit` times per `window`. The arrival determines the user,
+whose number is the lock key.
 
 With `mode: check-then-act`:
 
-1. **Lock** the user, waiting at most `patience`; not granted: **denied**.
-2. **Check**: one script takes the time of the witness, the *stamp* of this decision, and sees whether there is room at that
-   time. No room: give the lock back, **refused**.
+1. **Lock** the user, waiting up to `acquire-timeout` (**denied** on timeout).
+2. **Check the limit**: one script takes a timestamp from the resource store and checks the quota at that time. If it is
+   exhausted, release the lock: **refused**.
 3. **Work** for `work`.
-4. **Check the lease**, as carefully as the caller is. If it is gone, nobody is let in; the operation is **granted**,
-   because the lock was.
-5. **Let in**: write what was seen plus one, with the stamp of the check.
-6. **Give the lock back**: **granted**.
+4. **Check** the lease, as configured by `callers`. If it is lost, release without writing; the operation still counts as
+   **granted**.
+5. **Admit**: write the observed count plus one, with the timestamp from step 2.
+6. **Release** the lock: **granted**.
 
-There is one stamp per decision, taken at the check and carried into the write, and it is what is judged by: a limiter that was right
-when it looked is not accused of what happened until it wrote.
+The checker uses the timestamp from step 2, so the delay before the write cannot turn a correct decision into a violation.
 
-| algorithm | let in is at most |
+| algorithm | maximum admissions |
 |---|---|
-| `fixed` | `limit` in each window of the witness's clock; windows begin at multiples of their length, so twice the limit around an edge is allowed |
-| `sliding-log` | `limit` in every half-open stretch as long as a window |
-| `token-bucket` | `limit` + `limit` / `window` x time in every stretch: a bucket of `limit` tokens, refilled steadily |
+| `fixed` | `limit` per window on the resource store's clock; windows start at multiples of their length, so twice the limit is allowed around a boundary |
+| `sliding-log` | `limit` in any half-open interval of length `window` |
+| `token-bucket` | `limit` + `limit` / `window` x time in any interval: a bucket of `limit` tokens, refilled continuously |
 
-The register is fragile on purpose: it takes whatever it is told. What else it does is up to the guard:
+By design, the resource does not validate writes unless a guard is set:
 
-| guard | the write |
+| guard | effect on the write |
 |---|---|
-| `none` | is always taken |
-| `fence` | is refused, like the check before it, if a later holder has read or written already: the check and the write carries the token of its lock. The caller gives the lock back and is **granted**, because the lock was |
-| `cas` | is taken only if the register still says what was seen; otherwise the caller goes back to step 2, until `patience` is over (then **denied**) |
-| `atomic` | steps 2, 4 and 5 are one script after the work, with a stamp of its own |
+| `none` | always accepted |
+| `fence` | reads and writes under the lock carry the fencing token, and are rejected once a later holder has accessed the resource. The client then releases the lock; the operation still counts as **granted** |
+| `cas` | accepted only if the count is unchanged; otherwise the client retries from step 2 until `acquire-timeout` (then **denied**) |
+| `atomic` | steps 2, 4 and 5 run as one script after the work, with its own timestamp |
 
-With `mode: lapse` the lock itself is the limit, as people do it in practice: the key of the user is set for one `window`, in one try, and never
-given back. Granted: let in, and the lock runs out by itself. **Denied**: over the limit. It lets one in per window, so it asks for `limit: 1` and
-`algorithm: sliding-log`; what `lock` says of lease and patience is left aside, and there is no register to guard. A hold lasts until its lease has run
-out, a lock that is left to lapse is no leak, and what a release or a waiter could do wrong is not looked for. A lock whose grants do not end by
-themselves fits no such cell. The controls of this mode run as check-then-act.
+With `mode: lapse`, the lock itself is the limiter, a common pattern: the client tries once to lock the user's key for one
+`window`, and lets it expire. **Granted** means admitted, and **denied** means rate limited. This admits one request per
+window, so it requires `limit: 1` and `algorithm: sliding-log`. The lease and acquire timeout under `lock` are ignored, and
+there is no resource to guard. A hold lasts until its lease expires, an unreleased lock is not a leak, and release and waiter
+checks are skipped. Locks that do not expire do not apply. Controls run in check-then-act mode.
 
-**Invariant** (*over-admission*): for each user, no operation was let in when its rule had no room, everybody before it counted, by the stamps of the decisions.
-With `mode: lapse`: no two were let in whose grants were certainly less than a window apart; a grant happened between its request and its answer.
-Where the witness's clock was set back meanwhile, nobody can tell. Counted besides, as a loss and no violation: who was **refused although there was room**.
+**Invariant** (*over-admission*), per user: no request is admitted beyond the quota, counting all earlier admissions by
+timestamp. With `mode: lapse`, no two acquisitions are provably less than a window apart, given that each occurred between
+its request and its reply. The result is unknown if the resource store's clock went backwards. Requests **rejected despite
+available quota** are counted, but are not violations.
 
 | option | default | meaning |
 |---|---|---|
-| `users` | `1` | how many users there are, each under a lock of its own |
-| `limit` | `10` | how many requests of a user are let in per window |
-| `window` | `100ms` | in which time |
+| `users` | `1` | number of users, each with their own lock |
+| `limit` | `10` | requests admitted per user and window |
+| `window` | `100ms` | window length |
 | `algorithm` | `fixed` | `fixed`, `sliding-log` or `token-bucket` |
 | `mode` | `check-then-act` | `check-then-act` or `lapse` |
-| `work` | `1ms` | how long the business works between check and act |
+| `work` | `1ms` | work time between the check and the write |
 ";
 
 struct RateLimit {
@@ -135,7 +135,7 @@ impl Workload for RateLimit {
     fn supports(&self, guard: Guard) -> Result<(), &'static str> {
         match guard {
             Guard::Fence | Guard::Cas | Guard::Atomic if self.lapses() => {
-                Err("the lock itself is the limit: there is no register to guard")
+                Err("the lock itself is the limit: there is no resource to guard")
             }
             Guard::None | Guard::Fence | Guard::Cas | Guard::Atomic => Ok(()),
         }

@@ -16,29 +16,29 @@ const LONGEST: Duration = Duration::from_hours(24);
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Options {
-    /// How many users there are, each under a lock of its own.
+    /// Number of users, each with their own lock.
     #[schemars(range(min = 1))]
     pub(super) users: u32,
-    /// How many requests of a user are let in per window.
+    /// Requests admitted per user and window.
     #[schemars(range(min = 1))]
     pub(super) limit: u32,
-    /// In which time.
+    /// Window length.
     pub(super) window: Period,
-    /// How it is counted.
+    /// Rate-limiting algorithm.
     pub(super) algorithm: Algorithm,
-    /// Whether the register counts, or the lock itself is the limit.
+    /// Whether a counter or the lock itself enforces the limit.
     pub(super) mode: Mode,
-    /// How long the business works between check and act.
+    /// Work time between the check and the write.
     pub(super) work: Period,
 }
 
-/// Who keeps the limit.
+/// What enforces the limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Mode {
-    /// The register, under the lock.
+    /// A counter protected by the lock.
     CheckThenAct,
-    /// The lock, which is never given back.
+    /// The lock itself, which expires instead of being released.
     Lapse,
 }
 
@@ -75,12 +75,11 @@ impl Options {
             return complain("window", format!("{} is not between 1ms and 24h", self.window));
         }
         if self.mode == Mode::Lapse && self.limit != 1 {
-            let message = "a lock that lapses lets one in per window: write limit: 1".to_owned();
+            let message = "`mode: lapse` admits one request per window: set limit: 1".to_owned();
             return complain("limit", message);
         }
         if self.mode == Mode::Lapse && self.algorithm != Algorithm::SlidingLog {
-            let message =
-                "a lock that lapses lets one in per any window: write algorithm: sliding-log";
+            let message = "`mode: lapse` enforces a sliding window: set algorithm: sliding-log";
             return complain("algorithm", message.to_owned());
         }
         Ok(())

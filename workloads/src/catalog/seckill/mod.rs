@@ -28,58 +28,57 @@ use settings::{Choice, Options};
 /// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "seckill",
-    summary: "a flash sale: look at the stock, lock, read, work, write, append the order",
+    summary: "a flash sale: check the stock, lock, read, work, write, append the order",
     page: PAGE,
     schema: options::schema::<Options>,
     build,
 };
 
 const PAGE: &str = "\
-One operation is one buyer who wants one piece of one item. The item is bound to the arrival; its number is the lock key.
+Each operation is one buyer ordering one unit of an item. The arrival determines the item, whose number is the lock key.
 
-1. **Look** at the stock, without the lock. Nothing left: the buyer is turned away (**refused**), and the next round of
-   that item opens with full stock, unless `rounds` are used up.
-2. **Lock** the item, waiting at most `patience`; not granted: **denied**.
-3. **Read** the stock of the item in the round that was looked at, and whether the order stands there already. Nothing
-   left, or already ordered: give the lock back, **refused**.
-4. **Work** for `work`: payment, checks, whatever the business does.
-5. **Check** the lease, as carefully as the caller is. If it is gone, nothing is written; the lock is given back and the
-   operation is **granted**, because the lock was.
-6. **Write** stock = what was read - 1, and append the order, in one round trip.
-7. **Give the lock back**: **granted**.
+1. **Pre-check** the stock without the lock. If it is sold out, the buyer is rejected (**refused**) and the item's next round
+   opens with full stock, unless `rounds` is exhausted.
+2. **Lock** the item, waiting up to `acquire-timeout` (**denied** on timeout).
+3. **Read** the stock of that round, and check whether the order exists. If it is sold out or already ordered, release the
+   lock: **refused**.
+4. **Work** for `work`, which represents payment and validation.
+5. **Check** the lease, as configured by `callers`. If it is lost, release without writing; the operation still counts as
+   **granted**.
+6. **Write** the observed stock minus one and append the order, in one round trip.
+7. **Release** the lock: **granted**.
 
-The register is fragile on purpose: it takes whatever stock it is told. What else it does is up to the guard:
+By design, the resource does not validate writes unless a guard is set:
 
-| guard | the write |
+| guard | effect on the write |
 |---|---|
-| `none` | is always taken |
-| `fence` | is refused, like the read before it, if a later holder has read or written already: every access under the lock carries the token of its lock. The caller gives the lock back and is **granted**, because the lock was |
-| `cas` | is taken only if the stock is still what was read; otherwise the buyer goes back to step 3, until `patience` is over (then **denied**) |
-| `atomic` | steps 3, 5 and 6 are one script after the work: it takes a piece if there is one and the order is new, otherwise **refused** |
+| `none` | always accepted |
+| `fence` | reads and writes under the lock carry the fencing token, and are rejected once a later holder has accessed the resource. The client then releases the lock; the operation still counts as **granted** |
+| `cas` | accepted only if the stock is unchanged; otherwise the buyer retries from step 3 until `acquire-timeout` (then **denied**) |
+| `atomic` | steps 3, 5 and 6 run as one script after the work; it sells a unit if one is left and the order is new, otherwise **refused** |
 
-As in life, buyers may be **impatient**: one who was denied comes back after `retry-pause`, `retries` times, each time as an
-operation of its own that begins when it comes back. And they may click twice: a share of `duplicates` submits the same
-order a second time at once. Under a schedule the second one is taken by another worker while the first is under way; under a
-closed load the worker submits it right after the first. Both carry the number of the order, which is that of the arrival;
-the shop looks it up under the lock, so a second order of the same number can stand in the register only if two callers
-were in the section at once. With `rounds: 1` and a load that goes on, the tail after the sale is measured too: buyers who
-are turned away by the look alone.
+**Retries and duplicates.** A denied buyer retries after `retry-pause`, up to `retries` times; each retry is a separate
+operation with its own start time. The fraction `duplicates` of buyers submit their order twice: concurrently on another
+worker under open-loop load, or back to back under closed-loop load. Both submissions use the arrival number as the order ID.
+The ID is checked under the lock, so it can be stored twice only if two critical sections overlap. With `rounds: 1`,
+continued load also measures the period after the sale, when the pre-check rejects all buyers.
 
-**Invariant**, for each item and round, after everything has come to rest: the number of distinct orders is at most
-`stock` (else *oversell*), and each order that was confirmed to its buyer is among the orders and counted in the stock (else
-*lost update*). What was sold, how many orders stand there twice, how many tries were repeated or doubled, and how many
-buyers were turned away before they asked for the lock, stands with the results under `sale`.
+**Invariant**, per item and round, after the load ends: there are at most `stock` distinct orders (otherwise *oversell*), and
+every confirmed order is stored and deducted from the stock (otherwise *lost-update*).
+
+`sale` in the results counts units sold, orders stored twice, retries, duplicate submissions, and buyers rejected by the
+pre-check.
 
 | option | default | meaning |
 |---|---|---|
-| `items` | `1` | how many items are sold, each under a lock of its own |
-| `stock` | `100` | pieces of each item in each round |
-| `work` | `1ms` | how long the business works under the lock |
-| `rounds` | `unlimited` | how often an item is sold out before it stays so |
-| `pick` | `uniform` | which item a buyer wants: `uniform` (any is as likely), `zipf` (the k-th has a share proportional to 1/k) |
-| `retries` | `0` | how often a buyer who was denied the lock comes back |
-| `retry-pause` | `50ms` | after how long |
-| `duplicates` | `0` | share of the buyers who submit their order twice at once, from 0 to 1 |
+| `items` | `1` | number of items, each with its own lock |
+| `stock` | `100` | units per item and round |
+| `work` | `1ms` | work time under the lock |
+| `rounds` | `unlimited` | number of sale rounds before an item stays sold out |
+| `pick` | `uniform` | item distribution: `uniform`, or `zipf` (the k-th item has a share proportional to 1/k) |
+| `retries` | `0` | maximum retries by a buyer who fails to acquire the lock |
+| `retry-pause` | `50ms` | delay before each retry |
+| `duplicates` | `0` | fraction of buyers who submit their order twice, from 0 to 1 |
 ";
 
 /// Sets the lots of who clicks twice apart from all others.
@@ -102,7 +101,7 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
     if !(0.0..=1.0).contains(&options.duplicates) {
         return Err(OptionError {
             path: "duplicates".into(),
-            message: format!("{} is no share: write a number from 0 to 1", options.duplicates),
+            message: format!("{} is out of range: use a number from 0 to 1", options.duplicates),
         });
     }
     Ok(Box::new(Seckill { options }))

@@ -10,35 +10,35 @@ use strategies::units::Period;
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Options {
-    /// How many items are sold, each under a lock of its own.
+    /// Number of items, each with its own lock.
     #[schemars(range(min = 1))]
     pub(super) items: u32,
-    /// Pieces of each item in each round.
+    /// Units per item and round.
     #[schemars(range(min = 1))]
     pub(super) stock: u32,
-    /// How long the business works under the lock.
+    /// Work time under the lock.
     pub(super) work: Period,
-    /// How often an item is sold out before it stays so.
+    /// Number of sale rounds before an item stays sold out.
     pub(super) rounds: Rounds,
-    /// How buyers choose their item.
+    /// Item distribution.
     pub(super) pick: Choice,
-    /// How often a buyer who did not get the lock tries again before it goes away.
+    /// Maximum retries by a buyer who fails to acquire the lock.
     #[schemars(range(max = 1000))]
     pub(super) retries: u32,
-    /// How long it waits before that.
+    /// Delay before each retry.
     pub(super) retry_pause: Period,
-    /// Share of the buyers who submit their order twice at once, from 0 to 1.
+    /// Fraction of buyers who submit their order twice, from 0 to 1.
     #[schemars(range(min = 0, max = 1))]
     pub(super) duplicates: f64,
 }
 
-/// How buyers choose their item.
+/// Item distribution.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Choice {
-    /// Every item is wanted as often.
+    /// All items are equally popular.
     Uniform,
-    /// A few are wanted by most.
+    /// A few items receive most requests.
     Zipf,
 }
 
@@ -79,7 +79,7 @@ impl<'de> Deserialize<'de> for Rounds {
             type Value = Rounds;
 
             fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                f.write_str("`unlimited` or a number of rounds from 1")
+                f.write_str("`unlimited` or a number of rounds, at least 1")
             }
 
             fn visit_str<E: de::Error>(self, text: &str) -> Result<Rounds, E> {

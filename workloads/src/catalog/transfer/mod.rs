@@ -30,51 +30,52 @@ use order::Order;
 /// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "transfer",
-    summary: "money between accounts on two registers, under two locks in key order",
+    summary: "money transfers between two banks, under two locks acquired in key order",
     page: PAGE,
     schema: options::schema::<Options>,
     build,
 };
 
 const PAGE: &str = "\
-One operation moves 1 to 10 from one account to another. There are two banks, each with a register of its own: accounts with even numbers are
-kept by the one, those with odd numbers by the other, and every transfer goes from one bank to the other. The paying account is bound to
-the arrival; the receiving account and the amount are bound to the operation. The number of an account is its lock key.
+Each operation transfers an amount from 1 to 10 between two banks, each a separate protected resource. One bank holds the
+even-numbered accounts and the other the odd-numbered ones. The arrival determines the payer; the payee and the amount are
+fixed per operation. The account number is the lock key.
 
-1. **Lock** both accounts, the one with the lower number first, so that nobody waits in a circle; each is waited for at most
-   `patience`. Either not granted: what was granted is given back, **denied**.
-2. **Read** the balance of each. The payer has too little: give both locks back, **refused**.
+1. **Lock** both accounts, lower number first to avoid deadlock, waiting up to `acquire-timeout` for each. On timeout,
+   release any lock held: **denied**.
+2. **Read** both balances. If funds are insufficient, release both locks: **refused**.
 3. **Work** for `work`.
-4. **Check** both leases, as carefully as the caller is. If one is gone, nothing is written; the locks are given back and the
-   operation is **granted**, because the locks were.
-5. **Pay**: write the payer's balance = what was read - amount.
-6. **Check** again. If a lease is gone now, half of the transfer is done: the operation ends as **unknown**.
-7. **Receive**: write the receiver's balance = what was read + amount. The two registers share no step, so this is a round trip of its own.
-8. **Give the locks back**, the later first: **granted**.
+4. **Check** both leases, as configured by `callers`. If either is lost, release without writing; the operation still counts
+   as **granted**.
+5. **Debit**: write the payer's observed balance minus the amount.
+6. **Check** the leases again. If either is lost, the transfer is half complete: **unknown**.
+7. **Credit**: write the payee's observed balance plus the amount, in a separate round trip.
+8. **Release** the locks in reverse order: **granted**.
 
-The registers are fragile on purpose: they take whatever balance they are told. What else they do is up to the guard:
+By design, the resources do not validate writes unless a guard is set:
 
-| guard | each of the two writes |
+| guard | effect on each write |
 |---|---|
-| `none` | is always taken |
-| `fence` | is refused, like the reads before them, if a later holder of that account has read or written already: every access carries the token of the account's lock. Before paying the operation ends as **granted**, because the locks were; between the two writes as **unknown** |
-| `cas` | is taken only if the balance is still what was read. If paying is refused, the caller goes back to step 2, until `patience` is over (then **denied**); if receiving is refused, it reads that balance again until it is taken |
-| `atomic` | is not applicable: two registers share no atomic step |
+| `none` | always accepted |
+| `fence` | reads and writes carry the account's fencing token, and are rejected once a later holder has accessed the account. The operation ends as **granted** before the debit, and as **unknown** between the two writes |
+| `cas` | accepted only if the balance is unchanged. A rejected debit is retried from step 2 until `acquire-timeout` (then **denied**); a rejected credit re-reads the balance until it succeeds |
+| `atomic` | not applicable: the two resources cannot be updated atomically |
 
-**Invariant**, for each account, after everything has come to rest: each balance that was written follows from the one before, the last
-is what the register holds, and each transfer is there with both its halves (else *lost-update*); then the sum over all accounts is what
-it was. A caller that died, was cancelled or got no answer between paying and receiving leaves half a transfer under perfect locks too: such
-halves are allowed, matched to their operations, and counted as `torn`.
+**Invariant**, per account, after the load ends: each written balance follows from the previous one, the last matches the
+stored balance, and every transfer has both its debit and its credit (otherwise *lost-update*). The total is then conserved.
+A client that crashes, is cancelled or gets no reply between debit and credit leaves half a transfer even with correct locks.
+Such transfers are allowed, matched to their operations, and counted as `torn`.
 
-Wait is the time until both locks were granted, hold that with both, release the time until both were given back; grants are transfers.
-Overlaps and hand-overs are judged for each lock on its own.
+Wait, hold and release times cover both locks, and each transfer counts as one acquisition. Overlaps and handoffs are
+evaluated per lock.
 
-`transfers` in run.json: how many were made, writes that overwrote another (`overwritten`), halves (`torn`), and what is missing of the sum.
+`transfers` in run.json reports the number of transfers, overwrites (`overwritten`), half-complete transfers (`torn`), and
+the amount missing from the total.
 
 | option | default | meaning |
 |---|---|---|
-| `accounts` | `8` | how many accounts there are, from 2, each under a lock of its own |
-| `work` | `1ms` | how long the business works under the locks |
+| `accounts` | `8` | number of accounts, at least 2, each with its own lock |
+| `work` | `1ms` | work time under the locks |
 ";
 
 /// What every account has at the beginning.
@@ -83,10 +84,10 @@ const BALANCE: i64 = 1_000;
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 struct Options {
-    /// How many accounts there are, each under a lock of its own.
+    /// Number of accounts, each with its own lock.
     #[schemars(range(min = 2))]
     accounts: u32,
-    /// How long the business works under the locks.
+    /// Work time under the locks.
     work: Period,
 }
 
@@ -136,7 +137,7 @@ impl Workload for Transfer {
         match guard {
             Guard::None | Guard::Fence | Guard::Cas => Ok(()),
             Guard::Atomic => {
-                Err("the accounts of a transfer are on two registers, which share no atomic step")
+                Err("a transfer spans two resources, which cannot be updated atomically")
             }
         }
     }
