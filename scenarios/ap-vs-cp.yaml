@@ -1,6 +1,6 @@
-# Which lock for which job? Locks that live in memory beside locks that a quorum or a database keeps, under three jobs, with
-# nothing broken. Locks that live by a session are compared with a lease that is renewed. Fourteen servers, about three minutes:
-# lockbench run scenarios/ap-vs-cp.yaml
+# Which lock fits which workload: in-memory, quorum or database?
+# Runs three workloads on fourteen servers, without faults. Session-based locks are compared with renewed leases.
+# Takes about three minutes: lockbench run scenarios/ap-vs-cp.yaml
 name: ap vs cp
 seed: 42
 strategies:
@@ -15,7 +15,7 @@ workloads:
   - transfer
   - serial-number
 clients: { agents: 2, instances: 4, workers: 4 }
-lock: { lease: 10s, patience: 1s }
+lock: { lease: 10s, acquire-timeout: 1s }
 backends:
   redis: { managed: { persistence: none } }
   redis-quorum: { managed: { nodes: 5 } }

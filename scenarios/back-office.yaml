@@ -1,6 +1,6 @@
-# What runs behind a shop: a job once per tick, orders from state to state, serial numbers, and money between two registers. The locks are
-# good and the lease is far longer than the work; the same business without any lock, but with a register that compares before it writes, stands
-# beside them. Under four minutes: lockbench run scenarios/back-office.yaml
+# Do scheduled jobs, order states, serial numbers and transfers need a lock?
+# Compares correct locks, with a lease far longer than the work, against lock-free compare-and-set.
+# Takes under four minutes: lockbench run scenarios/back-office.yaml
 name: back office
 seed: 42
 strategies: [no-lock, redis-set-nx, redis-lua]
@@ -13,7 +13,7 @@ load:
   - closed: { think: 2ms }
 guards: [none, cas]
 clients: { instances: 2, workers: 4 }
-lock: { lease: 2s, patience: 1s }
+lock: { lease: 2s, acquire-timeout: 1s }
 warmup: 500ms
 measure: 2s
 trials: 3

@@ -1,7 +1,8 @@
-# A gate for every change: base and candidate in turns, in one job, on one machine, in under five minutes even if a
-# regression has to be confirmed. Put your lock under `strategies` and your change under `candidate`, and let the exit
-# code decide: lockbench run scenarios/ci.yaml
-# 0: everything measured and every gate passed. 1: a gate failed. 3: a control gave the wrong answer, so believe nothing.
+# Did a change cause a regression?
+# Alternates base and candidate trials in one CI job on one machine. Put your lock under `strategies` and your change
+# under `candidate`. Exit codes: 0, everything was measured and all gates passed; 1, a gate failed; 3, a control gave
+# the wrong verdict, so the results are invalid.
+# Takes under five minutes, including the confirmation of a regression: lockbench run scenarios/ci.yaml
 name: ci
 seed: 42
 strategies: [redis-lua]
@@ -13,13 +14,13 @@ load:
   - constant: { rate: 100/s, arrivals: poisson }
 variants:
   base: {}
-  candidate: {}            # what you change: lock: { lease: 1s }, or strategies, clients, ...
+  candidate: {}            # your change: lock: { lease: 1s }, or strategies, clients, ...
 clients: { instances: 2, workers: 8 }
-lock: { lease: 2s, patience: 500ms }
+lock: { lease: 2s, acquire-timeout: 500ms }
 warmup: 500ms
 measure: 2s
 slo: { response: 250ms }
-keep: violations           # of a clean run only its figures are kept
+keep: violations           # a run without violations keeps only its metrics
 gates:
   - violations == 0
   - error-share < 0.1%

@@ -1,38 +1,40 @@
-# Is a lock safer in a Redis Cluster? Its masters have replicas, and replication is as late as anywhere: a master that dies takes along what no replica has heard of.
-# A slot that moves to another master takes its locks along. Ten trials each, about six minutes: lockbench run scenarios/cluster.yaml
+# Is a lock safer in Redis Cluster?
+# Replication is still asynchronous, so a master crash loses unreplicated locks. Slot migration preserves locks. Each
+# variant runs ten trials.
+# Takes about six minutes: lockbench run scenarios/cluster.yaml
 name: cluster
 seed: 42
 strategies: [redis-lua: { backend: redis-cluster }]
 workloads:
   - lock-only: { keys: 1, hold: 400ms }
 clients: { agents: 2, instances: 2, workers: 2 }
-lock: { lease: 500ms, patience: 3s }
+lock: { lease: 500ms, acquire-timeout: 3s }
 warmup: 0ms
 measure: 5s
 trials: 10
 backends:
-  # Lockbench itself makes the replica the master, as an operator would, and a trial is short. With `automatic` the other masters do it after some seconds.
+  # lockbench promotes the replica itself, to keep trials short. With `automatic`, the other masters do it after a few seconds.
   redis-cluster: { managed: { promotion: operator } }
 variants:
-  # The master of the lock dies with healthy replication: lost is what was on its way at that moment.
+  # The lock's master crashes with healthy replication: only in-flight writes are lost.
   race:
     faults: [failover: { replication: healthy, at: 300ms, every: 600ms }]
-  # The replica has heard nothing for a while.
+  # Replication has been stalled for a while.
   alone:
     faults: [failover: { replication: reset, at: 300ms }]
-  # A lock that is good only when the replica has it. Waiting for it takes time from the lease, so that is longer.
+  # The replica must acknowledge the lock. The wait counts against the lease, so the lease is longer.
   waits:
     strategies: [redis-lua-wait: { backend: redis-cluster }]
     lock: { lease: 2s }
     faults: [failover: { replication: reset, at: 300ms }]
-  # Redisson waits for replicas by itself, but for nobody as soon as the master knows that it has none any more. Its waiters sleep until they are told, and nobody
-  # tells them that the lock is gone: so callers give up soon, and come anew.
+  # Redisson waits for replicas, unless the master knows that it has none. Its waiters are not notified
+  # when the lock is lost, so a short acquire timeout makes them retry.
   redisson:
     strategies: [redisson-lock: { backend: redis-cluster }]
     workloads: [lock-only: { keys: 1, hold: 800ms }]
-    lock: { lease: 2s, patience: 100ms }
+    lock: { lease: 2s, acquire-timeout: 100ms }
     faults: [failover: { replication: reset, cut-for: 2500ms, at: 300ms }]
-  # Nobody dies: the slot of the lock moves to the next master while the lock is held.
+  # No crash: the lock's slot migrates to the next master while the lock is held.
   migration:
     faults: [migrate-slot: { at: 300ms, every: 600ms }]
 gates:

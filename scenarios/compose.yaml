@@ -1,8 +1,9 @@
-# The flash sale on servers from docker-compose.yml instead of servers that the run starts itself:
+# How do I run against external servers?
+# Runs the flash sale on the servers in docker-compose.yml:
 #   docker compose --profile redis up -d --wait
 #   lockbench run scenarios/compose.yaml
-# Nothing on them is flushed; only keys that this run wrote are deleted. Counters of such servers are not known, because
-# others may use them too: commands and bytes per grant are dashes. The other profiles are named like this:
+# The run flushes nothing and deletes only its own keys. External servers may be shared, so commands and bytes
+# per acquisition are shown as dashes. Addresses for the other profiles:
 #   redis-quorum: [redis://127.0.0.1:7031, redis://127.0.0.1:7032, redis://127.0.0.1:7033, redis://127.0.0.1:7034, redis://127.0.0.1:7035]
 #   zookeeper: zookeeper://127.0.0.1:7041,127.0.0.1:7042,127.0.0.1:7043
 #   etcd: etcd://127.0.0.1:7051,127.0.0.1:7052,127.0.0.1:7053
@@ -15,7 +16,7 @@ workloads:
 load:
   - closed
 clients: { instances: 2, workers: 8 }
-lock: { lease: 2s, patience: 500ms }
+lock: { lease: 2s, acquire-timeout: 500ms }
 warmup: 500ms
 measure: 2s
 trials: 3

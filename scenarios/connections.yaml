@@ -1,5 +1,7 @@
-# How many connections does an application need? Sixty-four callers of one instance and many more locks, so that callers hardly wait for each
-# other but for a connection: one for all commands, pools of 2, 10 and 64, and one per caller. Under a minute: lockbench run scenarios/connections.yaml
+# How many connections does an application need?
+# One instance runs 64 workers on many more locks, so they contend for connections rather than locks. Compares one
+# shared connection, pools of 2, 10 and 64, and one connection per worker.
+# Takes under a minute: lockbench run scenarios/connections.yaml
 name: connections
 seed: 42
 strategies:

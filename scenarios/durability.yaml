@@ -1,6 +1,7 @@
-# What does a lock cost that survives a power cut? A Redis that keeps everything in memory, beside servers that sync what they write before they answer: a Redis, the same with a
-# replica that must have the lock too, ZooKeeper and etcd. PostgreSQL syncs as well, but keeps its advisory locks in memory all the same. About three minutes:
-# lockbench run scenarios/durability.yaml
+# What is the cost of a lock that survives a power failure?
+# Compares in-memory Redis with servers that fsync before replying: Redis, Redis with replica acknowledgement, ZooKeeper
+# and etcd. PostgreSQL also fsyncs, but keeps advisory locks in memory.
+# Takes about three minutes: lockbench run scenarios/durability.yaml
 name: durability
 seed: 42
 strategies:
@@ -14,7 +15,7 @@ workloads:
   - lock-only: { pick: own, hold: 0ms }
   - lock-only: { keys: 1, hold: 1ms }
 clients: { agents: 2, instances: 4, workers: 4 }
-lock: { lease: 10s, patience: 1s }
+lock: { lease: 10s, acquire-timeout: 1s }
 backends:
   redis: { managed: { persistence: none } }
   redis-replicated: { managed: { replicas: 1, sentinels: 0, persistence: aof-always } }

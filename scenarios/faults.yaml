@@ -1,6 +1,8 @@
-# What Redis locks are worth when something breaks: a holder that pauses longer than its lease or shorter, one that dies, a server that stands still, forgets its locks when it is
-# started again, is gone, is flushed or runs short of memory, a client without a processor. Each fault proves that it happened; `recovery` says how long a lock was gone.
-# Violations are the point here, so only the cells without a fault have a gate. About four minutes: lockbench run scenarios/faults.yaml
+# How do Redis locks behave under client and server faults?
+# Clients pause (within or beyond the lease), crash or are starved of CPU. The server pauses, restarts without its data,
+# crashes, is flushed or runs out of memory. Each injection is verified, and `recovery` reports how long the lock was
+# unavailable. Violations are expected, so only cells without a fault have a gate.
+# Takes about four minutes: lockbench run scenarios/faults.yaml
 name: faults
 seed: 42
 workloads:
@@ -8,12 +10,12 @@ workloads:
 load:
   - closed: { think: 20ms }
 clients: { agents: 2, instances: 2, workers: 4 }
-lock: { lease: 300ms, patience: 2s }
+lock: { lease: 300ms, acquire-timeout: 2s }
 warmup: 200ms
 measure: 4s
 trials: 2
 variants:
-  # Native locks. Their leases are fixed, and the work is done long before they end.
+  # Native locks with fixed leases, much longer than the work.
   fixed:
     strategies: [redis-setnx-expire, redis-lua]
     faults:
@@ -26,7 +28,7 @@ variants:
       - flush-all: { at: 500ms, every: 500ms }
       - evict: { at: 500ms, every: 500ms }
       - out-of-memory: { at: 500ms, for: 2x lease, every: 1500ms }
-  # A server that is away for longer than a lease can harm only who still works when it is back: somebody whose client renews.
+  # An outage longer than the lease affects only holders that are still working afterwards: those with renewed leases.
   renewed:
     strategies: [redisson-lock]
     workloads: [lock-only: { keys: 1, hold: 1500ms }]

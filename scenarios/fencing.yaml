@@ -1,6 +1,8 @@
-# What a fencing token saves: two locks whose work outlives the lease now and then, because a client pauses. With the guard `none` the register takes
-# the write of a holder who was long replaced; with `fence` it refuses whoever comes with a lower token than one it has seen. The lock itself is
-# broken alike in both: only the damage differs. About a minute: lockbench run scenarios/fencing.yaml
+# What does a fencing token prevent?
+# Client pauses make the work outlive the lease under two locks. With the guard `none`, the resource accepts writes from
+# stale holders; with `fence`, it rejects any token lower than one it has seen. Mutual exclusion fails in both cases:
+# only the data anomalies differ.
+# Takes about a minute: lockbench run scenarios/fencing.yaml
 name: fencing
 seed: 42
 strategies: [redis-lua, redis-lua-fenced]
@@ -12,7 +14,7 @@ guards: [none, fence]
 faults:
   - pause-client: { at: 500ms, for: 2x lease, every: 1s, point: before-write }
 clients: { agents: 2, instances: 2, workers: 4 }
-lock: { lease: 200ms, patience: 1s }
+lock: { lease: 200ms, acquire-timeout: 1s }
 warmup: 200ms
 measure: 6s
 trials: 2

@@ -1,54 +1,55 @@
-# An annotated template. Only name, strategies and workloads must be there; what stands here is the default or an example.
-#   lockbench plan FILE              what it would run, and for how long
-#   lockbench run FILE               run it
-#   lockbench list                   every name that can stand here
-#   lockbench explain redis-lua      one of them in full
-# Values carry their unit: 250ms, 1m 30s, 800/s.
+# How do I write a scenario?
+# An annotated template. Only name, strategies and workloads are required; the values shown are defaults or examples.
+#   lockbench plan FILE              show the cells and the estimated duration
+#   lockbench run FILE               run the scenario
+#   lockbench list                   list the available names
+#   lockbench explain redis-lua      describe one of them
+# Values need a unit: 250ms, 1m 30s, 800/s.
 name: first steps
-seed: 1                    # of every random choice
+seed: 1                    # seeds every random choice
 
-# These are axes: every combination is a cell of the matrix. Combinations that make no sense are shown and not run.
+# Axes: each combination is a cell of the matrix. Combinations that do not apply are listed and skipped.
 strategies:
   - redis-lua
-  - redis-set-nx: { lease: 1s }    # an option block may override what `lock` says below
+  - redis-set-nx: { lease: 1s }    # options can override the `lock` settings below
 workloads:
   - seckill
 load:
-  - closed: { think: 10ms }        # each caller's next operation so long after its last; 0ms: at once
-  # - constant: { rate: 800/s, arrivals: poisson }     # so many per second, whatever the answers; also ramp, spike, steps
-callers: [naive]           # or deadline: looks at its lease before each write
-guards: [none]             # or cas: the register refuses a write that read an old value
+  - closed: { think: 10ms }        # closed-loop load, with think time between operations (0ms for none)
+  # - constant: { rate: 800/s, arrivals: poisson }     # open-loop load; also ramp, spike, steps
+callers: [naive]           # or deadline: checks the lease before each write
+guards: [none]             # or cas: the resource rejects writes based on a stale read
 faults: [none]
-# sweep: { clients.workers: [1, 4, 16] }      # one more axis: a value of these, of clients or of lock by its path
-# variants:                                   # the whole scenario several times over, compared in one run
+# sweep: { clients.workers: [1, 4, 16] }      # an extra axis: the path of an option above, or under clients or lock
+# variants:                                   # versions of the scenario, compared in one run
 #   now: {}
-#   impatient: { lock: { patience: 0ms } }
+#   impatient: { lock: { acquire-timeout: 0ms } }
 
 clients:
   instances: 2             # application instances, each with its own connections
-  workers: 8               # callers per instance
-  # agents: 2              # operating-system processes that carry them
+  workers: 8               # concurrent clients per instance
+  # agents: 2              # processes that host the instances
 lock:
   lease: 2s                # or { renewed: 30s }
-  patience: 500ms          # how long a caller waits
-  # allow-short-lease: true    # where work is meant to outlive the lease
+  acquire-timeout: 500ms   # maximum wait for the lock
+  # allow-short-lease: true    # allows work that outlives the lease
 
 server-warmup: 90s         # time limit for warming each managed backend; 0s turns it off
 warmup: 1s
 measure: 5s
 trials: 3
-controls: true             # locks with a known answer run as well and must get it
-slo: { response: 100ms }   # what goodput means
-# network: { rtt: 1ms, jitter: 100us }        # how far away the servers are
-# neighbour: { rate: 100/s }                  # what a plain GET takes beside the locks
-prefix: lockbench          # of every key on every server
-keep: all                  # or violations: what remains of histories after judging
+controls: true             # also run locks with a known verdict, to validate the checkers
+slo: { response: 100ms }   # target for SLO attainment (goodput)
+# network: { rtt: 1ms, jitter: 100us }        # added latency to the servers
+# neighbour: { rate: 100/s }                  # measures plain GET latency on the lock's server
+prefix: lockbench          # prefix of every key on every server
+keep: all                  # or violations: which histories to keep after checking
 
-# Servers are started and stopped by the run. To use your own, on this host:
+# By default, the run starts and stops its own servers. To use an external server on this host:
 # backends:
 #   redis: redis://127.0.0.1:6379
-# and elsewhere, with what its owner allows: more is refused, and so is a closed load without `think`, which has no upper
-# rate. ${...} comes from the environment:
+# For a remote server, set the ceiling that its owner allows. Higher load is rejected, as is closed-loop load without
+# `think`, whose rate is unbounded. ${...} expands environment variables:
 # backends:
 #   redis: { address: "redis://${REDIS_USER}:${REDIS_PASSWORD}@redis.example.com:6379", disposable: false, ceiling: { operations: 20000/s, connections: 200 } }
 

@@ -20,7 +20,7 @@ variants:
     lock: { lease: 500ms }
     faults: [pause-client: { point: before-write, at: 100ms, for: 1s }]
 clients: { instances: 2, workers: 8 }
-lock: { lease: 2s, patience: 500ms }
+lock: { lease: 2s, acquire-timeout: 500ms }
 warmup: 250ms
 measure: 1500ms
 trials: 3

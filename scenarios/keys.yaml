@@ -1,6 +1,8 @@
-# One lock for everything, or one lock per item? The same flash sale over 1, 4, 16 and 64 items, with more buyers than any of them can serve.
-# A key gives at most 1 / (hold + hand-over) sales per second, however many wait for it: the column `key ceiling` shows that ceiling
-# and how much of it the busiest key reached; keys times that is all there is. Under a minute: lockbench run scenarios/keys.yaml
+# How does throughput scale with the number of lock keys?
+# Runs a saturated flash sale with 1, 4, 16 and 64 items. One key allows at most 1 / (hold time + handoff latency) sales
+# per second, regardless of the number of waiters. The report shows this per-key throughput limit and how close the
+# busiest key came. Total throughput is at most that limit times the number of keys.
+# Takes under a minute: lockbench run scenarios/keys.yaml
 name: keys
 seed: 42
 strategies:
@@ -12,7 +14,7 @@ sweep:
 load:
   - closed
 clients: { instances: 2, workers: 256 }
-lock: { lease: 10s, patience: 1s }
+lock: { lease: 10s, acquire-timeout: 1s }
 warmup: 1s
 measure: 4s
 trials: 2

@@ -1,6 +1,7 @@
-# The ladder of native Redis locks, each rung at the moment where it breaks: a client that dies between SETNX and EXPIRE, one that pauses between the GET that
-# compares the owner and the DEL, one that pauses longer than its lease under its grant. A lock whose client never comes to a point is not tried there, and its
-# cell is unknown. Violations are the point here, so there are no gates. About two minutes: lockbench run scenarios/ladder.yaml
+# Where does each native Redis lock fail?
+# Injects a crash between SETNX and EXPIRE, a pause between the owner check and DEL, and a pause beyond the lease. If a
+# lock never reaches the fault point, its verdict is unknown. Violations are expected, so there are no gates.
+# Takes about two minutes: lockbench run scenarios/ladder.yaml
 name: ladder
 seed: 42
 strategies: [redis-setnx-expire, redis-set-nx, redis-owner-check, redis-lua]
@@ -13,7 +14,7 @@ faults:
   - pause-client: { at: 300ms, for: 2x lease, every: 1s, point: between-get-and-del }
   - pause-client: { at: 300ms, for: 2x lease, every: 1s, point: after-grant }
 clients: { agents: 2, instances: 2, workers: 4 }
-lock: { lease: 200ms, patience: 1s }
+lock: { lease: 200ms, acquire-timeout: 1s }
 warmup: 200ms
 measure: 5s
 trials: 2

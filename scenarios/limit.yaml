@@ -1,5 +1,7 @@
-# One request per user and window, three ways: the lock itself is the limit (a key set with NX and a lease, never given back), a lock around
-# a counter, and a counter that decides in one step without a lock. Under a minute: lockbench run scenarios/limit.yaml
+# Can the lock itself serve as a rate limiter?
+# Compares three ways to admit one request per user and window: a key set with NX and left to expire, a counter under a
+# lock, and an atomic counter without a lock.
+# Takes under a minute: lockbench run scenarios/limit.yaml
 name: limit
 seed: 42
 strategies: [redis-set-nx, redis-lua]
@@ -14,7 +16,7 @@ variants:
 load:
   - closed: { think: 2ms }
 clients: { instances: 2, workers: 8 }
-lock: { lease: 2s, patience: 500ms }
+lock: { lease: 2s, acquire-timeout: 500ms }
 warmup: 500ms
 measure: 2s
 trials: 3

@@ -1,6 +1,8 @@
-# What a lock is worth when the network between callers and servers fails: a holder cut off from the lock, a grant whose reply comes too late, a write that
-# arrives late at the register, a grant whose reply is lost. Checking the clock before a write helps only against what has happened by then; a fence at the register helps.
-# All cells go through proxies, whose cost is printed. Violations are the point here. About three minutes: lockbench run scenarios/links.yaml
+# How do locks behave under network faults?
+# Partitions a holder from the lock server, delays or drops an acquire reply, and delays a write to the protected
+# resource. A lease check cannot catch a write that is delayed after the check; fencing can. All cells run through
+# proxies, whose overhead is reported. Violations are expected.
+# Takes about three minutes: lockbench run scenarios/links.yaml
 name: links
 seed: 42
 strategies: [redis-setnx-expire, redis-lua-fenced]
@@ -15,7 +17,7 @@ faults:
   - delay: { link: register, by: 1.5x lease, at: 500ms, for: 1x lease, every: 1s }
   - lost-reply: { at: 500ms, for: 1x lease, every: 1s }
 clients: { agents: 2, instances: 2, workers: 2 }
-lock: { lease: 300ms, patience: 2s }
+lock: { lease: 300ms, acquire-timeout: 2s }
 warmup: 200ms
 measure: 5s
 trials: 1

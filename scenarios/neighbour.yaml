@@ -1,6 +1,7 @@
-# What do the locks do to others on the same Redis? Somebody reads one key with a plain GET, first alone and then beside the locks: while a
-# command or a script runs, nobody else is served. The line under each table says what that reader felt; compare the lock that gives back
-# with one command (redis-set-nx) and the one with a script (redis-lua). About a quarter of a minute: lockbench run scenarios/neighbour.yaml
+# How do locks affect other clients of the same Redis?
+# Redis runs one command or script at a time. A probe measures plain GET latency, first alone and then under lock load.
+# Compare a release by one command (redis-set-nx) with a release by script (redis-lua).
+# Takes about 15 seconds: lockbench run scenarios/neighbour.yaml
 name: neighbour
 seed: 42
 strategies: [redis-set-nx, redis-lua]

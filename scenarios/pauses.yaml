@@ -1,12 +1,13 @@
-# Does a pause that is shorter than the lease ever do harm? A thousand of them strike whoever has just been granted the lock, or is about to give it back, and
-# a thousand more under a lock whose client renews. About six minutes: lockbench run scenarios/pauses.yaml
+# Can a pause shorter than the lease cause a violation?
+# Injects a thousand pauses just after acquire or just before release, and another thousand under a renewed lease.
+# Takes about six minutes: lockbench run scenarios/pauses.yaml
 name: pauses
 seed: 42
 strategies: [redis-lua]
 workloads:
   - seckill: { stock: 1000000, work: 5ms }
 clients: { agents: 2, instances: 2, workers: 4 }
-lock: { lease: 400ms, patience: 3s }
+lock: { lease: 400ms, acquire-timeout: 3s }
 warmup: 0ms
 measure: 17s
 trials: 10

@@ -1,6 +1,8 @@
-# Does the judge ever accuse a lock that cannot be wrong? The witness itself grants the lock, under every workload, while two of three agents are killed one after
-# the other in the middle of their work. Not one violation may be seen. Under five minutes: lockbench run scenarios/perfect.yaml
-# `make soak` repeats it with other seeds until each workload has had a million operations.
+# Do the checkers report false positives?
+# Runs every workload under a known-correct lock in the resource store, while two of three agents are killed in turn
+# during their work. No violation is allowed. `make soak` repeats it with other seeds until each workload reaches a
+# million operations.
+# Takes under five minutes: lockbench run scenarios/perfect.yaml
 name: perfect
 seed: 42
 strategies:
@@ -17,7 +19,7 @@ workloads:
 faults:
   - kill-client: { at: 3s, every: 4s }
 clients: { agents: 3, instances: 3, workers: 16 }
-lock: { patience: 5ms }     # whoever died keeps its lock for ever
+lock: { acquire-timeout: 5ms }     # a crashed holder keeps its lock forever
 warmup: 0ms
 measure: 10s
 trials: 3

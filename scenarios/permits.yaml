@@ -1,12 +1,13 @@
-# What becomes of the permits of the dead, and is there a limit without a lock? A resource that stands four callers at a time: behind three semaphores, and
-# counting for itself. About two minutes: lockbench run scenarios/permits.yaml
+# Are a crashed client's permits recovered, and does a concurrency limit need a lock?
+# Limits a resource to four concurrent clients, using three semaphores and a lock-free atomic counter.
+# Takes about two minutes: lockbench run scenarios/permits.yaml
 name: permits
 seed: 42
 strategies: [redisson-semaphore, redisson-permit-semaphore, zookeeper-semaphore, no-lock]
 workloads:
   - concurrency-limit: { limit: 4, work: 5ms }
 clients: { agents: 2, instances: 4, workers: 8 }
-lock: { lease: 2s, patience: 1s }
+lock: { lease: 2s, acquire-timeout: 1s }
 guards: [none, atomic]
 faults:
   - none

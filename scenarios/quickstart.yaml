@@ -1,6 +1,7 @@
-# Do you need a distributed lock, and is a simple one good enough? A flash sale, a rate limit and a cache that is rebuilt, each under four
-# native Redis locks, and without a lock, where the register itself refuses what comes too late.
-# On servers of its own, less than two minutes in all: lockbench run scenarios/quickstart.yaml
+# Do you need a distributed lock, and is a simple one good enough?
+# Runs a flash sale, a rate limiter and a cache rebuild on managed servers, under four native Redis locks and with
+# resource-side protection alone.
+# Takes under two minutes: lockbench run scenarios/quickstart.yaml
 name: quickstart
 seed: 42
 strategies:
@@ -9,16 +10,16 @@ strategies:
   - redis-owner-check      # released by GET, compare, DEL
   - redis-lua              # released by compare-and-delete in one script
 workloads:
-  - seckill: { items: 1, stock: 100, work: 1ms }                       # must not sell more than there is
-  - rate-limit: { users: 4, limit: 10, window: 100ms, work: 1ms }      # must not let in more than the limit
+  - seckill: { items: 1, stock: 100, work: 1ms }                       # must not oversell
+  - rate-limit: { users: 4, limit: 10, window: 100ms, work: 1ms }      # must not exceed the limit
   - cache-rebuild: { keys: 4, expire-after: 50ms, rebuild: 10ms }      # must not rebuild an expired value twice
 variants:
   locked: {}
-  lock-free: { strategies: [no-lock], guards: [cas, atomic] }          # compare-and-set, or the whole decision in one step
+  lock-free: { strategies: [no-lock], guards: [cas, atomic] }          # compare-and-set, or one atomic operation
 load:
   - closed
 clients: { instances: 2, workers: 8 }
-lock: { lease: 2s, patience: 500ms }
+lock: { lease: 2s, acquire-timeout: 500ms }
 warmup: 250ms
 measure: 1s
 trials: 3
@@ -28,4 +29,4 @@ gates:
   - violations == 0 where guard == atomic
   - violations == 0 where guard == cas and workload == seckill
   - violations == 0 where guard == cas and workload == rate-limit
-  - duplicate-rebuild >= 1 where guard == cas and workload == cache-rebuild    # the value is right, but made many times: here a lock pays
+  - duplicate-rebuild >= 1 where guard == cas and workload == cache-rebuild    # correct data, but duplicate rebuilds: a lock helps here

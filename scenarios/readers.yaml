@@ -1,12 +1,13 @@
-# Do readers gain anything from a lock that they share, and do writers starve? Two locks with readers beside a plain one, while more and more of the
-# callers only read. About two minutes: lockbench run scenarios/readers.yaml
+# Does a read-write lock help readers, and do writers starve?
+# Compares two read-write locks with an exclusive lock as the fraction of reads increases.
+# Takes about two minutes: lockbench run scenarios/readers.yaml
 name: readers
 seed: 42
 strategies: [redisson-lock, redisson-read-write-lock, zookeeper-read-write-lock]
 workloads:
   - read-mostly: { work: 5ms }
 clients: { agents: 2, instances: 4, workers: 8 }
-lock: { lease: 10s, patience: 1s }
+lock: { lease: 10s, acquire-timeout: 1s }
 warmup: 500ms
 measure: 3s
 trials: 2

@@ -1,5 +1,7 @@
-# Which schedule breaks which lock within a few seconds? Each variant is one recipe, with the answer that theory gives as its gate: who breaks must break in nine
-# of ten trials at least, and who does not must not at all. About half an hour, or eight minutes for one lock: lockbench run scenarios/recipes.yaml --only '*redis-lua.*'
+# Which fault schedule breaks which lock within seconds?
+# Each variant is gated on the result that theory predicts: a vulnerable lock must fail in at least nine of ten trials,
+# and any other lock in none. To test one lock in eight minutes, add --only '*redis-lua.*'
+# Takes about half an hour: lockbench run scenarios/recipes.yaml
 name: recipes
 seed: 42
 strategies:
@@ -10,73 +12,73 @@ strategies:
 workloads:
   - lock-only: { keys: 1, hold: 5ms }
 clients: { agents: 2, instances: 2, workers: 2 }
-lock: { lease: 300ms, patience: 2s }
+lock: { lease: 300ms, acquire-timeout: 2s }
 warmup: 0ms
 measure: 2s
 trials: 10
 variants:
-  # Nothing is broken, and nothing breaks.
+  # Baseline: no fault and no violations.
   no-fault:
     workloads: [lock-only: { keys: 1, hold: 5ms }]
-  # The holder stands still for longer than its lease, and the next one is let in beside it.
+  # The holder pauses beyond its lease and overlaps with the next holder.
   pause:
     faults: [pause-client: { point: after-grant, at: 300ms, for: 2x lease }]
-  # The same right before it writes, although it has just looked at the clock.
+  # The same pause, between the lease check and the write.
   pause-before-write:
     workloads: [seckill: { stock: 100000, work: 5ms }]
     callers: [deadline]
     faults: [pause-client: { point: before-write, at: 300ms, for: 2x lease }]
-  # It stands still, but not for so long.
+  # A pause shorter than the lease.
   short-pause:
     faults: [pause-client: { point: after-grant, at: 100ms, for: 0.2x lease, every: 300ms }]
-  # A client dies between SETNX and EXPIRE: a lock that never ends.
+  # A client crashes between SETNX and EXPIRE: the lock never expires.
   crash-window:
     strategies: [redis-setnx-expire]
     load: [closed: { think: 20ms }]
     faults: [kill-client: { point: after-setnx, at: 300ms }]
-  # The holder dies: its lock is free again after its lease, and not before.
+  # The holder crashes: the lock becomes available only when its lease expires.
   crash:
     faults: [kill-client: { point: after-grant, at: 300ms }]
-  # The server comes back without what it knew. Callers of these variants give up and come again, because whoever sleeps until it is told notices nothing.
+  # The server restarts without its data. Pub/sub waiters would not notice, so these variants use a short acquire timeout.
   amnesia:
     workloads: [lock-only: { keys: 1, hold: 200ms }]
-    lock: { patience: 50ms }
+    lock: { acquire-timeout: 50ms }
     faults: [restart-server: { at: 300ms, every: 330ms }]
-  # The server forgets the script that releases: it is sent again, and nobody notices.
+  # The server loses the release script: the client reloads it transparently.
   forgotten-script:
     strategies: [redis-lua, redisson-lock: { lease: { renewed: 600ms } }]
     faults: [flush-scripts: { at: 300ms, every: 100ms }]
-  # Work that outlives the lease: the next one is let in beside it, unless the client keeps its lease alive.
+  # Work outlives the lease and overlaps with the next holder, unless the lease is renewed.
   long-work:
     workloads: [lock-only: { keys: 1, hold: 800ms }]
     lock: { allow-short-lease: true }
-  # The late release of such a holder deletes the lock of the next one, unless it looks whose it is.
+  # The late release then deletes the next holder's lock, unless it checks the owner.
   late-release:
     strategies: [redis-setnx-expire, redis-set-nx, redis-lua, redisson-lock: { lease: 200ms }]
     workloads: [lock-only: { keys: 1, hold: 300ms }]
     lock: { lease: 200ms, allow-short-lease: true }
-  # The server stands still for longer than the lease: grants that were under way are over when they arrive.
+  # The server pauses beyond the lease: in-flight acquisitions have expired when their replies arrive.
   freeze:
     strategies: [redis-setnx-expire, redis-set-nx, redis-lua]
     workloads: [lock-only: { keys: 1, hold: 200ms }]
     faults: [pause-server: { at: 300ms, for: 700ms }]
-  # Nobody can renew meanwhile, and leases run on: who worked through it is not alone any more.
+  # Leases cannot be renewed during the pause, so a holder that keeps working overlaps with the next.
   freeze-renewed:
     strategies: [redisson-lock: { lease: { renewed: 300ms } }]
     workloads: [lock-only: { keys: 1, hold: 1500ms }]
     faults: [pause-server: { at: 300ms, for: 700ms }]
-  # The same from the network: every grant takes longer than its lease.
+  # The same effect from network delay: every acquire takes longer than its lease.
   far-away:
     strategies: [redis-setnx-expire, redis-set-nx, redis-lua, redisson-lock: { lease: 300ms }]
     workloads: [lock-only: { keys: 64, hold: 0ms }]
     faults: [delay: { by: 1.2x lease, way: both, agents: all, at: 300ms, for: 1s }]
-  # The reply to SETNX is lost before EXPIRE was sent: nobody knows of the lock, and it has no lease.
+  # The reply to SETNX is lost before EXPIRE is sent: the lock is orphaned and never expires.
   lost-grant:
     strategies: [redis-setnx-expire]
     load: [closed: { think: 20ms }]
     clients: { workers: 1 }
     faults: [lost-reply: { command: SETNX, at: 300ms, for: 1x lease }]
-  # The same where lock and lease are one step: it comes back with its lease.
+  # The same with an atomic acquire: the orphaned lock expires with its lease.
   lost-grant-with-lease:
     strategies: [redis-set-nx, redis-lua]
     workloads: [lock-only: { keys: 1, hold: 50ms }]
@@ -85,46 +87,46 @@ variants:
     strategies: [redisson-lock: { lease: 300ms }]
     workloads: [lock-only: { keys: 1, hold: 50ms }]
     faults: [lost-reply: { command: EVALSHA, agents: all, at: 300ms, for: 0.5x lease, every: 500ms }]
-  # The server throws the lock out.
+  # The server evicts the lock.
   eviction:
     workloads: [lock-only: { keys: 1, hold: 200ms }]
-    lock: { patience: 50ms }
+    lock: { acquire-timeout: 50ms }
     faults: [evict: { policy: volatile-ttl, at: 300ms, every: 330ms }]
-  # Somebody empties the server.
+  # The server is flushed.
   flush:
     workloads: [lock-only: { keys: 1, hold: 200ms }]
-    lock: { patience: 50ms }
+    lock: { acquire-timeout: 50ms }
     faults: [flush-all: { at: 300ms, every: 330ms }]
-  # The server has no memory left: clear refusals, and nothing is lost.
+  # The server is out of memory: explicit errors, and no lock is lost.
   no-memory:
     workloads: [lock-only: { keys: 1, hold: 100ms }]
     faults: [out-of-memory: { at: 200ms, for: 400ms, every: 600ms }]
-  # The clock of the server jumps a minute forward: all leases end at once.
+  # The server clock jumps forward by a minute: all leases expire at once.
   clock-forward:
     workloads: [lock-only: { keys: 1, hold: 200ms }]
-    lock: { patience: 50ms }
+    lock: { acquire-timeout: 50ms }
     faults: [clock-jump: { at: 300ms, every: 330ms }]
-  # It jumps back: leases last longer, and nobody is let in beside a holder.
+  # It jumps backward: leases last longer, and mutual exclusion holds.
   clock-back:
     workloads: [lock-only: { keys: 1, hold: 100ms }]
     faults: [clock-jump: { way: backward, by: 10s, at: 300ms, every: 300ms }]
-  # The clock of a client jumps: none of these times itself by it.
+  # A client clock jumps: none of these locks depends on it.
   clock-of-client:
     faults: [clock-jump: { of: client, at: 300ms, every: 100ms }]
-  # All callers are cut off from the lock and told so: nobody is granted anything, and nothing is lost.
+  # A partition with connection errors for all clients: no acquire succeeds, and no lock is lost.
   cut-off:
     workloads: [lock-only: { keys: 1, hold: 50ms }]
     faults: [partition: { how: reset, agents: all, at: 200ms, for: 400ms, every: 600ms }]
-  # The same in silence: what was under way arrives when it is over, and its lease is over too.
+  # A silent partition: in-flight messages arrive when it heals, after their leases have expired.
   cut-off-silently:
     strategies: [redis-setnx-expire, redis-set-nx, redis-lua]
     faults: [partition: { how: silent, agents: all, at: 300ms, for: 2x lease }]
-  # Who is cut off cannot renew: when it is over, somebody else is let in beside whoever worked through it.
+  # A partitioned holder cannot renew, and overlaps with the next holder once the partition heals.
   cut-off-renewed:
     strategies: [redisson-lock: { lease: { renewed: 300ms } }]
     workloads: [lock-only: { keys: 1, hold: 1500ms }]
     faults: [partition: { how: silent, agents: all, at: 300ms, for: 700ms }]
-  # A write that is sent under a good lease arrives when the lock is somebody else's, although its caller looked at the clock.
+  # A write passes the lease check, but arrives after another client has acquired the lock.
   late-write:
     strategies: [redis-lua-fenced]
     workloads: [seckill: { stock: 50, work: 30ms }]
@@ -132,7 +134,7 @@ variants:
     clients: { workers: 1 }
     lock: { lease: 100ms }
     faults: [delay: { link: register, by: 2x lease, at: 100ms, for: 1x lease, every: 250ms }]
-  # The register refuses it.
+  # The protected resource rejects that write.
   late-write-fenced:
     strategies: [redis-lua-fenced]
     workloads: [seckill: { stock: 50, work: 30ms }]
@@ -141,7 +143,7 @@ variants:
     clients: { workers: 1 }
     lock: { lease: 100ms }
     faults: [delay: { link: register, by: 2x lease, at: 100ms, for: 1x lease, every: 250ms }]
-  # The release is announced while nobody hears anything: the waiter sleeps until the lease that it saw runs out.
+  # The release notification is lost: the waiter sleeps until the observed TTL elapses.
   deaf-waiter:
     strategies: [redisson-lock]
     workloads: [lock-only: { keys: 1, hold: 300ms }]

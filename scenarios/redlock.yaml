@@ -1,7 +1,9 @@
-# RedLock on five servers that know nothing of each other, beside a lock on one, all a millisecond away: what it costs where nobody waits (lock-only, which
-# tries nothing and is unknown), and what it is worth where callers compete and work longer than a node may take to answer (seckill). Three of the locks do one step
-# wrong: the sketch gives its keys the time-out of a node for a lease, plain-del deletes what others hold, wall-clock looks at the time of day, which nobody sets
-# here. Violations are the point here, so there are no gates. About two minutes: lockbench run scenarios/redlock.yaml
+# What does RedLock cost, and what if one step is implemented incorrectly?
+# Compares five independent servers with a single one, at 1 ms of added latency. lock-only measures the uncontended
+# cost, so its verdict is unknown; seckill adds contention and work longer than the node timeout. Three locks have one
+# defect each: sketch uses the node timeout as the TTL, plain-del deletes other clients' keys, and wall-clock uses the
+# wall clock (which does not jump here). Violations are expected, so there are no gates.
+# Takes about two minutes: lockbench run scenarios/redlock.yaml
 name: redlock
 seed: 42
 strategies:
@@ -18,7 +20,7 @@ load:
   - closed
 network: { rtt: 1ms }
 clients: { instances: 2, workers: 2 }
-lock: { lease: 1s, patience: 2s }
+lock: { lease: 1s, acquire-timeout: 2s }
 warmup: 500ms
 measure: 4s
 trials: 2

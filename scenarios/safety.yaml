@@ -1,18 +1,18 @@
-# Is the lock broken, or is it used wrongly? Three native Redis locks a millisecond away, twice: with work that fits into the lease, where
-# nothing may go wrong, and with work that outlives it, where every one of them must let two callers in. The gates ask for both answers, so
-# that a run which sees no violation where there must be one fails as well.
-# Under two minutes: lockbench run scenarios/safety.yaml
+# Is the lock broken, or is it misused?
+# Runs three native Redis locks at 1 ms of added latency. Work within the lease must show no violations, and work that
+# outlives it must violate mutual exclusion. Both are gated, so a missed violation also fails the run.
+# Takes under two minutes: lockbench run scenarios/safety.yaml
 name: safety
 seed: 42
 strategies: [redis-set-nx, redis-owner-check, redis-lua]
 workloads:
-  - lock-only: { keys: 2, hold: 5ms, lease: 2s }                 # fits: must be cleared
-  - seckill: { items: 1, stock: 10, work: 60ms, lease: 40ms }    # does not fit: must be convicted
+  - lock-only: { keys: 2, hold: 5ms, lease: 2s }                 # within the lease: must pass
+  - seckill: { items: 1, stock: 10, work: 60ms, lease: 40ms }    # outlives the lease: must show violations
 load:
   - closed
 guards: [none, cas]
 clients: { instances: 2, workers: 4 }
-lock: { patience: 500ms, allow-short-lease: true }
+lock: { acquire-timeout: 500ms, allow-short-lease: true }
 network: { rtt: 1ms }
 warmup: 500ms
 measure: 2s

@@ -1,6 +1,8 @@
-# What happens when the work outlives the lease: three native Redis locks with a lease of 20 ms around 30 ms of work. Every lock lets two callers
-# in at once; a plain DEL (redis-set-nx) then also removes the lock of a stranger. A caller that looks at its deadline before it writes does no
-# damage. Violations are the point here, so there are no gates. About two minutes: lockbench run scenarios/short-lease.yaml
+# What happens when the work outlives the lease?
+# Runs 30 ms of work under three native Redis locks with a 20 ms lease. All violate mutual exclusion, and a plain DEL
+# (redis-set-nx) also removes another client's lock. A client that checks its deadline before writing causes no data
+# anomalies. Violations are expected, so there are no gates.
+# Takes about two minutes: lockbench run scenarios/short-lease.yaml
 name: short lease
 seed: 42
 strategies: [redis-set-nx, redis-owner-check, redis-lua]
@@ -11,7 +13,7 @@ load:
 callers: [naive, deadline]
 guards: [none, cas]
 clients: { instances: 2, workers: 4 }
-lock: { lease: 20ms, patience: 500ms, allow-short-lease: true }
+lock: { lease: 20ms, acquire-timeout: 500ms, allow-short-lease: true }
 warmup: 500ms
 measure: 2s
 trials: 3

@@ -1,6 +1,7 @@
-# What is a lock in ZooKeeper worth when a holder pauses, dies or loses its session, and when the ensemble loses its leader or its quorum? Each variant is one schedule, with the
-# answer that theory gives as its gate. Ten trials each, because a schedule shows something only if it works every time. An ensemble of three, about thirteen minutes:
-# lockbench run scenarios/zookeeper-faults.yaml
+# Is a ZooKeeper lock safe under client, session and ensemble faults?
+# A holder pauses, crashes or loses its session, or the three-node ensemble loses its leader or quorum. Each variant is
+# gated on the result that theory predicts, and runs ten trials to show that it is reproducible.
+# Takes about thirteen minutes: lockbench run scenarios/zookeeper-faults.yaml
 name: zookeeper-faults
 seed: 42
 server-warmup: 0s   # checks safety only
@@ -8,48 +9,48 @@ strategies: [zookeeper-mutex: { retry-base: 100ms }]
 workloads:
   - lock-only: { keys: 1, hold: 100ms }
 clients: { agents: 2, instances: 2, workers: 2 }
-# The length of a session.
-lock: { lease: { renewed: 2s }, patience: 5s }
+# The lease sets the session timeout.
+lock: { lease: { renewed: 2s }, acquire-timeout: 5s }
 backends: { zookeeper: { managed: { nodes: 3 } } }
 warmup: 0ms
 measure: 6s
 trials: 10
 variants:
-  # Nothing is broken, and nothing breaks.
+  # Baseline: no fault and no violations.
   no-fault:
     workloads: [lock-only: { keys: 1, hold: 5ms }]
-  # The holder stands still for longer than its session, and the next one is let in beside it.
+  # The holder pauses beyond its session timeout and overlaps with the next holder.
   pause:
     lock: { lease: { renewed: 500ms } }
     faults: [pause-client: { point: after-grant, at: 300ms, for: 2x lease }]
-  # The same right before it writes: the register takes the write.
+  # The same pause just before the write: the resource accepts the stale write.
   late-write:
     workloads: [seckill: { stock: 50, work: 10ms }]
     lock: { lease: { renewed: 500ms } }
     faults: [pause-client: { point: before-write, at: 300ms, for: 2x lease }]
-  # The register knows the number of the transaction that made each grant, and refuses what is older.
+  # The resource uses each acquisition's transaction ID as a fencing token, and rejects older ones.
   late-write-fenced:
     workloads: [seckill: { stock: 50, work: 10ms }]
     guards: [fence]
     lock: { lease: { renewed: 500ms } }
     faults: [pause-client: { point: before-write, at: 300ms, for: 2x lease }]
-  # A pause that a session outlives.
+  # A pause shorter than the session timeout.
   short-pause:
     faults: [pause-client: { point: after-grant, at: 300ms, for: 0.1x lease, every: 600ms }]
-  # The holder dies: its lock is free again after its session, and not before.
+  # The holder crashes: the lock becomes available only when its session expires.
   crash:
     lock: { lease: { renewed: 1s } }
     faults: [kill-client: { point: after-grant, at: 300ms }]
-  # The servers end the session of a holder that lives.
+  # The ensemble expires a live holder's session.
   expired:
     faults: [expire-session: { point: after-grant, at: 300ms }]
-  # The leader dies right after it granted the lock.
+  # The leader crashes just after an acquisition.
   leader:
     faults: [kill-leader: { point: after-grant, at: 300ms, for: 1s }]
-  # Any server dies, twice.
+  # An arbitrary server crashes, twice.
   member:
     faults: [kill-server: { at: 300ms, for: 500ms, every: 3s }]
-  # Two of three die: nobody is granted anything for as long as that lasts, and who held the lock holds it afterwards.
+  # Two of three servers crash: no acquire succeeds until the quorum returns, and the holder keeps its lock.
   quorum:
     faults: [lose-quorum: { point: after-grant, at: 300ms, for: 2s }]
 gates:
