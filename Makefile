@@ -5,13 +5,13 @@ lockbench := $(target)/release/lockbench
 
 .PHONY: help setup build dist bench test-fast test test-full check perf soak gate-quality
 
-help: ## This list
+help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-12s %s\n", $$1, $$2 }' Makefile
 
-setup: ## Install what is missing; says what it does
+setup: ## Install missing dependencies
 	@scripts/setup
 
-build: setup ## Build the binary lockbench
+build: setup ## Build the lockbench binary
 	cargo build --release --locked --bin lockbench
 
 dist: ## Build the release archive in target/archive
@@ -31,7 +31,7 @@ test-full: ## Also cross products, the selftest and long comparisons with Rediss
 	@scripts/setup tests
 	scripts/test full
 
-check: ## Format, lints, documentation and the rules of the house
+check: ## Check formatting, lints, documentation and repository conventions
 	cargo fmt --all --check
 	shellcheck scripts/fetch-zookeeper scripts/dist scripts/test
 	cargo clippy --workspace --all-targets --locked -- -D warnings
@@ -39,15 +39,15 @@ check: ## Format, lints, documentation and the rules of the house
 	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked
 	cargo test --workspace --locked --test runner_tests tidy::
 
-perf: setup ## Measure lockbench itself (docs/performance.md); an idle machine, python3
+perf: setup ## Measure lockbench itself (docs/performance.md); needs an idle machine and python3
 	cargo bench --profile dist --locked --bench operation --bench record
 	@set -e; for script in scripts/perf/*.sh; do \
 	  case $$script in */lib.sh) continue;; esac; \
 	  echo "== $$script"; bash "$$script"; \
 	done
 
-soak: build ## The long test, some hours: a perfect lock, a flat run, other seeds; python3
+soak: build ## Test for false violations and resource leaks; takes hours, needs python3
 	bash scripts/soak.sh
 
-gate-quality: build ## Measure false alarms and power of the gate (docs/gate-quality.md); hours, python3
+gate-quality: build ## Measure the gate's false-positive rate and power (docs/ci.md); takes hours, needs python3
 	scripts/gate-quality.sh

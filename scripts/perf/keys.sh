@@ -11,7 +11,7 @@ python3 - "$run_json" <<'PYTHON' | table
 import json
 import sys
 
-print("items|grants/s|ceiling of a key|keys x ceiling|reached|nobody wanted the busiest key")
+print("items|acquisitions/s|per-key limit|keys x limit|reached|busiest key idle")
 for cell in json.load(open(sys.argv[1]))["cells"]:
     keys = cell["options"]["workload"]["items"]
     grants, ceiling = cell["throughput"]["median"], cell["ceiling"]["per_second"]

@@ -21,5 +21,5 @@ backends:
   redis: "redis://127.0.0.1:$port"
 YAML
 measure_watched "$work/memory.yaml"
-echo "grants per second: $(figure 'round(cell["throughput"]["median"])')"
+echo "acquisitions per second: $(figure 'round(cell["throughput"]["median"])')"
 echo "anonymous memory of all agents (at most 100 MiB): $((peak / 1024)) MiB"

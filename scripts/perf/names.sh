@@ -28,7 +28,7 @@ YAML
 }
 
 {
-  echo "pick|plan|agents' memory|grants/s|verdict|keys left on the server"
+  echo "pick|plan|agent memory|acquisitions/s|verdict|keys left on the server"
   row uniform
   row zipf
 } | table

@@ -31,7 +31,7 @@ proxy() {
 }
 
 {
-  echo "network|median round trip|a PING before the run, us|of that the proxy itself, us"
+  echo "network|median round trip|calibration PING, us|proxy overhead, us"
   row
   row 'network: { rtt: 1ms }'
 } | table

@@ -30,7 +30,7 @@ taken_away() { awk '$1 == "cpu" { print $9 * 10 }' /proc/stat; }
 
 quiet=0
 {
-  echo "round|taken away by the host, ms|pacer-lag p50, µs|p99, µs (at most 200)|CPU, core (at most 0.4)|achieved / scheduled (within 0.5 %)"
+  echo "round|CPU steal, ms|pacer-lag p50, µs|p99, µs (at most 200)|CPU, core (at most 0.4)|achieved / scheduled (within 0.5 %)"
   for round in $(seq $((4 * rounds))); do
     before=$(taken_away)
     measure "$work/pacer.yaml"
@@ -47,7 +47,7 @@ quiet=0
   done
 } | table
 if [ ! -s "$work/lags" ]; then
-  echo "the host took too much in every round: try again on a quieter one" >&2
+  echo "CPU steal was too high in every round; retry on an idle host" >&2
   exit 1
 fi
 echo "pacer-lag p99 in µs, quiet rounds: $(median_and_range <"$work/lags")"

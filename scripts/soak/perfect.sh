@@ -38,7 +38,7 @@ runs=()
 until [ "${#runs[@]}" -gt 0 ] && tally "${runs[@]}" >"$work/table"; do
   seed=$((seed + 1))
   { echo "seed: $seed"; grep -v '^seed:' scenarios/perfect.yaml; } >"$work/perfect.yaml"
-  echo "soak: a perfect lock with seed $seed"
+  echo "soak: scenarios/perfect.yaml with seed $seed"
   "$lockbench" run "$work/perfect.yaml" --out runs --quiet >"$work/matrix" || {
     status=$?
     cat "$work/matrix" >&2
