@@ -142,6 +142,7 @@ fn facts(histories: Vec<String>, keys: u32) -> TrialFacts {
         finished: None,
         errors: BTreeMap::new(),
         scripts_reloaded: 0,
+        requests: None,
         ..AgentFacts::default()
     };
     TrialFacts {

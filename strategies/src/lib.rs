@@ -69,6 +69,7 @@ pub mod options;
 pub mod postgres;
 pub mod probe;
 pub mod redis;
+pub mod requests;
 pub mod retry;
 pub mod strategy;
 pub mod units;

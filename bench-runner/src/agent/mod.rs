@@ -231,6 +231,7 @@ fn add(done: &mut Done, ended: Ended) {
         *done.errors.entry(class.to_owned()).or_default() += count;
     }
     done.request_errors.merge(&ended.tally.request_errors);
+    *done.requests.get_or_insert(0) += ended.tally.requests;
     done.scripts_reloaded += ended.tally.scripts_reloaded;
     done.wake_ups = done.wake_ups.plus(ended.tally.wake_ups);
     done.recording_stopped = done.recording_stopped.take().or(ended.recording_stopped);

@@ -158,6 +158,7 @@ impl AgentProcess {
                 finished: alive.then(|| done.outcomes.values().sum()),
                 errors: if alive { done.errors } else { BTreeMap::new() },
                 request_errors: done.request_errors,
+                requests: done.requests,
                 scripts_reloaded: done.scripts_reloaded,
                 wake_ups: alive.then_some(done.wake_ups),
                 session_timeout: self.progress.session_timeout,

@@ -147,6 +147,9 @@ pub struct Done {
     pub request_errors: RequestErrors,
     /// Scripts loaded again.
     pub scripts_reloaded: u64,
+    /// Requests of its locks to Redis or PostgreSQL, in the whole trial.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requests: Option<u64>,
     /// What woke callers before they were granted a lock.
     #[serde(default)]
     pub wake_ups: WakeUps,

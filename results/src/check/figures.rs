@@ -312,7 +312,7 @@ impl<'a> Figures<'a> {
             .iter()
             .map(|(tag, latencies)| (tag.to_string(), latencies.percentiles()))
             .collect();
-        figures.series = self.series.finish();
+        (figures.series, figures.activity) = self.series.finish();
         (figures, self.latencies)
     }
 

@@ -8,6 +8,7 @@ use serde::de::DeserializeOwned;
 use crate::analysis::assemble::assemble;
 use crate::analysis::checker::History;
 use crate::analysis::tally::{Named, UNCONTENDED, epsilon};
+use crate::check::attribution;
 use crate::check::figures::{Figures, FiguresError};
 use crate::check::hdr_log::{self, HdrLogError};
 use crate::check::neighbour::NeighbourFacts;
@@ -145,7 +146,13 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
         bound_chances(finding, met);
     }
     let (mut figures, latencies) = figures.finish(&history);
+    let requests =
+        facts.agents.iter().try_fold(0, |sum: u64, agent| sum.checked_add(agent.requests?));
+    figures.requests = requests.map(|requests| (requests, history.holds.len() as u64));
     if let Some(injections) = figures.injections {
+        let counted = findings.iter().filter(|finding| facts.counted.contains(&finding.kind));
+        figures.violated_injections =
+            attribution::violated(&history.injections, &counted.collect::<Vec<_>>());
         let doubt = doubt(&history.injections);
         let idle = idle(&history.injections, injections.locks);
         for finding in &mut findings {

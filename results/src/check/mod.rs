@@ -1,5 +1,6 @@
 //! Checks and measures one saved trial.
 
+mod attribution;
 pub(crate) mod fairness;
 pub mod figures;
 pub(crate) mod hand_over;

@@ -5,12 +5,14 @@ use crate::history::event::{Nanos, Outcome};
 use crate::history::injection::Injection;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::Finding;
-use crate::run::TrialSeries;
+use crate::run::{Activity, TrialSeries};
 
 /// Counts per second, by when it happened; the warm-up is left out.
 pub(crate) struct Series {
     window: Window,
     counts: TrialSeries,
+    step: Nanos,
+    activity: Activity,
 }
 
 impl Series {
@@ -25,7 +27,14 @@ impl Series {
             faults: none,
             agent_cpu_us: cpu(facts),
         };
-        let mut series = Self { window, counts };
+        let steps = (window.length() / (SECOND / 10)).clamp(1, 120);
+        let step = window.length().div_ceil(steps).max(1);
+        let activity = Activity {
+            step_us: step as f64 / 1e3,
+            served: (0..steps).map(|_| 0).collect(),
+            faults_us: Vec::new(),
+        };
+        let mut series = Self { window, counts, step, activity };
         for (from, to) in facts.injections.iter().filter_map(Injection::at_work) {
             series.fault(from, to);
         }
@@ -42,6 +51,12 @@ impl Series {
             _ => &mut self.counts.other,
         };
         add(column, second);
+        if second.is_some() && matches!(outcome, Outcome::Granted | Outcome::Refused) {
+            add(
+                &mut self.activity.served,
+                usize::try_from((at - self.window.start) / self.step).ok(),
+            );
+        }
     }
 
     /// Counts the breaches of `finding` that came about at an instant.
@@ -54,6 +69,9 @@ impl Series {
 
     /// Counts a fault in each second in which it was at work.
     fn fault(&mut self, from: Nanos, to: Nanos) {
+        let micros =
+            |at: Nanos| at.min(self.window.end).saturating_sub(self.window.start) as f64 / 1e3;
+        self.activity.faults_us.push((micros(from), micros(to)));
         for (second, count) in (0..).zip(&mut self.counts.faults) {
             let begin = self.window.start + second * SECOND;
             let end = (begin + SECOND).min(self.window.end);
@@ -66,8 +84,8 @@ impl Series {
         usize::try_from(second).ok()
     }
 
-    pub(crate) fn finish(self) -> TrialSeries {
-        self.counts
+    pub(crate) fn finish(self) -> (TrialSeries, Option<Activity>) {
+        (self.counts, Some(self.activity))
     }
 }
 

@@ -11,7 +11,7 @@ use crate::history::trial::SlowCommand;
 use crate::history::verdict::{Finding, Violation};
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::availability::Availability;
-use crate::run::{HandOvers, PerOutcome, TimeSplit, TrialSeries};
+use crate::run::{Activity, HandOvers, PerOutcome, TimeSplit, TrialSeries};
 use crate::stats::percentiles::Percentiles;
 use crate::workload::admission::Admission;
 use crate::workload::business::Business;
@@ -157,6 +157,15 @@ pub struct TrialFigures {
     pub failed_releases: Option<u64>,
     /// Scripts loaded again because a server had forgotten them.
     pub scripts_reloaded: u64,
+    /// Requests that the clients counted, and acquisitions, in the whole trial; `None` if an agent did not report.
+    #[serde(default)]
+    pub requests: Option<(u64, u64)>,
+    /// Proved injections that a counted violation followed, if that can be told.
+    #[serde(default)]
+    pub violated_injections: Option<u64>,
+    /// The window in steps for a chart.
+    #[serde(default)]
+    pub activity: Option<Activity>,
     /// What woke callers before they were granted a lock, whole trial; `None` if an agent died.
     #[serde(default)]
     pub wake_ups: Option<WakeUps>,

@@ -6,18 +6,24 @@ use crate::comparison::{CellChange, Change, Comparison, FIGURES, Outcome, Side};
 use crate::run::metric::Metric;
 use crate::run::wording::{DASH, NO_DATA};
 use crate::text::escape::{markdown, plain};
-use crate::text::grid::grid;
+use crate::text::grid::{grid, markdown_grid};
+use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
 
-/// Heads of the columns.
-const COLUMNS: [&str; 6] = ["figure", "base", "candidate", "change", "95 %", "shown"];
+pub(crate) const fn columns(lang: Lang) -> [&'static str; 6] {
+    match lang {
+        Lang::En => ["metric", "base", "candidate", "change", "95% interval", "result"],
+        Lang::Zh => ["指标", "基线", "候选", "变化", "95% 置信区间", "结果"],
+    }
+}
 
-/// How to read it.
-const LEGEND: [&str; 3] = [
-    "base, candidate: medians of the trials; change and 95 %: their ratio and its bootstrap interval",
-    "shown: worse or better if a Mann-Whitney test over the trials, corrected for the number of cells (Holm), finds a change at 5 %; same: none is shown, and the interval says how large one might be",
-    "violations: one more of the kinds that count is worse, whatever the speed",
-];
+pub(crate) const fn legend(lang: Lang) -> [&'static str; 3] {
+    [
+lang.pick("Base and candidate are medians of the trials; the change is their ratio, with a bootstrap interval.", "基线与候选均为各轮中位数；变化为二者之比，附 bootstrap 置信区间。"),
+lang.pick("Worse or better: significant at 5% (Mann-Whitney over the trials, Holm-corrected for the number of cells). Same: no significant change.", "变差或变好：在 5% 水平上显著（对各轮做 Mann-Whitney 检验，按单元数做 Holm 校正）。持平：无显著变化。"),
+lang.pick("One more counted violation is worse, whatever the speed.", "计入判定的违规只要增加即为变差，与速度无关。"),
+]
+}
 
 /// Writes `comparison` as text for a terminal.
 ///
@@ -25,24 +31,30 @@ const LEGEND: [&str; 3] = [
 ///
 /// Those of `out`.
 pub fn text(comparison: &Comparison, out: &mut dyn io::Write) -> io::Result<()> {
-    for line in head(comparison) {
+    text_in(comparison, Lang::En, out)
+}
+
+/// [`text`] in a language.
+pub fn text_in(comparison: &Comparison, lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
+    for line in head(comparison, lang) {
         writeln!(out, "{}", plain(&line))?;
     }
     for cell in &comparison.cells {
-        let rows: Vec<Vec<Vec<String>>> = rows(cell)
-            .into_iter()
-            .map(|row| row.into_iter().map(|place| vec![place]).collect())
-            .collect();
-        writeln!(out, "\n{}\n\n{}", plain(&title(cell)), grid(&COLUMNS, rows.iter(), 1))?;
+        writeln!(
+            out,
+            "\n{}\n\n{}",
+            plain(&title(cell)),
+            grid(&columns(lang), &rows(cell, lang), 1)
+        )?;
         for note in notes(cell) {
             writeln!(out, "{}", plain(&note))?;
         }
     }
     writeln!(out)?;
-    for line in LEGEND {
+    for line in legend(lang) {
         writeln!(out, "{line}")?;
     }
-    writeln!(out, "\n{}", conclusion(comparison))
+    writeln!(out, "\n{}", conclusion(comparison, lang))
 }
 
 /// Writes `comparison` as Markdown.
@@ -51,65 +63,84 @@ pub fn text(comparison: &Comparison, out: &mut dyn io::Write) -> io::Result<()> 
 ///
 /// Those of `out`.
 pub fn markdown_text(comparison: &Comparison, out: &mut dyn io::Write) -> io::Result<()> {
-    let mut lines = head(comparison).into_iter();
+    markdown_text_in(comparison, Lang::En, out)
+}
+
+/// [`markdown_text`] in a language.
+pub fn markdown_text_in(
+    comparison: &Comparison,
+    lang: Lang,
+    out: &mut dyn io::Write,
+) -> io::Result<()> {
+    let mut lines = head(comparison, lang).into_iter();
     if let Some(first) = lines.next() {
         writeln!(out, "# {}", markdown(&first))?;
     }
     for line in lines {
         writeln!(out, "\n- {}", markdown(&line))?;
     }
-    writeln!(out, "\n**{}**", markdown(&conclusion(comparison)))?;
+    writeln!(out, "\n**{}**", markdown(&conclusion(comparison, lang)))?;
     for cell in &comparison.cells {
-        writeln!(out, "\n## {}\n\n| {} |", markdown(&title(cell)), COLUMNS.join(" | "))?;
-        writeln!(out, "|{}", "---|".repeat(COLUMNS.len()))?;
-        for row in rows(cell) {
-            let places: Vec<String> = row.iter().map(|place| markdown(place)).collect();
-            writeln!(out, "| {} |", places.join(" | "))?;
-        }
-        writeln!(out)?;
+        writeln!(
+            out,
+            "\n## {}\n\n{}\n",
+            markdown(&title(cell)),
+            markdown_grid(&columns(lang), &rows(cell, lang))
+        )?;
         for note in notes(cell) {
             writeln!(out, "- {}", markdown(&note))?;
         }
     }
-    writeln!(out, "\n## How to read it\n")?;
-    for line in LEGEND {
+    writeln!(out, "\n## {}\n", lang.pick("Definitions", "指标定义"))?;
+    for line in legend(lang) {
         writeln!(out, "- {}", markdown(line))?;
     }
     Ok(())
 }
 
 /// What is compared, and what must be known first.
-fn head(comparison: &Comparison) -> Vec<String> {
+pub(crate) fn head(comparison: &Comparison, lang: Lang) -> Vec<String> {
     let side = |side: &Side| match &side.variant {
         Some(variant) => format!("{variant} of {}", side.run),
         None => side.run.clone(),
     };
-    let mut lines =
-        vec![format!("{} against {}", side(&comparison.candidate), side(&comparison.base))];
-    lines.extend(comparison.warnings.iter().map(|warning| format!("DO NOT TRUST: {warning}")));
-    lines
-        .extend(comparison.differences.iter().map(|difference| format!("not alike: {difference}")));
-    lines.extend(comparison.controls.map(machine));
+    let (candidate, base) = (side(&comparison.candidate), side(&comparison.base));
+    let mut lines = vec![tr!(lang, "{candidate} against {base}", "{candidate} 对比 {base}")];
+    lines.extend(
+        comparison
+            .warnings
+            .iter()
+            .map(|warning| tr!(lang, "DO NOT TRUST: {warning}", "不可信：{warning}")),
+    );
+    lines.extend(
+        comparison
+            .differences
+            .iter()
+            .map(|difference| tr!(lang, "not comparable: {difference}", "不可比：{difference}")),
+    );
+    lines.extend(comparison.controls.map(|(least, greatest)| machine(least, greatest, lang)));
     lines.extend(comparison.unpaired.iter().cloned());
     lines
 }
 
 /// What the controls say of the machine.
-fn machine((least, greatest): (f64, f64)) -> String {
+fn machine(least: f64, greatest: f64, lang: Lang) -> String {
     let (least, greatest) = (percent(least), percent(greatest));
-    format!(
-        "the controls, which are the same in both runs, changed by {least} .. {greatest} in grants/s: that much at least is the machine, not the lock"
+    tr!(
+        lang,
+        "the throughput of the controls changed by {least} .. {greatest}: at least that much is due to the machine",
+        "对照的吞吐变化了 {least} .. {greatest}：至少这部分变化来自机器"
     )
 }
 
-fn title(cell: &CellChange) -> String {
+pub(crate) fn title(cell: &CellChange) -> String {
     if cell.base == cell.candidate {
         return cell.base.clone();
     }
     format!("{} -> {}", cell.base, cell.candidate)
 }
 
-fn rows(cell: &CellChange) -> Vec<Vec<String>> {
+pub(crate) fn rows(cell: &CellChange, lang: Lang) -> Vec<Vec<String>> {
     let count = |count: Option<u64>| count.map_or_else(|| NO_DATA.to_owned(), |c| c.to_string());
     let safety = &cell.violations;
     let mut rows = vec![vec![
@@ -118,16 +149,16 @@ fn rows(cell: &CellChange) -> Vec<Vec<String>> {
         count(safety.candidate),
         String::new(),
         String::new(),
-        word(safety.outcome).to_owned(),
+        word(safety.outcome, lang).to_owned(),
     ]];
     // In the order of the figures, as the comparison was made.
     rows.extend(
-        FIGURES.iter().zip(&cell.figures).map(|(figure, change)| row(figure.metric, change)),
+        FIGURES.iter().zip(&cell.figures).map(|(figure, change)| row(figure.metric, change, lang)),
     );
     rows
 }
 
-fn row(metric: Metric, change: &Change) -> Vec<String> {
+fn row(metric: Metric, change: &Change, lang: Lang) -> Vec<String> {
     let value = |value: Option<f64>| match (value, change.outcome) {
         (Some(value), _) => metric.show(value),
         (None, Outcome::NotMeasured) => DASH.to_owned(),
@@ -142,20 +173,20 @@ fn row(metric: Metric, change: &Change) -> Vec<String> {
             .interval
             .map(|(low, high)| format!("{} .. {}", percent(low), percent(high)))
             .unwrap_or_default(),
-        shown(change),
+        shown(change, lang),
     ]
 }
 
-fn shown(change: &Change) -> String {
+fn shown(change: &Change, lang: Lang) -> String {
     if let Some(looks) = change.looks {
-        return format!("{}?", word(looks).to_lowercase());
+        return format!("{}?", word(looks, lang).to_lowercase());
     }
     match (change.outcome, change.p_adjusted) {
         (Outcome::NotMeasured, _) => DASH.to_owned(),
         (outcome @ (Outcome::Worse | Outcome::Better | Outcome::Same), Some(p)) => {
-            format!("{} ({})", word(outcome), chance(p))
+            format!("{} ({})", word(outcome, lang), chance(p))
         }
-        (outcome, _) => word(outcome).to_owned(),
+        (outcome, _) => word(outcome, lang).to_owned(),
     }
 }
 
@@ -169,7 +200,7 @@ fn chance(p: f64) -> String {
 }
 
 /// Why something cannot be said, and which violations there are more of; each once.
-fn notes(cell: &CellChange) -> Vec<String> {
+pub(crate) fn notes(cell: &CellChange) -> Vec<String> {
     let mut notes: Vec<String> =
         cell.violations.why.iter().map(|why| format!("violations: {why}")).collect();
     let mut reasons: Vec<&str> =
@@ -186,18 +217,18 @@ fn notes(cell: &CellChange) -> Vec<String> {
     notes
 }
 
-const fn word(outcome: Outcome) -> &'static str {
+const fn word(outcome: Outcome, lang: Lang) -> &'static str {
     match outcome {
-        Outcome::NotMeasured => "not measured",
-        Outcome::Same => "same",
-        Outcome::Better => "better",
-        Outcome::NoData => NO_DATA,
-        Outcome::Worse => "WORSE",
+        Outcome::NotMeasured => lang.pick("not measured", "未测量"),
+        Outcome::Same => lang.pick("same", "持平"),
+        Outcome::Better => lang.pick("better", "变好"),
+        Outcome::NoData => lang.pick(NO_DATA, "无数据"),
+        Outcome::Worse => lang.pick("WORSE", "变差"),
     }
 }
 
 /// The answer in one line.
-fn conclusion(comparison: &Comparison) -> String {
+pub(crate) fn conclusion(comparison: &Comparison, lang: Lang) -> String {
     let of = |outcome: Outcome| {
         let has = |cell: &&CellChange| {
             cell.violations.outcome == outcome
@@ -210,18 +241,27 @@ fn conclusion(comparison: &Comparison) -> String {
     let doubtful = comparison.cells.iter().filter(looks_worse).count();
     let (worse, unclear, cells) =
         (of(Outcome::Worse), of(Outcome::NoData), quantity(comparison.cells.len(), "cell"));
+    let all = comparison.cells.len();
     match comparison.outcome() {
-        Outcome::Worse => format!("worse in {worse} of {cells}"),
-        Outcome::NoData if !comparison.has_figures() => {
-            "no answer: no figure was measured".to_owned()
+        Outcome::Worse => {
+            tr!(lang, "worse in {worse} of {cells}", "{all} 个单元中有 {worse} 个变差")
         }
-        Outcome::NoData if unclear == 0 => "no answer, for the reasons at the top".to_owned(),
-        Outcome::NoData if doubtful > 0 => {
-            format!("no answer: what looks worse in {doubtful} of {cells} may be the machine")
+        Outcome::NoData if !comparison.has_figures() => lang
+            .pick("inconclusive: no metric was measured", "无法判定：没有测得任何指标")
+            .to_owned(),
+        Outcome::NoData if unclear == 0 => {
+            lang.pick("inconclusive: see the warnings", "无法判定：请查看警告").to_owned()
         }
-        Outcome::NoData => {
-            format!("no answer: {unclear} of {cells} cannot be compared in full")
-        }
-        _ => format!("not shown to be worse in any of {cells}"),
+        Outcome::NoData if doubtful > 0 => tr!(
+            lang,
+            "inconclusive: what looks worse in {doubtful} of {cells} may be the machine",
+            "无法判定：{all} 个单元中有 {doubtful} 个看似变差，但可能是机器所致"
+        ),
+        Outcome::NoData => tr!(
+            lang,
+            "inconclusive: {unclear} of {cells} cannot be compared in full",
+            "无法判定：{all} 个单元中有 {unclear} 个无法完整对比"
+        ),
+        _ => tr!(lang, "no regression detected in {cells}", "{all} 个单元均未检出退化"),
     }
 }

@@ -163,6 +163,9 @@ pub struct AgentFacts {
     pub request_errors: RequestErrors,
     /// Scripts loaded again because a server had forgotten them.
     pub scripts_reloaded: u64,
+    /// Requests of its locks to Redis or PostgreSQL, in the whole trial.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requests: Option<u64>,
     /// What woke its callers before they were granted a lock, whole trial; `None` if it died.
     #[serde(default)]
     pub wake_ups: Option<WakeUps>,

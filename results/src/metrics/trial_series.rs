@@ -25,3 +25,15 @@ pub struct TrialSeries {
     #[serde(default)]
     pub agent_cpu_us: Option<Vec<u64>>,
 }
+
+/// The measured window of one trial in at most 120 equal steps.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Activity {
+    /// The length of a step.
+    pub step_us: f64,
+    /// Operations in each step that succeeded or were rejected by the workload.
+    pub served: Vec<u64>,
+    /// Start and end of each fault, from the start of the window.
+    pub faults_us: Vec<(f64, f64)>,
+}

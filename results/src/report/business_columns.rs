@@ -1,209 +1,211 @@
-//! The columns of a workload's own business: what was done under the lock, and how often it went wrong.
+//! The metrics of each workload: what it did under the lock, and how often that went wrong.
 
 use crate::history::verdict::ViolationKind;
 use crate::metrics::latency::LatencyKind;
-use crate::report::column::{Column, breaches, count, shown};
+use crate::report::column::Column;
+use crate::report::value::Value;
 use crate::run::CellResult;
-use crate::run::wording;
 use crate::stats::percentiles::Percentile;
 
-/// The columns of one business.
-type Columns = &'static [Column];
-
-/// A business: whether a cell has to do with it, and its columns.
-type Business = (fn(&CellResult) -> bool, Columns);
-
-/// Every business.
-pub(crate) const BUSINESSES: [Business; 10] = [
-    (|cell| cell.sale.is_some(), SALE),
-    (|cell| cell.admission.is_some(), ADMISSION),
-    (|cell| cell.cache.is_some(), CACHE),
-    (|cell| cell.business.numbers.is_some(), NUMBERS),
-    (|cell| cell.business.runs.is_some(), RUNS),
-    (|cell| cell.business.transitions.is_some(), TRANSITIONS),
-    (|cell| cell.business.transfers.is_some(), TRANSFERS),
-    (|cell| cell.business.reading.is_some(), READING),
-    (|cell| cell.business.permits.is_some(), PERMITS),
-    (|cell| cell.business.reentry.is_some(), REENTRY),
-];
-
-const SALE: Columns = &[
-    Column::new("sold", "orders that the register holds, over all trials", |cell| {
-        count(cell.sale.map(|sale| sale.sold))
-    }),
-    Column::new("over\u{ad}\nsold", "pieces that were sold and were not there", |cell| {
-        breaches(cell, cell.sale, ViolationKind::Oversell)
-    }),
-    Column::new(
-        "orders\nlost",
-        "orders whose buyers were told that they had been written, and that another one undid",
-        |cell| breaches(cell, cell.sale, ViolationKind::LostUpdate),
-    ),
-];
-
-const ADMISSION: Columns = &[
-    Column::new("let\nin", "requests that the limiter let in, over all trials", |cell| {
-        count(cell.admission.map(|admission| admission.admitted))
-    }),
-    Column::new(
-        "over\nlimit",
-        "requests that it let in although its rule did not allow it",
-        |cell| breaches(cell, cell.admission, ViolationKind::OverAdmission),
-    ),
-    Column::new(
-        "refused\nwrongly",
-        "requests that were turned away although the rule had room: a loss, not a violation",
-        |cell| count(cell.admission.and_then(|admission| admission.wrongly_refused)),
-    ),
-];
-
-const CACHE: Columns = &[
-    Column::new("hit\nratio", "share of the reads that found the value fresh", |cell| {
-        shown(cell.cache.and_then(|cache| cache.hit_ratio).map(wording::percentage))
-    }),
-    Column::new("re\u{ad}\nbuilds", "values that somebody began to make anew", |cell| {
-        count(cell.cache.map(|cache| cache.rebuilds))
-    }),
-    Column::new("of them\ndouble", "rebuilds that somebody else had done or was doing", |cell| {
-        breaches(cell, cell.cache, ViolationKind::DuplicateRebuild)
-    }),
-    Column::new("reader\nwait\np99", READER_WAIT, |cell| {
-        let wait = cell.cache.and_then(|cache| cache.reader_wait_us);
-        vec![wording::ranked(cell, LatencyKind::ReaderWait, wait.as_ref(), Percentile::P99)]
-    }),
-];
-
-/// Of a cache, and of documents.
-const READER_WAIT: &str = "how long readers waited for the lock; of a cache, those who then found the value rebuilt by another";
-
-const NUMBERS: Columns = &[
-    Column::new("numbers\ndrawn", "serial numbers that were drawn, repetitions included", |cell| {
-        count(cell.business.numbers.map(|numbers| numbers.drawn))
-    }),
-    Column::new(
-        "out of\norder",
-        "numbers that were drawn without knowing the last one, or used in another order",
-        |cell| count(cell.business.numbers.map(|numbers| numbers.out_of_order)),
-    ),
-    Column::new("gaps", "numbers that were drawn and never used", |cell| {
-        count(cell.business.numbers.map(|numbers| numbers.gaps))
-    }),
-];
-
-const RUNS: Columns = &[
-    Column::new("ticks\nrun", "times at which a job was due and was run", |cell| {
-        count(cell.business.runs.map(|runs| runs.ticks))
-    }),
-    Column::new("run\ntwice", "runs beyond the first of their tick", |cell| {
-        count(cell.business.runs.map(|runs| runs.doubled))
-    }),
-    Column::new("not\nrun", "ticks that nobody ran to the end", |cell| {
-        count(cell.business.runs.map(|runs| runs.missed))
-    }),
-];
-
-const TRANSITIONS: Columns = &[
-    Column::new("orders", "orders that went from one state to another", |cell| {
-        count(cell.business.transitions.map(|transitions| transitions.orders))
-    }),
-    Column::new("steps", "changes of state that were made", |cell| {
-        count(cell.business.transitions.map(|transitions| transitions.made))
-    }),
-    Column::new("stale\nsteps", "steps from a state that was no longer current", |cell| {
-        count(cell.business.transitions.map(|transitions| transitions.stale))
-    }),
-];
-
-const TRANSFERS: Columns = &[
-    Column::new("trans\u{ad}\nfers", "transfers of which at least one half was made", |cell| {
-        count(cell.business.transfers.map(|transfers| transfers.made))
-    }),
-    Column::new(
-        "over\u{ad}\nwritten",
-        "balances that were written and did not follow from the one before",
-        |cell| count(cell.business.transfers.map(|transfers| transfers.overwritten)),
-    ),
-    Column::new(
-        "money\nmissing",
-        "what all accounts held at the beginning, less what they hold in the end",
-        |cell| shown(cell.business.transfers.map(|transfers| transfers.missing.to_string())),
-    ),
-];
-
-const READING: Columns = &[
-    Column::new("reads\n/s", "locks granted to readers per second, mean of the trials", |cell| {
-        shown(cell.business.reading.map(|reading| wording::number(reading.reads_per_second)))
-    }),
-    Column::new("writes\n/s", "locks granted to writers per second, mean of the trials", |cell| {
-        shown(cell.business.reading.map(|reading| wording::number(reading.writes_per_second)))
-    }),
-    Column::new("reader\nwait\np99", READER_WAIT, |cell| {
-        let wait = cell.business.reading.and_then(|reading| reading.reader_wait_us);
-        vec![wording::ranked(cell, LatencyKind::ReaderWait, wait.as_ref(), Percentile::P99)]
-    }),
-    Column::new("writer\nwait\np99", "how long writers waited for the lock", |cell| {
-        let wait = cell.business.reading.and_then(|reading| reading.writer_wait_us);
-        vec![wording::ranked(cell, LatencyKind::WriterWait, wait.as_ref(), Percentile::P99)]
-    }),
-    Column::new("torn\nreads", "readers under whose eyes the document changed", |cell| {
-        count(cell.business.reading.map(|reading| reading.torn))
-    }),
-];
-
-const PERMITS: Columns = &[
-    Column::new(
-        "most\nat once",
-        "the most callers that were at one resource at one time, and how many may be",
-        |cell| {
-            let permits = cell.business.permits;
-            shown(permits.map(|permits| format!("{} of {}", permits.most, permits.limit)))
-        },
-    ),
-    Column::new("permits\nlost", "permits that were missing after all had ended", |cell| {
-        count(cell.business.permits.and_then(|permits| permits.lost))
-    }),
-    Column::new(
-        "too many\nin the\nend",
-        "permits that were there then, and that nobody had put in",
-        |cell| count(cell.business.permits.and_then(|permits| permits.surplus)),
-    ),
-];
-
-const REENTRY: Columns = &[
-    Column::new(
-        "let in\nagain",
-        "callers that got the lock which they held once more, with their lease still good",
-        |cell| count(cell.business.reentry.map(|reentry| reentry.entered)),
-    ),
-    Column::new(
-        "waited\nfor\nitself",
-        "callers that waited until their own lease was over, or gave up before",
-        |cell| count(cell.business.reentry.map(|reentry| reentry.waited_out + reentry.denied)),
-    ),
-    Column::new("second\ngrant\np50", "from asking for it again to the answer", |cell| {
-        let wait = cell.business.reentry.and_then(|reentry| reentry.wait_us);
-        vec![wording::point(wait.as_ref(), Percentile::P50)]
-    }),
-];
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::history::verdict::Verdict;
-    use crate::run::sample::{finding, head};
-    use crate::workload::sale::Sale;
-
-    #[test]
-    fn a_register_that_was_never_read_shows_no_figure() {
-        let mut cell = CellResult::empty(head("redis-lua", "closed", "none"), Vec::new());
-        for kind in [ViolationKind::Oversell, ViolationKind::LostUpdate] {
-            cell.violations.insert(kind, Some(finding(0, 0, Verdict::Unknown)));
-        }
-        let shown = |cell: &CellResult| -> Vec<String> {
-            SALE.iter().flat_map(|column| (column.show)(cell)).collect()
-        };
-        assert_eq!(shown(&cell), [wording::NO_DATA; 3]);
-        cell.sale = Some(Sale::default());
-        assert_eq!(shown(&cell), ["0"; 3], "it was read, and nothing had been sold");
-    }
+/// The violations of `kind`, if the cell has this `business`.
+fn anomalies<T>(cell: &CellResult, business: Option<T>, kind: ViolationKind) -> Value {
+    Value::count(business.and_then(|_| Some(cell.finding(kind)?.count)))
 }
+
+fn reader_wait(cell: &CellResult) -> Value {
+    let cache = cell.cache.and_then(|it| it.reader_wait_us);
+    let wait = cache.or_else(|| cell.business.reading?.reader_wait_us);
+    Value::ranked(cell, LatencyKind::ReaderWait, wait, Percentile::P99)
+}
+
+fn writer_wait(cell: &CellResult) -> Value {
+    let wait = cell.business.reading.and_then(|it| it.writer_wait_us);
+    Value::ranked(cell, LatencyKind::WriterWait, wait, Percentile::P99)
+}
+
+pub(super) const BUSINESS: &[Column] = &[
+    Column {
+        name: ["sold", "售出"],
+        meaning: ["Orders stored, in all trials.", "所有轮次中写入的订单数。"],
+        read: |cell| Value::count(cell.sale.map(|it| it.sold)),
+    },
+    Column {
+        name: ["oversold", "超卖"],
+        meaning: ["Units sold beyond available stock.", "超出库存售出的件数。"],
+        read: |cell| anomalies(cell, cell.sale, ViolationKind::Oversell),
+    },
+    Column {
+        name: ["orders lost", "丢失订单"],
+        meaning: ["Confirmed orders that another write undid.", "已确认却被其他写入覆盖的订单。"],
+        read: |cell| anomalies(cell, cell.sale, ViolationKind::LostUpdate),
+    },
+    Column {
+        name: ["admitted", "放行"],
+        meaning: ["Requests admitted, in all trials.", "所有轮次中放行的请求数。"],
+        read: |cell| Value::count(cell.admission.map(|it| it.admitted)),
+    },
+    Column {
+        name: ["over limit", "超限放行"],
+        meaning: ["Requests admitted beyond the limit.", "超出限额仍被放行的请求。"],
+        read: |cell| anomalies(cell, cell.admission, ViolationKind::OverAdmission),
+    },
+    Column {
+        name: ["wrongly rejected", "误拒"],
+        meaning: [
+            "Requests rejected below the limit. Not a violation.",
+            "未达限额却被拒绝的请求，不算违规。",
+        ],
+        read: |cell| Value::count(cell.admission.and_then(|it| it.wrongly_refused)),
+    },
+    Column {
+        name: ["hit ratio", "命中率"],
+        meaning: ["Share of reads that found a fresh value.", "读到未过期值的比例。"],
+        read: |cell| Value::share(cell.cache.and_then(|it| it.hit_ratio)),
+    },
+    Column {
+        name: ["rebuilds", "重建"],
+        meaning: ["Cache rebuilds started.", "发起的缓存重建次数。"],
+        read: |cell| Value::count(cell.cache.map(|it| it.rebuilds)),
+    },
+    Column {
+        name: ["duplicate rebuilds", "重复重建"],
+        meaning: [
+            "Rebuilds that another client had done or was doing.",
+            "其他客户端已完成或正在进行的重建。",
+        ],
+        read: |cell| anomalies(cell, cell.cache, ViolationKind::DuplicateRebuild),
+    },
+    Column {
+        name: ["numbers drawn", "发号数"],
+        meaning: ["Serial numbers drawn, duplicates included.", "发出的序列号，含重复。"],
+        read: |cell| Value::count(cell.business.numbers.map(|it| it.drawn)),
+    },
+    Column {
+        name: ["out of order", "乱序"],
+        meaning: [
+            "Numbers drawn from a stale value or used out of order.",
+            "基于旧值发出或乱序使用的序列号。",
+        ],
+        read: |cell| Value::count(cell.business.numbers.map(|it| it.out_of_order)),
+    },
+    Column {
+        name: ["gaps", "空号"],
+        meaning: ["Numbers drawn and never used.", "发出但未使用的序列号。"],
+        read: |cell| Value::count(cell.business.numbers.map(|it| it.gaps)),
+    },
+    Column {
+        name: ["ticks run", "已执行"],
+        meaning: ["Scheduled ticks whose job ran.", "任务得到执行的调度次数。"],
+        read: |cell| Value::count(cell.business.runs.map(|it| it.ticks)),
+    },
+    Column {
+        name: ["run twice", "重复执行"],
+        meaning: ["Runs beyond the first of their tick.", "同一次调度的多余执行。"],
+        read: |cell| Value::count(cell.business.runs.map(|it| it.doubled)),
+    },
+    Column {
+        name: ["not run", "漏执行"],
+        meaning: ["Ticks that no client completed.", "没有客户端完成的调度。"],
+        read: |cell| Value::count(cell.business.runs.map(|it| it.missed)),
+    },
+    Column {
+        name: ["orders", "订单"],
+        meaning: ["Orders that changed state.", "发生状态变更的订单。"],
+        read: |cell| Value::count(cell.business.transitions.map(|it| it.orders)),
+    },
+    Column {
+        name: ["transitions", "状态变更"],
+        meaning: ["State changes made.", "状态变更次数。"],
+        read: |cell| Value::count(cell.business.transitions.map(|it| it.made)),
+    },
+    Column {
+        name: ["stale transitions", "过期变更"],
+        meaning: ["Transitions from a state that was no longer current.", "基于过期状态的变更。"],
+        read: |cell| Value::count(cell.business.transitions.map(|it| it.stale)),
+    },
+    Column {
+        name: ["transfers", "转账"],
+        meaning: ["Transfers with at least one side written.", "至少写入一方的转账。"],
+        read: |cell| Value::count(cell.business.transfers.map(|it| it.made)),
+    },
+    Column {
+        name: ["overwritten", "被覆盖"],
+        meaning: ["Balances that do not follow from the previous one.", "与上一余额不衔接的写入。"],
+        read: |cell| Value::count(cell.business.transfers.map(|it| it.overwritten)),
+    },
+    Column {
+        name: ["money missing", "金额差额"],
+        meaning: ["Initial total of all accounts minus the final total.", "初始总额减去最终总额。"],
+        read: |cell| Value::count(cell.business.transfers.map(|it| it.missing)),
+    },
+    Column {
+        name: ["reads/s", "读锁/秒"],
+        meaning: ["Read acquisitions per second, mean of the trials.", "每秒读锁次数，各轮平均。"],
+        read: |cell| Value::number(cell.business.reading.map(|it| it.reads_per_second)),
+    },
+    Column {
+        name: ["writes/s", "写锁/秒"],
+        meaning: ["Write acquisitions per second, mean of the trials.", "每秒写锁次数，各轮平均。"],
+        read: |cell| Value::number(cell.business.reading.map(|it| it.writes_per_second)),
+    },
+    Column {
+        name: ["reader wait p99", "读等待 p99"],
+        meaning: [
+            "Lock wait of readers; for a cache, of those that found the value rebuilt.",
+            "读者的等锁时间；缓存负载只统计等到他人重建结果的读者。",
+        ],
+        read: reader_wait,
+    },
+    Column {
+        name: ["writer wait p99", "写等待 p99"],
+        meaning: ["Lock wait of writers.", "写者的等锁时间。"],
+        read: writer_wait,
+    },
+    Column {
+        name: ["torn reads", "不一致读"],
+        meaning: ["Reads during which the document changed.", "读取期间文档被修改的次数。"],
+        read: |cell| Value::count(cell.business.reading.map(|it| it.torn)),
+    },
+    Column {
+        name: ["peak concurrency", "最大并发"],
+        meaning: ["The most clients at one resource at once.", "同时访问一个资源的最大客户端数。"],
+        read: |cell| Value::count(cell.business.permits.map(|it| it.most)),
+    },
+    Column {
+        name: ["permit limit", "许可数"],
+        meaning: ["The concurrency allowed.", "允许的并发数。"],
+        read: |cell| Value::count(cell.business.permits.map(|it| it.limit)),
+    },
+    Column {
+        name: ["permits lost", "丢失许可"],
+        meaning: ["Permits missing after the trial.", "结束后缺少的许可。"],
+        read: |cell| Value::count(cell.business.permits.and_then(|it| it.lost)),
+    },
+    Column {
+        name: ["surplus permits", "多余许可"],
+        meaning: ["Permits above the limit after the trial.", "结束后多出的许可。"],
+        read: |cell| Value::count(cell.business.permits.and_then(|it| it.surplus)),
+    },
+    Column {
+        name: ["re-entered", "重入成功"],
+        meaning: ["Nested acquisitions within a valid lease.", "租约有效期内的重入次数。"],
+        read: |cell| Value::count(cell.business.reentry.map(|it| it.entered)),
+    },
+    Column {
+        name: ["self-blocked", "自阻塞"],
+        meaning: [
+            "Clients that waited for their own lease to expire, or timed out.",
+            "等待自己的租约过期或超时的次数。",
+        ],
+        read: |cell| {
+            Value::count(cell.business.reentry.map(|it| it.waited_out.saturating_add(it.denied)))
+        },
+    },
+    Column {
+        name: ["re-entry p50", "重入 p50"],
+        meaning: ["Latency of a nested acquire.", "重入加锁的延迟。"],
+        read: |cell| {
+            Value::percentile(cell.business.reentry.and_then(|it| it.wait_us), Percentile::P50)
+        },
+    },
+];

@@ -1,57 +1,26 @@
-//! A column of the matrix: what it is called, what it means, and what it shows of a cell.
+//! A metric of the reports: its name, its definition, and how to read it from a cell.
 
-use crate::history::verdict::ViolationKind;
+use crate::report::value::Value;
 use crate::run::CellResult;
-use crate::run::wording::NO_DATA;
+use crate::text::lang::Lang;
 
-/// One place of the table, line by line.
-pub(crate) type Lines = Vec<String>;
-
-/// A column of the matrix.
-#[derive(Clone, Copy)]
+/// Texts are English and Chinese.
 pub(crate) struct Column {
-    /// Its head, which may have several lines. A soft hyphen ends a line within a word.
-    pub(crate) head: &'static str,
-    /// What it shows, for the legend and for `lockbench explain`.
-    pub(crate) meaning: &'static str,
-    /// What it shows of a cell.
-    pub(crate) show: fn(&CellResult) -> Lines,
+    pub(super) name: [&'static str; 2],
+    pub(super) meaning: [&'static str; 2],
+    pub(super) read: fn(&CellResult) -> Value,
 }
 
 impl Column {
-    pub(crate) const fn new(
-        head: &'static str,
-        meaning: &'static str,
-        show: fn(&CellResult) -> Lines,
-    ) -> Self {
-        Self { head, meaning, show }
+    pub(crate) const fn name(&self, lang: Lang) -> &'static str {
+        lang.pick(self.name[0], self.name[1])
     }
 
-    /// Its name: the head without the points of a latency that stand below each other.
-    pub(crate) fn name(&self) -> String {
-        let points = ["p50", "p99", "max"];
-        let lines: Vec<&str> = self.head.lines().filter(|line| !points.contains(line)).collect();
-        on_one_line(&lines.join("\n"))
+    pub(crate) const fn meaning(&self, lang: Lang) -> &'static str {
+        lang.pick(self.meaning[0], self.meaning[1])
     }
-}
 
-/// A head of several lines as one.
-pub(crate) fn on_one_line(head: &str) -> String {
-    let joined = head.replace("\u{ad}\n", "").replace("-\n", "-").replace("p50\np99", "p50, p99");
-    joined.replace("/\n", "/").replace("\n/", "/").replace('\n', " ")
-}
-
-/// A figure, or that there is none.
-pub(crate) fn shown(figure: Option<String>) -> Lines {
-    vec![figure.unwrap_or_else(|| NO_DATA.to_owned())]
-}
-
-/// A number of things.
-pub(crate) fn count(number: Option<u64>) -> Lines {
-    shown(number.map(|number| number.to_string()))
-}
-
-/// How many breaches of `kind` the register shows; if it says nothing of the `business`, nobody could count them.
-pub(crate) fn breaches<T>(cell: &CellResult, business: Option<T>, kind: ViolationKind) -> Lines {
-    count(business.and_then(|_| Some(cell.finding(kind)?.count)))
+    pub(crate) fn value(&self, cell: &CellResult) -> Value {
+        (self.read)(cell)
+    }
 }

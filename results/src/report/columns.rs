@@ -1,200 +1,286 @@
-//! The columns of the matrix, in their order: names, verdict, the business, and what everybody asks of a lock.
+//! The metrics that reports show, by topic.
 
-use crate::history::event::Outcome;
+use crate::history::verdict::Verdict;
 use crate::metrics::latency::LatencyKind;
-use crate::metrics::saturation;
-use crate::report::business_columns::BUSINESSES;
-use crate::report::column::{Column, Lines, count, shown};
+use crate::report::business_columns::BUSINESS;
+use crate::report::column::Column;
+use crate::report::value::Value;
+use crate::run::CellResult;
 use crate::run::meanings;
 use crate::run::metric::Latency;
-use crate::run::wording::{self, DASH};
-use crate::run::{CellResult, LatencyByOutcome};
-use crate::stats::percentiles::{Percentile, Percentiles};
-use crate::workload::stale_writes::StaleWrites;
+use crate::stats::percentiles::Percentile;
+use crate::text::lang::Lang;
 
-/// The first column with a figure; everything left of it is a name.
-pub(crate) const VERDICT: &str = "verdict";
-
-/// The columns with figures for `cells`, which have their workload and load in common.
-pub(crate) fn columns(cells: &[&CellResult]) -> Vec<Column> {
-    let any = |has: fn(&CellResult) -> bool| cells.iter().any(|cell| has(cell));
-    let mut columns = SAFETY.to_vec();
-    let business = BUSINESSES.iter().find(|(has, _)| any(*has));
-    columns.extend(business.iter().flat_map(|(_, columns)| *columns));
-    if any(|cell| cell.stale_writes.is_some_and(|stale| stale.rejected.is_some())) {
-        columns.extend_from_slice(STALE);
-    }
-    columns.push(GRANTS);
-    // Without a service level in the scenario there is none.
-    if any(|cell| cell.goodput.is_some()) {
-        columns.push(GOODPUT);
-    }
-    columns.push(if is_closed(cells[0]) { SERVICE } else { RESPONSE });
-    columns.extend_from_slice(LOCK);
-    if any(|cell| cell.injections.is_some()) {
-        columns.push(RECOVERY);
-    }
-    columns
+/// Every column, under the title of its topic.
+pub(crate) const fn topics(lang: Lang) -> [(&'static str, &'static [Column]); 4] {
+    [
+        (lang.pick("Throughput and latency", "吞吐与延迟"), SPEED),
+        (lang.pick("Safety", "安全性"), SAFETY),
+        (lang.pick("Workload results", "业务结果"), BUSINESS),
+        (lang.pick("Cost and fairness", "开销与公平性"), COST),
+    ]
 }
 
-/// Every column that a matrix can have, by its name, with what it means; for `lockbench explain`.
+/// The name and definition of every column, for `lockbench explain`.
 pub fn column_words() -> Vec<(String, &'static str)> {
-    let business = BUSINESSES.iter().flat_map(|(_, columns)| *columns);
-    let others = [GRANTS, GOODPUT, SERVICE, RESPONSE];
-    let all = SAFETY.iter().chain(business).chain(STALE).chain(&others).chain(LOCK);
-    let mut words: Vec<(String, &str)> = Vec::new();
-    for column in all.chain(&[RECOVERY]) {
-        if !words.iter().any(|(name, _)| *name == column.name()) {
-            words.push((column.name(), column.meaning));
-        }
-    }
-    words
+    let verdict = (
+        "verdict",
+        "valid: no violation observed; violated: at least one proved; unknown: this run cannot tell.",
+    );
+    let columns = topics(Lang::En).into_iter().flat_map(|(_, columns)| columns);
+    let columns = columns.map(|it| (it.name(Lang::En), it.meaning(Lang::En)));
+    [verdict].into_iter().chain(columns).map(|(name, meaning)| (name.to_owned(), meaning)).collect()
 }
+
+/// The current name of a column that a released version called `name`.
+pub fn renamed(name: &str) -> Option<&'static str> {
+    Some(match name {
+        "let in" => "admitted",
+        "refused wrongly" => "wrongly rejected",
+        "of them double" => "duplicate rebuilds",
+        "stale steps" => "stale transitions",
+        "reader wait" => "reader wait p99",
+        "writer wait" => "writer wait p99",
+        "most at once" => "peak concurrency",
+        "too many in the end" => "surplus permits",
+        "let in again" => "re-entered",
+        "waited for itself" => "self-blocked",
+        "second grant" => "re-entry p50",
+        "grants/s" => "acquisitions/s",
+        "service" | "response" => "p99",
+        "cmds/grant" => "commands",
+        "violations/exposures" => "violations",
+        "stale writes taken" => "stale writes accepted",
+        "stale turned away" => "fenced off",
+        "recovery" => "recovery max",
+        "goodput" => "SLO attainment",
+        "hand-over" => "handoff p50",
+        "key ceiling" => "per-key limit",
+        _ => return None,
+    })
+}
+
+pub(crate) fn response(cell: &CellResult, at: Percentile) -> Value {
+    Value::ranked(cell, LatencyKind::Response, cell.response_us.and_then(|it| it.granted), at)
+}
+
+/// The rule of three.
+fn upper_bound(cell: &CellResult) -> Value {
+    let clean = cell.exposures().filter(|count| *count > 0 && cell.verdict == Some(Verdict::Valid));
+    Value::share(clean.map(|count| (3.0 / count as f64).min(1.0)))
+}
+
+/// Where most holds overlapped, nothing was handed off.
+fn handoff(cell: &CellResult) -> Value {
+    let counts = cell.hand_overs.unwrap_or_default();
+    let serial = counts.overlapped <= counts.to_waiter.saturating_add(counts.barged);
+    Value::percentile(cell.hand_over_us.filter(|_| serial), Percentile::P50)
+}
+
+fn recovery(cell: &CellResult) -> Value {
+    if cell.injections.is_some_and(|it| it.stuck > 0) {
+        Value::Censored
+    } else {
+        Value::percentile(cell.recovery_us, Percentile::Max)
+    }
+}
+
+pub(crate) const THROUGHPUT: Column = Column {
+    name: ["acquisitions/s", "加锁次数/秒"],
+    meaning: [
+        meanings::THROUGHPUT,
+        "每秒加锁成功的操作数，取各轮中位数；不含加锁后被业务拒绝（售罄、限流）的请求。",
+    ],
+    read: |cell| Value::number(cell.throughput.as_ref().map(|it| it.median)),
+};
+
+pub(crate) const P50: Column = Column {
+    name: ["p50", "p50"],
+    meaning: [
+        "Median latency of successful operations, from scheduled start to release.",
+        "成功操作从计划发起到释放锁的延迟中位数。",
+    ],
+    read: |cell| response(cell, Percentile::P50),
+};
+
+pub(crate) const P99: Column = Column {
+    name: ["p99", "p99"],
+    meaning: [
+        "99th percentile of that latency. Under closed-loop load it is service time, without queueing.",
+        "该延迟的第 99 百分位。闭环负载下为服务时间，不含排队。",
+    ],
+    read: |cell| response(cell, Percentile::P99),
+};
+
+pub(crate) const ROUND_TRIPS: Column = Column {
+    name: ["round trips", "网络往返"],
+    meaning: [
+        "Requests to all lock servers per acquisition, retries and renewals included.",
+        "每次加锁发往所有锁服务器的请求数，含重试和续期。",
+    ],
+    read: |cell| Value::number(cell.round_trips_per_grant),
+};
+
+pub(crate) const COMMANDS: Column = Column {
+    name: ["commands", "服务端命令"],
+    meaning: [meanings::COMMANDS, "每次加锁服务端执行的命令数；Redis 脚本内的命令也计入。"],
+    read: |cell| Value::number(cell.cost.and_then(|it| it.commands_per_grant)),
+};
+
+/// The columns of the summary.
+pub(crate) const HEADLINE: &[Column] = &[THROUGHPUT, P50, P99, ROUND_TRIPS, COMMANDS];
 
 const SAFETY: &[Column] = &[
-    Column::new(
-        VERDICT,
-        "valid (no breach was seen), VIOLATED (one at least is proved) or unknown (this run cannot tell)",
-        verdict,
-    ),
-    Column::new(
-        "violations\n/exposures",
-        "breaches of the kinds that count, beside the chances for one (a chance can hold several); (<1%): with 95 % confidence fewer than that, if none was seen",
-        wording::violations,
-    ),
+    Column {
+        name: ["violations", "违规"],
+        meaning: ["Violations of the kinds that decide the verdict.", "计入判定的违规次数。"],
+        read: |cell| Value::count(cell.violation_count()),
+    },
+    Column {
+        name: ["opportunities", "可能违规的次数"],
+        meaning: [
+            "Opportunities for a violation; under faults, injections that hit a contended holder. One can cause several violations.",
+            "有机会发生违规的次数；有故障时为命中竞争中持锁者的注入次数。一次可引发多个违规。",
+        ],
+        read: |cell| Value::count(cell.exposures()),
+    },
+    Column {
+        name: ["violation rate below", "违规率上限"],
+        meaning: [
+            "With no violation observed: the 95% upper bound per opportunity.",
+            "未观察到违规时，违规率的 95% 置信上限。",
+        ],
+        read: upper_bound,
+    },
+    Column {
+        name: ["stale writes accepted", "过期写入被接受"],
+        meaning: [
+            "Writes accepted after a later holder had accessed the resource.",
+            "后来的持锁者访问资源之后仍被接受的写入。",
+        ],
+        read: |cell| Value::count(cell.stale_writes.map(|it| it.accepted)),
+    },
+    Column {
+        name: ["fenced off", "被 fencing 拒绝"],
+        meaning: [
+            "Reads and writes rejected for a stale fencing token.",
+            "因 fencing token 过期而被拒绝的读写。",
+        ],
+        read: |cell| Value::count(cell.stale_writes.and_then(|it| it.rejected)),
+    },
+    Column {
+        name: ["recovery max", "最长恢复时间"],
+        meaning: [
+            meanings::latency(Latency::Recovery),
+            "从故障发生（或之后首次有人请求）到当时被持有的键再次加锁成功。",
+        ],
+        read: recovery,
+    },
 ];
 
-const GRANTS: Column = Column::new("grants/s", meanings::THROUGHPUT, |cell| {
-    cell.throughput.as_ref().map_or_else(|| shown(None), wording::spread)
-});
-
-const GOODPUT: Column = Column::new("good\u{ad}\nput", meanings::GOODPUT, |cell| {
-    shown(cell.goodput.map(wording::percentage))
-});
-
-const SERVICE: Column = Column::new(
-    "service\np50\np99",
-    "from the begin of an operation until its lock was given back, where it was granted; nobody queues, because each caller waits for its own answer",
-    response,
-);
-
-const RESPONSE: Column =
-    Column::new("response\np50\np99", meanings::latency(Latency::Response), response);
-
-/// What everybody asks of a lock.
-const LOCK: &[Column] = &[
-    Column::new("hand-\nover\np50", meanings::latency(Latency::HandOver), hand_over),
-    Column::new(
-        "key\nceiling",
-        "how much of all that one key can carry the busiest one reached, and how much that is: 1 / (hold + hand-over) grants per second; means of the trials",
-        ceiling,
-    ),
-    Column::new(
-        "fair\u{ad}\nness",
-        "how evenly the grants fell to the callers: Jain's index, 1 is equal shares",
-        |cell| {
-            let jain = cell.fairness.and_then(|fairness| fairness.jain);
-            shown(jain.map(|jain| format!("{jain:.2}")))
+const SPEED: &[Column] = &[
+    THROUGHPUT,
+    P50,
+    P99,
+    Column {
+        name: ["slowest trial", "最慢一轮"],
+        meaning: ["Acquisitions per second in the slowest trial.", "最慢一轮的每秒加锁次数。"],
+        read: |cell| Value::number(cell.throughput.as_ref().map(|it| it.min)),
+    },
+    Column {
+        name: ["fastest trial", "最快一轮"],
+        meaning: ["Acquisitions per second in the fastest trial.", "最快一轮的每秒加锁次数。"],
+        read: |cell| Value::number(cell.throughput.as_ref().map(|it| it.max)),
+    },
+    Column {
+        name: ["SLO attainment", "SLO 达标率"],
+        meaning: [
+            meanings::GOODPUT,
+            "所有操作中在 SLO 内成功完成的比例；被业务拒绝的请求不算达标。",
+        ],
+        read: |cell| Value::share(cell.goodput),
+    },
+    Column {
+        name: ["timeouts", "加锁超时"],
+        meaning: [
+            "Share of operations that did not acquire the lock in time.",
+            "未能按时加锁的操作比例。",
+        ],
+        read: |cell| {
+            Value::share(cell.outcomes.map(|it| it.denied as f64 / it.total().max(1) as f64))
         },
-    ),
-    Column::new("cmds/\ngrant", meanings::COMMANDS, |cell| {
-        shown(cell.cost.and_then(|cost| cost.commands_per_grant).map(wording::number))
-    }),
+    },
+    Column {
+        name: ["handoff p50", "锁交接 p50"],
+        meaning: [meanings::latency(Latency::HandOver), "从一个持锁者释放到等待者加锁成功。"],
+        read: handoff,
+    },
+    Column {
+        name: ["per-key limit", "单键吞吐上限"],
+        meaning: [
+            "Acquisitions per second that one key can serve: 1 / (hold + handoff).",
+            "单个键每秒最多的加锁次数：1 /（持锁时间 + 交接延迟）。",
+        ],
+        read: |cell| Value::number(cell.ceiling.map(|it| it.per_second)),
+    },
+    Column {
+        name: ["key utilisation", "单键利用率"],
+        meaning: [
+            "Share of the per-key limit that the busiest key reached.",
+            "最热的键达到单键吞吐上限的比例。",
+        ],
+        read: |cell| Value::share(cell.ceiling.map(|it| it.efficiency)),
+    },
 ];
 
-const RECOVERY: Column =
-    Column::new("re\u{ad}\ncovery\nmax", meanings::latency(Latency::Recovery), recovery);
-
-/// What a fence is for, beside cells without one.
-const STALE: &[Column] = &[
-    Column::new(
-        "stale\nwrites\ntaken",
-        "writes that the register took although a later holder had been there",
-        |cell| count(cell.stale_writes.map(|stale| stale.accepted)),
-    ),
-    Column::new(
-        "stale\nturned\naway",
-        "reads and writes that the fence refused, because a later holder had been there",
-        |cell| match cell.stale_writes {
-            Some(StaleWrites { rejected: None, .. }) => vec![DASH.to_owned()],
-            stale => count(stale.and_then(|stale| stale.rejected)),
-        },
-    ),
+const COST: &[Column] = &[
+    ROUND_TRIPS,
+    COMMANDS,
+    Column {
+        name: ["server CPU", "服务端 CPU"],
+        meaning: [
+            "CPU time of all lock servers per acquisition.",
+            "每次加锁所有锁服务器的 CPU 时间。",
+        ],
+        read: |cell| Value::micros(cell.cost.and_then(|it| it.server_cpu_us_per_grant)),
+    },
+    Column {
+        name: ["client CPU", "客户端 CPU"],
+        meaning: [
+            "CPU time of the load generator per acquisition.",
+            "每次加锁施压进程的 CPU 时间。",
+        ],
+        read: |cell| Value::micros(cell.cost.and_then(|it| it.agent_cpu_us_per_grant)),
+    },
+    Column {
+        name: ["fsyncs", "刷盘次数"],
+        meaning: [
+            "Log syncs of all servers per acquisition.",
+            "每次加锁所有服务器的日志刷盘次数。",
+        ],
+        read: |cell| Value::number(cell.cost.and_then(|it| it.syncs_per_grant)),
+    },
+    Column {
+        name: ["fsync time", "刷盘耗时"],
+        meaning: ["Time in those syncs per acquisition.", "每次加锁的刷盘耗时。"],
+        read: |cell| Value::micros(cell.cost.and_then(|it| it.sync_us_per_grant)),
+    },
+    Column {
+        name: ["watch events", "watch 通知"],
+        meaning: ["Watch notifications per acquisition.", "每次加锁触发的 watch 通知数。"],
+        read: |cell| Value::number(cell.cost.and_then(|it| it.watches_per_grant)),
+    },
+    Column {
+        name: ["fairness", "公平性"],
+        meaning: [
+            "Jain's index of acquisitions per worker; 1 is equal shares.",
+            "各 worker 加锁次数的 Jain 指数，1 为完全均等。",
+        ],
+        read: |cell| Value::number(cell.fairness.and_then(|it| it.jain)),
+    },
+    Column {
+        name: ["longest wait", "最长等待"],
+        meaning: ["The longest time in one acquire.", "单次加锁的最长等待时间。"],
+        read: |cell| Value::micros(cell.fairness.and_then(|it| it.longest_wait_us)),
+    },
 ];
-
-/// Whether the load of `cell` waits for its own answers.
-pub(crate) fn is_closed(cell: &CellResult) -> bool {
-    cell.head.load.starts_with("closed")
-}
-
-/// The verdict, and below it every word of warning.
-fn verdict(cell: &CellResult) -> Lines {
-    let verdict = wording::verdict(cell.verdict).to_owned();
-    [verdict].into_iter().chain(flags(cell).into_iter().map(str::to_owned)).collect()
-}
-
-/// Words that stand beside a cell because its figures mean less than they seem to.
-fn flags(cell: &CellResult) -> Vec<&'static str> {
-    let mut flags = Vec::new();
-    let saturated = cell.saturated.unwrap_or_default();
-    if saturated.generator == Some(true) {
-        flags.push("saturated");
-    }
-    if saturated.witness == Some(true) {
-        flags.push("witness busy");
-    }
-    if saturation::host(cell.host_cpu_percent) {
-        flags.push("CPU busy");
-    }
-    if cell.notes.iter().any(|note| note.contains("partial")) {
-        flags.push("partial");
-    }
-    let by_outcome = [&cell.response_us, &cell.wait_us, &cell.hold_us, &cell.release_us];
-    let clipped = by_outcome.into_iter().flatten().any(|latency| {
-        let of = |outcome: Outcome| latency.get(outcome).is_some_and(|p| p.clipped > 0);
-        Outcome::ALL.into_iter().any(of)
-    });
-    if clipped {
-        flags.push("clipped");
-    }
-    flags
-}
-
-fn granted(latency: Option<&LatencyByOutcome>) -> Option<&Percentiles> {
-    latency.and_then(|latency| latency.get(Outcome::Granted).as_ref())
-}
-
-fn response(cell: &CellResult) -> Lines {
-    let granted = granted(cell.response_us.as_ref());
-    let point = |percentile| wording::ranked(cell, LatencyKind::Response, granted, percentile);
-    [Percentile::P50, Percentile::P99].map(point).to_vec()
-}
-
-/// Until a waiter gets the lock. Where most holds overlapped, nothing was handed over.
-fn hand_over(cell: &CellResult) -> Lines {
-    let counts = cell.hand_overs.unwrap_or_default();
-    if counts.overlapped > counts.to_waiter + counts.barged {
-        return vec![DASH.to_owned()];
-    }
-    vec![wording::point(cell.hand_over_us.as_ref(), Percentile::P50)]
-}
-
-/// How long a key that was held when a fault struck took to be granted again, at worst.
-fn recovery(cell: &CellResult) -> Lines {
-    match cell.injections {
-        None => vec![DASH.to_owned()],
-        Some(injections) if injections.stuck > 0 => vec![wording::CUT.to_owned()],
-        Some(_) => vec![wording::point(cell.recovery_us.as_ref(), Percentile::Max)],
-    }
-}
-
-/// The share of its serial ceiling that the busiest key reached, and the ceiling. A lock that is not serial has none.
-fn ceiling(cell: &CellResult) -> Lines {
-    cell.ceiling.map_or_else(
-        || vec![DASH.to_owned()],
-        |ceiling| {
-            let share = format!("{:.0}%", 100.0 * ceiling.efficiency);
-            vec![share, format!("{}/s", wording::number(ceiling.per_second))]
-        },
-    )
-}

@@ -33,6 +33,7 @@ use crate::run::cell::CellHead;
 use crate::run::finding_summary::{FindingSummary, Place};
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::stats::rate::Rate;
+use crate::text::escape::shell;
 use crate::text::quantity::quantity;
 use crate::workload::admission::Admission;
 use crate::workload::business::Business;
@@ -45,7 +46,7 @@ pub use crate::metrics::cell_metrics::{
 };
 pub use crate::metrics::cost::Cost;
 pub use crate::metrics::per_outcome::{LatencyByOutcome, PerOutcome};
-pub use crate::metrics::trial_series::TrialSeries;
+pub use crate::metrics::trial_series::{Activity, TrialSeries};
 pub use crate::run::control_result::ControlResult;
 pub use crate::run::gate_result::{GateDetail, GateOutcome, GateResult};
 pub use crate::run::left_out::LeftOut;
@@ -97,7 +98,7 @@ impl RunResult {
 
     /// A saved `command`, which calls it by its name, as it is to be typed where it is now.
     pub fn command_here(&self, command: &str) -> String {
-        command.replacen(&self.run, self.place(), 1)
+        command.replacen(&self.run, &shell(self.place()), 1)
     }
 
     /// A notice about the cells whose safety was not exercised, if there are any.
@@ -184,6 +185,15 @@ pub struct CellResult {
     pub fairness: Option<Fairness>,
     /// Cost per acquisition.
     pub cost: Option<Cost>,
+    /// Requests that clients sent to the lock's servers for each acquisition, retries and renewals included.
+    #[serde(default)]
+    pub round_trips_per_grant: Option<f64>,
+    /// Proved injections that a counted violation followed; `null` without faults, or if that cannot be told.
+    #[serde(default)]
+    pub violated_injections: Option<u64>,
+    /// The first trial in steps that are fine enough for a chart.
+    #[serde(default)]
+    pub activity: Option<Activity>,
     /// Wake-up causes over whole trials; `null` if the lock does not report them, no client waited, or an agent died.
     #[serde(default)]
     pub wake_ups: Option<WakeUps>,
@@ -288,6 +298,9 @@ impl CellResult {
             hand_overs: None,
             fairness: None,
             cost: None,
+            round_trips_per_grant: None,
+            violated_injections: None,
+            activity: None,
             wake_ups: None,
             session_timeout: None,
             neighbour_us: None,

@@ -12,11 +12,9 @@ pub(crate) const NO_DATA: &str = "no data";
 /// What makes no sense.
 pub(crate) const DASH: &str = "–";
 /// A percentile without enough samples.
-pub(crate) const FEW: &str = "few";
-/// A latency of which no operation finished, or a recovery that never came.
-pub(crate) const CUT: &str = "cut";
+pub(crate) const FEW: &str = "too few samples";
 /// Latencies are kept up to this, microseconds.
-const LONGEST_US: f64 = 120e6;
+pub(crate) const LONGEST_US: f64 = 120e6;
 
 /// A duration in microseconds, with its unit.
 pub(crate) fn duration(micros: f64) -> String {
@@ -42,22 +40,6 @@ pub(crate) fn point(latency: Option<&Percentiles>, percentile: Percentile) -> St
     }
 }
 
-/// A percentile of a latency of `cell`, marked if it is a lower bound.
-pub(crate) fn ranked(
-    cell: &CellResult,
-    kind: LatencyKind,
-    latency: Option<&Percentiles>,
-    percentile: Percentile,
-) -> String {
-    match latency.and_then(|latency| latency.at(percentile)) {
-        Some(micros) if cell.is_lower_bound(kind.name(), percentile) => {
-            format!("≥{}", duration(micros))
-        }
-        None if latency.is_none() && cell.cuts(percentile) => CUT.to_owned(),
-        _ => point(latency, percentile),
-    }
-}
-
 /// A number, with as many digits as are worth reading.
 pub(crate) fn number(value: f64) -> String {
     match value.abs() {
@@ -79,35 +61,6 @@ pub(crate) fn percentage(share: f64) -> String {
     }
 }
 
-/// A figure with its spread over the trials.
-pub(crate) fn spread(spread: &Spread) -> Vec<String> {
-    let mut lines = vec![number(spread.median)];
-    if spread.per_trial.len() > 1 {
-        lines.push(format!("[{}..{}]", number(spread.min), number(spread.max)));
-    }
-    lines
-}
-
-/// Violations of the kinds that count, beside their chances.
-pub(crate) fn violations(cell: &CellResult) -> Vec<String> {
-    let Some(count) = cell.violation_count() else { return vec![NO_DATA.to_owned()] };
-    let Some(exposures) = cell.exposures() else { return vec![count.to_string()] };
-    let mut lines = vec![format!("{count} / {exposures}")];
-    if count == 0 && cell.verdict == Some(Verdict::Valid) && exposures > 0 {
-        lines.push(format!("(<{})", percentage((3.0 / exposures as f64).min(1.0))));
-    }
-    lines
-}
-
-/// How many breaches of one kind there were, for a footnote.
-pub(crate) fn breaches(finding: &FindingSummary) -> String {
-    let FindingSummary { count, exposures, within_lease, past_lease, .. } = finding;
-    let chances = (*exposures > 0).then(|| format!(" in {}", quantity(exposures, "chance")));
-    let leases = (*within_lease > 0 || *past_lease > 0)
-        .then(|| format!(", {within_lease} within both leases, {past_lease} past a lease"));
-    [Some(quantity(count, "breach")), chances, leases].into_iter().flatten().collect()
-}
-
 /// Each reason once, with the kinds of violation that have it.
 pub(crate) fn by_reason(
     reasons: impl Iterator<Item = (ViolationKind, String)>,
@@ -127,7 +80,7 @@ pub(crate) const fn verdict(verdict: Option<Verdict>) -> &'static str {
     match verdict {
         Some(Verdict::Valid) => "valid",
         Some(Verdict::Unknown) => "unknown",
-        Some(Verdict::Violated) => "VIOLATED",
+        Some(Verdict::Violated) => "violated",
         None => NO_DATA,
     }
 }

@@ -174,6 +174,9 @@ fn measure(cell: &mut CellResult, figures: &[&TrialFigures]) {
         failed.map(|failed| NeighbourLatency { failed, ..NeighbourLatency::default() });
     cell.injections = Injections::sum(figures.iter().filter_map(|f| f.injections));
     cell.cache = Cache::sum(figures.iter().filter_map(|f| f.cache.as_ref()));
+    cell.activity = figures.first().and_then(|f| f.activity.clone());
+    cell.violated_injections = total(figures, |f| f.violated_injections);
+    cell.round_trips_per_grant = round_trips(figures);
     cell.series = figures.iter().map(|f| f.series.clone()).collect();
     for figures in figures {
         add_counts(&mut cell.errors, &figures.errors);
@@ -250,6 +253,15 @@ fn cost(figures: &[&TrialFigures]) -> Cost {
         syncs_per_grant: per_grant(|f| f.syncs),
         sync_us_per_grant: per_grant(|f| f.sync_us),
         watches_per_grant: per_grant(|f| f.watches),
+    }
+}
+
+/// Redis and PostgreSQL clients count their requests. What ZooKeeper and etcd count as commands are requests.
+fn round_trips(figures: &[&TrialFigures]) -> Option<f64> {
+    let acquisitions = total(figures, |f| Some(f.requests?.1)).filter(|sum| *sum > 0)?;
+    match total(figures, |f| Some(f.requests?.0))? {
+        0 => cost(figures).commands_per_grant,
+        requests => Some(requests as f64 / acquisitions as f64),
     }
 }
 

@@ -120,6 +120,26 @@ fn is_dangerous(c: char) -> bool {
             | '\u{2060}'..='\u{206f}' | '\u{feff}' | '\u{fff9}'..='\u{fffb}' | '\u{e0000}'..='\u{e007f}')
 }
 
+/// `word` as one argument of a shell command.
+pub fn shell(word: impl std::fmt::Display) -> String {
+    // Only a NUL cannot be quoted, and no argument contains one.
+    shlex::try_quote(&word.to_string().replace('\0', "")).unwrap_or_default().into_owned()
+}
+
+/// `text` with its line breaks, and with other dangerous characters as escapes.
+pub(crate) fn visible(text: &str) -> String {
+    let mut shown = String::with_capacity(text.len());
+    // A checkout may have given the templates CRLF line endings.
+    for c in text.replace("\r\n", "\n").chars() {
+        if c != '\n' && is_dangerous(c) {
+            shown.extend(c.escape_unicode());
+        } else {
+            shown.push(c);
+        }
+    }
+    shown
+}
+
 #[cfg(test)]
 mod tests {
     use super::{code, markdown};

@@ -41,6 +41,7 @@ pub(crate) fn agent(agent: u32, histories: &[&str]) -> AgentFacts {
         finished: None,
         errors: BTreeMap::new(),
         scripts_reloaded: 0,
+        requests: None,
         ..AgentFacts::default()
     }
 }

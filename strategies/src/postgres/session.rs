@@ -57,6 +57,12 @@ impl PostgresSession {
         })
     }
 
+    /// The client, for one more request.
+    fn counted(&self) -> &Client {
+        crate::requests::record();
+        &self.client
+    }
+
     /// Given when it has ended.
     pub(crate) const fn loss(&self) -> &LossNotice {
         &self.loss
@@ -79,14 +85,14 @@ impl PostgresSession {
 
     async fn request(&self, key: i64, patience: Duration) -> Result<bool, Error> {
         if patience.is_zero() {
-            return Ok(self.client.query_one(&self.try_lock, &[&key]).await?.get(0));
+            return Ok(self.counted().query_one(&self.try_lock, &[&key]).await?.get(0));
         }
         // The server is told when that changes.
         if self.limit.get() != Some(patience) {
-            self.client.batch_execute(&format!("SET {}", lock_timeout(patience))).await?;
+            self.counted().batch_execute(&format!("SET {}", lock_timeout(patience))).await?;
             self.limit.set(Some(patience));
         }
-        self.client.query_one(&self.lock, &[&key]).await.map(|_| true)
+        self.counted().query_one(&self.lock, &[&key]).await.map(|_| true)
     }
 
     /// Gives lock `key` back; whether it was held. A failure ends the session, which is the only other way to free it.
@@ -95,7 +101,7 @@ impl PostgresSession {
         if let Some(index) = index {
             self.held.borrow_mut().remove(index);
         }
-        let reply = self.client.query_one(&self.unlock, &[&key]).await;
+        let reply = self.counted().query_one(&self.unlock, &[&key]).await;
         Ok(reply.inspect_err(|_| self.loss.give())?.get(0))
     }
 
@@ -112,16 +118,16 @@ impl PostgresSession {
         };
         let taken = if patience.is_zero() {
             let sent = format!("{begin}; SELECT pg_try_advisory_xact_lock({key})");
-            self.client.simple_query(&sent).await.map(|answer| answer.iter().any(says_yes))
+            self.counted().simple_query(&sent).await.map(|answer| answer.iter().any(says_yes))
         } else {
             let limit = lock_timeout(patience);
             let sent = format!("{begin}; SET LOCAL {limit}; SELECT pg_advisory_xact_lock({key})");
-            in_time(self.client.batch_execute(&sent).await.map(|()| true))
+            in_time(self.counted().batch_execute(&sent).await.map(|()| true))
         };
         if taken.as_ref().is_ok_and(|taken| *taken) {
             self.in_transaction.set(self.in_transaction.get() + 1);
         } else {
-            self.client.batch_execute(undo).await.inspect_err(|_| self.loss.give())?;
+            self.counted().batch_execute(undo).await.inspect_err(|_| self.loss.give())?;
         }
         taken
     }
@@ -132,7 +138,7 @@ impl PostgresSession {
         if self.in_transaction.get() > 0 {
             return Ok(());
         }
-        self.client.batch_execute("COMMIT").await
+        self.counted().batch_execute("COMMIT").await
     }
 }
 

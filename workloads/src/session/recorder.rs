@@ -77,6 +77,8 @@ pub struct Tally {
     pub request_errors: RequestErrors,
     /// Scripts that had to be loaded again, of locks and registers.
     pub scripts_reloaded: u64,
+    /// Requests of the lock to Redis or PostgreSQL.
+    pub requests: u64,
     /// What woke callers before they were granted a lock.
     pub wake_ups: WakeUps,
 }

@@ -67,6 +67,7 @@ fn facts(outcomes: &Outcomes) -> TrialFacts {
             finished: Some(outcomes.tally.finished()),
             errors: BTreeMap::new(),
             scripts_reloaded: 0,
+            requests: None,
             ..AgentFacts::default()
         }],
         servers: BTreeMap::new(),

@@ -130,6 +130,7 @@ impl Instance {
         mut wish: watch::Receiver<Wish>,
     ) -> Result<Ended> {
         let Self { number, history, lock, sessions, workload, recorder, timer, .. } = self;
+        let connecting = strategies::requests::sent();
         let mut scheduled = assignment.load.arrivals().map(|_| 0);
         if let Some(start) = begun(&mut wish).await {
             let plan = Timetable::of(assignment, start);
@@ -165,7 +166,9 @@ impl Instance {
             recorder.request_failed("close", &error);
         }
         let recording_stopped = recorder.finish();
-        Ok(Ended { history, tally: recorder.tally(), recording_stopped, scheduled })
+        let tally =
+            Tally { requests: strategies::requests::sent() - connecting, ..recorder.tally() };
+        Ok(Ended { history, tally, recording_stopped, scheduled })
     }
 }
 

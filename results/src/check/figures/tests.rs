@@ -149,6 +149,7 @@ fn what_fell_to_an_agent_that_died_counts_against_goodput_and_saturates_nobody()
         finished: None,
         errors: BTreeMap::new(),
         scripts_reloaded: 0,
+        requests: None,
         ..AgentFacts::default()
     }];
     let (figures, _) = measured(&facts, &[operation(0, [0, 1, 5])]);
@@ -281,6 +282,7 @@ fn costs_that_nobody_knows_stay_unknown() {
         finished: None,
         errors: [("lost".to_owned(), 2)].into(),
         scripts_reloaded: 0,
+        requests: None,
         ..AgentFacts::default()
     };
     facts.agents = vec![agent.clone(), AgentFacts { agent: 1, cpu_us: None, ..agent }];

@@ -36,6 +36,7 @@ fn facts(finished: u64) -> TrialFacts {
             finished: Some(finished),
             errors: BTreeMap::new(),
             scripts_reloaded: 0,
+            requests: None,
             ..AgentFacts::default()
         }],
         servers: BTreeMap::new(),

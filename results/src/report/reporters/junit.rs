@@ -10,7 +10,7 @@ use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use crate::report::reporter::{Entry, Reporter};
 use crate::run::wording;
 use crate::run::{ControlResult, GateDetail, GateOutcome, GateResult, RunResult};
-use crate::text::escape::xml_text;
+use crate::text::escape::{shell, xml_text};
 
 /// The entry in the catalogue.
 pub(super) const ENTRY: Entry = Entry {
@@ -81,7 +81,7 @@ fn whole(run: &RunResult) -> Case {
         name: "whole and trusted".to_owned(),
         outcome: if message.is_empty() { GateOutcome::Pass } else { GateOutcome::NoData },
         message,
-        command: format!("lockbench report {}", run.place()),
+        command: format!("lockbench report {}", shell(run.place())),
     }
 }
 

@@ -10,8 +10,15 @@ mod openmetrics;
 mod text;
 
 /// Every reporter, the default first.
-pub const REPORTERS: &[Entry] =
-    &[text::ENTRY, markdown::ENTRY, csv::ENTRY, json::ENTRY, junit::ENTRY, openmetrics::ENTRY];
+pub const REPORTERS: &[Entry] = &[
+    text::ENTRY,
+    markdown::ENTRY,
+    csv::ENTRY,
+    json::ENTRY,
+    junit::ENTRY,
+    openmetrics::ENTRY,
+    crate::report::html::ENTRY,
+];
 
 #[cfg(test)]
 mod tests;

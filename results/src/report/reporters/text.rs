@@ -1,87 +1,138 @@
-//! `text`: the matrix for a terminal.
+//! `text`: a summary for a terminal, and the details on request.
 
 use std::io;
 
-use crate::report::columns::VERDICT;
-use crate::report::legend::legend;
-use crate::report::matrix::{Section, sections};
-use crate::report::reporter::{Entry, Reporter};
-use crate::report::summary_lines;
-use crate::run::RunResult;
+use itertools::Itertools;
+use textwrap::core::display_width;
+use textwrap::{Options, WordSeparator, WordSplitter};
+
+use crate::report::model::{Note, Report};
+use crate::report::reporter::{Entry, Readable};
 use crate::text::escape::plain;
 use crate::text::grid::grid;
+use crate::text::lang::tr;
 
-/// The entry in the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "text",
-    summary: "the matrix for a terminal, with footnotes",
+    summary: "a summary for the terminal; --details adds every metric",
     extension: "txt",
-    reporter: &Text,
+    reporter: &Readable(render),
 };
 
-/// Width of the number of a footnote.
-const MARK: usize = 4;
+const WIDTH: usize = 100;
+/// The summary shows this many warnings, and this many cells of a failed gate.
+const WARNINGS_MAX: usize = 8;
+const GATE_CELLS_MAX: usize = 3;
+/// Strategies side by side in a table of details.
+const SIDE_BY_SIDE: usize = 4;
 
-struct Text;
-
-impl Reporter for Text {
-    fn render(&self, run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
-        for line in summary_lines::standing(run) {
-            writeln!(out, "{}", plain(&line))?;
-        }
-        writeln!(out, "{}", plain(&summary_lines::environment(run)))?;
-        if let Some(line) = summary_lines::preparation(run) {
-            writeln!(out, "{}", plain(&line))?;
-        }
-        let sections = sections(run);
-        for section in &sections {
-            writeln!(out, "\n{}\n", plain(&section.title))?;
-            writeln!(out, "{}", grid(&section.columns, section.rows.iter(), names(section)))?;
-            for remark in &section.remarks {
-                writeln!(out, "{}", plain(remark))?;
-            }
-            for (place, note) in section.footnotes.iter().enumerate() {
-                for (line, words) in note.iter().enumerate() {
-                    let mark = format!("[{}]", place + 1);
-                    let mark = if line == 0 { mark.as_str() } else { "" };
-                    writeln!(out, "{mark:MARK$} {}", plain(words))?;
-                }
-            }
-        }
-        writeln!(out)?;
-        for line in legend(run, &sections) {
-            writeln!(out, "{line}")?;
-        }
-        for line in summary_lines::calibrations(run) {
-            writeln!(out, "{}", plain(&line))?;
-        }
-        writeln!(out)?;
-        for line in summary_lines::controls(run) {
-            writeln!(out, "{}", plain(&line))?;
-        }
-        if run.gates.is_empty() {
-            writeln!(out, "gates: none")?;
-        }
-        for gate in &run.gates {
-            for (place, line) in summary_lines::gate(run, gate).iter().enumerate() {
-                let indent = if place == 0 { "gate " } else { "       " };
-                writeln!(out, "{indent}{}", plain(line))?;
-            }
-        }
-        if let Some(line) = summary_lines::ungated(run) {
-            writeln!(out, "{}", plain(&line))?;
-        }
-        if let Some(left_out) = &run.left_out {
-            writeln!(out, "{}", plain(&left_out.words()))?;
-        }
-        for warning in &summary_lines::warnings(run) {
-            writeln!(out, "warning: {}", plain(warning))?;
-        }
-        Ok(())
+fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
+    let lang = report.lang;
+    writeln!(out, "{} ({})\n", plain(report.name), plain(&report.run.run))?;
+    for sentence in report.alerts.iter().chain(&report.conclusion) {
+        paragraph(report, sentence, out)?;
     }
+    matrix(report, out)?;
+    let limit = |most| if report.details { usize::MAX } else { most };
+    let (passed, all) =
+        (report.gates.iter().filter(|gate| gate.passed).count(), report.gates.len());
+    let gates = tr!(lang, "Gates: {passed} of {all} passed", "门禁：{all} 项中 {passed} 项通过");
+    writeln!(out, "\n{}", if all == 0 { lang.pick("Gates: none", "门禁：无") } else { &gates })?;
+    let mut hidden = report.warnings.len().saturating_sub(limit(WARNINGS_MAX));
+    for gate in report.gates.iter().filter(|gate| report.details || !gate.passed) {
+        paragraph(report, &format!("{}: {}", gate.outcome, gate.rule), out)?;
+        gate.notes.iter().take(limit(GATE_CELLS_MAX)).try_for_each(|it| note(report, it, out))?;
+        hidden += gate.notes.len().saturating_sub(limit(GATE_CELLS_MAX));
+    }
+    for warning in report.warnings.iter().take(limit(WARNINGS_MAX)) {
+        paragraph(report, &tr!(lang, "warning: {warning}", "警告：{warning}"), out)?;
+    }
+    if hidden > 0 {
+        writeln!(
+            out,
+            "{}",
+            tr!(
+                lang,
+                "{hidden} more not shown; use --details",
+                "另有 {hidden} 条未显示，请使用 --details"
+            )
+        )?;
+    }
+    if report.details { details(report, out) } else { Ok(()) }
 }
 
-/// How many columns hold names and not figures: the verdict is the last.
-fn names(section: &Section) -> usize {
-    section.columns.iter().position(|column| *column == VERDICT).unwrap_or(0) + 1
+/// The summary is wrapped. Details keep one fact on one line, for grep.
+fn paragraph(report: &Report<'_>, text: &str, out: &mut dyn io::Write) -> io::Result<()> {
+    if report.details {
+        return writeln!(out, "{}", plain(text));
+    }
+    let options = Options::new(WIDTH)
+        .subsequent_indent("  ")
+        .break_words(false)
+        .word_separator(WordSeparator::AsciiSpace)
+        .word_splitter(WordSplitter::NoHyphenation);
+    writeln!(out, "{}", textwrap::fill(&plain(text), options))
+}
+
+fn note(report: &Report<'_>, note: &Note, out: &mut dyn io::Write) -> io::Result<()> {
+    paragraph(report, &format!("  {}", note.text), out)?;
+    note.command.iter().try_for_each(|command| writeln!(out, "    {}", plain(command)))
+}
+
+/// One table for all groups, so that their columns line up.
+fn matrix(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
+    let cells = report.groups.iter().flat_map(|group| &group.cells);
+    let rows = cells.map(|cell| report.summary_row(cell)).collect_vec();
+    let table = grid(&report.summary_head(), &rows, 2);
+    let mut lines = table.lines();
+    let head = lines.next().unwrap_or_default();
+    writeln!(out, "\n{head}")?;
+    for group in &report.groups {
+        let title = format!("── {} ", plain(&group.title));
+        writeln!(
+            out,
+            "{title}{}",
+            "─".repeat(display_width(head).saturating_sub(display_width(&title)))
+        )?;
+        lines.by_ref().take(group.cells.len()).try_for_each(|line| writeln!(out, "{line}"))?;
+    }
+    writeln!(
+        out,
+        "\n{}",
+        report.lang.pick(
+            "Round trips and server commands are per acquisition.",
+            "网络往返与服务端命令均按每次加锁计。"
+        )
+    )?;
+    if report.run.cells.iter().any(|cell| cell.head.load == "closed") {
+        writeln!(
+            out,
+            "{}",
+            report.lang.pick(
+                "Under closed-loop load, latency is service time, without queueing.",
+                "闭环负载下的延迟是服务时间，不含排队。"
+            )
+        )?;
+    }
+    Ok(())
+}
+
+fn details(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
+    for group in &report.groups {
+        writeln!(out, "\n── {}\n", plain(&group.title))?;
+        for cells in group.cells.chunks(SIDE_BY_SIDE) {
+            let rows = report.metric_rows(group, cells);
+            writeln!(out, "{}\n", grid(&rows[0], &rows[1..], 1))?;
+        }
+        for cell in &group.cells {
+            writeln!(out, "{}", plain(&cell.head.id))?;
+            report.notes(cell).iter().try_for_each(|it| note(report, it, out))?;
+        }
+    }
+    writeln!(out)?;
+    for (label, fact) in &report.environment {
+        writeln!(out, "{label}: {}", plain(fact))?;
+    }
+    writeln!(out)?;
+    report.legend().iter().try_for_each(|(name, meaning)| writeln!(out, "{name}: {meaning}"))
 }

@@ -2,18 +2,18 @@
 
 /// A stretch without changes.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(super) struct Level {
+pub(crate) struct Level {
     /// How many values.
-    pub(super) count: f64,
+    pub(crate) count: f64,
     /// Their mean.
-    pub(super) mean: f64,
+    pub(crate) mean: f64,
     /// Their mean squared distance from it.
-    pub(super) variance: f64,
+    pub(crate) variance: f64,
 }
 
 impl Level {
     /// The level of `values`, of which there is at least one.
-    pub(super) fn of(values: &[f64]) -> Self {
+    pub(crate) fn of(values: &[f64]) -> Self {
         let count = values.len() as f64;
         let mean = values.iter().sum::<f64>() / count;
         let variance = values.iter().map(|value| (value - mean).powi(2)).sum::<f64>() / count;

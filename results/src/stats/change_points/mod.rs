@@ -10,8 +10,8 @@
 //! tests the next one and the one after that, and so may drop the one before, which would have stood up.
 
 mod divergence;
-mod level;
-mod t_test;
+pub(crate) mod level;
+pub(crate) mod t_test;
 
 use divergence::Divergence;
 use level::Level;

@@ -5,7 +5,7 @@ use statrs::function::beta::beta_reg;
 use crate::stats::change_points::level::Level;
 
 /// How likely means as different as these are if nothing changed; `None` if neither side varies nor differs.
-pub(super) fn p_value(one: &Level, other: &Level) -> Option<f64> {
+pub(crate) fn p_value(one: &Level, other: &Level) -> Option<f64> {
     let freedom = one.count + other.count - 2.0;
     if freedom <= 0.0 {
         return Some(1.0);

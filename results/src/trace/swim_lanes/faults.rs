@@ -9,7 +9,7 @@ use super::frame::{Frame, LEFT, MARGIN, RIGHT, WIDTH, width_of};
 /// Height of a row.
 const ROW: f64 = 22.0;
 /// Height of its bar.
-const BAR: f64 = 12.0;
+const BAR: f64 = 16.0;
 /// The least width of a bar: what was over in an instant is seen, too.
 const LEAST: f64 = 4.0;
 
@@ -40,7 +40,7 @@ pub(super) fn rows(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, mut top: f64
 
 fn row(svg: &mut Svg, window: &FaultWindow, frame: &Frame, level: f64) {
     let (from, width) = extent(window, frame);
-    svg.rect("fault", (from, level - BAR + 1.0), (width, BAR), 2);
+    svg.rect("fault", (from, level - BAR + 4.0), (width, BAR), 2);
     let words = format!("{}: {}", window.fault, window.target);
     let room = width_of(&words) * 1.1;
     let after = from + width + 8.0;

@@ -18,7 +18,7 @@ mod labels;
 mod legend;
 mod signs;
 mod strip;
-mod style;
+pub(crate) mod style;
 
 /// Letters in a line of text across the picture.
 const LINE: usize = 150;
@@ -31,16 +31,29 @@ const BETWEEN: f64 = 10.0;
 
 /// Draws `trace`.
 pub fn svg(trace: &Trace<'_>) -> String {
+    let (light, dark) = (style::LIGHT, style::DARK);
+    draw(
+        trace,
+        &format!("<style>{light}@media (prefers-color-scheme: dark) {{{dark}}}\n</style>\n"),
+    )
+}
+
+/// Draws `trace` for a page that has the style rules.
+pub(crate) fn unstyled(trace: &Trace<'_>) -> String {
+    draw(trace, "")
+}
+
+fn draw(trace: &Trace<'_>, style: &str) -> String {
     let mut drawing = Svg::default();
     let mut y = head(&mut drawing, trace, MARGIN + 14.0);
     if !trace.lanes.is_empty() {
         y = body(&mut drawing, trace, y + 26.0);
     }
     let height = foot(&mut drawing, trace, y + 42.0);
-    page(trace, height, &drawing.finish())
+    page(trace, height, &drawing.finish(), style)
 }
 
-fn page(trace: &Trace<'_>, height: f64, drawn: &str) -> String {
+fn page(trace: &Trace<'_>, height: f64, drawn: &str, style: &str) -> String {
     let mut svg = Svg::default();
     let (width, height) = (Px(WIDTH), Px(height));
     let view = format!("0 0 {width} {height}");
@@ -55,7 +68,7 @@ fn page(trace: &Trace<'_>, height: f64, drawn: &str) -> String {
     svg.group("svg", attributes, |svg| {
         svg.words("title", &[], &trace.title());
         svg.words("desc", &[], &trace.subject.violation.what);
-        svg.verbatim(style::STYLE);
+        svg.verbatim(style);
         svg.empty("rect", &[("class", &"page"), ("width", &width), ("height", &height)]);
         svg.verbatim(drawn);
     });

@@ -1,7 +1,6 @@
-//! How the picture looks: on white, and on black where the viewer prefers that.
+//! The style rules of the picture.
 
-/// The style sheet.
-pub(super) const STYLE: &str = "<style>
+pub(crate) const LIGHT: &str = "
 text { font: 12px system-ui, -apple-system, 'Segoe UI', 'DejaVu Sans', sans-serif; fill: #1f2937; }
 .page { fill: #ffffff; }
 .middle { text-anchor: middle; }
@@ -29,13 +28,16 @@ text { font: 12px system-ui, -apple-system, 'Segoe UI', 'DejaVu Sans', sans-seri
 .sign { fill: #ffffff; stroke: #1f2937; stroke-width: 1.5; }
 .sign.write { fill: #f59e0b; }
 .sign.refused { fill: #fecaca; stroke: #b91c1c; }
-.fault { fill: #a855f7; }
+.fault { fill: #e9d5ff; stroke: #7e22ce; }
 .fault-shade { fill: #a855f7; fill-opacity: 0.12; }
-.fault-word { fill: #7e22ce; font-size: 11px; }
+.fault-word { fill: #1f2937; font-size: 11px; }
 .breach { fill: #dc2626; fill-opacity: 0.16; }
 .breach-line { stroke: #dc2626; stroke-width: 2; }
 .breach-word { fill: #b91c1c; font-size: 13px; font-weight: 700; }
-@media (prefers-color-scheme: dark) {
+";
+
+/// What changes on a dark background.
+pub(crate) const DARK: &str = "
   text { fill: #e5e7eb; }
   .page { fill: #0d1117; }
   .faint, .command, .mark { fill: #9ca3af; }
@@ -52,10 +54,9 @@ text { font: 12px system-ui, -apple-system, 'Segoe UI', 'DejaVu Sans', sans-seri
   .sign.write { fill: #f59e0b; }
   .sign.refused { fill: #7f1d1d; stroke: #fca5a5; }
   .fault-shade { fill: #c084fc; fill-opacity: 0.16; }
-  .fault-word { fill: #d8b4fe; }
+  .fault { fill: #581c87; stroke: #c084fc; }
+  .fault-word { fill: #f9fafb; }
   .breach { fill: #f87171; fill-opacity: 0.22; }
   .breach-line { stroke: #f87171; }
   .breach-word { fill: #fca5a5; }
-}
-</style>
 ";

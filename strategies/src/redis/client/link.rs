@@ -15,7 +15,10 @@ use crate::strategy::ServerAddress;
 
 /// The way of one caller, or of several. Lives on one thread; share it through an `Rc`.
 #[derive(Debug)]
-pub struct RedisLink(Way);
+pub struct RedisLink {
+    way: Way,
+    counted: bool,
+}
 
 #[derive(Debug)]
 #[allow(clippy::large_enum_variant, reason = "the large one is the usual one, and links are few")]
@@ -26,6 +29,24 @@ enum Way {
 }
 
 impl RedisLink {
+    const fn new(way: Way) -> Self {
+        Self { way, counted: false }
+    }
+
+    /// Marks it as a link of a lock, whose requests are counted.
+    pub(crate) fn counted(self) -> Self {
+        Self { counted: true, ..self }
+    }
+
+    /// The way for one more request.
+    #[inline]
+    fn request(&self) -> &Way {
+        if self.counted {
+            crate::requests::record();
+        }
+        &self.way
+    }
+
     /// Connects, authenticates and hears an answer.
     ///
     /// `rediss://` verifies the certificate against the roots of the system; `#insecure` at the end of the URL does not.
@@ -37,9 +58,9 @@ impl RedisLink {
     pub async fn open(address: &ServerAddress, transport: Transport) -> Result<Self, LockError> {
         if address.is_cluster() {
             let opening = Box::pin(RedisCluster::open(address, transport));
-            return Ok(Self(Way::Cluster(opening.await?)));
+            return Ok(Self::new(Way::Cluster(opening.await?)));
         }
-        Ok(Self(Way::Server(ServerLink::open(address, transport).await?)))
+        Ok(Self::new(Way::Server(ServerLink::open(address, transport).await?)))
     }
 
     /// A link that the first operation opens.
@@ -48,7 +69,7 @@ impl RedisLink {
     ///
     /// [`LockError::Unreachable`] when the URL is none.
     pub fn unopened(address: &ServerAddress, transport: Transport) -> Result<Self, LockError> {
-        Ok(Self(if address.is_cluster() {
+        Ok(Self::new(if address.is_cluster() {
             Way::Cluster(RedisCluster::unopened(address, transport)?)
         } else {
             Way::Server(ServerLink::unopened(address, transport)?)
@@ -58,7 +79,7 @@ impl RedisLink {
     /// Why there is no connection, while the next attempt to connect is not due: for callers that have another server to
     /// ask and would rather not wait for this one.
     pub fn resting(&self) -> Option<LockError> {
-        match &self.0 {
+        match &self.way {
             Way::Server(link) => link.resting(),
             Way::Cluster(_) => None,
         }
@@ -66,7 +87,7 @@ impl RedisLink {
 
     /// Whether there is a connection, as far as is known; those to the masters of a Cluster are made when they are needed.
     pub(crate) fn is_connected(&self) -> bool {
-        match &self.0 {
+        match &self.way {
             Way::Server(link) => link.is_connected(),
             Way::Cluster(_) => true,
         }
@@ -74,7 +95,7 @@ impl RedisLink {
 
     /// Connects, unless there is a connection.
     pub(crate) async fn reach(&self) -> Result<(), LockError> {
-        match &self.0 {
+        match &self.way {
             Way::Server(link) => link.reach().await,
             Way::Cluster(_) => Ok(()),
         }
@@ -82,7 +103,7 @@ impl RedisLink {
 
     /// The name of the server, or of the Cluster, without user and password.
     pub fn server(&self) -> &str {
-        match &self.0 {
+        match &self.way {
             Way::Server(link) => link.server(),
             Way::Cluster(cluster) => cluster.name(),
         }
@@ -91,7 +112,7 @@ impl RedisLink {
     /// Changes whenever a connection broke or a key was found elsewhere: what two commands had in between only if it is
     /// the same before and after.
     pub(crate) fn generation(&self) -> u64 {
-        match &self.0 {
+        match &self.way {
             Way::Server(link) => link.generation(),
             Way::Cluster(cluster) => cluster.generation(),
         }
@@ -99,7 +120,7 @@ impl RedisLink {
 
     /// Whether it leads to masters that have replicas.
     pub(crate) const fn leads_to_master(&self) -> bool {
-        match &self.0 {
+        match &self.way {
             Way::Server(link) => link.leads_to_master(),
             Way::Cluster(_) => true,
         }
@@ -107,7 +128,7 @@ impl RedisLink {
 
     /// Whether keys of different slots may be on different servers.
     pub(crate) const fn parts_keys(&self) -> bool {
-        matches!(self.0, Way::Cluster(_))
+        matches!(self.way, Way::Cluster(_))
     }
 
     /// Sends one command and converts its answer.
@@ -116,7 +137,7 @@ impl RedisLink {
     ///
     /// Dropping the future does not take back a command that was sent.
     pub async fn query<T: FromRedisValue>(&self, command: &Cmd) -> Result<T, LockError> {
-        match &self.0 {
+        match self.request() {
             Way::Server(link) => link.query(command).await,
             Way::Cluster(cluster) => Box::pin(cluster.query(command)).await,
         }
@@ -130,7 +151,7 @@ impl RedisLink {
     /// When the server refused some commands and carried out others, that is [`LockError::Unexpected`], whose
     /// certainty is unknown.
     pub async fn pipeline<T: FromRedisValue>(&self, pipeline: &Pipeline) -> Result<T, LockError> {
-        match &self.0 {
+        match self.request() {
             Way::Server(link) => link.pipeline(pipeline).await,
             Way::Cluster(cluster) => Box::pin(cluster.pipeline(pipeline)).await,
         }
@@ -159,7 +180,7 @@ impl RedisLink {
         keys: &[&str],
         arguments: &[&str],
     ) -> Result<Option<T>, LockError> {
-        match &self.0 {
+        match self.request() {
             Way::Server(link) => link.run_known(script, keys, arguments).await,
             Way::Cluster(cluster) => Box::pin(cluster.run_known(script, keys, arguments)).await,
         }
@@ -167,7 +188,7 @@ impl RedisLink {
 
     /// Makes the server know `script`, or all masters that can be reached.
     pub async fn load(&self, script: &Script) -> Result<(), LockError> {
-        match &self.0 {
+        match &self.way {
             Way::Server(link) => link.load(script).await,
             Way::Cluster(cluster) => Box::pin(cluster.load(script)).await,
         }
@@ -179,7 +200,7 @@ impl RedisLink {
         key: &str,
         work: impl AsyncFn(&ServerLink) -> Result<T, LockError>,
     ) -> Result<T, LockError> {
-        match &self.0 {
+        match self.request() {
             Way::Server(link) => work(link).await,
             Way::Cluster(cluster) => Box::pin(cluster.at(Some(slot_of(key)), work)).await,
         }
@@ -187,7 +208,7 @@ impl RedisLink {
 
     /// The error for an answer that the caller's protocol does not know.
     pub fn unexpected(&self, answer: &redis::Value) -> LockError {
-        match &self.0 {
+        match &self.way {
             Way::Server(link) => link.unexpected(answer),
             Way::Cluster(cluster) => cluster.unexpected(answer),
         }

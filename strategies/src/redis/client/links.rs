@@ -98,7 +98,7 @@ impl Links {
         for script in &self.scripts {
             link.load(script).await?;
         }
-        Ok(Rc::new(link))
+        Ok(Rc::new(link.counted()))
     }
 }
 

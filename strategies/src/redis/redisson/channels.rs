@@ -206,6 +206,7 @@ impl Hub {
         }
         let mut sink = self.sink().await;
         *told = Told::Perhaps;
+        crate::requests::record();
         sink.subscribe(&*channel.name).await.map_err(|error| self.messages.failed(&error))?;
         *told = Told::Subscribed;
         Ok(())
@@ -221,6 +222,7 @@ impl Hub {
             && let Some(mut sink) = self.sink.borrow().clone()
         {
             // Where it fails the connection is gone, and all its subscriptions with it.
+            crate::requests::record();
             if let Err(error) = sink.unsubscribe(&*channel.name).await {
                 self.messages.report(&self.messages.failed(&error));
             }

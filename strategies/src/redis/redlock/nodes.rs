@@ -67,8 +67,10 @@ impl Nodes {
         scripts: &[Script],
         probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {
-        let links: Result<Vec<_>, _> =
-            addresses.iter().map(|address| RedisLink::unopened(address, transport)).collect();
+        let links: Result<Vec<_>, _> = addresses
+            .iter()
+            .map(|address| RedisLink::unopened(address, transport).map(RedisLink::counted))
+            .collect();
         let links = links?;
         let greeted = together(links.iter().map(|link| greet(link, scripts))).await;
         if greeted.iter().all(Result::is_err) {

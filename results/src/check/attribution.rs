@@ -1,0 +1,44 @@
+//! Which injections were followed by a violation.
+
+use crate::history::event::Nanos;
+use crate::history::injection::Injection;
+use crate::history::verdict::Finding;
+
+/// How many proved injections had a violation before the next injection of the same fault.
+///
+/// A violation that only the final state of the resource shows has no time. If there are no others, it is attributed
+/// to a single injection, and the result for several is `None`.
+pub(super) fn violated(injections: &[Injection], findings: &[&Finding]) -> Option<u64> {
+    let instants: Vec<Nanos> = findings.iter().flat_map(|it| &it.instants).copied().collect();
+    count(injections, &instants, findings.iter().any(|it| it.count > 0))
+}
+
+fn count(injections: &[Injection], instants: &[Nanos], any: bool) -> Option<u64> {
+    let proved = injections.iter().filter(|it| it.unproved.is_none());
+    let proved: Vec<_> = proved.filter_map(|it| Some((&it.fault, it.struck()?))).collect();
+    if any && instants.is_empty() {
+        return (proved.len() == 1).then_some(1);
+    }
+    let violated = proved.iter().filter(|(fault, start)| {
+        let later = proved.iter().filter(|(other, at)| other == fault && at > start);
+        let end = later.map(|(_, at)| *at).min().unwrap_or(Nanos::MAX);
+        instants.iter().any(|at| (*start..end).contains(at))
+    });
+    Some(violated.count() as u64)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::injection::tests::pause;
+
+    #[test]
+    fn violations_count_once_for_the_injection_before_them() {
+        let pauses = [100, 200, 300].map(|at| pause(at, None));
+        assert_eq!(count(&pauses, &[110, 120, 390], true), Some(2));
+        assert_eq!(count(&pauses, &[50], true), Some(0));
+        assert_eq!(count(&pauses, &[], false), Some(0));
+        assert_eq!(count(&pauses, &[], true), None);
+        assert_eq!(count(&pauses[..1], &[], true), Some(1));
+    }
+}

@@ -1,0 +1,171 @@
+//! What a run shows, in a few sentences.
+
+use itertools::Itertools;
+
+use crate::history::verdict::Verdict;
+use crate::report::columns::{P99, THROUGHPUT};
+use crate::report::group::Group;
+use crate::report::ranking::{Basis, Ranking, TRIALS_MIN, eligible, rank};
+use crate::run::{CellResult, RunResult};
+use crate::text::lang::{Lang, tr};
+use crate::text::quantity::quantity;
+
+/// With more faults or comparisons than this, they are summed up.
+const SENTENCES_MAX: usize = 3;
+
+pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec<String> {
+    if !run.trusted {
+        return vec![
+            lang.pick("No conclusion: the run is untrusted.", "本次运行不可信，不作结论。")
+                .to_owned(),
+        ];
+    }
+    let measured = run.cells.iter().filter(|cell| cell.verdict.is_some());
+    let (healthy, faulted): (Vec<_>, Vec<_>) = measured.partition(|cell| cell.head.fault == "none");
+    let mut sentences =
+        Vec::from_iter(safety(lang.pick("Without faults", "无故障时"), &healthy, lang));
+    let faults = faulted.iter().map(|cell| &cell.head.fault).unique().collect_vec();
+    if faults.len() > SENTENCES_MAX {
+        sentences.extend(safety(lang.pick("Under faults", "注入故障时"), &faulted, lang));
+    } else {
+        for fault in faults {
+            let cells =
+                faulted.iter().copied().filter(|cell| cell.head.fault == *fault).collect_vec();
+            sentences.extend(safety(&tr!(lang, "Under {fault}", "注入 {fault} 时"), &cells, lang));
+        }
+    }
+    if !run.partial {
+        sentences.extend(speed(groups, lang));
+    }
+    if sentences.is_empty() {
+        sentences.push(lang.pick("Nothing was measured.", "没有测量结果。").to_owned());
+    }
+    sentences
+}
+
+fn strategies(cells: &[&CellResult], lang: Lang) -> String {
+    lang.list(&cells.iter().map(|cell| cell.head.strategy_label()).unique().collect_vec())
+}
+
+fn safety(when: &str, cells: &[&CellResult], lang: Lang) -> Option<String> {
+    let with =
+        |verdict| cells.iter().copied().filter(|cell| cell.verdict == Some(verdict)).collect_vec();
+    let (violated, unknown) = (with(Verdict::Violated), with(Verdict::Unknown).len());
+    let (of, all) = (cells.len(), quantity(cells.len(), "cell"));
+    let (count, names) = (violated.len(), strategies(&violated, lang));
+    Some(match (count, unknown) {
+        _ if cells.is_empty() => return None,
+        (0, 0) => tr!(
+            lang,
+            "{when}, no violation was found in {all}.",
+            "{when}，{of} 个单元均未发现违规。"
+        ),
+        (0, _) => tr!(
+            lang,
+            "{when}, safety is unknown in {unknown} of {all}.",
+            "{when}，{of} 个单元中有 {unknown} 个无法判定安全性。"
+        ),
+        (_, 0) => tr!(
+            lang,
+            "{when}, {count} of {all} had violations: {names}.",
+            "{when}，{of} 个单元中有 {count} 个出现违规：{names}。"
+        ),
+        _ => tr!(
+            lang,
+            "{when}, {count} of {all} had violations: {names}. Safety is unknown in {unknown} more.",
+            "{when}，{of} 个单元中有 {count} 个出现违规：{names}。另有 {unknown} 个无法判定。"
+        ),
+    })
+}
+
+fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
+    let ranked = groups.iter().filter_map(|group| Some((group, rank(&group.cells)?))).collect_vec();
+    if ranked.is_empty() && groups.len() <= SENTENCES_MAX {
+        return groups.iter().filter_map(|group| alone(group, lang)).collect();
+    }
+    if ranked.len() <= SENTENCES_MAX || ranked.iter().all(|(_, it)| *it == Ranking::TooFewTrials) {
+        return ranked
+            .iter()
+            .map(|(group, ranking)| sentence(group, ranking, lang))
+            .unique()
+            .collect();
+    }
+    let winners = ranked
+        .iter()
+        .filter_map(|(_, ranking)| match ranking {
+            Ranking::Winner { best, .. } => Some(best.head.strategy_label()),
+            _ => None,
+        })
+        .sorted()
+        .collect_vec();
+    let (of, open) = (ranked.len(), ranked.len() - winners.len());
+    let wins = winners.iter().dedup_with_count().map(|(count, name)| {
+        tr!(
+            lang,
+            "{name} was the fastest without violations in {count} of {of} comparisons.",
+            "{of} 组对比中，{name} 有 {count} 组在无违规的策略中最快。"
+        )
+    });
+    wins.chain((open > 0).then(|| {
+        tr!(
+            lang,
+            "{open} of {of} comparisons had no clear winner.",
+            "{of} 组对比中有 {open} 组没有明显的领先者。"
+        )
+    }))
+    .collect()
+}
+
+/// The speed of a cell that has nothing to be compared with.
+fn alone(group: &Group<'_>, lang: Lang) -> Option<String> {
+    let cell = group.cells.iter().exactly_one().ok().filter(|cell| eligible(cell))?;
+    let (name, rate, p99) =
+        (group.name(cell), THROUGHPUT.value(cell).show(lang), P99.value(cell).show(lang));
+    Some(tr!(
+        lang,
+        "{name} made {rate} acquisitions/s (p99: {p99}).",
+        "{name} 每秒加锁 {rate} 次（p99：{p99}）。"
+    ))
+}
+
+fn sentence(group: &Group<'_>, ranking: &Ranking<'_>, lang: Lang) -> String {
+    let excluded = group.cells.iter().any(|cell| cell.verdict.is_some() && !eligible(cell));
+    let title = format!(
+        "{}{}",
+        group.title,
+        if excluded { lang.pick(", among valid locks", "（仅通过校验的锁）") } else { "" }
+    );
+    match ranking {
+        Ranking::TooFewTrials => tr!(
+            lang,
+            "Speed is not ranked: that needs at least {TRIALS_MIN} trials.",
+            "未比较速度：至少需要 {TRIALS_MIN} 轮。"
+        ),
+        Ranking::Tie(basis, cells) => {
+            let metric =
+                if *basis == Basis::Latency { "p99" } else { lang.pick("throughput", "吞吐") };
+            let names = strategies(cells, lang);
+            tr!(
+                lang,
+                "{title}: no clear winner in {metric}; within noise: {names}.",
+                "{title}：{metric} 没有明显的领先者，{names} 的差异在噪声范围内。"
+            )
+        }
+        Ranking::Winner { basis, best, next } => {
+            let [(best, value), (next, other)] =
+                [best, next].map(|cell| (cell.head.strategy_label(), basis.value(cell).show(lang)));
+            match basis {
+                Basis::Throughput => tr!(
+                    lang,
+                    "{title}: {best} has the highest throughput, {value}/s against {other}/s for {next}.",
+                    "{title}：{best} 吞吐最高，为 {value}/s；其次是 {next}，为 {other}/s。"
+                ),
+                Basis::Latency => tr!(
+                    lang,
+                    "{title}: {best} has the lowest p99, {value} against {other} for {next}.",
+                    "{title}：{best} 的 p99 最低，为 {value}；其次是 {next}，为 {other}。"
+                ),
+            }
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! Where a run was measured, and what shows that its checkers worked.
+
+use itertools::Itertools;
+use serde_json::Value;
+
+use crate::history::verdict::Verdict;
+use crate::run::{ControlResult, RunResult, wording};
+use crate::text::lang::{Lang, tr};
+
+/// Labelled facts. What the run did not record is left out.
+pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> {
+    let saved = &run.environment;
+    let text = |key: &str| saved[key].as_str().map(str::to_owned);
+    let entries = |key: &str| saved[key].as_object().into_iter().flatten();
+    let host = [
+        saved["cpu_count"].as_u64().map(|cores| tr!(lang, "{cores} cores", "{cores} 核")),
+        text("cpu_model"),
+        text("kernel"),
+        saved["load_before"]
+            .as_f64()
+            .map(|load| tr!(lang, "load {load:.2} before the run", "运行前负载 {load:.2}")),
+        (saved["shared_cores"] == true)
+            .then(|| lang.pick("shared by clients and servers", "客户端与服务端共用").to_owned()),
+    ];
+    let servers = entries("servers").map(|(name, facts)| {
+        server(name.trim_end_matches(|c: char| c == '-' || c.is_ascii_digit()), facts)
+    });
+    let mut servers = servers
+        .dedup_with_count()
+        .map(|(count, it)| if count > 1 { format!("{count} x {it}") } else { it });
+    let mut warmups = entries("server_warmup")
+        .filter_map(|(name, it)| Some(format!("{name} {:.1}s", it["seconds"].as_f64()?)));
+    let mut facts = vec![
+        ("lockbench", text("lockbench").unwrap_or_default()),
+        (lang.pick("Host", "主机"), host.into_iter().flatten().join(", ")),
+        (lang.pick("Servers", "服务器"), servers.join(", ")),
+        (lang.pick("File system", "文件系统"), text("filesystem").unwrap_or_default()),
+        (lang.pick("Server warm-up", "服务端预热"), warmups.join(", ")),
+    ];
+    let networks = saved["networks"].as_array().into_iter().flatten().filter_map(network);
+    facts.extend(networks.map(|it| (lang.pick("Network", "网络"), it)));
+    facts.extend(run.calibrations.iter().map(|(name, it)| {
+        (lang.pick("Upstream library", "原版客户端库"), format!("{name}: {it}"))
+    }));
+    facts.extend(controls(run, lang).into_iter().map(|it| (lang.pick("Control", "对照"), it)));
+    facts.push((lang.pick("Selftest", "自检"), selftest(&saved["selftest"], lang)));
+    facts.retain(|(_, value)| !value.is_empty());
+    facts
+}
+
+/// Its version, and what it keeps on a disk: a lock is as durable as that. The witness is no lock's.
+fn server(name: &str, facts: &Value) -> String {
+    let text = |field: &str| facts.get(field).and_then(Value::as_str);
+    let version = text("version").unwrap_or("unknown version");
+    match text("persistence").filter(|_| name != "witness") {
+        Some("none") => format!("{name} {version} without persistence"),
+        Some(persistence) => format!("{name} {version} with persistence {persistence}"),
+        None => format!("{name} {version}"),
+    }
+}
+
+/// What lies between callers and servers, with the cost of the proxy itself.
+fn network(network: &Value) -> Option<String> {
+    let rtt = network.get("rtt_us").and_then(Value::as_f64)?;
+    let links = network.get("links").and_then(Value::as_object)?.iter().map(|(name, link)| {
+        let micros = |field: &str| link.get(field).and_then(Value::as_f64);
+        match (micros("round_trip_us"), micros("own_cost_us")) {
+            (Some(seen), Some(own)) => {
+                format!("{name} {seen:.0} µs, of which the proxy itself costs {own:.0} µs")
+            }
+            _ => format!("{name} not measured"),
+        }
+    });
+    let links: Vec<String> = links.collect();
+    let asked = if rtt > 0.0 { format!("round trips of {rtt:.0} µs ") } else { String::new() };
+    Some(format!("{asked}through proxies ({})", links.join("; ")))
+}
+
+fn selftest(score: &Value, lang: Lang) -> String {
+    let ratio = |key: &str| {
+        Some(format!("{}/{}", score[key]["right"].as_u64()?, score[key]["all"].as_u64()?))
+    };
+    match ratio("caught").zip(ratio("cleared")) {
+        Some((detected, passed)) => tr!(
+            lang,
+            "{detected} defects detected, {passed} correct cases passed",
+            "检出缺陷 {detected}，正确用例通过 {passed}"
+        ),
+        None => lang.pick("not run with this build", "此构建未运行自检").to_owned(),
+    }
+}
+
+/// The controls that gave the expected verdict, one line for all their workloads.
+fn controls(run: &RunResult, lang: Lang) -> Vec<String> {
+    let right = || run.controls.iter().filter(|control| control.right());
+    let line = |ControlResult { control, expected, .. }: &ControlResult| {
+        let workloads =
+            right().filter(|it| it.control == *control).map(|it| &it.workload).join(", ");
+        let result = if *expected == Verdict::Violated {
+            lang.pick("violations detected", "检出违规")
+        } else {
+            lang.pick("passed", "通过")
+        };
+        tr!(
+            lang,
+            "{control} on {workloads}: {result}, as expected",
+            "{control}（{workloads}）：{result}，符合预期"
+        )
+    };
+    right().map(line).unique().collect()
+}
+
+/// The controls that ran and did not give the expected verdict.
+pub(super) fn failed_controls(run: &RunResult, lang: Lang) -> impl Iterator<Item = String> {
+    run.controls.iter().filter(|it| !it.right() && it.verdict.is_some()).map(move |result| {
+        let ControlResult { control, workload, reason, .. } = result;
+        let [found, expected] = [result.verdict, Some(result.expected)].map(wording::verdict);
+        let reason = reason.as_deref().map(|why| format!(": {why}")).unwrap_or_default();
+        tr!(
+            lang,
+            "{control} on {workload} is {found}, expected {expected}{reason}",
+            "{control}（{workload}）结果为 {found}，预期为 {expected}{reason}"
+        )
+    })
+}

@@ -1,0 +1,71 @@
+//! The findings of a cell: violations, then what is undecided, then what is not counted.
+
+use crate::history::verdict::{Promise, Verdict, ViolationKind};
+use crate::run::finding_summary::FindingSummary;
+use crate::run::{CellResult, wording};
+use crate::text::lang::{Lang, tr};
+use crate::text::quantity::quantity;
+
+pub(super) fn findings(cell: &CellResult, lang: Lang) -> Vec<String> {
+    let mut notes = Vec::new();
+    for (kind, finding) in found(cell, Verdict::Violated, true) {
+        let FindingSummary { count, within_lease, past_lease, .. } = *finding;
+        let (kind, violations) = (kind.name(), quantity(count, "violation"));
+        let mut note = tr!(lang, "{kind}: {violations}", "{kind}：{count} 次违规");
+        if within_lease > 0 || past_lease > 0 {
+            note += &tr!(
+                lang,
+                ", {within_lease} with both leases valid, {past_lease} after a lease expired",
+                "，其中 {within_lease} 次双方租约均有效，{past_lease} 次发生在租约过期后"
+            );
+        }
+        notes.push(note);
+        notes.extend(
+            finding
+                .examples
+                .first()
+                .map(|example| tr!(lang, "for example: {example}", "例如：{example}")),
+        );
+    }
+    let open = found(cell, Verdict::Unknown, true).map(|(kind, finding)| {
+        (kind, finding.reason.as_deref().unwrap_or("the history is inconclusive").to_owned())
+    });
+    notes.extend(
+        wording::by_reason(open)
+            .map(|(kinds, why)| tr!(lang, "{kinds} unknown: {why}", "{kinds} 无法判定：{why}")),
+    );
+    let unchecked = cell.counted.iter().filter(|kind| cell.finding(**kind).is_none());
+    let kinds = unchecked.map(|kind| kind.name()).collect::<Vec<_>>().join(", ");
+    notes.extend((!kinds.is_empty()).then(|| tr!(lang, "not checked: {kinds}", "未校验：{kinds}")));
+    let guard = &cell.head.guard;
+    let excused = found(cell, Verdict::Violated, false).map(|(kind, _)| match kind.promise() {
+        Promise::Safety => (
+            kind,
+            tr!(
+                lang,
+                "with the guard {guard}, only data anomalies count",
+                "使用 {guard} 防护时只计数据异常"
+            ),
+        ),
+        Promise::Liveness | Promise::Hygiene => {
+            (kind, lang.pick("this lock makes no such guarantee", "该锁不作此保证").to_owned())
+        }
+    });
+    notes.extend(wording::by_reason(excused).map(|(kinds, why)| {
+        tr!(lang, "{kinds} observed but not counted: {why}", "观察到 {kinds}，但不计入判定：{why}")
+    }));
+    notes
+}
+
+/// The kinds with this verdict that count for `cell`, or those that do not.
+fn found(
+    cell: &CellResult,
+    verdict: Verdict,
+    counted: bool,
+) -> impl Iterator<Item = (ViolationKind, &FindingSummary)> {
+    let found =
+        cell.violations.iter().filter_map(|(kind, finding)| Some((*kind, finding.as_ref()?)));
+    found.filter(move |(kind, finding)| {
+        finding.verdict == verdict && cell.counted.contains(kind) == counted
+    })
+}

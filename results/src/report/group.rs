@@ -1,0 +1,95 @@
+//! Cells that differ only in their strategy, and so can be compared.
+
+use itertools::Itertools;
+
+use crate::history::verdict::Verdict;
+use crate::report::column::Column;
+use crate::report::columns::topics;
+use crate::report::value::Value;
+use crate::run::CellResult;
+use crate::text::lang::{Lang, tr};
+use crate::text::quantity::quantity;
+
+pub(crate) struct Group<'r> {
+    /// The workload, and the axes that distinguish the group or differ from their default.
+    pub(crate) title: String,
+    /// The title without the swept values.
+    pub(crate) family: String,
+    pub(crate) cells: Vec<&'r CellResult>,
+}
+
+impl<'r> Group<'r> {
+    /// Groups `cells`, in their order.
+    pub(crate) fn all(cells: &'r [CellResult]) -> Vec<Self> {
+        let many_loads = !cells.iter().map(|cell| cell.head.load_label()).all_equal();
+        let axes = |cell: &CellResult| {
+            let head = &cell.head;
+            let others = [
+                (many_loads || head.load != "closed").then(|| head.load_label().to_owned()),
+                (head.caller != "naive").then(|| format!("caller {}", head.caller)),
+                (head.guard != "none").then(|| format!("guard {}", head.guard)),
+                (head.fault != "none").then(|| head.fault_label().to_owned()),
+            ];
+            [head.workload_label().to_owned()]
+                .into_iter()
+                .chain(others.into_iter().flatten())
+                .join(", ")
+        };
+        let by_variant = !cells
+            .iter()
+            .map(|cell| (axes(cell), cell.head.strategy_label(), &cell.head.swept))
+            .all_unique();
+        let mut groups: Vec<Self> = Vec::new();
+        for cell in cells {
+            let family = [axes(cell)]
+                .iter()
+                .chain(cell.head.variant.iter().filter(|_| by_variant))
+                .join(", ");
+            let title = [&family].into_iter().chain(&cell.head.swept).join(", ");
+            match groups.iter_mut().find(|group| group.title == title) {
+                Some(group) => group.cells.push(cell),
+                None => groups.push(Self { title, family, cells: vec![cell] }),
+            }
+        }
+        groups
+    }
+
+    /// The columns for which any of its cells has a value, by topic.
+    pub(crate) fn topics(&self, lang: Lang) -> Vec<(&'static str, Vec<&'static Column>)> {
+        let known =
+            |column: &&Column| self.cells.iter().any(|cell| column.value(cell) != Value::NoData);
+        let topics = topics(lang)
+            .map(|(title, columns)| (title, columns.iter().filter(known).collect_vec()));
+        topics.into_iter().filter(|(_, columns)| !columns.is_empty()).collect()
+    }
+
+    /// What messages call one of its cells.
+    pub(crate) fn name(&self, cell: &CellResult) -> String {
+        format!("{} ({})", cell.head.strategy_label(), self.title)
+    }
+}
+
+/// The verdict of `cell`, with how often it was put to the test under faults.
+pub(crate) fn verdict(cell: &CellResult, lang: Lang) -> String {
+    match (cell.verdict, cell.injections) {
+        _ if !cell.head.applicable => lang.pick("not applicable", "不适用").to_owned(),
+        (None, _) => lang.pick("not run", "未运行").to_owned(),
+        (Some(Verdict::Unknown), _) => lang.pick("unknown", "无法判定").to_owned(),
+        (Some(Verdict::Valid), None) => lang.pick("valid", "通过").to_owned(),
+        (Some(Verdict::Valid), Some(injections)) => {
+            let (of, all) = (injections.hit, quantity(injections.hit, "injection"));
+            tr!(lang, "valid in {all}", "{of} 次注入均通过")
+        }
+        (Some(Verdict::Violated), injections) => {
+            if let (Some(injections), Some(seen @ 1..)) = (injections, cell.violated_injections) {
+                let (of, all) = (injections.proved, quantity(injections.proved, "injection"));
+                return tr!(lang, "violated in {seen} of {all}", "{of} 次注入中 {seen} 次违规");
+            }
+            let Some(rate) = cell.broken_trials else {
+                return lang.pick("violated", "违规").to_owned();
+            };
+            let (seen, of, all) = (rate.seen, rate.of, quantity(rate.of, "trial"));
+            tr!(lang, "violated in {seen} of {all}", "{of} 轮中 {seen} 轮违规")
+        }
+    }
+}

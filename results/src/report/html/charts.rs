@@ -1,0 +1,197 @@
+//! The data of the line charts, which `report.js` draws.
+
+use itertools::Itertools;
+use serde::Serialize;
+
+use crate::report::column::Column;
+use crate::report::columns::{P99, THROUGHPUT, response};
+use crate::report::group::Group;
+use crate::report::model::Report;
+use crate::report::value::Value;
+use crate::run::CellResult;
+use crate::stats::percentiles::Percentile;
+use crate::text::lang::tr;
+use crate::text::{duration, escape};
+
+/// The most points of a line over time.
+const POINTS_MAX: usize = 120;
+
+#[derive(Serialize, Default)]
+pub(super) struct Chart {
+    #[serde(skip)]
+    pub(super) title: String,
+    /// Names of evenly spaced x values; without any, x is in seconds.
+    ticks: Vec<String>,
+    /// Whether y is in microseconds, on a logarithmic axis.
+    latency: bool,
+    lines: Vec<Line>,
+    /// Fault windows in seconds.
+    faults: Vec<(f64, f64)>,
+}
+
+#[derive(Serialize)]
+struct Line {
+    name: String,
+    points: Vec<(f64, f64)>,
+    /// The x values at which y is a lower bound.
+    bounds: Vec<f64>,
+}
+
+impl Chart {
+    pub(super) fn json(&self) -> String {
+        escape::json(&serde_json::to_string(self).unwrap_or_default())
+    }
+
+    /// `None` if there is nothing to draw.
+    fn drawable(mut self) -> Option<Self> {
+        for line in &mut self.lines {
+            line.points.retain(|(x, y)| (x + y).is_finite() && (*y > 0.0 || !self.latency));
+        }
+        self.lines.retain(|line| !line.points.is_empty());
+        (!self.lines.is_empty()).then_some(self)
+    }
+}
+
+impl Line {
+    fn over_ticks(name: &str, values: impl IntoIterator<Item = Value>) -> Self {
+        let values = (0..).map(f64::from).zip(values).collect_vec();
+        let bounds =
+            values.iter().filter(|(_, it)| matches!(it, Value::AtLeastMicros(_))).map(|(x, _)| *x);
+        let points = values.iter().filter_map(|(x, value)| Some((*x, value.magnitude()?)));
+        Self { name: name.to_owned(), points: points.collect(), bounds: bounds.collect() }
+    }
+}
+
+pub(super) fn of_group(report: &Report<'_>, group: &Group<'_>) -> Vec<Chart> {
+    let lang = report.lang;
+    let curve = |cell: &&CellResult| {
+        Line::over_ticks(cell.head.strategy_label(), Percentile::ALL.map(|at| response(cell, at)))
+    };
+    let latency = Chart {
+        title: lang.pick("Latency by percentile", "延迟百分位").to_owned(),
+        ticks: ["p50", "p90", "p99", "p99.9", "max"].map(str::to_owned).to_vec(),
+        latency: true,
+        lines: group.cells.iter().map(curve).collect(),
+        faults: Vec::new(),
+    };
+    let mut time = Chart::default();
+    let fine = group.cells.iter().all(|cell| cell.activity.is_some() || cell.series.is_empty());
+    for cell in &group.cells {
+        let points = if fine {
+            activity(cell, &mut time.faults)
+        } else {
+            seconds(report, cell, &mut time.faults)
+        };
+        let points = points
+            .into_iter()
+            .flatten()
+            .map(|(x, y)| ((x * 1e3).round() / 1e3, (y * 10.0).round() / 10.0));
+        time.lines.push(Line {
+            name: cell.head.strategy_label().to_owned(),
+            points: points.collect(),
+            bounds: Vec::new(),
+        });
+    }
+    // Overlapping windows become one.
+    let faults = time.faults.iter().copied().sorted_by(|a, b| a.0.total_cmp(&b.0));
+    time.faults = faults
+        .coalesce(|a, b| if b.0 <= a.1 { Ok((a.0, a.1.max(b.1))) } else { Err((a, b)) })
+        .collect();
+    let what = if fine { lang.pick("Served", "处理") } else { lang.pick("Successful", "成功") };
+    let shaded = if time.faults.is_empty() {
+        ""
+    } else {
+        lang.pick("; faults shaded", "，阴影为故障")
+    };
+    time.title = tr!(
+        lang,
+        "{what} requests per second, first trial{shaded}",
+        "每秒{what}的请求数（第 1 轮）{shaded}"
+    );
+    [latency, time].into_iter().filter_map(Chart::drawable).collect()
+}
+
+fn activity(cell: &CellResult, faults: &mut Vec<(f64, f64)>) -> Option<Vec<(f64, f64)>> {
+    let activity = cell.activity.as_ref()?;
+    let step = activity.step_us / 1e6;
+    faults.extend(activity.faults_us.iter().map(|(from, to)| (from / 1e6, to / 1e6)));
+    Some(
+        (0..)
+            .zip(&activity.served)
+            .map(|(index, count)| ((f64::from(index) + 0.5) * step, *count as f64 / step))
+            .collect(),
+    )
+}
+
+/// For runs that saved only counts per second. The last second may be a part of one.
+fn seconds(
+    report: &Report<'_>,
+    cell: &CellResult,
+    faults: &mut Vec<(f64, f64)>,
+) -> Option<Vec<(f64, f64)>> {
+    let series = cell.series.first()?;
+    let window = duration::read(report.run.scenario["measure"].as_str()?)?.0 / 1e9;
+    let faulted = series.faults.iter().positions(|count| *count > 0);
+    faults.extend(faulted.map(|second| (second as f64, window.min(second as f64 + 1.0))));
+    let step = series.granted.len().div_ceil(POINTS_MAX).max(1);
+    let points = series.granted.chunks(step).enumerate().map(|(index, counts)| {
+        let from = (index * step) as f64;
+        let length = (window - from).min(step as f64);
+        (from + length / 2.0, counts.iter().map(|count| *count as f64).sum::<f64>() / length)
+    });
+    Some(points.collect())
+}
+
+/// Throughput and p99 over the first swept key, with a line for each strategy and value of the other keys.
+pub(super) fn sweeps(report: &Report<'_>) -> Vec<Chart> {
+    let cells = report
+        .groups
+        .iter()
+        .flat_map(|group| group.cells.iter().map(move |cell| (&group.family, *cell)));
+    let points = cells
+        .filter_map(|(family, cell)| {
+            let mut swept = cell.head.options["sweep"]
+                .as_object()?
+                .iter()
+                .filter_map(|(key, value)| Some((key, value.as_str()?)));
+            let (key, x) = swept.next()?;
+            let line = [cell.head.strategy_label().to_owned()]
+                .into_iter()
+                .chain(swept.map(|(key, value)| format!("{key} {value}")))
+                .join(", ");
+            Some(((family, key), line, x, cell))
+        })
+        .collect_vec();
+    let mut charts = Vec::new();
+    for (family, key) in points.iter().map(|point| point.0).unique() {
+        let points = || points.iter().filter(|point| point.0 == (family, key));
+        let ticks = points().map(|(_, _, x, _)| (*x).to_owned()).unique().collect_vec();
+        let line = |column: &Column, name: &String| {
+            let at = |tick: &String| points().find(|(_, line, x, _)| line == name && x == tick);
+            Line::over_ticks(
+                name,
+                ticks
+                    .iter()
+                    .map(|tick| at(tick).map_or(Value::NoData, |(.., cell)| column.value(cell))),
+            )
+        };
+        for (column, latency) in [(&THROUGHPUT, false), (&P99, true)] {
+            let lines = points()
+                .map(|(_, line, ..)| line)
+                .unique()
+                .map(|name| line(column, name))
+                .collect();
+            let metric = column.name(report.lang);
+            let title = tr!(
+                report.lang,
+                "{family}: {metric} by {key}",
+                "{family}：{metric} 随 {key} 的变化"
+            );
+            charts.extend(
+                Chart { title, ticks: ticks.clone(), latency, lines, faults: Vec::new() }
+                    .drawable(),
+            );
+        }
+    }
+    charts
+}

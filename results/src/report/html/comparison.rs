@@ -1,0 +1,76 @@
+//! The page of a comparison.
+
+use std::io;
+
+use askama::Template;
+
+use crate::comparison::{CellChange, Comparison, Outcome, table};
+use crate::report::html::page;
+use crate::text::lang::Lang;
+
+/// The interval bars span changes from minus to plus this share.
+const RANGE: f64 = 0.5;
+
+#[derive(Template)]
+#[template(path = "comparison.html", whitespace = "minimize")]
+struct Page<'c> {
+    comparison: &'c Comparison,
+    lang: Lang,
+    head: Vec<String>,
+    conclusion: String,
+    columns: [&'static str; 6],
+    legend: [&'static str; 3],
+}
+
+struct Row {
+    texts: Vec<String>,
+    status: &'static str,
+    ratio: Option<f64>,
+    /// The positions of the interval's start, the ratio and the interval's end, in percent of the bar.
+    bar: Option<[f64; 3]>,
+}
+
+/// Writes `comparison` as one offline page.
+pub fn comparison(comparison: &Comparison, lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
+    let (head, conclusion) = (table::head(comparison, lang), table::conclusion(comparison, lang));
+    page::write(
+        &Page {
+            comparison,
+            lang,
+            head,
+            conclusion,
+            columns: table::columns(lang),
+            legend: table::legend(lang),
+        },
+        out,
+    )
+}
+
+impl Page<'_> {
+    fn status(&self) -> &'static str {
+        status(self.comparison.outcome())
+    }
+
+    fn rows(&self, cell: &CellChange) -> Vec<Row> {
+        let position = |ratio: f64| (50.0 + 50.0 * (ratio - 1.0) / RANGE).clamp(0.0, 100.0);
+        let figures = cell.figures.iter().map(|it| (it.outcome, it.ratio, it.interval));
+        let changes = [(cell.violations.outcome, None, None)].into_iter().chain(figures);
+        let rows = table::rows(cell, self.lang).into_iter().zip(changes);
+        rows.map(|(texts, (outcome, ratio, interval))| Row {
+            texts,
+            status: status(outcome),
+            ratio,
+            bar: ratio.zip(interval).map(|(ratio, (low, high))| [low, ratio, high].map(position)),
+        })
+        .collect()
+    }
+}
+
+const fn status(outcome: Outcome) -> &'static str {
+    match outcome {
+        Outcome::Worse => "violated",
+        Outcome::NoData => "unknown",
+        Outcome::Better | Outcome::Same => "valid",
+        Outcome::NotMeasured => "none",
+    }
+}

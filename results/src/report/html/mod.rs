@@ -1,0 +1,18 @@
+//! `html`: one offline page. Its templates, style sheet and script are in `templates/`.
+
+mod charts;
+mod comparison;
+mod page;
+mod run;
+
+pub use comparison::comparison;
+
+use crate::report::reporter::{Entry, Readable};
+
+/// The entry in the catalogue.
+pub const ENTRY: Entry = Entry {
+    name: "html",
+    summary: "one offline page with the conclusion, charts and violation timelines",
+    extension: "html",
+    reporter: &Readable(run::render),
+};

@@ -1,0 +1,22 @@
+//! What the pages have in common.
+
+use std::io;
+
+use askama::Template;
+
+use crate::text::escape;
+
+pub(super) const STYLES: [&str; 2] = [
+    include_str!("../../../templates/vendor/uPlot.min.css"),
+    include_str!("../../../templates/report.css"),
+];
+pub(super) const SCRIPTS: [&str; 2] = [
+    include_str!("../../../templates/vendor/uPlot.iife.min.js"),
+    include_str!("../../../templates/report.js"),
+];
+pub(super) const LICENSE: &str = include_str!("../../../templates/vendor/LICENSE");
+
+/// The template escapes markup; this also escapes control and invisible characters.
+pub(super) fn write(page: &impl Template, out: &mut dyn io::Write) -> io::Result<()> {
+    out.write_all(escape::visible(&page.render().map_err(io::Error::other)?).as_bytes())
+}

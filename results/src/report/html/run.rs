@@ -1,0 +1,93 @@
+//! The page of a run.
+
+use std::io;
+
+use askama::Template;
+use itertools::Itertools;
+
+use crate::report::column::Column;
+use crate::report::columns::{P99, THROUGHPUT};
+use crate::report::group::Group;
+use crate::report::html::{charts, page};
+use crate::report::model::Report;
+use crate::run::{CellResult, wording};
+use crate::text::lang::Lang;
+use crate::trace::swim_lanes::style;
+
+/// With more groups than this, the matrix has them as rows and their sections start collapsed.
+const GROUPS_ACROSS: usize = 5;
+
+#[derive(Template)]
+#[template(path = "run.html", whitespace = "minimize")]
+struct Page<'a> {
+    report: &'a Report<'a>,
+    lang: Lang,
+}
+
+/// Strategies against groups.
+struct Matrix<'a> {
+    corner: &'a str,
+    columns: Vec<&'a str>,
+    rows: Vec<(&'a str, Vec<Entry<'a>>)>,
+}
+
+/// A cell with the index of its group.
+type Entry<'a> = Option<(usize, &'a CellResult)>;
+
+pub(super) fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
+    page::write(&Page { report, lang: report.lang }, out)
+}
+
+impl<'a> Page<'a> {
+    fn matrix(&self) -> Matrix<'a> {
+        let Report { groups, run, .. } = self.report;
+        let names = run.cells.iter().map(|cell| cell.head.strategy_label()).unique().collect_vec();
+        let entry = |index: usize, name: &str| {
+            Some((
+                index,
+                *groups[index].cells.iter().find(|cell| cell.head.strategy_label() == name)?,
+            ))
+        };
+        let titles = groups.iter().map(|group| group.title.as_str());
+        if groups.len() > GROUPS_ACROSS.max(names.len()) {
+            let rows = titles.enumerate().map(|(index, title)| {
+                (title, names.iter().map(|name| entry(index, name)).collect())
+            });
+            return Matrix {
+                corner: self.lang.pick("workload", "负载"),
+                rows: rows.collect(),
+                columns: names,
+            };
+        }
+        let rows = names
+            .iter()
+            .map(|name| (*name, (0..groups.len()).map(|index| entry(index, name)).collect()));
+        Matrix {
+            corner: self.lang.pick("strategy", "策略"),
+            columns: titles.collect(),
+            rows: rows.collect(),
+        }
+    }
+
+    fn show(&self, column: &Column, cell: &CellResult) -> String {
+        column.value(cell).show(self.lang)
+    }
+}
+
+fn status(cell: &CellResult) -> &'static str {
+    cell.verdict.map_or("none", |_| wording::verdict(cell.verdict))
+}
+
+fn sort_key(column: &Column, cell: &CellResult) -> String {
+    column.value(cell).magnitude().map(|it| format!("{it:.6e}")).unwrap_or_default()
+}
+
+/// The median throughput of `cell` and that of each trial, in percent of the group's highest.
+fn spread(group: &Group<'_>, cell: &CellResult) -> Option<(f64, Vec<f64>)> {
+    let all = group.cells.iter().filter_map(|cell| Some(cell.throughput.as_ref()?.max));
+    let top = all.fold(f64::MIN_POSITIVE, f64::max);
+    let percent = |value: &f64| (1e3 * value / top).round() / 10.0;
+    cell.throughput
+        .as_ref()
+        .map(|it| (percent(&it.median), it.per_trial.iter().map(percent).collect()))
+}

@@ -1,0 +1,242 @@
+//! The report of a run, before any format.
+
+use itertools::Itertools;
+
+use crate::history::verdict::ViolationKind;
+use crate::report::column::Column;
+use crate::report::columns::HEADLINE;
+use crate::report::conclusion::conclusion;
+use crate::report::findings::findings;
+use crate::report::group::{self, Group};
+use crate::report::remarks::remarks;
+use crate::report::{environment, warnings};
+use crate::run::finding_summary::Place;
+use crate::run::{CellResult, GateDetail, GateOutcome, GateResult, RunResult};
+use crate::text::escape::shell;
+use crate::text::lang::{Lang, tr};
+use crate::trace::{Trace, swim_lanes};
+
+/// How many cells of a gate are named.
+const GATE_CELLS_MAX: usize = 10;
+
+/// How a report is presented.
+#[derive(Debug, Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct View {
+    /// Its language.
+    pub lang: Lang,
+    /// Whether the terminal report goes beyond the summary.
+    pub details: bool,
+}
+
+/// What every format renders. Its strings are not escaped.
+pub struct Report<'r> {
+    pub(crate) run: &'r RunResult,
+    pub(crate) lang: Lang,
+    pub(crate) details: bool,
+    pub(crate) name: &'r str,
+    pub(crate) alerts: Vec<String>,
+    pub(crate) conclusion: Vec<String>,
+    pub(crate) warnings: Vec<String>,
+    pub(crate) gates: Vec<Gate<'r>>,
+    pub(crate) groups: Vec<Group<'r>>,
+    pub(crate) environment: Vec<(&'static str, String)>,
+    pub(crate) timelines: Vec<Timeline>,
+}
+
+pub(crate) struct Gate<'r> {
+    pub(crate) passed: bool,
+    pub(crate) outcome: &'static str,
+    pub(crate) rule: &'r str,
+    pub(crate) notes: Vec<Note>,
+}
+
+/// A sentence, and the command that goes with it.
+pub(crate) struct Note {
+    pub(crate) text: String,
+    pub(crate) command: Option<String>,
+}
+
+/// One example of a kind of violation.
+pub(crate) struct Timeline {
+    pub(crate) kind: ViolationKind,
+    pub(crate) cell: String,
+    /// The SVG, or why it could not be drawn.
+    pub(crate) picture: Result<String, String>,
+}
+
+/// A violation drawn for a report.
+pub struct Picture(String);
+
+impl From<&Trace<'_>> for Picture {
+    fn from(trace: &Trace<'_>) -> Self {
+        Self(swim_lanes::unstyled(trace))
+    }
+}
+
+impl From<String> for Note {
+    fn from(text: String) -> Self {
+        Self { text, command: None }
+    }
+}
+
+impl<'r> Report<'r> {
+    /// The report of `run`, without timelines.
+    pub fn new(run: &'r RunResult, View { lang, details }: View) -> Self {
+        let groups = Group::all(&run.cells);
+        Self {
+            run,
+            lang,
+            details,
+            name: run.scenario["name"].as_str().unwrap_or(&run.run),
+            alerts: warnings::alerts(run, lang)
+                .into_iter()
+                .chain(environment::failed_controls(run, lang))
+                .collect(),
+            conclusion: conclusion(run, &groups, lang),
+            warnings: warnings::warnings(run, &groups, lang),
+            gates: run.gates.iter().map(|result| gate(run, result, lang)).collect(),
+            environment: environment::facts(run, lang),
+            groups,
+            timelines: Vec::new(),
+        }
+    }
+
+    /// Adds the first violation of each kind that decided a verdict. `draw` gets the id of its cell.
+    pub fn add_timelines(&mut self, draw: impl Fn(&str, Place) -> Result<Picture, String>) {
+        for kind in ViolationKind::ALL {
+            let mut cells = self.run.cells.iter().filter(|cell| cell.counted.contains(&kind));
+            if let Some((id, place)) =
+                cells.find_map(|cell| Some((&cell.head.id, *cell.finding(kind)?.places.first()?)))
+            {
+                self.timelines.push(Timeline {
+                    kind,
+                    cell: id.clone(),
+                    picture: draw(id, place).map(|it| it.0),
+                });
+            }
+        }
+    }
+
+    /// The verdict of `cell`, with a star if a warning concerns its metrics.
+    pub(crate) fn verdict(&self, cell: &CellResult) -> String {
+        group::verdict(cell, self.lang)
+            + if warnings::caveats(cell, self.lang).is_empty() { "" } else { " *" }
+    }
+
+    pub(crate) fn summary_head(&self) -> Vec<&'static str> {
+        let names = [self.lang.pick("strategy", "策略"), self.lang.pick("verdict", "判定")];
+        names.into_iter().chain(HEADLINE.iter().map(|column| column.name(self.lang))).collect()
+    }
+
+    pub(crate) fn summary_row(&self, cell: &CellResult) -> Vec<String> {
+        let names = [cell.head.strategy_label().to_owned(), self.verdict(cell)];
+        names
+            .into_iter()
+            .chain(HEADLINE.iter().map(|column| column.value(cell).show(self.lang)))
+            .collect()
+    }
+
+    /// A heading row, and a row for each metric of `group` with the values of these `cells`.
+    pub(crate) fn metric_rows(&self, group: &Group<'_>, cells: &[&CellResult]) -> Vec<Vec<String>> {
+        let row = |name: &str, value: &dyn Fn(&CellResult) -> String| {
+            [name.to_owned()].into_iter().chain(cells.iter().map(|cell| value(cell))).collect()
+        };
+        let head =
+            row(self.lang.pick("metric", "指标"), &|cell| cell.head.strategy_label().to_owned());
+        let columns = group.topics(self.lang).into_iter().flat_map(|(_, columns)| columns);
+        [head]
+            .into_iter()
+            .chain(
+                columns.map(|it| row(it.name(self.lang), &|cell| it.value(cell).show(self.lang))),
+            )
+            .collect()
+    }
+
+    /// What the metrics of `cell` do not say.
+    pub(crate) fn notes(&self, cell: &CellResult) -> Vec<Note> {
+        let lang = self.lang;
+        if !cell.head.applicable {
+            return cell
+                .head
+                .reason
+                .iter()
+                .map(|why| tr!(lang, "not applicable: {why}", "不适用：{why}").into())
+                .collect();
+        }
+        let caveats =
+            warnings::caveats(cell, lang).into_iter().map(|it| format!("* {it}")).collect();
+        let texts =
+            [caveats, findings(cell, lang), remarks(cell, lang), cell.notes.clone()].concat();
+        let (run, id) = (self.run.place(), shell(&cell.head.id));
+        let command =
+            |en, zh, command| Note { text: lang.pick(en, zh).to_owned(), command: Some(command) };
+        let evidence = self.evidence(cell).map(|it| command("evidence:", "查看证据：", it));
+        let again = format!("lockbench run {} --only {id}", shell(format!("{run}/scenario.yaml")));
+        texts
+            .into_iter()
+            .map(Note::from)
+            .chain(evidence)
+            .chain([command("reproduce:", "复现：", again)])
+            .collect()
+    }
+
+    /// The command that shows the first violation of `cell`.
+    pub(crate) fn evidence(&self, cell: &CellResult) -> Option<String> {
+        let Place { trial, violation } = cell.first_violation()?;
+        let (run, id) = (shell(self.run.place()), shell(&cell.head.id));
+        Some(format!("lockbench history {run} {id} --trial {trial} --violation {violation}"))
+    }
+
+    /// The definitions of the metrics and marks that the report shows.
+    pub(crate) fn legend(&self) -> Vec<(&'static str, &'static str)> {
+        let lang = self.lang;
+        let columns = self
+            .groups
+            .iter()
+            .flat_map(|group| group.topics(lang))
+            .flat_map(|(_, columns)| columns);
+        let marks = [
+            (
+                "≥",
+                lang.pick(
+                    "A lower bound: operations were unfinished when the trial ended.",
+                    "下界：该轮结束时仍有操作未完成。",
+                ),
+            ),
+            (
+                lang.pick("censored", "删失"),
+                lang.pick("Did not finish within the trial.", "在该轮内未完成。"),
+            ),
+            ("–", lang.pick("Not measured, or not applicable.", "未测量或不适用。")),
+        ];
+        columns.map(|it: &Column| (it.name(lang), it.meaning(lang))).unique().chain(marks).collect()
+    }
+}
+
+fn gate<'r>(run: &RunResult, result: &'r GateResult, lang: Lang) -> Gate<'r> {
+    let note = |GateDetail { cell, measured, allowed, command, .. }: &GateDetail| Note {
+        text: tr!(
+            lang,
+            "{cell}: {measured}, allowed {allowed}",
+            "{cell}：{measured}，要求 {allowed}"
+        ),
+        command: (!command.is_empty()).then(|| run.command_here(command)),
+    };
+    let mut notes = result.details.iter().take(GATE_CELLS_MAX).map(note).collect_vec();
+    let more = result.details.len() - notes.len();
+    notes.extend((more > 0).then(|| tr!(lang, "and {more} more", "另有 {more} 个").into()));
+    if result.cells.is_empty() && result.outcome == GateOutcome::NoData {
+        notes.push(
+            lang.pick("No measured cell matches this gate.", "没有已测量的单元匹配此门禁。")
+                .to_owned()
+                .into(),
+        );
+    }
+    let outcome = match result.outcome {
+        GateOutcome::Pass => lang.pick("pass", "通过"),
+        GateOutcome::Fail => lang.pick("FAIL", "失败"),
+        GateOutcome::NoData => lang.pick("NO DATA", "无数据"),
+    };
+    Gate { passed: result.outcome == GateOutcome::Pass, outcome, rule: &result.rule, notes }
+}

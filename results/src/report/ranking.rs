@@ -1,0 +1,122 @@
+//! Whether one strategy of a group is faster than the others by more than noise.
+
+use itertools::Itertools;
+
+use crate::history::verdict::Verdict;
+use crate::report::columns::{P99, THROUGHPUT};
+use crate::report::value::Value;
+use crate::run::CellResult;
+use crate::stats::change_points::level::Level;
+use crate::stats::change_points::t_test;
+
+pub(super) const TRIALS_MIN: usize = 3;
+/// A smaller ratio is no lead, however steady the trials.
+const LEAD_MIN: f64 = 1.05;
+const SIGNIFICANCE: f64 = 0.05;
+/// Latency leaves out failed operations, so it flatters a cell with a larger share of them.
+const FAILED_MAX: f64 = 0.01;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Basis {
+    Throughput,
+    Latency,
+}
+
+#[derive(Debug, PartialEq)]
+pub(super) enum Ranking<'r> {
+    Winner {
+        basis: Basis,
+        best: &'r CellResult,
+        next: &'r CellResult,
+    },
+    /// The leading cells, which noise does not separate.
+    Tie(Basis, Vec<&'r CellResult>),
+    TooFewTrials,
+}
+
+impl Basis {
+    /// Latency where the schedule or the workload, not the lock, sets the rate of acquisitions.
+    fn of(cell: &CellResult) -> Self {
+        let paced = cell.head.load != "closed"
+            || cell.admission.is_some()
+            || cell.cache.is_some()
+            || cell.business.runs.is_some();
+        if paced { Self::Latency } else { Self::Throughput }
+    }
+
+    pub(super) fn value(self, cell: &CellResult) -> Value {
+        match self {
+            Self::Throughput => THROUGHPUT.value(cell),
+            Self::Latency => P99.value(cell),
+        }
+    }
+
+    /// On a scale where more is better and ratios are differences.
+    fn score(self, value: f64) -> f64 {
+        if self == Self::Throughput { value.ln() } else { -value.ln() }
+    }
+
+    fn trials(self, cell: &CellResult) -> Vec<f64> {
+        let name = if self == Self::Throughput { "throughput" } else { "response.p99" };
+        let values = cell.per_trial.get(name).into_iter().flatten().flatten();
+        values.map(|value| self.score(*value)).filter(|score| score.is_finite()).collect()
+    }
+}
+
+/// Whether `cell` may be recommended: a lock without faults in which nothing is wrong or in doubt.
+pub(super) fn eligible(cell: &CellResult) -> bool {
+    (cell.verdict == Some(Verdict::Valid) || cell.uncontended)
+        && cell.head.fault == "none"
+        && !cell.head.strategy.starts_with("control-")
+}
+
+/// `None` if the eligible `cells` cannot be compared.
+pub(super) fn rank<'r>(cells: &[&'r CellResult]) -> Option<Ranking<'r>> {
+    let cells = cells.iter().copied().filter(|cell| eligible(cell)).collect_vec();
+    let basis = Basis::of(cells.get(1)?);
+    let conditions = |cell: &&'r CellResult| {
+        ["workload", "load", "clients", "network"].map(|key| &cell.head.options[key])
+    };
+    let saturated = |cell: &&CellResult| {
+        cell.saturated.is_some_and(|it| it.generator == Some(true) || it.witness == Some(true))
+    };
+    if !cells.iter().map(conditions).all_equal() || cells.iter().any(saturated) {
+        return None;
+    }
+    if cells.iter().any(|cell| (cell.trials as usize) < TRIALS_MIN) {
+        return Some(Ranking::TooFewTrials);
+    }
+    let scored = |cell| {
+        let trials = Some(basis.trials(cell)).filter(|trials| trials.len() >= TRIALS_MIN)?;
+        Some((basis.score(basis.value(cell).magnitude()?), trials, cell))
+    };
+    let mut scored: Vec<_> = cells.into_iter().map(scored).collect::<Option<_>>()?;
+    scored.sort_by(|a, b| b.0.total_cmp(&a.0));
+    let (top, ref leading, best) = scored[0];
+    if basis == Basis::Latency && !latency_is_complete(best) {
+        return None;
+    }
+    let close = scored
+        .iter()
+        .filter(|(score, trials, _)| top - score < LEAD_MIN.ln() || !ahead(leading, trials));
+    Some(match close.map(|(.., cell)| *cell).collect_vec() {
+        tied if tied.len() > 1 => Ranking::Tie(basis, tied),
+        _ => Ranking::Winner { basis, best, next: scored[1].2 },
+    })
+}
+
+fn latency_is_complete(cell: &CellResult) -> bool {
+    let served =
+        cell.outcomes.map(|it| (it.granted as f64 + it.refused as f64) / it.total() as f64);
+    matches!(P99.value(cell), Value::Micros(_)) && served >= Some(1.0 - FAILED_MAX)
+}
+
+/// Whether every trial of `one` beats every trial of `other`, and a t-test agrees.
+fn ahead(one: &[f64], other: &[f64]) -> bool {
+    let sample = |values| {
+        let level = Level::of(values);
+        Level { variance: level.variance * level.count / (level.count - 1.0), ..level }
+    };
+    one.iter().all(|a| other.iter().all(|b| a > b))
+        && t_test::p_value(&sample(one), &sample(other)).is_some_and(|p| p < SIGNIFICANCE)
+}

@@ -1,0 +1,93 @@
+//! A metric with its unit, or the reason why there is none.
+
+use crate::metrics::latency::LatencyKind;
+use crate::run::{CellResult, wording};
+use crate::stats::percentiles::{Percentile, Percentiles};
+use crate::text::lang::Lang;
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(crate) enum Value {
+    Count(i128),
+    Number(f64),
+    /// A share of 1.
+    Share(f64),
+    Micros(f64),
+    /// A lower bound of a duration.
+    AtLeastMicros(f64),
+    TooFewSamples,
+    /// It did not finish within the trial.
+    Censored,
+    NoData,
+}
+
+impl Value {
+    pub(crate) fn count(count: Option<impl Into<i128>>) -> Self {
+        count.map_or(Self::NoData, |it| Self::Count(it.into()))
+    }
+
+    pub(crate) fn number(number: Option<f64>) -> Self {
+        number.map_or(Self::NoData, Self::Number)
+    }
+
+    pub(crate) fn share(share: Option<f64>) -> Self {
+        share.map_or(Self::NoData, Self::Share)
+    }
+
+    pub(crate) fn micros(micros: Option<f64>) -> Self {
+        micros.map_or(Self::NoData, Self::Micros)
+    }
+
+    pub(crate) fn percentile(latency: Option<Percentiles>, at: Percentile) -> Self {
+        let Some(latency) = latency.filter(|latency| latency.count > 0) else {
+            return Self::NoData;
+        };
+        match latency.at(at) {
+            None => Self::TooFewSamples,
+            Some(micros) if latency.clipped > 0 && micros >= wording::LONGEST_US => {
+                Self::AtLeastMicros(micros)
+            }
+            Some(micros) => Self::Micros(micros),
+        }
+    }
+
+    /// A percentile that unfinished operations of `cell` may raise.
+    pub(crate) fn ranked(
+        cell: &CellResult,
+        kind: LatencyKind,
+        latency: Option<Percentiles>,
+        at: Percentile,
+    ) -> Self {
+        match Self::percentile(latency, at) {
+            Self::Micros(micros) if cell.is_lower_bound(kind.name(), at) => {
+                Self::AtLeastMicros(micros)
+            }
+            // Only a request's own latency exists in every workload.
+            Self::NoData if kind == LatencyKind::Response && cell.cuts(at) => Self::Censored,
+            value => value,
+        }
+    }
+
+    /// The number to sort and plot by.
+    pub(crate) const fn magnitude(self) -> Option<f64> {
+        match self {
+            Self::Count(count) => Some(count as f64),
+            Self::Number(it) | Self::Share(it) | Self::Micros(it) | Self::AtLeastMicros(it) => {
+                Some(it)
+            }
+            _ => None,
+        }
+    }
+
+    pub(crate) fn show(self, lang: Lang) -> String {
+        match self {
+            Self::Count(count) => count.to_string(),
+            Self::Number(number) => wording::number(number),
+            Self::Share(share) => wording::percentage(share),
+            Self::Micros(micros) => wording::duration(micros),
+            Self::AtLeastMicros(micros) => format!("≥{}", wording::duration(micros)),
+            Self::TooFewSamples => lang.pick(wording::FEW, "样本不足").to_owned(),
+            Self::Censored => lang.pick("censored", "删失").to_owned(),
+            Self::NoData => wording::DASH.to_owned(),
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! What limits the trust in a run or in its metrics.
+
+use itertools::Itertools;
+
+use crate::history::event::Outcome;
+use crate::history::verdict::Verdict;
+use crate::metrics::saturation;
+use crate::report::group::Group;
+use crate::run::{CellResult, RunResult};
+use crate::text::lang::{Lang, tr};
+use crate::text::quantity::quantity;
+
+/// Why the whole run is in doubt.
+pub(super) fn alerts(run: &RunResult, lang: Lang) -> Vec<String> {
+    let untrusted = run.distrust().map(|why| {
+        tr!(
+            lang,
+            "UNTRUSTED: {why}. Do not rely on these results.",
+            "不可信：{why}。请勿依据本次结果做决定。"
+        )
+    });
+    let partial = lang
+        .pick("PARTIAL: not all planned trials were completed.", "不完整：部分计划的轮次未完成。");
+    untrusted.into_iter().chain(run.partial.then(|| partial.to_owned())).collect()
+}
+
+/// Why the metrics of `cell` mean less than they seem to.
+pub(super) fn caveats(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
+    let saturated = cell.saturated.unwrap_or_default();
+    let noted = |word| cell.notes.iter().any(|note| note.contains(word));
+    let latencies = [&cell.response_us, &cell.wait_us, &cell.hold_us, &cell.release_us];
+    let mut latencies = latencies
+        .into_iter()
+        .flatten()
+        .flat_map(|it| Outcome::ALL.map(|outcome| *it.get(outcome)))
+        .flatten();
+    let all = [
+        (saturated.generator == Some(true), "load generator saturated", "施压端已饱和"),
+        (saturated.witness == Some(true), "resource store saturated", "资源存储已饱和"),
+        (saturation::host(cell.host_cpu_percent), "host CPU saturated", "主机 CPU 已饱和"),
+        (noted("partial"), "partial trials", "部分轮次不完整"),
+        (noted("drifted"), "throughput drifted between trials", "各轮吞吐有漂移"),
+        (latencies.any(|it| it.clipped > 0), "latencies clipped at 120 s", "延迟在 120 秒处截断"),
+    ];
+    all.into_iter().filter(|(holds, ..)| *holds).map(|(_, en, zh)| lang.pick(en, zh)).collect()
+}
+
+/// The warnings of a run, those about single cells last.
+pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec<String> {
+    let cells =
+        || groups.iter().flat_map(|group| group.cells.iter().map(move |cell| (group, *cell)));
+    let mut all = Vec::from_iter(ungated(run, lang));
+    let caveats = cells().flat_map(|(_, cell)| caveats(cell, lang)).sorted().dedup_with_count();
+    all.extend(caveats.map(|(count, caveat)| {
+        let cells = quantity(count, "cell");
+        tr!(lang, "{caveat} in {cells} (marked *)", "{count} 个单元{caveat}（标有 *）")
+    }));
+    all.extend(run.warnings.iter().cloned().chain(run.unexercised()));
+    all.extend(run.left_out.iter().map(crate::run::LeftOut::words));
+    if !run.calibrations.is_empty() {
+        let names = lang.list(&run.calibrations.keys().map(String::as_str).collect_vec());
+        all.push(tr!(
+            lang,
+            "{names}: Rust clients; the upstream libraries differ in speed",
+            "{names}：使用 Rust 客户端，速度与原版客户端库不同"
+        ));
+    }
+    for (group, cell) in cells() {
+        let name = group.name(cell);
+        if cell.verdict == Some(Verdict::Unknown) && !cell.uncontended {
+            let why = cell.counted.iter().find_map(|kind| cell.finding(*kind)?.reason.as_ref());
+            all.extend(
+                why.map(|why| tr!(lang, "{name} is unknown: {why}", "{name} 无法判定：{why}")),
+            );
+        }
+        // Under a fault, failed requests are expected.
+        if cell.injections.is_none() {
+            all.extend(cell.request_errors.lines().iter().map(|line| format!("{name}: {line}")));
+        }
+    }
+    all
+}
+
+/// Passing gates do not speak for violated cells that they do not match.
+fn ungated(run: &RunResult, lang: Lang) -> Option<String> {
+    let violated = run
+        .cells
+        .iter()
+        .filter(|cell| cell.verdict == Some(Verdict::Violated))
+        .map(|cell| &cell.head.id);
+    let count = violated.filter(|id| !run.gates.iter().any(|gate| gate.cells.contains(id))).count();
+    let cells = quantity(count, "violated cell");
+    (count > 0 && !run.gates.is_empty())
+        .then(|| tr!(lang, "no gate covers {cells}", "{count} 个违规单元未被任何门禁覆盖"))
+}

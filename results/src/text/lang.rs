@@ -1,0 +1,42 @@
+//! The languages of reports.
+
+/// The language of a report. Messages that a run saved stay in English.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Lang {
+    /// English.
+    #[default]
+    En,
+    /// Simplified Chinese.
+    Zh,
+}
+
+impl Lang {
+    pub(crate) const fn pick<'a>(self, en: &'a str, zh: &'a str) -> &'a str {
+        match self {
+            Self::En => en,
+            Self::Zh => zh,
+        }
+    }
+
+    /// `names` as an enumeration of at most five.
+    pub(crate) fn list(self, names: &[&str]) -> String {
+        let (shown, rest) = names.split_at(names.len().min(5));
+        let (shown, more) = (shown.join(self.pick(", ", "、")), rest.len());
+        if more == 0 {
+            shown
+        } else {
+            tr!(self, "{shown} and {more} more", "{shown} 及另外 {more} 个")
+        }
+    }
+}
+
+/// Formats the English or the Chinese text.
+macro_rules! tr {
+    ($lang:expr, $en:literal, $zh:literal) => {
+        match $lang {
+            $crate::text::lang::Lang::En => format!($en),
+            $crate::text::lang::Lang::Zh => format!($zh),
+        }
+    };
+}
+pub(crate) use tr;

@@ -1,0 +1,15 @@
+//! Counts the requests of locks to Redis and PostgreSQL, whose servers count commands and statements instead.
+
+use std::cell::Cell;
+
+thread_local!(static SENT: Cell<u64> = const { Cell::new(0) });
+
+#[inline]
+pub(crate) fn record() {
+    SENT.set(SENT.get() + 1);
+}
+
+/// The requests that locks on this thread have sent. A script or a pipeline is one.
+pub fn sent() -> u64 {
+    SENT.get()
+}
