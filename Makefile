@@ -32,7 +32,9 @@ test-full: ## Also cross products, the selftest and long comparisons with Rediss
 	scripts/test full
 
 check: ## Check formatting, lints, documentation and repository conventions
+	@scripts/setup tests
 	cargo fmt --all --check
+	npm run --prefix results --silent check
 	shellcheck scripts/fetch-zookeeper scripts/dist scripts/test
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 	cargo clippy -p bench-runner --no-default-features --locked -- -D warnings

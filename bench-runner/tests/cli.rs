@@ -357,6 +357,9 @@ fn the_shipped_scenarios_plan_and_fit_the_schema() {
     let validator = jsonschema::draft7::new(&schema).expect("it is a schema of draft-07");
     for file in std::fs::read_dir(repository().join("scenarios")).expect("they are there") {
         let path = file.expect("it can be listed").path();
+        if path.ends_with("README.md") {
+            continue;
+        }
         let answer =
             ask(repository(), &["plan", path.to_str().expect("plain names"), "--format", "json"]);
         assert_eq!(answer.code, 0, "{}: {}", path.display(), answer.err);

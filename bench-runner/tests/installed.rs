@@ -13,6 +13,9 @@ fn every_shipped_scenario_is_listed_and_copied_unchanged() {
     assert!(list.contains("  How long should a lease be?\n"), "{list}");
     for file in Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios").read_dir().unwrap() {
         let file = file.unwrap().path();
+        if file.ends_with("README.md") {
+            continue;
+        }
         let name = file.file_stem().unwrap().to_str().unwrap();
         let listed = list.lines().any(|line| line.split(' ').next() == Some(name));
         assert!(listed, "add `{name}` to bench-runner/src/scenario/builtin.rs");

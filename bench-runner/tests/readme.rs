@@ -28,14 +28,13 @@ fn scenario_of_the_chinese_readme_can_be_planned() {
 }
 
 #[test]
-fn both_readmes_list_every_scenario() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate is in a workspace");
-    for entry in std::fs::read_dir(root.join("scenarios")).expect("the folder is there") {
-        let file = entry.expect("it can be listed").file_name();
-        let link = format!("(scenarios/{})", file.to_str().expect("plain names"));
-        for page in ["README.md", "README.zh-CN.md"] {
-            let text = std::fs::read_to_string(root.join(page)).expect("the page is there");
-            assert!(text.contains(&link), "{page} has no row for {link}");
-        }
+fn the_index_lists_every_scenario() {
+    let index = include_str!("../../scenarios/README.md");
+    for entry in Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios").read_dir().unwrap() {
+        let file = entry.unwrap().file_name().into_string().unwrap();
+        assert!(
+            file == "README.md" || index.contains(&format!("({file})")),
+            "scenarios/README.md lacks {file}"
+        );
     }
 }

@@ -9,6 +9,7 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 
 pub use self::kind::Kind;
+use crate::cli::view;
 use crate::cli::which_violation::WhichViolation;
 
 /// Benchmark distributed locks and check their safety in the same run.
@@ -43,6 +44,7 @@ pub enum Command {
   lockbench run scenario.yaml --only 'redis-lua.*'
   lockbench run scenario.yaml --resume runs/flash-sale-1
   lockbench run nightly.yaml --metrics-address 127.0.0.1:9464")]
+    #[command(args = [view::lang(), view::details()])]
     Run(RunArgs),
     /// Validate a scenario and preview its cells, duration, disk usage and backends.
     #[command(after_help = "Examples:
@@ -77,11 +79,14 @@ pub enum Command {
     /// Re-run the checkers on the histories of a saved run.
     #[command(after_help = "Example:
   lockbench judge runs/latest")]
+    #[command(args = [view::lang(), view::details()])]
     Judge(RunPath),
     /// Print the report of a saved run.
     #[command(after_help = "Examples:
   lockbench report runs/latest
+  lockbench report runs/latest --format html --lang zh > report.html
   lockbench report runs/latest --format csv > run.csv")]
+    #[command(args = [view::lang(), view::details()])]
     Report(ReportArgs),
     /// Print the events of a cell as JSON lines, or trace one of its violations.
     #[command(after_help = "Examples:
@@ -102,6 +107,7 @@ pub enum Command {
   lockbench compare runs/base runs/candidate --format markdown >> $GITHUB_STEP_SUMMARY
 
 Exit codes: 0 no regression detected; 1 regression or insufficient data; 2 the runs are not comparable.")]
+    #[command(arg = view::lang())]
     Compare(CompareArgs),
     /// Track a metric across runs and detect change points.
     #[command(after_help = "Examples:
@@ -307,6 +313,8 @@ pub enum CompareFormat {
     Markdown,
     /// Machine-readable JSON.
     Json,
+    /// One offline page.
+    Html,
 }
 
 /// What `trend` takes.

@@ -4,6 +4,7 @@ pub mod arguments;
 pub mod commands;
 pub(crate) mod docs;
 pub mod usage;
+mod view;
 pub mod violations;
 pub mod which_violation;
 
@@ -11,8 +12,9 @@ use std::ffi::OsString;
 use std::panic::catch_unwind;
 
 use anyhow::anyhow;
-use clap::Parser as _;
 use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
+use clap::{CommandFactory, FromArgMatches};
+use results::report::model::View;
 
 use crate::cli::arguments::{Arguments, Command};
 use crate::cli::usage::Misuse;
@@ -22,9 +24,12 @@ use crate::{agent, supervisor};
 
 /// Does what `arguments` (the name of the program first) say.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
-    match Arguments::try_parse_from(arguments) {
+    let matches = Arguments::command().try_get_matches_from(arguments);
+    match matches.and_then(|it| Ok((Arguments::from_arg_matches(&it)?, view::chosen(&it)))) {
         // A panic has told its story on standard error; what is left is its exit code.
-        Ok(arguments) => catch_unwind(|| dispatch(arguments)).unwrap_or(Exit::Internal),
+        Ok((arguments, view)) => {
+            catch_unwind(|| dispatch(arguments, view)).unwrap_or(Exit::Internal)
+        }
         Err(error) => {
             if let Some(name) = planned(&error) {
                 terminal::error(&anyhow!(
@@ -53,12 +58,12 @@ fn planned(error: &Error) -> Option<&'static str> {
     PLANNED.into_iter().find(|name| name == typed)
 }
 
-fn dispatch(arguments: Arguments) -> Exit {
+fn dispatch(arguments: Arguments, view: View) -> Exit {
     let quiet = arguments.quiet;
     let done = match arguments.command {
         Command::Run(mut args) => {
             args.quiet = quiet;
-            commands::run::run(&args)
+            commands::run::run_with(&args, view)
         }
         Command::Plan(args) => commands::plan::run(&args),
         Command::List(args) => commands::list::run(&args),
@@ -66,11 +71,11 @@ fn dispatch(arguments: Arguments) -> Exit {
         Command::Init(args) => commands::init::run(&args, quiet),
         Command::Schema => commands::schema::run(),
         Command::Completions(args) => commands::completions::run(&args),
-        Command::Judge(args) => commands::judge::run(&args),
-        Command::Report(args) => commands::report::run(&args),
+        Command::Judge(args) => commands::judge::run_with(&args, view),
+        Command::Report(args) => commands::report::run_with(&args, view),
         Command::History(args) => commands::history::run(&args),
         Command::Gate(args) => commands::gate::run(&args),
-        Command::Compare(args) => commands::compare::run(&args),
+        Command::Compare(args) => commands::compare::run_with(&args, view),
         Command::Trend(args) => commands::trend::run(&args),
         Command::Clean(args) => commands::clean::run(&args),
         Command::Selftest(args) => commands::selftest::run(&args, quiet),

@@ -6,16 +6,15 @@ use anyhow::Context;
 use results::check::judgement::{self, RESULT_FILE};
 use results::check::trial_result::TrialResult;
 use results::fs::atomic_file;
+use results::text::escape::shell;
+use results::trace::Trace;
 use results::trace::swim_lanes;
-use results::trace::testimony::lanes;
 use results::trace::text as trace_text;
-use results::trace::{Subject, Trace};
 
 use crate::cli::arguments::HistoryArgs;
 use crate::cli::usage::Misuse;
 use crate::cli::which_violation::WhichViolation;
 use crate::os::terminal;
-use crate::store::run_directory::SCENARIO_FILE;
 use crate::store::saved_run::{SavedRun, SavedTrial};
 use crate::text::push;
 
@@ -67,7 +66,7 @@ fn judged(run: &SavedRun, args: &HistoryArgs) -> anyhow::Result<Vec<Judged>> {
                 "trial {} of `{}` has not been checked yet: lockbench judge {}",
                 trial.facts.trial,
                 args.cell,
-                args.run.display()
+                shell(args.run.display())
             ))
             .into());
         }
@@ -119,7 +118,7 @@ fn list(args: &HistoryArgs, trials: &[&Judged]) -> String {
         }
     }
     let trial = if trials.len() > 1 { " --trial T" } else { "" };
-    let (run, cell) = (args.run.display(), &args.cell);
+    let (run, cell) = (shell(args.run.display()), shell(&args.cell));
     push(
         &mut text,
         format_args!("trace one: lockbench history {run} {cell}{trial} --violation N\n"),
@@ -139,34 +138,10 @@ fn tell(run: &SavedRun, args: &HistoryArgs, judged: &Judged, number: u32) -> any
         ))
         .into());
     };
-    trial.require_histories()?;
-    let replay = replay(run, &args.cell, result.trial);
-    let run = args.run.display().to_string();
-    let subject = Subject {
-        run: &run,
-        cell: &args.cell,
-        trial: result.trial,
-        window_start: trial.facts.window_start,
-        number,
-        counted: trial.facts.counted.contains(&violation.kind),
-        violation,
-        replay: replay.as_deref(),
-    };
-    let lanes = lanes(&trial.folder, &trial.facts, violation)?;
-    let trace = Trace::of(subject, lanes, &trial.facts.injections);
-    match &args.svg {
-        None => Ok(terminal::print(&trace_text::text(&trace))?),
-        Some(path) => draw(&trace, path),
-    }
-}
-
-/// What to type to carry out the same trial again; a control has no scenario of its own.
-fn replay(run: &SavedRun, cell: &str, trial: u32) -> Option<String> {
-    let cells = run.plan().get("cells")?.as_array()?;
-    cells.iter().find(|known| known.pointer("/head/id").is_some_and(|id| id == cell))?;
-    let scenario = run.path().join(SCENARIO_FILE);
-    let (scenario, seed) = (scenario.display(), run.plan().get("seed")?);
-    Some(format!("lockbench run {scenario} --only '{cell}' --trial {trial}  # seed {seed}"))
+    run.trace(trial, number, violation, |trace| match &args.svg {
+        None => Ok(terminal::print(&trace_text::text(trace))?),
+        Some(path) => draw(trace, path),
+    })?
 }
 
 fn draw(trace: &Trace<'_>, path: &Path) -> anyhow::Result<()> {

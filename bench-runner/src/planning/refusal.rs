@@ -3,7 +3,7 @@
 use results::text::nearest::nearest;
 use strategies::strategy::OptionError;
 
-use crate::scenario::asked::Overrides;
+use crate::scenario::asked::{ACQUIRE_TIMEOUT, Overrides};
 use crate::scenario::axes::Wanted;
 use crate::scenario::backends::homes;
 use crate::scenario::options::{find, find_key};
@@ -78,7 +78,11 @@ fn keys_of_the_lock(name: &str) -> Vec<&'static str> {
     let strategy = strategies::catalog::find(name);
     let movable =
         strategy.is_some_and(|entry| entry.needs.iter().any(|kind| homes::HOMES.contains(kind)));
-    Overrides::KEYS.into_iter().chain(movable.then_some(homes::KEY)).collect()
+    Overrides::KEYS
+        .into_iter()
+        .chain([ACQUIRE_TIMEOUT])
+        .chain(movable.then_some(homes::KEY))
+        .collect()
 }
 
 /// Serde's words for types in those of people.

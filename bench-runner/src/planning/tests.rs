@@ -601,7 +601,8 @@ fn a_workload_goes_only_with_locks_that_can_be_had_as_it_wants_them() {
 fn a_workload_that_fits_no_lock_is_a_complaint() {
     let text = "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only, concurrency-limit]\n";
     let complaint = plan(text).expect_err("nothing can be measured");
-    let told = "workload `concurrency-limit` applies to no cell: this lock does not support permits";
+    let told =
+        "workload `concurrency-limit` applies to no cell: this lock does not support permits";
     assert!(complaint.contains(told), "{complaint}");
 }
 

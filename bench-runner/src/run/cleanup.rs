@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use results::check::judgement::RESULT_FILE;
+use results::text::escape::shell;
 use serde_json::Value;
 use strategies::strategy::BackendKind;
 use workloads::workload::RegisterSetup;
@@ -119,6 +120,6 @@ pub fn hint(out: &Path) -> Option<String> {
         journal.run,
         servers.join(" and "),
         journal.prefix,
-        out.join(&journal.run).display()
+        shell(out.join(&journal.run).display())
     ))
 }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, anyhow};
+use results::report::model::View;
 use serde_json::Value;
 use strategies::strategy::Role;
 
@@ -20,6 +21,7 @@ use crate::run::environment::Environment;
 use crate::run::judging::{self, Ledger};
 use crate::run::limits;
 use crate::run::metrics_server::MetricsServer;
+use crate::run::output;
 use crate::run::source::{self, Batch};
 use crate::run::warmup;
 use crate::store::run_directory::{DEFAULT_OUT, RUN_FILE, RunDirectory, SCENARIO_FILE};
@@ -50,6 +52,14 @@ pub struct Order<'a> {
 
 /// Runs a plan and returns how it ended, with everything saved in the folder of the run.
 pub async fn execute(order: Order<'_>, signals: Signals) -> Result<Exit, Failure> {
+    execute_with(order, signals, View::default()).await
+}
+
+pub(crate) async fn execute_with(
+    order: Order<'_>,
+    signals: Signals,
+    view: View,
+) -> Result<Exit, Failure> {
     limits::raise_open_files(order.plan)?;
     let mut display =
         Display::new(order.loudness, schedule(order.plan).len(), order.plan.duration());
@@ -96,7 +106,7 @@ pub async fn execute(order: Order<'_>, signals: Signals) -> Result<Exit, Failure
     // The reason is part of the result, also where the disk is full.
     drop(reserve);
     ledger.warn(stopped.iter().map(Failure::to_string).collect());
-    conclude(&directory, &ledger, (stopped, interrupted))
+    conclude(&directory, &ledger, stopped, interrupted, view)
 }
 
 /// Until the run ends.
@@ -233,11 +243,13 @@ async fn one(
 fn conclude(
     directory: &RunDirectory,
     ledger: &Ledger<'_>,
-    (stopped, interrupted): (Option<Failure>, Option<Exit>),
+    stopped: Option<Failure>,
+    interrupted: Option<Exit>,
+    view: View,
 ) -> Result<Exit, Failure> {
     let whole = stopped.is_none() && interrupted.is_none();
     let (run, mut exit, written) = ledger.close(&directory.path().join(RUN_FILE), whole);
-    judging::print(&run, directory.path())?;
+    output::present(&run, directory.path(), view)?;
     match written {
         // The disk is still full: what was finished is on it, and the run.json before this one is whole.
         Err(failure) if failure.is_disk_full() && stopped.is_some() => exit = exit.or(failure.exit),

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result};
 use results::check::judgement::{self, Judgement, RESULT_FILE};
 use results::check::trial_result::TrialResult;
 use results::history::trial::TrialFacts;
 use results::history::verdict::Verdict;
+use results::report::model::View;
 use results::run::cell::CellHead;
 use results::run::file as run_file;
-use results::run::finding_summary::Place;
 use results::run::{CellResult, ControlResult, FORMAT, GateOutcome, RunResult};
 use results::summary::cell_summary::CellSummary;
 use results::text::quantity::quantity;
@@ -24,6 +24,7 @@ use crate::failure::Failure;
 use crate::plan::{Cell, Control, Plan};
 use crate::run::environment::Environment;
 use crate::run::gates::Gates;
+use crate::run::output;
 use crate::store::run_directory::Journal;
 
 /// Up to this many trials, run.json is saved after each.
@@ -297,31 +298,7 @@ fn reason(cell: &CellResult) -> Option<String> {
     Some(format!("{}: {why}", kind.name()))
 }
 
-/// What a run found out, for standard output: the matrix, where everything is, what to type next.
+/// Writes the HTML report of a run and prints its summary, in English.
 pub fn print(run: &RunResult, folder: &Path) -> Result<()> {
-    let reporter = results::report::reporters::REPORTERS
-        .first()
-        .ok_or_else(|| anyhow!("this build has no reporter"))?;
-    let here = std::env::current_dir().ok();
-    let shown = here.and_then(|here| folder.strip_prefix(here).ok()).unwrap_or(folder).display();
-    let run = RunResult { folder: Some(shown.to_string()), ..run.clone() };
-    let mut text = Vec::new();
-    reporter.reporter.render(&run, &mut text)?;
-    let text = String::from_utf8_lossy(&text);
-    let violated = run.cells.iter().find_map(|cell| Some((cell, cell.first_violation()?)));
-    let closer = violated.map_or_else(
-        || "CELL --violation list".to_owned(),
-        |(cell, Place { trial, violation })| {
-            format!("{} --trial {trial} --violation {violation}", cell.head.id)
-        },
-    );
-    let rest = if run.partial {
-        format!("  lockbench run SCENARIO --resume {shown}    (what is missing)\n")
-    } else {
-        String::new()
-    };
-    crate::os::terminal::print(&format!(
-        "{text}\nsaved in {shown}\n  lockbench report {shown} --format markdown\n  lockbench history {shown} {closer}\n{rest}"
-    ))?;
-    Ok(())
+    output::present(run, folder, View::default())
 }

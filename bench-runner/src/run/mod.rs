@@ -10,6 +10,7 @@ pub(crate) mod jit;
 pub mod judging;
 pub mod limits;
 pub mod metrics_server;
+pub(crate) mod output;
 pub mod rejudging;
 mod source;
 pub mod transport;

@@ -27,6 +27,14 @@ pub struct Overrides {
     pub allow_short_lease: Option<bool>,
 }
 
+/// Another name for the key `patience`.
+pub(crate) const ACQUIRE_TIMEOUT: &str = "acquire-timeout";
+
+/// `key`, or the key that it is an alias of.
+pub(crate) fn canonical(key: &str) -> &str {
+    if key == ACQUIRE_TIMEOUT { "patience" } else { key }
+}
+
 impl Overrides {
     /// The keys that belong to the lock wherever they stand.
     pub const KEYS: [&'static str; 3] = ["lease", "patience", "allow-short-lease"];
@@ -71,8 +79,15 @@ fn take(fields: &mut Fields<'_>, complaints: &mut Vec<Complaint>) -> Overrides {
     let lease = fields
         .take(lease_key)
         .and_then(|node| lease(node, complaints).map(|value| Placed { value, place: node.place }));
-    let patience = fields.take(patience_key).and_then(|node| {
-        length("patience", Bounds::from(Duration::ZERO), node, complaints)
+    let (alias, patience) = (fields.take_pair(ACQUIRE_TIMEOUT), fields.take_pair(patience_key));
+    if let Some(both) = alias.and(patience) {
+        complaints.push(
+            Complaint::at(both.place, "`patience` and `acquire-timeout` are the same setting")
+                .remedy("remove one of them"),
+        );
+    }
+    let patience = alias.or(patience).and_then(|Pair { key, value: node, .. }| {
+        length(key, Bounds::from(Duration::ZERO), node, complaints)
             .map(|value| Placed { value, place: node.place })
     });
     let allow_short_lease =

@@ -5,7 +5,7 @@ use strategies::strategy::BackendKind;
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
-use crate::scenario::asked::{Overrides, read_overrides};
+use crate::scenario::asked::{Overrides, canonical, read_overrides};
 use crate::scenario::backends::homes::{self, read_home};
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
 use crate::scenario::syntax::fields::{Placed, left_out};
@@ -56,7 +56,7 @@ pub fn wanted(
             let (lock, own): (Vec<Pair>, Vec<Pair>) = pairs
                 .iter()
                 .cloned()
-                .partition(|pair| Overrides::KEYS.contains(&pair.key.as_str()));
+                .partition(|pair| Overrides::KEYS.contains(&canonical(&pair.key)));
             overrides = read_overrides(&lock, complaints);
             let mut own = own;
             if what == "strategy" {

@@ -3,6 +3,7 @@
 //! What stands there is put into the tree of the file, which is then read like any other. Every value keeps its own
 //! place, so a complaint about it points to where it was written.
 
+use crate::scenario::asked::canonical;
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
 use crate::scenario::syntax::values::{alike, scalar};
 use crate::scenario::syntax::yaml::{Node, Pair, Scalar, Shape};
@@ -167,7 +168,7 @@ fn merge(node: &mut Node, changes: &Node) {
         return;
     };
     for change in over {
-        match pairs.iter_mut().find(|pair| pair.key == change.key) {
+        match pairs.iter_mut().find(|pair| canonical(&pair.key) == canonical(&change.key)) {
             Some(pair) => merge(&mut pair.value, &change.value),
             None => pairs.push(change.clone()),
         }
@@ -258,7 +259,9 @@ fn put(node: &mut Node, steps: &[&str], value: &Node, place: Place) -> Result<()
     }
     match &mut node.shape {
         Shape::Map(pairs) => {
-            if let Some(pair) = pairs.iter_mut().find(|pair| pair.key == *step) {
+            if let Some(pair) =
+                pairs.iter_mut().find(|pair| canonical(&pair.key) == canonical(step))
+            {
                 return put(&mut pair.value, rest, value, place);
             }
             let mut made = nothing(place);

@@ -3,3 +3,4 @@
 pub mod run_directory;
 pub mod saved_run;
 pub mod selftest_score;
+mod traces;

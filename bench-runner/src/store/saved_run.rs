@@ -9,6 +9,7 @@ use results::check::judgement::{RESULT_FILE, TRIAL_FILE};
 use results::history::trial::TrialFacts;
 use results::run::file as run_file;
 use results::run::{FORMAT, RunResult};
+use results::text::escape::shell;
 use results::text::nearest::nearest;
 use serde_json::{Value, json};
 
@@ -125,7 +126,7 @@ impl SavedRun {
     /// [`Misuse`] if it has none that can be read.
     pub fn result(&self) -> anyhow::Result<RunResult> {
         if !self.path.join(RUN_FILE).exists() {
-            let path = self.path.display();
+            let path = shell(self.path.display());
             let remedy = if self.has_trials()? {
                 format!("`lockbench judge {path}` rebuilds it from the saved trials")
             } else {

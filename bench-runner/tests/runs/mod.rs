@@ -21,6 +21,7 @@ mod postgres;
 mod quorum;
 mod quorum_faults;
 mod reliability;
+mod reports;
 mod request_errors;
 mod saved_runs;
 mod services;

@@ -51,10 +51,20 @@ fn assert_kept(old: &Value, new: &Value, path: &str) {
 }
 
 #[test]
+fn the_html_report_has_charts_and_timelines() {
+    let page = crate::support::browser::browse(&output(
+        &released(),
+        &["report", "finished", "--format", "html"],
+        0,
+    ));
+    assert!(page["charts"].as_u64() >= Some(4) && page["timelines"].as_u64() > Some(0), "{page}");
+}
+
+#[test]
 fn reports_gates_and_histories_open() {
     let bench = released();
     for (run, gate) in [("finished", 0), ("interrupted", 4)] {
-        for format in ["text", "markdown", "csv", "junit", "openmetrics"] {
+        for format in ["text", "markdown", "csv", "junit", "openmetrics", "html"] {
             assert!(output(&bench, &["report", run, "--format", format], 0).contains("redis-lua"));
         }
         let report = output(&bench, &["report", run, "--format", "json"], 0);

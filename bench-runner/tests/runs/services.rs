@@ -147,7 +147,7 @@ backends:
         assert_eq!(cleaned.code, Some(0), "{cleaned:?}");
         assert!(cleaned.stdout.contains("aborted: 1 trial;"), "{cleaned:?}");
         // PostgreSQL frees a lock with the connection of its holder.
-        let none = cleaned.stdout.contains("; 0 locks were still there");
+        let none = cleaned.stdout.contains(": 0 locks");
         assert!(!none || only.starts_with("postgres"), "{cleaned:?}");
         assert_eq!(nodes(), ["lockbench:precious", "zookeeper"]);
         assert_eq!(keys(), ["lockbench:precious"]);

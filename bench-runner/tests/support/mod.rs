@@ -2,6 +2,7 @@
 #![allow(dead_code, reason = "each test program uses its own part")]
 #![allow(clippy::disallowed_methods, reason = "waiting for a condition, with a deadline")]
 
+pub(crate) mod browser;
 pub(crate) mod faulted;
 pub(crate) mod metrics;
 pub(crate) mod single;
@@ -55,14 +56,14 @@ impl Bench {
         Self { folder }
     }
 
-    /// `lockbench run scenario.yaml`, with more arguments.
+    /// `lockbench run scenario.yaml --details`, with more arguments.
     pub(crate) fn run(&self, arguments: &[&str]) -> Running {
         self.start(&mut lockbench(), arguments)
     }
 
     /// The same with a command that ends in `lockbench`.
     pub(crate) fn start(&self, command: &mut Command, arguments: &[&str]) -> Running {
-        self.spawn(command.args(["run", "scenario.yaml"]).args(arguments))
+        self.spawn(command.args(["run", "scenario.yaml", "--details"]).args(arguments))
     }
 
     /// `lockbench` with any other command.

@@ -33,6 +33,7 @@ pub(crate) fn run(code: i32, lines: &[&str]) -> (Bench, Value) {
 
 /// Asserts that the report of the latest run contains `expected`.
 pub(crate) fn assert_reported(bench: &Bench, format: &str, expected: &str) {
-    let report = bench.command(&["report", "runs/latest", "--format", format]).ends().stdout;
+    let report =
+        bench.command(&["report", "runs/latest", "--details", "--format", format]).ends().stdout;
     assert!(report.contains(expected), "{format} lacks `{expected}`:\n{report}");
 }

@@ -155,13 +155,12 @@ fn every_exit_code_is_explained() {
         Exit::Terminated,
     ];
     let mut all = Vec::new();
-    for page in ["README.md", "README.zh-CN.md"] {
-        let text = read(page);
-        let names = row_names(&text);
-        for code in exits.map(|exit| exit.code().to_string()) {
-            if !names.iter().any(|name| name.split(", ").any(|n| n == code)) {
-                all.push(format!("{page}: no row for exit code {code}: add it to the table"));
-            }
+    let page = "docs/commands.md";
+    let text = read(page);
+    let names = row_names(&text);
+    for code in exits.map(|exit| exit.code().to_string()) {
+        if !names.iter().any(|name| name.split(", ").any(|n| n == code)) {
+            all.push(format!("{page}: no row for exit code {code}: add it to the table"));
         }
     }
     expect_none(&all);

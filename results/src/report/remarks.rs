@@ -176,7 +176,7 @@ fn excused(cell: &CellResult, lang: Lang) -> Vec<String> {
 mod tests {
     use super::*;
     use crate::history::verdict::Verdict;
-    use crate::run::Cost;
+
     use crate::run::sample::{finding, head};
     use crate::workload::stale_writes::StaleWrites;
 

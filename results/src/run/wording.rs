@@ -1,11 +1,8 @@
 //! Figures in words.
 
 use crate::history::verdict::{Verdict, ViolationKind};
-use crate::metrics::latency::LatencyKind;
-use crate::run::finding_summary::FindingSummary;
-use crate::run::{CellResult, GateOutcome, Spread};
+use crate::run::GateOutcome;
 use crate::stats::percentiles::{Percentile, Percentiles};
-use crate::text::quantity::quantity;
 
 /// What was not measured.
 pub(crate) const NO_DATA: &str = "no data";

@@ -11,7 +11,8 @@ pub enum Lang {
 }
 
 impl Lang {
-    pub(crate) const fn pick<'a>(self, en: &'a str, zh: &'a str) -> &'a str {
+    /// The English or the Chinese text.
+    pub const fn pick<'a>(self, en: &'a str, zh: &'a str) -> &'a str {
         match self {
             Self::En => en,
             Self::Zh => zh,

@@ -13,7 +13,7 @@ pub mod text;
 use crate::history::event::Nanos;
 use crate::history::injection::Injection;
 use crate::history::verdict::Violation;
-use crate::text::escape::plain;
+use crate::text::escape::{plain, shell};
 use crate::trace::explanation::because;
 use crate::trace::fault_window::FaultWindow;
 use crate::trace::lane::Lane;
@@ -108,6 +108,7 @@ impl<'a> Trace<'a> {
     /// The command that tells it.
     pub fn command(&self) -> String {
         let Subject { run, cell, trial, number, .. } = self.subject;
+        let (run, cell) = (shell(run), shell(cell));
         format!("lockbench history {run} {cell} --trial {trial} --violation {number}")
     }
 }

@@ -1,5 +1,6 @@
 //! Redis: standalone, quorum, replicated and Cluster.
 
+mod admin;
 pub mod channels;
 pub mod cluster;
 pub mod managed;

@@ -3,7 +3,10 @@
 use std::path::Path;
 
 use results::comparison::{Comparison, Outcome, compare, table};
+use results::report::html;
+use results::report::model::View;
 use results::run::RunResult;
+use results::text::lang::Lang;
 use results::text::nearest::nearest;
 
 use crate::cli::arguments::{CompareArgs, CompareFormat};
@@ -14,6 +17,10 @@ use crate::store::saved_run::SavedRun;
 
 /// Prints the comparison. Runs that are not alike are refused, unless the user wants to see them anyway.
 pub fn run(args: &CompareArgs) -> anyhow::Result<Exit> {
+    run_with(args, View::default())
+}
+
+pub(crate) fn run_with(args: &CompareArgs, view: View) -> anyhow::Result<Exit> {
     let base = load(&args.base)?;
     let comparison = match (&args.candidate, args.variants.as_deref()) {
         (Some(candidate), None) => compare((&base, None), (&load(candidate)?, None)),
@@ -22,13 +29,15 @@ pub fn run(args: &CompareArgs) -> anyhow::Result<Exit> {
             compare((&base, Some(one)), (&base, Some(other)))
         }
         _ => {
-            return Err(Misuse("specify two runs, or one run and two of its variants".into()).into());
+            return Err(
+                Misuse("specify two runs, or one run and two of its variants".into()).into()
+            );
         }
     };
     if !comparison.differences.is_empty() && !args.anyway {
         return Err(refusal(&comparison).into());
     }
-    print(&rendered(&comparison, args.format)?)?;
+    print(&rendered(&comparison, args.format, view.lang)?)?;
     if !comparison.trusted {
         return Ok(Exit::Environment);
     }
@@ -72,11 +81,12 @@ fn refusal(comparison: &Comparison) -> Misuse {
     Misuse(words)
 }
 
-fn rendered(comparison: &Comparison, format: CompareFormat) -> anyhow::Result<String> {
+fn rendered(comparison: &Comparison, format: CompareFormat, lang: Lang) -> anyhow::Result<String> {
     let mut out = Vec::new();
     match format {
-        CompareFormat::Text => table::text(comparison, &mut out)?,
-        CompareFormat::Markdown => table::markdown_text(comparison, &mut out)?,
+        CompareFormat::Text => table::text_in(comparison, lang, &mut out)?,
+        CompareFormat::Markdown => table::markdown_text_in(comparison, lang, &mut out)?,
+        CompareFormat::Html => html::comparison(comparison, lang, &mut out)?,
         CompareFormat::Json => {
             serde_json::to_writer_pretty(&mut out, comparison)?;
             out.push(b'\n');

@@ -5,13 +5,15 @@ use crate::cli::docs::glossary::{all, find};
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
 use crate::os::terminal::print;
+use results::report::columns::renamed;
 use results::run::metric::Metric;
 use results::text::nearest::nearest;
 
 /// Prints the page.
 pub fn run(args: &ExplainArgs) -> anyhow::Result<Exit> {
     let name = args.name.join(" ");
-    let found = find(&name);
+    let mut found = find(&name);
+    found.extend(renamed(&name).into_iter().flat_map(find));
     if found.is_empty() {
         let words = all().into_iter().map(|word| word.name);
         let words: Vec<String> = words.chain(Metric::names()).collect();

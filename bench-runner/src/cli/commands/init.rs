@@ -4,6 +4,7 @@ use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write as _};
 
 use anyhow::Context as _;
+use results::text::escape::shell;
 
 use crate::cli::arguments::InitArgs;
 use crate::cli::usage::Misuse;
@@ -17,7 +18,7 @@ pub const FIRST: &str = include_str!("../../../../scenarios/first.yaml");
 /// Writes a scenario to the path that was asked for; never overwrites.
 pub fn run(args: &InitArgs, quiet: bool) -> anyhow::Result<Exit> {
     let text = args.from.as_deref().map_or(Ok(FIRST), builtin::find)?;
-    let path = args.path.display();
+    let path = shell(args.path.display());
     let mut file = match OpenOptions::new().write(true).create_new(true).open(&args.path) {
         Ok(file) => file,
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {

@@ -1,21 +1,27 @@
 //! `lockbench judge`: a saved run judged again, without any server.
 
 use anyhow::Context;
+use results::report::model::View;
 use results::run::file as run_file;
 
 use crate::cli::arguments::RunPath;
 use crate::exit::Exit;
 use crate::run::judging;
+use crate::run::output;
 use crate::run::rejudging::rejudge;
 use crate::store::run_directory::RUN_FILE;
 use crate::store::saved_run::SavedRun;
 
 /// Replaces run.json, or makes it anew, and the results of the trials, and prints the matrix.
 pub fn run(args: &RunPath) -> anyhow::Result<Exit> {
+    run_with(args, View::default())
+}
+
+pub(crate) fn run_with(args: &RunPath, view: View) -> anyhow::Result<Exit> {
     let saved = SavedRun::open_alone(&args.run)?;
     let path = saved.path().join(RUN_FILE);
     let run = rejudge(&saved, saved.result_or_frame()?)?;
     run_file::save(&path, &run).with_context(|| format!("could not save {}", path.display()))?;
-    judging::print(&run, saved.path())?;
+    output::present(&run, saved.path(), view)?;
     Ok(judging::exit(&run))
 }

@@ -1,6 +1,7 @@
 //! `lockbench run`.
 
 use anyhow::{Context, anyhow};
+use results::report::model::View;
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
 
@@ -12,7 +13,7 @@ use crate::os::signals::Signals;
 use crate::os::terminal;
 use crate::plan::Plan;
 use crate::planning::selection;
-use crate::run::execute::{Order, execute};
+use crate::run::execute::{Order, execute_with};
 use crate::run::gates::Gates;
 use crate::run::limits::respect_ceilings;
 use crate::scenario::syntax::secrets;
@@ -22,6 +23,10 @@ use crate::trial::schedule;
 
 /// Runs a scenario.
 pub fn run(args: &RunArgs) -> anyhow::Result<Exit> {
+    run_with(args, View::default())
+}
+
+pub(crate) fn run_with(args: &RunArgs, view: View) -> anyhow::Result<Exit> {
     let (mut plan, source) = read(&args.scenario)?;
     if let Some(trial) = args.trial {
         must_have(&plan, trial)?;
@@ -44,7 +49,7 @@ pub fn run(args: &RunArgs) -> anyhow::Result<Exit> {
         loudness: if args.quiet { Loudness::Quiet } else { Loudness::Normal },
         program: std::env::current_exe().context("cannot locate the lockbench executable")?,
     };
-    match carry_out(order) {
+    match carry_out(order, view) {
         Ok(exit) => Ok(exit),
         Err(Failure { exit, error }) => {
             terminal::error(&error);
@@ -65,14 +70,14 @@ fn must_have(plan: &Plan, trial: u32) -> Result<(), Misuse> {
 }
 
 /// On this thread alone: agents and servers are tied to its life.
-fn carry_out(order: Order<'_>) -> Result<Exit, Failure> {
+fn carry_out(order: Order<'_>, view: View) -> Result<Exit, Failure> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let done = runtime.block_on(async {
         let mut listeners = JoinSet::new();
         let signals = Signals::listen(&mut listeners)?;
         let mut abort = signals.clone();
         tokio::select! {
-            done = Box::pin(execute(order, signals)) => done,
+            done = Box::pin(execute_with(order, signals, view)) => done,
             exit = abort.abort() => Err(Failure { exit, error: anyhow!("aborted; completed trials are saved") }),
         }
     });

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, anyhow};
+use results::text::escape::shell;
 use serde_json::Value;
 use strategies::clock::Moment;
 use tokio::runtime::Builder;
@@ -80,7 +81,7 @@ fn conclude(format: SelftestFormat, lines: &[Line], folder: &Path) -> anyhow::Re
         clear(folder);
         return Ok(Exit::Pass);
     }
-    let folder = folder.display();
+    let folder = shell(folder.display());
     terminal::note(&format!(
         "histories are saved in {folder}; view them with `lockbench history {folder}/latest CASE`\n"
     ));

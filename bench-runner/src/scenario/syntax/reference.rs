@@ -158,6 +158,12 @@ static KEYS: &[Key] = &[
         "lock.patience",
         Form::Length,
         "500ms",
+        "another name for `acquire-timeout`, and its name in saved results",
+    ),
+    key(
+        "lock.acquire-timeout",
+        Form::Length,
+        "500ms",
         "acquire timeout: how long a client waits for the lock; 0s means a single attempt",
     ),
     key(

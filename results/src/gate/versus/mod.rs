@@ -12,6 +12,7 @@ mod syntax;
 use crate::comparison::{APART, Better, Change, Figure, Outcome, SafetyChange, column, safety};
 use crate::run::cell::CellHead;
 use crate::run::{GateDetail, GateOutcome, RunResult};
+use crate::text::escape::shell;
 use sides::Sides;
 
 pub use sides::Baselines;
@@ -115,7 +116,7 @@ impl Versus {
                 format!("lockbench compare {} --variants {base},{variant}", run.run)
             }
             (Base::Variant(_), None) => format!("lockbench report {}", run.run),
-            (Base::Baseline(base), _) => format!("lockbench compare {base} {}", run.run),
+            (Base::Baseline(base), _) => format!("lockbench compare {} {}", shell(base), run.run),
         };
         GateDetail { cell: cell.to_owned(), outcome, measured, allowed, command }
     }

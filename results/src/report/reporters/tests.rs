@@ -1,12 +1,18 @@
 use super::*;
 use crate::history::verdict::{Verdict, ViolationKind};
+use crate::report::model::{Report, View};
 use crate::run::RunResult;
 use crate::run::sample;
+use crate::text::lang::Lang;
 
 fn render(name: &str, run: &RunResult) -> String {
+    render_as(name, run, View { lang: Lang::En, details: true })
+}
+
+fn render_as(name: &str, run: &RunResult, view: View) -> String {
     let entry = REPORTERS.iter().find(|entry| entry.name == name).unwrap();
     let mut out = Vec::new();
-    entry.reporter.render(run, &mut out).unwrap();
+    entry.reporter.render_report(&Report::new(run, view), &mut out).unwrap();
     String::from_utf8(out).unwrap()
 }
 
@@ -54,9 +60,13 @@ fn openmetrics_of_the_sample() {
 fn junit_is_as_green_as_the_run() {
     let mut run = sample::run();
     (run.partial, run.controls, run.gates) = (false, Vec::new(), Vec::new());
-    assert!(render("junit", &run).contains("tests=\"1\" failures=\"0\" errors=\"0\""));
+    assert!(
+        render("junit", &run).contains("tests=\"1\" skipped=\"0\" failures=\"0\" errors=\"0\"")
+    );
     run.trusted = false;
-    assert!(render("junit", &run).contains("tests=\"1\" failures=\"0\" errors=\"1\""));
+    assert!(
+        render("junit", &run).contains("tests=\"1\" skipped=\"0\" failures=\"0\" errors=\"1\"")
+    );
     // Details that say less than the outcome of their rule do not make it green.
     run.gates = sample::run().gates;
     run.gates[0].details.clear();
@@ -64,22 +74,41 @@ fn junit_is_as_green_as_the_run() {
 }
 
 #[test]
-fn hostile_names_are_no_markup_in_junit_and_no_samples_in_openmetrics() {
+fn hostile_names_are_no_markup_in_junit_or_html_and_no_samples_in_openmetrics() {
     let count = |format, text, c: char| render(format, &hostile(text)).matches(c).count();
     for text in HOSTILE {
-        for (format, c) in [("junit", '\n'), ("junit", '<'), ("openmetrics", '\n')] {
+        for (format, c) in [("junit", '\n'), ("junit", '<'), ("html", '<'), ("openmetrics", '\n')] {
             assert_eq!(count(format, text, c), count(format, "x", c), "{format} of {text:?}");
         }
     }
 }
 
 #[test]
-fn text_stays_within_the_page() {
-    let text = render("text", &sample::run());
-    let rows = text.lines().filter(|line| line.starts_with("redis-"));
-    for line in rows {
-        assert!(line.chars().count() <= 120, "{line}");
-    }
+fn chinese_summary_of_the_sample() {
+    insta::assert_snapshot!(render_as(
+        "text",
+        &sample::run(),
+        View { lang: Lang::Zh, details: false }
+    ));
+}
+
+#[test]
+fn the_page_of_a_hundred_cells_is_at_most_three_mebibytes() {
+    let mut run = sample::run();
+    let mut cell = run.cells[1].clone();
+    cell.activity = Some(crate::run::Activity {
+        step_us: 5e5,
+        served: vec![123_456; 120],
+        faults_us: Vec::new(),
+    });
+    run.cells = (0..100)
+        .map(|number| {
+            cell.head.swept = Some(format!("workers-{number}"));
+            cell.clone()
+        })
+        .collect();
+    let page = render("html", &run);
+    assert!(page.contains("id=\"group-99\"") && page.len() < 3 << 20, "{} bytes", page.len());
 }
 
 #[test]
@@ -92,20 +121,18 @@ fn cells_of_one_name_are_told_apart_by_their_options() {
         cell.head.strategy = "x".to_owned();
         cell.head.id = format!("{id}.closed.naive.none.none");
     }
-    let text = render("text", &run);
+    let text = render_as("text", &run, View::default());
     assert_eq!(text.lines().filter(|line| line.starts_with("x+lease-")).count(), 2, "{text}");
-    assert_eq!(text.matches("seckill+a-").count(), 3, "two titles and the evidence\n{text}");
+    assert_eq!(text.matches("── seckill+a-").count(), 2, "{text}");
 }
 
 #[test]
-fn what_is_violated_and_meant_by_no_gate_is_named() {
-    let line = "no gate is about these cells, which are violated: ";
+fn what_is_violated_and_meant_by_no_gate_is_reported() {
+    let line = "no gate covers 1 violated cell";
     let mut run = sample::run();
     assert!(!render("text", &run).contains(line));
     run.gates[0].cells.clear();
-    let violated = run.cells.iter().find(|cell| cell.verdict == Some(Verdict::Violated));
-    let named = format!("{line}{}", violated.unwrap().head.id);
-    assert!(render("text", &run).contains(&named));
+    assert!(render("text", &run).contains(line));
     run.gates.clear();
     assert!(
         !render("text", &run).contains(line),
@@ -115,10 +142,14 @@ fn what_is_violated_and_meant_by_no_gate_is_named() {
 
 #[test]
 fn commands_name_the_folder_in_which_the_run_is() {
-    let run = RunResult { folder: Some("there/it-is".to_owned()), ..sample::run() };
+    let run = RunResult { folder: Some("there/it is".to_owned()), ..sample::run() };
     for (name, commands) in [("text", 2), ("markdown", 2), ("junit", 1)] {
         let shown = render(name, &run);
-        assert_eq!(shown.matches("lockbench history there/it-is ").count(), commands, "{shown}");
+        assert_eq!(
+            shown.replace("&apos;", "'").matches("lockbench history 'there/it is' ").count(),
+            commands,
+            "{shown}"
+        );
         assert!(!shown.contains(&format!("lockbench history {}", run.run)), "{shown}");
     }
 }
@@ -127,14 +158,14 @@ fn commands_name_the_folder_in_which_the_run_is() {
 fn an_untrusted_run_says_so_first() {
     let mut run = sample::run();
     run.trusted = false;
-    assert_eq!(run.distrust(), Some("not every control gave an answer"));
+    assert_eq!(run.distrust(), Some("some controls have no verdict"));
     run.controls[1].verdict = Some(Verdict::Violated);
     for name in ["text", "markdown"] {
         let head: String = render(name, &run).lines().take(4).collect();
-        assert!(head.contains("UNTRUSTED") && head.contains("a control gave the wrong"), "{head}");
+        assert!(head.contains("UNTRUSTED") && head.contains("an unexpected verdict"), "{head}");
     }
     run.controls.clear();
-    assert_eq!(run.distrust(), Some("its recordings do not hold what its agents did"));
+    assert_eq!(run.distrust(), Some("its histories do not match what its agents did"));
 }
 
 const HOSTILE: &[&str] = &[

@@ -1,0 +1,55 @@
+//! How a run ends for its user: `report.html`, and the summary on standard output.
+
+use std::path::Path;
+
+use anyhow::Result;
+use results::fs::atomic_file;
+use results::report::html;
+use results::report::model::{Report, View};
+use results::report::reporters::REPORTERS;
+use results::run::RunResult;
+use results::text::escape::{plain, shell};
+
+use crate::os::terminal;
+use crate::store::saved_run::SavedRun;
+
+/// Writes the HTML report into the run's `folder`, and prints the summary and the next steps.
+pub(crate) fn present(run: &RunResult, folder: &Path, view: View) -> Result<()> {
+    let here = std::env::current_dir().ok();
+    let relative = here.and_then(|here| folder.strip_prefix(here).ok());
+    let folder = relative.filter(|it| !it.as_os_str().is_empty()).unwrap_or(folder);
+    let run = RunResult { folder: Some(folder.display().to_string()), ..run.clone() };
+    let mut report = Report::new(&run, view);
+    let mut text = Vec::new();
+    REPORTERS[0].reporter.render_report(&report, &mut text)?;
+
+    let (page, quoted) = (folder.join("report.html"), shell(folder.display()));
+    let mut steps = Vec::new();
+    let mut step =
+        |en, zh, what: String| steps.push(format!("{}{}\n", view.lang.pick(en, zh), plain(&what)));
+    match write_page(&mut report, folder, &page) {
+        Ok(()) => step("Report:  ", "报告：", shell(page.display())),
+        // The page can be made again from the saved results, so the exit code stays theirs.
+        Err(error) => {
+            terminal::note(&format!("warning: could not write {}: {error:#}\n", page.display()));
+        }
+    }
+    if !view.details {
+        step(
+            "Details: ",
+            "详情：",
+            format!("lockbench report {quoted} --details{}", view.lang.pick("", " --lang zh")),
+        );
+    }
+    if run.partial {
+        step("Resume:  ", "继续：", format!("lockbench run SCENARIO --resume {quoted}"));
+    }
+    Ok(terminal::print(&format!("{}\n{}", String::from_utf8_lossy(&text), steps.concat()))?)
+}
+
+fn write_page(report: &mut Report<'_>, folder: &Path, path: &Path) -> Result<()> {
+    SavedRun::open(folder)?.add_timelines(report);
+    let mut page = Vec::new();
+    html::ENTRY.reporter.render_report(report, &mut page)?;
+    Ok(atomic_file::write(path, &page)?)
+}

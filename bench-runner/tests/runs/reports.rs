@@ -1,0 +1,131 @@
+//! The terminal summary and the HTML report of real runs.
+
+use std::fs;
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::support::Bench;
+use crate::support::browser::browse;
+use crate::support::single::{run, scenario};
+
+const MARKUP: &str = "</title></script><img src=x onerror=alert(1)>";
+
+fn assert_shows(page: &Value, expected: &[&str]) {
+    let text = page["text"].as_str().unwrap();
+    for expected in expected {
+        assert!(text.contains(expected), "no `{expected}` in:\n{text}");
+    }
+}
+
+#[test]
+fn a_run_ends_in_a_short_summary_and_a_page_with_charts_and_timelines() {
+    let bench = Bench::new(&scenario(&[
+        &format!("name: '{MARKUP}'"),
+        "strategies: [redis-lua, redisson-lock]",
+        "lock: { lease: 300ms, acquire-timeout: 2s }",
+        "faults: [pause-client: { point: after-grant, at: 100ms, for: 1200ms }]",
+        "measure: 2s",
+        "trials: 2",
+        "gates: []",
+    ]));
+    let ended = bench.command(&["run", "scenario.yaml", "--out", "it's $HOME"]).ends();
+    assert_eq!(ended.code, Some(0), "{ended:?}");
+    assert_eq!(ended.stdout.matches("violated in 2 of 2 injections").count(), 2, "{ended:?}");
+    assert!(ended.stdout.lines().count() < 25, "{}", ended.stdout);
+
+    // The printed paths and commands work in a shell.
+    let paste = |before: &str, label| {
+        let printed = ended.stdout.lines().find_map(|line| line.strip_prefix(label)).unwrap();
+        let script = format!("lockbench() {{ \"$0\" \"$@\"; }}; {before} {printed}");
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &script, env!("CARGO_BIN_EXE_lockbench")]).current_dir(&bench.folder);
+        String::from_utf8(shell.output().unwrap().stdout).unwrap()
+    };
+    assert!(paste("", "Details:").contains("recovery max"));
+    let page = browse(&paste("cat", "Report:"));
+    assert_shows(
+        &page,
+        &[MARKUP, "2 of 2 cells had violations", "faults shaded", "--only redis-lua.lock-only"],
+    );
+    assert_eq!((&page["charts"], &page["violated"]), (&2.into(), &2.into()));
+    assert!(page["timelines"].as_u64() > Some(0));
+
+    fs::remove_dir_all(bench.folder.path().join("it's $HOME/latest/cells")).unwrap();
+    let without = bench.command(&["report", "it's $HOME/latest", "--format", "html"]).ends();
+    assert!(without.stdout.contains("No timeline:"), "{}", without.stderr);
+}
+
+#[test]
+fn sweeps_are_curves_and_pages_can_be_chinese() {
+    let (bench, _) = run(
+        0,
+        &[
+            "strategies: [redis-lua, redis-set-nx]",
+            "variants: { base: {}, slow: { workloads: [lock-only: { hold: 5ms }] } }",
+            "sweep: { clients.workers: [1, 2] }",
+            "measure: 400ms",
+            "gates: []",
+        ],
+    );
+    let mut result = bench.run_json();
+    let mut errors = results::history::request_errors::RequestErrors::default();
+    errors.add("release", MARKUP, 1);
+    result["cells"][0]["request_errors"] = serde_json::to_value(errors).unwrap();
+    fs::write(bench.latest().join("run.json"), result.to_string()).unwrap();
+    let chinese = |command: &[&str]| {
+        browse(
+            &bench
+                .command(&[command, &["runs/latest", "--format", "html", "--lang", "zh"]].concat())
+                .ends()
+                .stdout,
+        )
+    };
+
+    let page = chinese(&["report"]);
+    assert_shows(&page, &["结论", "加锁次数/秒 随 clients.workers 的变化", MARKUP]);
+    assert!(page["charts"].as_u64() >= Some(10), "{}", page["charts"]);
+    assert_eq!(page["sorted"].as_array().unwrap().len(), 2);
+    assert_shows(
+        &chinese(&["compare", "--variants=base,slow"]),
+        &["基线", "throughput", "无法判定"],
+    );
+}
+
+#[test]
+fn round_trips_are_the_requests_of_the_lock_alone() {
+    let (bench, _) = run(
+        0,
+        &[
+            "strategies: [redis-lua, redisson-lock, redlock: { node-timeout: 1s }, postgres-advisory-lock]",
+            "workloads: [seckill: { stock: 100000, work: 1ms }]",
+            "clients: { instances: 1, workers: 1 }",
+            "lock: { lease: 30s, acquire-timeout: 0ms }",
+            "gates: []",
+        ],
+    );
+    let result = bench.run_json();
+    for (cell, expected) in result["cells"].as_array().unwrap().iter().zip([2.0, 3.0, 10.0, 2.0]) {
+        let measured = cell["round_trips_per_grant"].as_f64().unwrap();
+        assert!((measured - expected).abs() < 0.3, "{}: {measured}", cell["id"]);
+    }
+}
+
+#[test]
+fn acquire_timeout_and_patience_are_one_setting() {
+    let plan = |lines: &[&str]| {
+        Bench::new(&scenario(lines)).command(&["plan", "scenario.yaml", "--format", "json"]).ends()
+    };
+    for lines in [
+        ["lock: { acquire-timeout: 70ms }", ""],
+        ["lock: { patience: 1s }", "strategies: [redis-lua: { acquire-timeout: 70ms }]"],
+        ["lock: { patience: 1s }", "variants: { a: { lock: { acquire-timeout: 70ms } } }"],
+        ["lock: { acquire-timeout: 1s }", "sweep: { lock.patience: [70ms] }"],
+    ] {
+        let ended = plan(&lines);
+        let plan: Value = serde_json::from_str(&ended.stdout).expect(&ended.stderr);
+        assert_eq!(plan["cells"][0]["head"]["options"]["lock"]["patience"], "70ms", "{lines:?}");
+    }
+    let both = plan(&["lock: { patience: 1s, acquire-timeout: 2s }"]);
+    assert!(both.code == Some(2) && both.stderr.contains("the same setting"), "{both:?}");
+}

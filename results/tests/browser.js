@@ -1,0 +1,57 @@
+// Checks a report in headless Chromium, and prints what it shows as JSON: node browser.js CHROMIUM PAGE.
+// bench-runner/tests/runs/reports.rs calls it with the pages of real runs.
+import assert from "node:assert/strict";
+import { pathToFileURL } from "node:url";
+import { chromium } from "playwright-core";
+
+const [executablePath, file] = process.argv.slice(2);
+const url = pathToFileURL(file).href;
+const browser = await chromium.launch({ executablePath });
+const page = await browser.newPage({ offline: true });
+page.setDefaultTimeout(120_000);
+const problems = [];
+page.on("console", (message) => problems.push(message.text()));
+page.on("pageerror", (error) => problems.push(error.message));
+page.on("request", (request) => request.url() === url || problems.push(request.url()));
+await page.goto(url);
+const count = (selector) => page.locator(selector).count();
+
+// Axes and shading are grey, so a saturated pixel belongs to a series.
+await page.evaluate(() => document.querySelectorAll("details").forEach((details) => (details.open = true)));
+await page.waitForFunction(() =>
+  [...document.querySelectorAll(".chart")].every((figure) => {
+    const canvas = figure.querySelector("canvas");
+    const pixels = canvas?.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data ?? [];
+    return pixels.some((red, at) => at % 4 === 0 && pixels[at + 3] > 200 && Math.abs(red - pixels[at + 2]) > 80);
+  }),
+);
+const shown = { text: await page.innerText("body"), charts: await count(".chart canvas"), timelines: await count(".timeline svg") };
+
+const table = page.locator(".scroll table").first();
+const column = await table.locator("td[data-sort]").first().evaluate((cell) => cell.cellIndex + 1);
+for (const sign of [-1, 1]) {
+  await table.locator(`thead th:nth-child(${column}) button`).click();
+  const keys = await table.locator(`td:nth-child(${column})`).evaluateAll((cells) => cells.map((cell) => cell.dataset.sort));
+  shown.sorted = keys.filter(Boolean).map(Number);
+  assert.deepEqual(shown.sorted, [...shown.sorted].sort((a, b) => sign * (a - b)));
+}
+
+await page.fill("#filter", "no-such-lock");
+assert.deepEqual([await count("tr:visible"), await count("#no-match:visible")], [await count("#sweeps tr:visible"), 1]);
+await page.fill("#filter", "");
+await page.selectOption("#status", "violated");
+shown.violated = await count("#matrix a:visible");
+await page.selectOption("#status", "");
+
+const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
+const light = await background();
+await page.click("#theme");
+assert.notEqual(await background(), light);
+
+await page.setViewportSize({ width: 375, height: 700 });
+await page.waitForFunction(() => document.documentElement.scrollWidth <= 375);
+
+assert.equal(await count("img"), 0, "text became markup");
+assert.deepEqual(problems, []);
+await browser.close();
+console.log(JSON.stringify(shown));
