@@ -55,6 +55,8 @@ function draw(figure, width) {
   const { ticks, lines, latency } = chart;
   const format = latency ? duration : number;
   const axis = { stroke: themed("--muted"), grid: { stroke: themed("--line"), width: 1 }, ticks: { show: false } };
+  /** @type {uPlot.Axis.Grid} */
+  const grid = { ...axis.grid, filter: (_, at) => at.map((y) => (!latency || Number.isInteger(Math.log10(y)) ? y : null)) };
   /** @type {uPlot.Series[]} */
   const series = lines.map(({ name, points, bounds }) => {
     const { colour, dash } = appearance(name);
@@ -82,7 +84,7 @@ function draw(figure, width) {
       ticks.length
         ? { ...axis, size: 30, incrs: [1, 2, 5, 10, 50], space: 36, values: (_, at) => at.map((x) => ticks[x] ?? "") }
         : { ...axis, size: 30, values: (_, at) => at.map((x) => `${x}s`) },
-      { ...axis, size: 60, values: (_, at) => at.map((y) => (y == null ? "" : format(y))) },
+      { ...axis, grid, size: 60, values: (_, at) => at.map((y) => (y == null ? "" : format(y))) },
     ],
     hooks: { drawAxes: [(plot) => shadeFaults(plot, chart)] },
   };

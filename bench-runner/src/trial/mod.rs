@@ -27,9 +27,8 @@ use results::history::aftermath::Aftermath;
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};
 
-use strategies::strategy::{Endpoints, ServerAddress, Strategy};
+use strategies::strategy::{Endpoints, ServerAddress};
 use workloads::register::{RegisterError, RegisterSetup};
-use workloads::workload::Workload;
 
 use crate::agent::pool::Agents;
 use crate::agent::process::AgentEnd;

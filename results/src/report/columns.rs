@@ -17,7 +17,7 @@ pub(crate) const fn topics(lang: Lang) -> [(&'static str, &'static [Column]); 4]
         (lang.pick("Throughput and latency", "吞吐与延迟"), SPEED),
         (lang.pick("Safety", "安全性"), SAFETY),
         (lang.pick("Workload results", "业务结果"), BUSINESS),
-        (lang.pick("Cost and fairness", "开销与公平性"), COST),
+        (lang.pick("Cost per acquisition, and fairness", "每次加锁的开销与公平性"), COST),
     ]
 }
 
@@ -32,7 +32,7 @@ pub fn column_words() -> Vec<(String, &'static str)> {
     [verdict].into_iter().chain(columns).map(|(name, meaning)| (name.to_owned(), meaning)).collect()
 }
 
-/// The current name of a column that a released version called `name`.
+/// The current name of a column that the summary or a released version calls `name`.
 pub fn renamed(name: &str) -> Option<&'static str> {
     Some(match name {
         "let in" => "admitted",
@@ -46,7 +46,7 @@ pub fn renamed(name: &str) -> Option<&'static str> {
         "let in again" => "re-entered",
         "waited for itself" => "self-blocked",
         "second grant" => "re-entry p50",
-        "grants/s" => "acquisitions/s",
+        "grants/s" | "acq/s" => "acquisitions/s",
         "service" | "response" => "p99",
         "cmds/grant" => "commands",
         "violations/exposures" => "violations",

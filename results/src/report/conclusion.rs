@@ -142,13 +142,16 @@ fn sentence(group: &Group<'_>, ranking: &Ranking<'_>, lang: Lang) -> String {
             "未比较速度：至少需要 {TRIALS_MIN} 轮。"
         ),
         Ranking::Tie(basis, cells) => {
-            let metric =
-                if *basis == Basis::Latency { "p99" } else { lang.pick("throughput", "吞吐") };
+            let metric = if *basis == Basis::Latency {
+                lang.pick("p99", "p99 延迟")
+            } else {
+                lang.pick("throughput", "吞吐")
+            };
             let names = strategies(cells, lang);
             tr!(
                 lang,
                 "{title}: no clear winner in {metric}; within noise: {names}.",
-                "{title}：{metric} 没有明显的领先者，{names} 的差异在噪声范围内。"
+                "{title}：{metric}没有明显的领先者，{names} 的差异在噪声范围内。"
             )
         }
         Ranking::Winner { basis, best, next } => {

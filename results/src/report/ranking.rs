@@ -5,6 +5,7 @@ use itertools::Itertools;
 use crate::history::verdict::Verdict;
 use crate::report::columns::{P99, THROUGHPUT};
 use crate::report::value::Value;
+use crate::report::warnings::many_failed;
 use crate::run::CellResult;
 use crate::stats::change_points::level::Level;
 use crate::stats::change_points::t_test;
@@ -13,8 +14,6 @@ pub(super) const TRIALS_MIN: usize = 3;
 /// A smaller ratio is no lead, however steady the trials.
 const LEAD_MIN: f64 = 1.05;
 const SIGNIFICANCE: f64 = 0.05;
-/// Latency leaves out failed operations, so it flatters a cell with a larger share of them.
-const FAILED_MAX: f64 = 0.01;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Basis {
@@ -106,9 +105,7 @@ pub(super) fn rank<'r>(cells: &[&'r CellResult]) -> Option<Ranking<'r>> {
 }
 
 fn latency_is_complete(cell: &CellResult) -> bool {
-    let served =
-        cell.outcomes.map(|it| (it.granted as f64 + it.refused as f64) / it.total() as f64);
-    matches!(P99.value(cell), Value::Micros(_)) && served >= Some(1.0 - FAILED_MAX)
+    matches!(P99.value(cell), Value::Micros(_)) && !many_failed(cell)
 }
 
 /// Whether every trial of `one` beats every trial of `other`, and a t-test agrees.

@@ -39,10 +39,23 @@ pub(super) fn caveats(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
         (saturated.witness == Some(true), "resource store saturated", "资源存储已饱和"),
         (saturation::host(cell.host_cpu_percent), "host CPU saturated", "主机 CPU 已饱和"),
         (noted("partial"), "partial trials", "部分轮次不完整"),
+        (noted("not steady"), "throughput not steady", "吞吐不稳定"),
+        (
+            cell.injections.is_none() && many_failed(cell),
+            "over 1% of operations timed out or failed",
+            "超过 1% 的操作超时或失败",
+        ),
         (noted("drifted"), "throughput drifted between trials", "各轮吞吐有漂移"),
         (latencies.any(|it| it.clipped > 0), "latencies clipped at 120 s", "延迟在 120 秒处截断"),
     ];
     all.into_iter().filter(|(holds, ..)| *holds).map(|(_, en, zh)| lang.pick(en, zh)).collect()
+}
+
+/// Latency leaves out failed operations, so it flatters a cell with many.
+pub(super) fn many_failed(cell: &CellResult) -> bool {
+    cell.outcomes.is_some_and(|it| {
+        it.denied.saturating_add(it.error).saturating_add(it.unknown) > it.total() / 100
+    })
 }
 
 /// The warnings of a run, those about single cells last.
@@ -53,7 +66,7 @@ pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec
     let caveats = cells().flat_map(|(_, cell)| caveats(cell, lang)).sorted().dedup_with_count();
     all.extend(caveats.map(|(count, caveat)| {
         let cells = quantity(count, "cell");
-        tr!(lang, "{caveat} in {cells} (marked *)", "{count} 个单元{caveat}（标有 *）")
+        tr!(lang, "{caveat} in {cells} (marked *)", "{caveat}：{count} 个单元（标有 *）")
     }));
     all.extend(run.warnings.iter().cloned().chain(run.unexercised()));
     all.extend(run.left_out.iter().map(crate::run::LeftOut::words));

@@ -83,7 +83,9 @@ fn note(report: &Report<'_>, note: &Note, out: &mut dyn io::Write) -> io::Result
 fn matrix(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     let cells = report.groups.iter().flat_map(|group| &group.cells);
     let rows = cells.map(|cell| report.summary_row(cell)).collect_vec();
-    let table = grid(&report.summary_head(), &rows, 2);
+    let head =
+        report.summary_head().iter().map(|it| it.replace("acquisitions", "acq")).collect_vec();
+    let table = grid(&head, &rows, 2);
     let mut lines = table.lines();
     let head = lines.next().unwrap_or_default();
     writeln!(out, "\n{head}")?;
@@ -100,7 +102,7 @@ fn matrix(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
         out,
         "\n{}",
         report.lang.pick(
-            "Round trips and server commands are per acquisition.",
+            "acq/s: acquisitions per second. Round trips and server commands are per acquisition.",
             "网络往返与服务端命令均按每次加锁计。"
         )
     )?;
