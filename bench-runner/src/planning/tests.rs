@@ -801,7 +801,7 @@ fn what_is_not_built_is_not_blamed_on_the_lock() {
         assert_eq!(reason(strategy, "flush-scripts"), Some("it does not use server-side scripts"));
     }
     let session = reason("etcd-mutex", "expire-session");
-    assert_eq!(session, Some("etcd does not know whose session is whose"));
+    assert_eq!(session, Some("its backend does not track which client owns a session"));
     assert_eq!(reason("postgres-advisory-lock", "expire-session"), None);
     assert_eq!(reason("redisson-lock", "expire-session"), Some("it does not use sessions"));
     let killed = reason("postgres-advisory-lock", "kill-server");

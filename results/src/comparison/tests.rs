@@ -216,7 +216,8 @@ fn runs_that_are_not_alike_give_no_answer_and_say_so_before_the_verdict() {
     let mut out = Vec::new();
     super::table::markdown_text(&comparison, &mut out).unwrap();
     let text = String::from_utf8(out).unwrap();
-    let [difference, verdict] = ["not alike", "**no answer"].map(|part| text.find(part).unwrap());
+    let [difference, verdict] =
+        ["not comparable", "**inconclusive"].map(|part| text.find(part).unwrap());
     assert!(difference < verdict, "{text}");
 }
 

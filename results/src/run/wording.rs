@@ -109,7 +109,7 @@ mod tests {
     fn a_missing_point_says_why() {
         assert_eq!(point(None, Percentile::P99), "no data");
         let few = Percentiles { count: 5, p50: Some(3.0), ..Percentiles::default() };
-        assert_eq!(point(Some(&few), Percentile::P99), "few");
+        assert_eq!(point(Some(&few), Percentile::P99), FEW);
         let long = Percentiles { count: 5, clipped: 4, p50: Some(120e6), ..Percentiles::default() };
         assert_eq!(point(Some(&long), Percentile::P50), "≥120s");
     }
