@@ -469,9 +469,9 @@ fn every_name_in_the_lists_has_a_page() {
         assert!(answer.out.contains(name));
     }
     for (words, page) in [
-        (&["key", "ceiling"][..], "key ceiling (column"),
+        (&["key", "ceiling"][..], "per-key limit (column"),
         (&["response.p99"], "response (gate metric)"),
-        (&["exposures"], "violations/exposures (column"),
+        (&["exposures"], "opportunities (column"),
     ] {
         let answer = ask(folder.path(), &[&["explain"], words].concat());
         assert!(answer.out.contains(page), "{words:?}: {}", answer.out);

@@ -15,7 +15,7 @@ fn everything_is_caught_and_cleared_and_the_score_stands_in_the_report() {
          clients: { instances: 1, workers: 2 }\nlock: { lease: 1s }\nwarmup: 0s\nmeasure: 300ms\ntrials: 1\n",
     );
     let before = bench.run(&[]).ends();
-    assert!(before.stdout.contains("selftest not run with this build"), "{}", before.stdout);
+    assert!(before.stdout.contains("Selftest: not run with this build"), "{}", before.stdout);
 
     let card = selftest(&bench);
     assert!(wrong(&card).is_empty(), "{:#?}", wrong(&card));
@@ -24,7 +24,7 @@ fn everything_is_caught_and_cleared_and_the_score_stands_in_the_report() {
     );
 
     let after = bench.run(&[]).ends();
-    let score = format!("this build caught {0} of {0} broken locks", card["caught"]["all"]);
+    let score = format!("{0}/{0} defects detected", card["caught"]["all"]);
     assert!(after.stdout.contains(&score), "{}", after.stdout);
 }
 

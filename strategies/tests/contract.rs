@@ -34,7 +34,7 @@ fn every_entry_is_named_like_its_file_and_has_a_page() {
     let files: BTreeSet<String> = std::fs::read_dir(folder)
         .unwrap()
         .map(|file| file.unwrap().file_name().into_string().unwrap())
-        .filter(|name| name != "mod.rs")
+        .filter(|name| name != "mod.rs" && name != "roster.rs")
         .map(|name| name.strip_suffix(".rs").unwrap().replace('_', "-"))
         .collect();
     let names: BTreeSet<String> = STRATEGIES.iter().map(|entry| entry.name.to_owned()).collect();

@@ -48,7 +48,7 @@ fn limiters_and_caches_are_judged_and_their_figures_shown() {
     assert_eq!(cache["concurrent_duplicates"], 0, "{cache:#}");
     let path = bench.latest();
     let report = bench.command(&["report", path.to_str().unwrap(), "--format", "markdown"]).ends();
-    for words in ["refused wrongly", "over limit", "hit ratio", "a neighbour's GET took"] {
+    for words in ["wrongly rejected", "over limit", "hit ratio", "a neighbour's GET took"] {
         assert!(report.stdout.contains(words), "{words}: {}", report.stdout);
     }
     for cell in run["cells"].as_array().unwrap() {

@@ -78,7 +78,10 @@ fn what_is_slower_is_found_and_what_is_not_alike_is_refused() {
     let anyway = compare(&[&at(&run), &at(&other), "--anyway"]);
     assert_eq!(anyway.code, Some(1), "what is not alike is no success: {anyway:?}");
     let line = anyway.stdout.lines().nth(1).unwrap();
-    assert!(line.starts_with("not alike: environment.cpu_count"), "differences come first: {line}");
+    assert!(
+        line.starts_with("not comparable: environment.cpu_count"),
+        "differences come first: {line}"
+    );
 
     // One run is like itself, and no change of level is shown by three values.
     let (this, that) = (at(&run), at(&other));

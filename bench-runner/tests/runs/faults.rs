@@ -150,7 +150,7 @@ fn how_much_is_granted_before_during_and_after_a_fault_is_told() {
     assert!(length("during") >= 1_000_000_000, "{}", cell["availability"]);
     let window = length("before") + length("during") + length("after");
     assert_eq!(window, 4_000_000_000);
-    let report = bench.command(&["report", "runs/latest"]).ends();
+    let report = bench.command(&["report", "runs/latest", "--details"]).ends();
     assert!(report.stdout.contains(" during ("), "{}", report.stdout);
     let (_bench, cell) = measured(&scenario("redis-lua", "5ms", "none"));
     assert!(cell["availability"].is_null() && cell["loss_notice_us"].is_null(), "{cell}");

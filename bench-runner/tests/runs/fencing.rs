@@ -70,7 +70,7 @@ fn a_fence_refuses_what_a_register_without_one_takes() {
     let path = bench.latest();
     let markdown =
         bench.command(&["report", path.to_str().unwrap(), "--format", "markdown"]).ends();
-    for words in ["stale writes taken", "stale turned away"] {
+    for words in ["stale writes accepted", "fenced off"] {
         assert!(markdown.stdout.contains(words), "{words}: {}", markdown.stdout);
     }
 }

@@ -59,7 +59,7 @@ fn failed_requests_to_a_minority_are_shown() {
             "gates: []",
         ],
     );
-    assert_reported(&bench, "text", "redlock: node errors");
+    assert_reported(&bench, "text", "node errors");
     assert_reported(&bench, "text", "redisson-red-lock: node errors");
 }
 

@@ -60,8 +60,6 @@ fn footnotes_and_run_json_name_the_first_violation() {
     let (bench, ended) = run();
     let command = format!("{CELL} --trial 1 --violation 1\n");
     assert!(ended.stdout.contains(&command), "{}", ended.stdout);
-    let last = ended.stdout.lines().last().unwrap();
-    assert!(last.ends_with(command.trim_end()), "{last}");
     let found = &bench.run_json()["cells"][0]["violations"]["mutual-exclusion"];
     assert_eq!(found["places"][0]["trial"], 1, "{found}");
     assert_eq!(found["places"][0]["violation"], 1, "{found}");

@@ -97,7 +97,7 @@ fn a_run_measures_judges_saves_and_leaves_nothing_behind() {
     let ended = running.ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
     assert!(ended.stdout.contains("redis-lua") && ended.stdout.contains("valid"), "{ended:?}");
-    assert!(ended.stdout.contains("lockbench report"), "{ended:?}");
+    assert!(ended.stdout.contains("report.html"), "{ended:?}");
     nothing_lives(&servers);
     let run = bench.run_json();
     assert_eq!(run["trusted"], true);
@@ -128,7 +128,7 @@ fn what_a_report_says_to_type_works_wherever_the_run_is() {
     let again = bench.command(&["report", "elsewhere/latest"]).ends();
     for shown in [&ended, &again] {
         let mut lines = shown.stdout.lines();
-        let command = lines.find_map(|line| line.trim().strip_prefix("see: lockbench "));
+        let command = lines.find_map(|line| line.trim().strip_prefix("lockbench "));
         let words: Vec<&str> = command.expect("the gate fails").split(' ').collect();
         let told = bench.command(&words).ends();
         assert_eq!(told.code, Some(0), "{words:?}: {told:?}");
@@ -149,7 +149,7 @@ fn gates_of_cells_that_nobody_asked_for_are_left_out_and_the_others_decide() {
     for ended in again.iter().chain([&part, &resumed]) {
         assert_eq!(ended.code, Some(0), "{ended:?}");
         let told = format!("filter `redis-set-nx.*`: 1 cell; gate {no_data}\n");
-        assert!(ended.stdout.contains(&told), "{ended:?}");
+        assert!(ended.stdout.replace("\n  ", " ").contains(&told), "{ended:?}");
     }
     let junit = bench.command(&["report", "runs/latest", "--format", "junit"]).ends().stdout;
     assert!(junit.contains("tests=\"2\" failures=\"0\" errors=\"0\" skipped=\"1\""), "{junit}");
@@ -347,7 +347,7 @@ fn a_run_that_loses_its_supervisor_keeps_what_it_has_and_leaves_nothing() {
         // One that stands still is not needed before the end.
         let expected = if signal == Signal::SIGKILL { 4 } else { 0 };
         assert_eq!(ended.code, Some(expected), "{ended:?}");
-        assert!(ended.stdout.contains("saved in"), "{ended:?}");
+        assert!(ended.stdout.contains("report.html"), "{ended:?}");
         nothing_lives(&processes.into_iter().map(|(pid, _)| pid).collect::<Vec<_>>());
         let left = fs::read_dir(std::env::temp_dir()).unwrap().flatten();
         let left = left.filter(|file| file.file_name().to_string_lossy().starts_with(&folder));
@@ -406,7 +406,7 @@ fn a_full_disk_stops_the_run_and_what_was_finished_is_whole() {
     command.args(["--mount", "sh", "-c", &script, "sh"]);
     let ended = bench.start(&mut command, &["--quiet"]).ends();
     assert_eq!(ended.code, Some(4), "{ended:?}");
-    assert!(ended.stdout.contains("grants/s") && ended.stdout.contains("--resume"), "{ended:?}");
+    assert!(ended.stdout.contains("acq/s") && ended.stdout.contains("--resume"), "{ended:?}");
     let kept = bench.folder.path().join("kept");
     let whole: Vec<PathBuf> = results(&kept);
     assert!(!whole.is_empty(), "some trials fit: {:?}", files(&kept));
@@ -516,7 +516,7 @@ fn a_key_or_a_format_that_is_not_there_is_refused() {
     let cell = run["cells"][0]["id"].as_str().unwrap();
     for (arguments, why) in [
         (&["history", "runs/latest", cell, "--key", "999999"][..], "no key 999999"),
-        (&["report", "runs/latest", "--format", "html"], "not built yet"),
+        (&["report", "runs/latest", "--format", "htm"], "did you mean `html`"),
     ] {
         let refused = bench.command(arguments).ends();
         assert_eq!(refused.code, Some(2), "{refused:?}");

@@ -11,8 +11,13 @@ use std::path::Path;
 /// What the file system says; then the old file, if any, is still there.
 pub fn write(path: &Path, contents: &[u8]) -> io::Result<()> {
     let directory = path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let name = path.file_name().ok_or(io::ErrorKind::InvalidInput)?.display();
+    let name = format!(".{name}.{}.tmp", std::process::id());
     // Opened as any other file, so that the umask applies and errors keep their OS code.
-    let mut file = tempfile::Builder::new().make_in(directory, |path| File::create_new(path))?;
+    let mut file = tempfile::Builder::new()
+        .prefix(&name)
+        .rand_bytes(0)
+        .make_in(directory, |path| File::create(path))?;
     file.as_file_mut().write_all(contents)?;
     file.as_file().sync_all()?;
     file.persist(path)?;

@@ -122,7 +122,9 @@ fn matrix(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
 fn details(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     for group in &report.groups {
         writeln!(out, "\n── {}\n", plain(&group.title))?;
-        for cells in group.cells.chunks(SIDE_BY_SIDE) {
+        for cells in
+            group.cells.chunks(SIDE_BY_SIDE).filter(|it| it.iter().any(|cell| cell.trials > 0))
+        {
             let rows = report.metric_rows(group, cells);
             writeln!(out, "{}\n", grid(&rows[0], &rows[1..], 1))?;
         }
