@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use proptest::prelude::*;
+use results::history::compress::compress;
 use results::history::event::{Event, EventKind, OpId, StepOutcome};
 use results::history::reader::HistoryReader;
 use results::history::writer::HistoryWriter;
@@ -296,4 +297,40 @@ fn without_space_the_writer_stops_and_says_so() {
     assert!(told.starts_with(&format!("pushed {};", found.len())), "{told}");
     assert_begins_with_what_was_written(&found);
     assert!(truncated.unwrap().contains("its writer never finished"));
+}
+
+#[test]
+fn compression_keeps_every_event_and_damage_is_never_read_as_events() {
+    let folder = tempfile::tempdir().unwrap();
+    for count in [0, 1, 8192, 20_000] {
+        let path = folder.path().join(format!("{count}.lbh"));
+        written(&path, count);
+        let (before, raw) = (read(&path), std::fs::read(&path).unwrap());
+        compress(&path).unwrap();
+        compress(&path).unwrap();
+        let packed = std::fs::read(&path).unwrap();
+        assert!(packed.starts_with(b"LBHIST03") && packed.len() < raw.len() / 4);
+        assert_eq!(read(&path), before);
+        for at in (HEADER_BYTES..packed.len()).step_by((packed.len() - HEADER_BYTES) / 17) {
+            let mut flipped = packed.clone();
+            flipped[at] ^= 1;
+            for damaged in [&flipped, &packed[..at]] {
+                std::fs::write(&path, damaged).unwrap();
+                let (events, problem) = read(&path);
+                assert!(problem.is_some() && before.0.starts_with(&events), "{count}: byte {at}");
+            }
+        }
+        let unfinished = &raw[..raw.len() - 40];
+        std::fs::write(&path, unfinished).unwrap();
+        compress(&path).unwrap();
+        assert!(std::fs::read(&path).unwrap() == unfinished);
+    }
+}
+
+#[test]
+fn the_compressed_sample_opens_whole() {
+    let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/formats");
+    let expected = std::fs::read_to_string(samples.join("lbhist03.events.jsonl")).unwrap();
+    let expected = expected.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    assert_eq!(read(&samples.join("lbhist03.lbh")), (expected, None));
 }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use bytesize::ByteSize;
 use nix::sys::statvfs::statvfs;
+use results::history::trial::TrialFacts;
 
 use crate::plan::{Keep, Plan};
 use crate::store::run_directory::DEFAULT_OUT;
@@ -66,6 +67,15 @@ impl Drop for Reserve {
     fn drop(&mut self) {
         // Nobody could do anything about it.
         let _ = fs::remove_file(&self.0);
+    }
+}
+
+/// Compresses the histories of a checked trial on another thread. One that cannot be, as on a full disk, stays readable as it is.
+pub(crate) async fn compress(folder: &Path, facts: &TrialFacts) {
+    for name in facts.agents.iter().flat_map(|agent| &agent.histories) {
+        let path = folder.join(name);
+        let _ =
+            tokio::task::spawn_blocking(move || results::history::compress::compress(&path)).await;
     }
 }
 

@@ -233,6 +233,9 @@ async fn one(
     if let Some(run) = ledger.checkpoint(&stage.directory.path().join(RUN_FILE))? {
         stage.display.measured(run);
     }
+    if stage.signals.exit().is_none() {
+        stage.signals.spare(disk::compress(&folder, &facts)).await;
+    }
     match hopeless {
         // With the disk full or a server gone, further trials would measure nothing.
         Some(why) => Err(Failure { exit: Exit::Partial, error: anyhow!("stopped: {why}") }),

@@ -14,6 +14,8 @@
 //! Blocks lie at multiples of their size because the system takes them faster there. In an older history, with the magic
 //! `LBHIST01`, the slot follows the header at once, and the blocks the slot; the rest is the same.
 //!
+//! A finished history is compressed and gets the magic `LBHIST03`: see [`packed`].
+//!
 //! A block is a head of 40 bytes and up to [`BLOCK_RECORDS`] records of 40 bytes:
 //!
 //! | bytes | head of a block | | bytes | record |
@@ -37,11 +39,15 @@
 
 pub mod aftermath;
 pub mod books;
+pub mod compress;
+mod ending;
 pub mod event;
 pub mod hold;
 pub mod host;
 pub mod injection;
+mod lines;
 pub mod operation;
+pub mod packed;
 pub mod reader;
 pub mod request_errors;
 pub mod session_timeout;

@@ -1,23 +1,21 @@
 //! Reads a history back, whatever state it is in.
 
 use std::fs::File;
-use std::io::{BufRead, BufReader, Read};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
-use serde::Deserialize;
 use zerocopy::{IntoBytes, TryFromBytes};
 
 use crate::fs::regular_file;
+use crate::history::ending::Ending;
 use crate::history::event::Event;
+use crate::history::lines::{Lines, open_lines};
+use crate::history::packed::{self, Chunks};
 use crate::history::{
     BLOCK_BYTES, BLOCK_HEAD_BYTES, BLOCK_RECORDS, END_MARK, FILE_BYTES_MAX, FORMAT, HEADER_BYTES,
     Header, HistoryError, KIND_AT, MAGIC, OLDER_MAGIC, OLDER_SLOT_START, RECORD_BYTES, SLOT_START,
     block_start, decode, number, short_number,
 };
-
-/// No line of a history in JSON lines is longer.
-const LINE_BYTES_MAX: u64 = 64 * 1024;
 
 /// The events of one history file, binary or JSON lines, in the order in which they were recorded.
 ///
@@ -34,21 +32,11 @@ pub struct HistoryReader {
     few: Vec<Event>,
 }
 
-/// How the iteration ended.
-#[derive(Debug)]
-enum Ending {
-    /// At the end mark.
-    Whole,
-    /// Where the writer stopped without finishing; nothing before is damaged.
-    Unfinished(String),
-    /// At a damage.
-    Damaged(String),
-}
-
 #[derive(Debug)]
 enum Source {
     Blocks(Box<Blocks>),
     Lines(Lines),
+    Packed(Chunks),
 }
 
 #[derive(Debug)]
@@ -67,13 +55,6 @@ struct Blocks {
     open: bool,
 }
 
-#[derive(Debug)]
-struct Lines {
-    reader: BufReader<File>,
-    line: String,
-    number: u64,
-}
-
 impl HistoryReader {
     /// Opens a history: JSON lines if its name ends in `.jsonl`, binary otherwise.
     ///
@@ -88,7 +69,7 @@ impl HistoryReader {
             return Err(HistoryError::malformed(path, FILE_BYTES_MAX, problem));
         }
         let (header, source) = if path.extension().is_some_and(|e| e == "jsonl") {
-            open_lines(path, file)?
+            open_lines(path, file).map(|(header, lines)| (header, Source::Lines(lines)))?
         } else {
             open_blocks(path, file)?
         };
@@ -109,6 +90,7 @@ impl HistoryReader {
         self.few.clear();
         let (events, ending) = match &mut self.source {
             Source::Blocks(blocks) => blocks.batch(self.read, &mut self.few),
+            Source::Packed(chunks) => chunks.batch(self.read),
             Source::Lines(lines) => {
                 let step = lines.step(self.read).map(|event| self.few.push(event));
                 (self.few.as_slice(), step.err())
@@ -155,6 +137,7 @@ impl Iterator for HistoryReader {
         }
         let step = match &mut self.source {
             Source::Blocks(blocks) => blocks.step(self.read),
+            Source::Packed(chunks) => chunks.step(self.read),
             Source::Lines(lines) => lines.step(self.read),
         };
         match step {
@@ -174,7 +157,7 @@ fn open_blocks(path: &Path, file: File) -> Result<(Header, Source), HistoryError
     let mut bytes = vec![0; HEADER_BYTES];
     let length = fill(&file, &mut bytes, 0).map_err(|e| HistoryError::file("read", path, e))?;
     let slot_start = match bytes.first_chunk() {
-        Some(&MAGIC) if length == HEADER_BYTES => SLOT_START,
+        Some(&MAGIC | &packed::MAGIC) if length == HEADER_BYTES => SLOT_START,
         Some(&OLDER_MAGIC) if length == HEADER_BYTES => OLDER_SLOT_START,
         _ => {
             let problem = "neither a binary history nor a file ending in `.jsonl`";
@@ -192,6 +175,9 @@ fn open_blocks(path: &Path, file: File) -> Result<(Header, Source), HistoryError
     }
     let header = serde_json::from_slice(text)
         .map_err(|e| HistoryError::malformed(path, 16, format!("header: {e}")))?;
+    if bytes.starts_with(&packed::MAGIC) {
+        return Ok((header, Source::Packed(Chunks::new(file))));
+    }
     let words = vec![0; BLOCK_BYTES / size_of::<u64>()];
     let blocks = Blocks { file, slot_start, words, next: 0, end: 0, block: 0, open: false };
     Ok((header, Source::Blocks(Box::new(blocks))))
@@ -326,60 +312,6 @@ impl Blocks {
     #[cold]
     fn stops_here(&self) -> Ending {
         Ending::Unfinished(format!("block {}: its writer never finished", self.block.max(1)))
-    }
-}
-
-fn open_lines(path: &Path, file: File) -> Result<(Header, Source), HistoryError> {
-    let mut lines = Lines { reader: BufReader::new(file), line: String::new(), number: 0 };
-    lines.advance().map_err(|problem| HistoryError::malformed(path, 0, problem))?;
-    let header = serde_json::from_str(&lines.line)
-        .map_err(|e| HistoryError::malformed(path, 0, format!("header: {e}")))?;
-    Ok((header, Source::Lines(lines)))
-}
-
-/// The last line.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct End {
-    end: u64,
-}
-
-impl Lines {
-    fn step(&mut self, read: u64) -> Result<Event, Ending> {
-        let damaged = |line: u64, problem: &str| Ending::Damaged(format!("line {line}: {problem}"));
-        self.advance().map_err(|problem| damaged(self.number + 1, &problem))?;
-        if self.line.is_empty() {
-            let what = format!("line {}: its writer never finished", self.number + 1);
-            return Err(Ending::Unfinished(what));
-        }
-        let error = match serde_json::from_str(&self.line) {
-            Ok(event) => return Ok(event),
-            Err(error) => error,
-        };
-        match serde_json::from_str::<End>(&self.line) {
-            Ok(End { end }) if end == read => Err(Ending::Whole),
-            Ok(End { end }) => {
-                let problem = format!("{read} events, but the trailer declares {end}");
-                Err(damaged(self.number, &problem))
-            }
-            Err(_) if !self.line.ends_with('\n') => Err(Ending::Unfinished(format!(
-                "line {}: its writer stopped mid-line",
-                self.number
-            ))),
-            Err(_) => Err(damaged(self.number, &error.to_string())),
-        }
-    }
-
-    /// Reads one line; leaves it empty at the end of the file.
-    fn advance(&mut self) -> Result<(), String> {
-        self.line.clear();
-        let mut limited = self.reader.by_ref().take(LINE_BYTES_MAX);
-        limited.read_line(&mut self.line).map_err(|error| error.to_string())?;
-        if self.line.len() as u64 == LINE_BYTES_MAX {
-            return Err(format!("longer than {LINE_BYTES_MAX} bytes"));
-        }
-        self.number += u64::from(!self.line.is_empty());
-        Ok(())
     }
 }
 

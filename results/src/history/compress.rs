@@ -1,0 +1,31 @@
+//! Replaces a finished history by its compressed form.
+
+use std::io::{self, Read};
+use std::path::Path;
+
+use crate::fs::{atomic_file, regular_file};
+use crate::history::reader::HistoryReader;
+use crate::history::{HEADER_BYTES, MAGIC, packed};
+
+/// Compresses the history in `path`. A crash or an error leaves the original.
+///
+/// One that is unfinished or damaged stays as it is, because how it ends is evidence.
+pub fn compress(path: &Path) -> io::Result<()> {
+    let mut out = Vec::new();
+    regular_file::open(path)?.take(HEADER_BYTES as u64).read_to_end(&mut out)?;
+    if !out.starts_with(&MAGIC) {
+        return Ok(());
+    }
+    out[..MAGIC.len()].copy_from_slice(&packed::MAGIC);
+    let mut reader = HistoryReader::open(path).map_err(io::Error::other)?;
+    let mut written = 0;
+    loop {
+        let events: Vec<_> = reader.by_ref().take(packed::CHUNK_EVENTS).collect();
+        packed::append(&events, written, &mut out)?;
+        written += events.len() as u64;
+        if events.is_empty() {
+            break;
+        }
+    }
+    if reader.truncated().is_some() { Ok(()) } else { atomic_file::write(path, &out) }
+}

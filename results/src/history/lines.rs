@@ -1,0 +1,75 @@
+//! Reads a history in JSON lines.
+
+use std::fs::File;
+use std::io::{BufRead, BufReader, Read};
+use std::path::Path;
+
+use serde::Deserialize;
+
+use crate::history::ending::Ending;
+use crate::history::event::Event;
+use crate::history::{Header, HistoryError};
+
+/// No line of a history in JSON lines is longer.
+const LINE_BYTES_MAX: u64 = 64 * 1024;
+
+#[derive(Debug)]
+pub(super) struct Lines {
+    reader: BufReader<File>,
+    line: String,
+    number: u64,
+}
+
+pub(super) fn open_lines(path: &Path, file: File) -> Result<(Header, Lines), HistoryError> {
+    let mut lines = Lines { reader: BufReader::new(file), line: String::new(), number: 0 };
+    lines.advance().map_err(|problem| HistoryError::malformed(path, 0, problem))?;
+    let header = serde_json::from_str(&lines.line)
+        .map_err(|e| HistoryError::malformed(path, 0, format!("header: {e}")))?;
+    Ok((header, lines))
+}
+
+/// The last line.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct End {
+    end: u64,
+}
+
+impl Lines {
+    pub(super) fn step(&mut self, read: u64) -> Result<Event, Ending> {
+        let damaged = |line: u64, problem: &str| Ending::Damaged(format!("line {line}: {problem}"));
+        self.advance().map_err(|problem| damaged(self.number + 1, &problem))?;
+        if self.line.is_empty() {
+            let what = format!("line {}: its writer never finished", self.number + 1);
+            return Err(Ending::Unfinished(what));
+        }
+        let error = match serde_json::from_str(&self.line) {
+            Ok(event) => return Ok(event),
+            Err(error) => error,
+        };
+        match serde_json::from_str::<End>(&self.line) {
+            Ok(End { end }) if end == read => Err(Ending::Whole),
+            Ok(End { end }) => {
+                let problem = format!("{read} events, but the trailer declares {end}");
+                Err(damaged(self.number, &problem))
+            }
+            Err(_) if !self.line.ends_with('\n') => Err(Ending::Unfinished(format!(
+                "line {}: its writer stopped mid-line",
+                self.number
+            ))),
+            Err(_) => Err(damaged(self.number, &error.to_string())),
+        }
+    }
+
+    /// Reads one line; leaves it empty at the end of the file.
+    fn advance(&mut self) -> Result<(), String> {
+        self.line.clear();
+        let mut limited = self.reader.by_ref().take(LINE_BYTES_MAX);
+        limited.read_line(&mut self.line).map_err(|error| error.to_string())?;
+        if self.line.len() as u64 == LINE_BYTES_MAX {
+            return Err(format!("longer than {LINE_BYTES_MAX} bytes"));
+        }
+        self.number += u64::from(!self.line.is_empty());
+        Ok(())
+    }
+}

@@ -1,0 +1,138 @@
+//! `LBHIST03`: a finished history, compressed.
+//!
+//! The 4,096 bytes of the header are followed by chunks of up to 8,192 records. A chunk without records ends the file.
+//!
+//! | bytes | chunk |
+//! | --- | --- |
+//! | 0..4 | length of the frame |
+//! | 4..8 | CRC-32C of the number of earlier records (8 bytes), and of the frame |
+//! | 8.. | a zstd frame of LEB128 numbers |
+//!
+//! A record is five 64-bit words. The frame has the first word of every record, then the second, and so on, each as the
+//! zigzag difference to the same word of the previous record. The third word is rotated by 32 bits and stored as it is.
+//! For `arg` and `seq`, the previous record is the previous one of the same kind.
+
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt;
+
+use zerocopy::IntoBytes;
+
+use crate::history::ending::Ending;
+use crate::history::event::Event;
+use crate::history::{HEADER_BYTES, decode, short_number, words};
+
+pub(super) const MAGIC: [u8; 8] = *b"LBHIST03";
+pub(super) const CHUNK_EVENTS: usize = 8192;
+const WORDS: usize = 5;
+/// The word with key, kind, outcome and flags.
+const WHAT: usize = 2;
+/// More than the numbers of a chunk can take, compressed or not.
+const CHUNK_BYTES_MAX: usize = CHUNK_EVENTS * WORDS * 11;
+
+type Record = [u64; WORDS];
+
+/// Which previous value the word in `column` of `record` is a difference to.
+const fn context(record: &Record, column: usize) -> usize {
+    if column > WHAT { record[WHAT].to_le_bytes()[4] as usize } else { 0 }
+}
+
+fn checksum(before: u64, frame: &[u8]) -> u32 {
+    crc32c::crc32c_append(crc32c::crc32c(&before.to_le_bytes()), frame)
+}
+
+/// Appends a chunk of `events`, which follow `before` others.
+pub(super) fn append(events: &[Event], before: u64, out: &mut Vec<u8>) -> io::Result<()> {
+    let records: Vec<Record> = events.iter().copied().map(words).collect();
+    let mut numbers = Vec::new();
+    for column in 0..WORDS {
+        let mut previous = [0; 256];
+        for record in &records {
+            let word = record[column];
+            let step =
+                word.wrapping_sub(std::mem::replace(&mut previous[context(record, column)], word));
+            let mut number = if column == WHAT {
+                word.rotate_left(32)
+            } else {
+                (step << 1) ^ (step >> 63).wrapping_neg()
+            };
+            while number >= 0x80 {
+                numbers.push(number.to_le_bytes()[0] | 0x80);
+                number >>= 7;
+            }
+            numbers.push(number.to_le_bytes()[0]);
+        }
+    }
+    let frame = zstd::bulk::compress(&numbers, 1)?;
+    out.extend(u32::try_from(frame.len()).map_err(io::Error::other)?.to_le_bytes());
+    out.extend(checksum(before, &frame).to_le_bytes());
+    out.extend(frame);
+    Ok(())
+}
+
+fn unpack(bytes: &[u8]) -> io::Result<Vec<Event>> {
+    let number =
+        |bytes: &[u8]| bytes.iter().rfold(0_u64, |sum, byte| sum << 7 | u64::from(byte & 0x7f));
+    let numbers: Vec<u64> = bytes.split_inclusive(|byte| *byte < 0x80).map(number).collect();
+    let count = numbers.len() / WORDS;
+    let mut records = vec![Record::default(); count];
+    for column in 0..WORDS {
+        let mut previous = [0_u64; 256];
+        for (record, number) in records.iter_mut().zip(&numbers[column * count..]) {
+            let word = &mut previous[context(record, column)];
+            *word = word.wrapping_add((number >> 1) ^ (number & 1).wrapping_neg());
+            record[column] = if column == WHAT { number.rotate_left(32) } else { *word };
+        }
+    }
+    records.iter().map(|record| decode(record.as_bytes()).map_err(io::Error::other)).collect()
+}
+
+/// Reads chunk by chunk.
+#[derive(Debug)]
+pub(super) struct Chunks {
+    file: File,
+    offset: u64,
+    events: Vec<Event>,
+    next: usize,
+}
+
+impl Chunks {
+    pub(super) const fn new(file: File) -> Self {
+        Self { file, offset: HEADER_BYTES as u64, events: Vec::new(), next: 0 }
+    }
+
+    /// The event after `read` others.
+    pub(super) fn step(&mut self, read: u64) -> Result<Event, Ending> {
+        self.fill(read)?;
+        self.next += 1;
+        Ok(self.events[self.next - 1])
+    }
+
+    /// The rest of the chunk after `read` events.
+    pub(super) fn batch(&mut self, read: u64) -> (&[Event], Option<Ending>) {
+        let ending = self.fill(read).err();
+        (&self.events[std::mem::replace(&mut self.next, self.events.len())..], ending)
+    }
+
+    fn fill(&mut self, read: u64) -> Result<(), Ending> {
+        if self.next == self.events.len() {
+            let at = self.offset;
+            self.events =
+                self.load(read).map_err(|error| Ending::Damaged(format!("byte {at}: {error}")))?;
+            self.next = 0;
+        }
+        if self.events.is_empty() { Err(Ending::Whole) } else { Ok(()) }
+    }
+
+    fn load(&mut self, read: u64) -> io::Result<Vec<Event>> {
+        let mut head = [0; 8];
+        self.file.read_exact_at(&mut head, self.offset)?;
+        let mut frame = vec![0; (short_number(&head, 0) as usize).min(CHUNK_BYTES_MAX)];
+        self.file.read_exact_at(&mut frame, self.offset + 8)?;
+        if checksum(read, &frame) != short_number(&head, 4) {
+            return Err(io::Error::other("checksum mismatch"));
+        }
+        self.offset += 8 + frame.len() as u64;
+        unpack(&zstd::bulk::decompress(&frame, CHUNK_BYTES_MAX)?)
+    }
+}
