@@ -34,6 +34,8 @@ test-full: ## Also cross products, the selftest and long comparisons with Rediss
 check: ## Check formatting, lints, documentation and repository conventions
 	@scripts/setup tests
 	cargo fmt --all --check
+	$(target)/python-tools/bin/ruff check --no-cache scripts/perf/capacity.py
+	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null scripts/perf/capacity.py
 	npm run --prefix results --silent check
 	shellcheck scripts/fetch-zookeeper scripts/dist scripts/test
 	cargo clippy --workspace --all-targets --locked -- -D warnings

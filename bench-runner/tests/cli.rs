@@ -437,17 +437,6 @@ fn wrong_usage_is_exit_two_and_nothing_on_standard_output() {
 }
 
 #[test]
-fn a_command_that_is_not_built_yet_is_refused_as_such() {
-    let folder = tempfile::tempdir().expect("a folder");
-    for arguments in [&["capacity", "s.yaml"][..], &["servers", "up"]] {
-        let answer = ask(folder.path(), arguments);
-        assert_eq!(answer.code, 2, "{}", answer.err);
-        assert!(answer.err.contains("is not supported yet"), "{}", answer.err);
-        assert!(!answer.err.contains("supervisor"), "{}", answer.err);
-    }
-}
-
-#[test]
 fn a_trial_beyond_the_last_is_refused() {
     let folder = tempfile::tempdir().expect("a folder");
     let text = "name: x\nstrategies: [redis-lua]\nworkloads: [seckill]\ntrials: 2\n";

@@ -5,6 +5,7 @@
 //! trials into the cells of a [`run`], a [`gate`] decides on the run, and [`report`] renders it.
 
 pub mod analysis;
+pub mod capacity;
 pub mod check;
 pub mod checkers;
 pub mod comparison;

@@ -2,7 +2,7 @@
 
 /**
  * @typedef {{ name: string, points: [number, number][], bounds: number[] }} Line
- * @typedef {{ ticks: string[], latency: boolean, lines: Line[], faults: [number, number][] }} Chart
+ * @typedef {{ ticks: string[], latency: boolean, lines: Line[], faults: [number, number][], slo: number | null, knees: [string, number][] }} Chart
  */
 
 // The Okabe-Ito palette. Lines also differ by their dashes.
@@ -48,11 +48,28 @@ function shadeFaults(plot, chart) {
   plot.ctx.restore();
 }
 
+/** @type {(plot: uPlot, chart: Chart) => void} */
+function markCapacity(plot, { slo, knees }) {
+  if (!slo) return;
+  const { ctx, bbox } = plot;
+  const y = plot.valToPos(slo, "y", true);
+  ctx.save();
+  for (const [name, rate] of knees) {
+    ctx.fillStyle = appearance(name).colour;
+    ctx.fillRect(plot.valToPos(rate, "x", true), y, 1.5 * devicePixelRatio, bbox.top + bbox.height - y);
+  }
+  ctx.fillStyle = themed("--text")();
+  ctx.textAlign = "left";
+  ctx.fillRect(bbox.left, y, bbox.width, devicePixelRatio);
+  ctx.fillText(`SLO ${duration(slo)}`, bbox.left + 6 * devicePixelRatio, y - 9 * devicePixelRatio);
+  ctx.restore();
+}
+
 /** @type {(figure: HTMLElement, width: number) => uPlot} */
 function draw(figure, width) {
   /** @type {Chart} */
   const chart = JSON.parse(all("script", figure)[0].textContent ?? "");
-  const { ticks, lines, latency } = chart;
+  const { ticks, lines, latency, slo } = chart;
   const format = latency ? duration : number;
   const axis = { stroke: themed("--muted"), grid: { stroke: themed("--line"), width: 1 }, ticks: { show: false } };
   /** @type {uPlot.Axis.Grid} */
@@ -78,15 +95,17 @@ function draw(figure, width) {
     scales: {
       // A point over time is in the middle of its step.
       x: { time: false, range: ({ data: [x] }) => (ticks.length ? [-0.2, ticks.length - 0.8] : [0, x[0] + x[x.length - 1]]) },
-      y: latency ? { distr: 3 } : { range: (_plot, _min, max) => [0, max * 1.05 || 1] },
+      y: latency
+        ? { distr: 3, range: (_plot, min, max) => uPlot.rangeLog(Math.min(min, slo ?? min) || 1, Math.max(max, slo ?? max) || 10, 10, true) }
+        : { range: (_plot, _min, max) => [0, max * 1.05 || 1] },
     },
     axes: [
       ticks.length
         ? { ...axis, size: 30, incrs: [1, 2, 5, 10, 50], space: 36, values: (_, at) => at.map((x) => ticks[x] ?? "") }
-        : { ...axis, size: 30, values: (_, at) => at.map((x) => `${x}s`) },
+        : { ...axis, size: 30, space: 70, values: (_, at) => at.map((x) => (slo ? `${number(x)}/s` : `${x}s`)) },
       { ...axis, grid, size: 60, values: (_, at) => at.map((y) => (y == null ? "" : format(y))) },
     ],
-    hooks: { drawAxes: [(plot) => shadeFaults(plot, chart)] },
+    hooks: { drawAxes: [(plot) => shadeFaults(plot, chart), (plot) => markCapacity(plot, chart)] },
   };
   const data = uPlot.join(lines.map(({ points }) => [points.map(([x]) => x), points.map(([, y]) => y)]));
   const plot = new uPlot(options, data, figure);

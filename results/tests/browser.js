@@ -37,7 +37,7 @@ for (const sign of [-1, 1]) {
 }
 
 await page.fill("#filter", "no-such-lock");
-assert.deepEqual([await count("tr:visible"), await count("#no-match:visible")], [await count("#sweeps tr:visible"), 1]);
+assert.deepEqual([await count(".scroll tr:visible"), await count("#no-match:visible")], [0, 1]);
 await page.fill("#filter", "");
 await page.selectOption("#status", "violated");
 shown.violated = await count("#matrix a:visible");

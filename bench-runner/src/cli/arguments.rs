@@ -1,5 +1,6 @@
 //! What can be typed after `lockbench`.
 
+mod capacity;
 mod kind;
 
 use std::net::SocketAddr;
@@ -8,6 +9,7 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 
+pub use self::capacity::CapacityArgs;
 pub use self::kind::Kind;
 use crate::cli::view;
 use crate::cli::which_violation::WhichViolation;
@@ -46,6 +48,12 @@ pub enum Command {
   lockbench run nightly.yaml --metrics-address 127.0.0.1:9464")]
     #[command(args = [view::lang(), view::details()])]
     Run(RunArgs),
+    /// Find the highest arrival rate that meets the SLO, its bottleneck, and what a target rate needs.
+    #[command(after_help = "Examples:
+  lockbench capacity scenarios/capacity.yaml
+  lockbench capacity scenario.yaml --target 20000/s")]
+    #[command(args = [view::lang(), view::details()])]
+    Capacity(CapacityArgs),
     /// Validate a scenario and preview its cells, duration, disk usage and backends.
     #[command(after_help = "Examples:
   lockbench plan scenarios/quickstart.yaml

@@ -11,8 +11,7 @@ pub mod which_violation;
 use std::ffi::OsString;
 use std::panic::catch_unwind;
 
-use anyhow::anyhow;
-use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
+use clap::error::ErrorKind;
 use clap::{CommandFactory, FromArgMatches};
 use results::report::model::View;
 
@@ -31,12 +30,6 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
             catch_unwind(|| dispatch(arguments, view)).unwrap_or(Exit::Internal)
         }
         Err(error) => {
-            if let Some(name) = planned(&error) {
-                terminal::error(&anyhow!(
-                    "`lockbench {name}` is not supported yet; see `lockbench --help`"
-                ));
-                return Exit::Usage;
-            }
             // Standard output or standard error is gone; nobody can be told.
             let _ = error.print();
             match error.kind() {
@@ -47,17 +40,6 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
     }
 }
 
-/// Commands that there will be.
-const PLANNED: [&str; 2] = ["capacity", "servers"];
-
-/// The command of that kind that was typed, if that is the mistake.
-fn planned(error: &Error) -> Option<&'static str> {
-    let Some(ContextValue::String(typed)) = error.get(ContextKind::InvalidSubcommand) else {
-        return None;
-    };
-    PLANNED.into_iter().find(|name| name == typed)
-}
-
 fn dispatch(arguments: Arguments, view: View) -> Exit {
     let quiet = arguments.quiet;
     let done = match arguments.command {
@@ -65,6 +47,7 @@ fn dispatch(arguments: Arguments, view: View) -> Exit {
             args.quiet = quiet;
             commands::run::run_with(&args, view)
         }
+        Command::Capacity(args) => commands::capacity::run(args, quiet, view),
         Command::Plan(args) => commands::plan::run(&args),
         Command::List(args) => commands::list::run(&args),
         Command::Explain(args) => commands::explain::run(&args),

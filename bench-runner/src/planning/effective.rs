@@ -47,7 +47,7 @@ fn settled(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) -> Val
         "measure": show(plan.measure),
         "trials": plan.trials,
         "controls": scenario.controls,
-        "slo": plan.slo_response.map(|response| json!({ "response": show(response) })),
+        "slo": plan.slo_response.map(|response| slo(response, scenario.slo_percentile)),
         "neighbour": plan.neighbour.map(|neighbour| json!({
             "rate": format!("{}/s", neighbour.rate),
             "quiet": show(neighbour.quiet),
@@ -161,4 +161,13 @@ fn written(length: Length) -> String {
 
 fn backends(backends: &Backends) -> Value {
     serde_json::to_value(backends).unwrap_or(Value::Null)
+}
+
+/// The default percentile is left out, as in plans that `--resume` compares with.
+fn slo(response: std::time::Duration, percentile: Option<&str>) -> Value {
+    let mut slo = json!({ "response": show(response) });
+    if let Some(percentile) = percentile {
+        slo["percentile"] = percentile.into();
+    }
+    slo
 }

@@ -8,6 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use results::capacity::Settings;
 use results::check::judgement::RESULT_FILE;
 use results::text::escape::shell;
 use serde_json::Value;
@@ -19,9 +20,12 @@ use crate::backends::lock_objects::LockObjects;
 use crate::plan::backend_spec::External;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Backends, Plan};
+use crate::run::capacity::probes;
+use crate::run::source::planned;
 use crate::store::run_directory::{CUT_OFF, JOURNAL_FILE, Journal, RunDirectory, read_json};
 use crate::trial::names::TrialNames;
-use crate::trial::schedule::{Job, schedule};
+use crate::trial::schedule::Job;
+use crate::trial::spec::TrialSpec;
 
 /// Marks a trial that was cut off, and the keys of which were deleted since.
 const CLEANED: &str = "cleaned";
@@ -38,7 +42,10 @@ pub struct Cleaned {
 /// Deletes what the trials of `directory` that were cut off may have left on servers given by address.
 pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
     let mut cleaned = Cleaned::default();
-    for job in schedule(plan) {
+    // Of a search, only the probe that is still to come can have been aborted.
+    let probe = Settings::of(&plan.effective).map(|it| probes::next(plan, &it, directory.path()));
+    let probe = probe.transpose().map_err(|failure| failure.error)?.flatten();
+    for job in planned(plan).into_iter().chain(probe.iter().map(TrialSpec::job)) {
         let folder = directory.trial(&job.cell.head.id, job.trial);
         if !is_cut_off(&folder) {
             continue;

@@ -8,6 +8,7 @@ use nix::sys::statvfs::statvfs;
 use results::history::trial::TrialFacts;
 
 use crate::plan::{Keep, Plan};
+use crate::planning::matrix::cells::{MOST_PER_SECOND, history_bytes_at_full_speed};
 use crate::store::run_directory::DEFAULT_OUT;
 
 /// More than run.json takes.
@@ -33,12 +34,12 @@ pub fn warning(plan: &Plan, folder: &Path) -> Option<String> {
 
 fn shortage(plan: &Plan, free: u64) -> Option<String> {
     let (needed, remedy) = match plan.keep {
-        Keep::All => (plan.history_bytes(), "shorten the run, or set `keep: violations`"),
+        Keep::All => (
+            plan.history_bytes().saturating_add(running(plan)),
+            "shorten the run, or set `keep: violations`",
+        ),
         // One trial after the other, as long as nothing is violated.
-        Keep::Violations => {
-            let each = plan.cells.iter().map(|cell| cell.history_bytes);
-            (each.max().unwrap_or_default(), "measure for a shorter time")
-        }
+        Keep::Violations => (running(plan), "measure for a shorter time"),
     };
     (needed > free).then(|| {
         format!(
@@ -79,6 +80,27 @@ pub(crate) async fn compress(folder: &Path, facts: &TrialFacts) {
     }
 }
 
+/// The room that the largest trial needs until its histories are compressed.
+fn running(plan: &Plan) -> u64 {
+    plan.cells.iter().map(|cell| cell.history_bytes).max().unwrap_or_default().saturating_mul(7)
+}
+
+/// What the estimate of `plan` leaves out.
+pub(crate) fn caveats(plan: &Plan) -> Vec<String> {
+    let size = |bytes| ByteSize(bytes).display().iec();
+    let cells = plan.cells.iter().filter(|cell| cell.head.applicable);
+    let more = cells.map(|cell| {
+        (history_bytes_at_full_speed(cell, plan.warmup + plan.measure) - cell.history_bytes)
+            .saturating_mul(plan.trials_of(cell).into())
+    });
+    let most = more.fold(plan.history_bytes(), u64::saturating_add);
+    let faster = (most > plan.history_bytes()).then(|| format!("disk: {} if closed-loop operations skip their work (cache hits, rejections), assuming at most {MOST_PER_SECOND}/s", size(most)));
+    faster
+        .into_iter()
+        .chain([format!("disk: plus about {} until a trial is compressed", size(running(plan)))])
+        .collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -93,7 +115,7 @@ mod tests {
             Plan::from_scenario(&Scenario::parse("s.yaml", &text, &|_| None)).expect("a plan")
         };
         let all = plan("all");
-        let needed = all.history_bytes();
+        let needed = all.history_bytes() + running(&all);
         assert_eq!(shortage(&all, needed), None);
         let told = shortage(&all, needed - 1).expect("one byte is missing");
         assert!(told.contains("keep: violations"), "{told}");

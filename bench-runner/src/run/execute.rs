@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, anyhow};
+use results::capacity::PROBE_FILE;
 use results::report::model::View;
 use serde_json::Value;
 use strategies::strategy::Role;
@@ -15,6 +16,7 @@ use crate::failure::Failure;
 use crate::os::signals::Signals;
 use crate::os::terminal;
 use crate::plan::{Keep, Plan};
+use crate::run::capacity::plan::widest;
 use crate::run::cleanup;
 use crate::run::disk::{self, Reserve};
 use crate::run::environment::Environment;
@@ -24,10 +26,10 @@ use crate::run::metrics_server::MetricsServer;
 use crate::run::output;
 use crate::run::source::{self, Batch};
 use crate::run::warmup;
+use crate::store::run_directory::write_json;
 use crate::store::run_directory::{DEFAULT_OUT, RUN_FILE, RunDirectory, SCENARIO_FILE};
 use crate::testbed::Testbed;
 use crate::trial::progress::{Display, Loudness};
-use crate::trial::schedule::schedule;
 use crate::trial::spec::TrialSpec;
 use crate::trial::{self, Stage, Taken};
 
@@ -60,9 +62,9 @@ pub(crate) async fn execute_with(
     signals: Signals,
     view: View,
 ) -> Result<Exit, Failure> {
-    limits::raise_open_files(order.plan)?;
+    limits::raise_open_files(&widest(order.plan))?;
     let mut display =
-        Display::new(order.loudness, schedule(order.plan).len(), order.plan.duration());
+        Display::new(order.loudness, source::planned(order.plan).len(), order.plan.duration());
     let _metrics = serve_metrics(&order, &display).await?;
     let directory = open(&order)?;
     let plan = directory.with_saved_rules(order.plan)?;
@@ -82,6 +84,7 @@ pub(crate) async fn execute_with(
         .warnings
         .extend(environment.server_warmup.iter().filter_map(|(kind, it)| it.warning(*kind)));
     let mut ledger = Ledger::new(order.plan, directory.journal(), &environment)?;
+    ledger.follow_search(directory.path())?;
     let run_file = directory.path().join(RUN_FILE);
     // A run that is killed in its first trial can be reported too; one that is resumed has had its say.
     if !run_file.exists() {
@@ -151,7 +154,7 @@ async fn testbed(
         program: &order.program,
         logs: &logs,
         prefix: &directory.journal().prefix,
-        connections: limits::most_connections(order.plan),
+        connections: limits::most_connections(&widest(order.plan)),
     };
     tokio::select! {
         testbed = Testbed::start(setup) => testbed,
@@ -165,7 +168,7 @@ async fn measure(
     order: &Order<'_>,
     ledger: &mut Ledger<'_>,
 ) -> Result<(), Failure> {
-    for mut source in source::of_run(order.plan) {
+    for mut source in source::of_run(order.plan, stage.directory.path()) {
         while stage.signals.exit().is_none()
             && let Some(Batch { trials, reason }) = source.next(ledger)?
         {
@@ -191,7 +194,10 @@ async fn carry_out(
     let mut before = Duration::ZERO;
     let mut stopped = None;
     for job in jobs {
-        stage.display.begin(format!("{} trial {}", job.cell.head.id, job.trial), before);
+        if job.probe.is_some() {
+            stage.display.more(1, job.warmup + job.measure);
+        }
+        stage.display.begin(job.label(), before);
         let quiet = if job.control { Duration::ZERO } else { order.plan.quiet() };
         before = quiet + job.warmup + job.measure + crate::planning::OVERHEAD;
         if stage.signals.exit().is_some() {
@@ -214,12 +220,17 @@ async fn one(
 ) -> Result<(), Failure> {
     let folder = stage.directory.trial(&job.cell.head.id, job.trial);
     let measured = (!job.control).then_some(&job.cell.saved);
-    if let Some(judgement) = judging::finished(&folder, measured)? {
+    if job.probe.is_none()
+        && let Some(judgement) = judging::finished(&folder, measured)?
+    {
         ledger.record(&job.cell, &folder, &judgement.result);
         return Ok(());
     }
     ledger.warn(stage.testbed.company().await);
     let Taken { facts, hopeless, warnings } = trial::run_spec(stage, job).await?;
+    if let Some(probe) = &job.probe {
+        write_json(&folder.join(PROBE_FILE), probe)?;
+    }
     ledger.warn(warnings);
     ledger.warn(Vec::from_iter(warmup::cold_again(&stage.testbed, &ledger.processes, &job.cell)));
     let judgement = judging::judge_aside(&folder).await?;

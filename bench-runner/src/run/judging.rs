@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use results::capacity::{self, Settings};
 use results::check::judgement::{self, Judgement, RESULT_FILE};
 use results::check::trial_result::TrialResult;
 use results::history::trial::TrialFacts;
@@ -102,6 +103,8 @@ pub struct Ledger<'a> {
     troubles: Vec<String>,
     imbalance: Option<String>,
     gates: Gates,
+    /// The run directory, if this is a capacity search.
+    search: Option<PathBuf>,
 }
 
 impl<'a> Ledger<'a> {
@@ -120,6 +123,7 @@ impl<'a> Ledger<'a> {
             cells: BTreeMap::new(),
             troubles: Vec::new(),
             imbalance: None,
+            search: None,
             gates: Gates::read(plan.gates.iter().map(String::as_str))?
                 .implicit_if(plan.default_gates),
         })
@@ -151,6 +155,22 @@ impl<'a> Ledger<'a> {
         let id = &cell.head.id;
         self.trials.entry(id.clone()).or_default().insert(result.trial, folder.to_owned());
         self.stale.insert(id.clone(), cell.clone());
+    }
+
+    /// If the run in `directory` is a capacity search, takes over its finished probes and adds its answers to every result.
+    pub(crate) fn follow_search(&mut self, directory: &Path) -> Result<()> {
+        if Settings::of(&self.plan.effective).is_none() {
+            return Ok(());
+        }
+        self.search = Some(directory.to_owned());
+        for cell in &self.plan.cells {
+            for trial in 1..=u32::MAX {
+                let folder = directory.join("cells").join(&cell.head.id).join(trial.to_string());
+                let Some(judgement) = finished(&folder, Some(cell))? else { break };
+                self.record(cell, &folder, &judgement.result);
+            }
+        }
+        self.merge()
     }
 
     /// Brings the results of all cells up to date.
@@ -226,7 +246,14 @@ impl<'a> Ledger<'a> {
             calibrations: calibrations(self.plan),
             warnings,
             folder: None,
+            capacity: Vec::new(),
         };
+        if let Some(Err(error)) =
+            self.search.as_ref().map(|directory| capacity::attach(&mut run, directory))
+        {
+            run.partial = true;
+            run.warnings.push(format!("could not read the probes: {error}"));
+        }
         run.gates = self.gates.evaluate(&run);
         run
     }

@@ -126,3 +126,14 @@ fn beyond(
 fn uses(cell: &Cell, kind: BackendKind) -> bool {
     kind == BackendKind::Witness || cell.needs.contains(&kind)
 }
+
+/// Whether `cell` stays within the ceilings of all external servers of `plan`.
+pub(crate) fn allows(plan: &Plan, cell: &ResolvedCell) -> bool {
+    let mut used = plan.backends.specs().filter(|(kind, _)| uses(cell, *kind));
+    used.all(|(kind, spec)| {
+        spec.external()
+            .iter()
+            .filter_map(|it| it.ceiling)
+            .all(|it| beyond(cell, kind, it).is_none())
+    })
+}

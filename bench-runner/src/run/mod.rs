@@ -1,5 +1,6 @@
 //! A whole run, from its first trial to run.json.
 
+pub(crate) mod capacity;
 pub mod cleanup;
 pub mod disk;
 pub mod environment;

@@ -42,7 +42,8 @@ pub(crate) fn present(run: &RunResult, folder: &Path, view: View) -> Result<()> 
         );
     }
     if run.partial {
-        step("Resume:  ", "继续：", format!("lockbench run SCENARIO --resume {quoted}"));
+        let command = if run.scenario["capacity"].is_null() { "run" } else { "capacity" };
+        step("Resume:  ", "继续：", format!("lockbench {command} SCENARIO --resume {quoted}"));
     }
     Ok(terminal::print(&format!("{}\n{}", String::from_utf8_lossy(&text), steps.concat()))?)
 }

@@ -70,6 +70,7 @@ fn made_anew(saved: &SavedRun, before: RunResult, which: Which) -> Result<RunRes
         .collect();
     run.partial = rejudging.partial;
     run.trusted = rejudging.balanced && run.controls.iter().all(ControlResult::right);
+    results::capacity::attach(&mut run, saved.path())?;
     run.gates = Gates::of_run(saved)?.evaluate(&run);
     Ok(run)
 }

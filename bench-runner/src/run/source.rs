@@ -1,12 +1,17 @@
 //! Where the trials of a run come from.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::rc::Rc;
 
+use anyhow::anyhow;
+use results::capacity::Settings;
 use results::text::quantity::quantity;
 
+use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::plan::Plan;
+use crate::run::capacity::probes;
 use crate::run::judging::Ledger;
 use crate::trial::schedule::{Job, again, schedule};
 use crate::trial::spec::TrialSpec;
@@ -41,9 +46,43 @@ impl Batch {
     }
 }
 
-/// The sources of `lockbench run`, in order.
-pub(crate) fn of_run(plan: &Plan) -> Vec<Box<dyn TrialSource + '_>> {
-    vec![Box::new(Scheduled(Some(plan))), Box::new(Confirmation(Some(plan)))]
+/// The sources of the run in `directory`, in order.
+pub(crate) fn of_run<'a>(plan: &'a Plan, directory: &'a Path) -> [Box<dyn TrialSource + 'a>; 2] {
+    let then: Box<dyn TrialSource> = match Settings::of(&plan.effective) {
+        Some(settings) => Box::new(Search { plan, settings, directory, last: None }),
+        None => Box::new(Confirmation(Some(plan))),
+    };
+    [Box::new(Scheduled(Some(plan))), then]
+}
+
+/// The trials that are known beforehand: in a capacity search, only the controls.
+pub(crate) fn planned(plan: &Plan) -> Vec<Job<'_>> {
+    let searching = Settings::of(&plan.effective).is_some();
+    schedule(plan).into_iter().filter(|job| job.control || !searching).collect()
+}
+
+/// The probes of a capacity search, one at a time.
+struct Search<'a> {
+    plan: &'a Plan,
+    settings: Settings,
+    directory: &'a Path,
+    last: Option<String>,
+}
+
+impl TrialSource for Search<'_> {
+    fn next(&mut self, _: &Ledger<'_>) -> Result<Option<Batch>, Failure> {
+        let Some(trial) = probes::next(self.plan, &self.settings, self.directory)? else {
+            return Ok(None);
+        };
+        let label = trial.label();
+        if self.last.replace(label.clone()).is_some_and(|last| last == label) {
+            return Err(Failure {
+                exit: Exit::Partial,
+                error: anyhow!("stopped: {label} was cut short"),
+            });
+        }
+        Ok(Some(Batch { trials: vec![trial], reason: None }))
+    }
 }
 
 /// The controls and the planned trials of every cell.
@@ -51,7 +90,7 @@ struct Scheduled<'a>(Option<&'a Plan>);
 
 impl TrialSource for Scheduled<'_> {
     fn next(&mut self, _: &Ledger<'_>) -> Result<Option<Batch>, Failure> {
-        Batch::of(self.0.take().map(schedule).unwrap_or_default(), None)
+        Batch::of(self.0.take().map(planned).unwrap_or_default(), None)
     }
 }
 

@@ -75,8 +75,11 @@ pub(crate) async fn warm(
     display: &mut Display,
 ) -> BTreeMap<BackendKind, Warmup> {
     let managed = testbed.backends().filter(|it| it.infos().values().all(|server| server.managed));
+    let used = |kind: &BackendKind| {
+        plan.cells.iter().any(|cell| cell.head.applicable && cell.needs.contains(kind))
+    };
     let kinds: Vec<BackendKind> =
-        managed.map(Backend::kind).filter(|kind| kind.under_test()).collect();
+        managed.map(Backend::kind).filter(|kind| kind.under_test() && used(kind)).collect();
     let mut all = BTreeMap::new();
     for kind in kinds {
         let mut warmup = Warmup::default();

@@ -10,6 +10,7 @@ pub mod loads;
 pub mod neighbours;
 pub mod network;
 pub mod options;
+mod slo;
 pub(crate) mod syntax;
 pub mod versions;
 
@@ -92,6 +93,8 @@ pub struct Scenario {
     pub controls: bool,
     /// Service level.
     pub slo_response: Option<Duration>,
+    /// The percentile at which a capacity search applies it, if not p99.
+    pub slo_percentile: Option<&'static str>,
     /// How the lock's server is probed; not at all if left out.
     pub neighbour: Option<Neighbour>,
     /// Prefix of every key; `lockbench` if left out.
@@ -228,6 +231,7 @@ impl Scenario {
             repeat: None,
             controls: true,
             slo_response: None,
+            slo_percentile: None,
             neighbour: None,
             prefix: "lockbench".into(),
             keep: Keep::All,
@@ -300,7 +304,6 @@ impl Scenario {
     }
 
     fn fill_run(&mut self, fields: &mut Fields<'_>, complaints: &mut Vec<Complaint>) {
-        let millisecond = Bounds::from(Duration::from_millis(1));
         if let Some(warmup) = fields
             .take("warmup")
             .and_then(|node| duration("warmup", Bounds::from(Duration::ZERO), node, complaints))
@@ -326,13 +329,8 @@ impl Scenario {
         {
             self.controls = controls;
         }
-        if let Some(mut slo) =
-            fields.take("slo").and_then(|node| Fields::open(node, "slo", complaints))
-        {
-            self.slo_response = slo
-                .take("response")
-                .and_then(|node| duration("response", millisecond, node, complaints));
-            slo.finish(complaints);
+        if let Some(node) = fields.take("slo") {
+            (self.slo_response, self.slo_percentile) = slo::read(node, complaints);
         }
         self.neighbour = fields.take("neighbour").and_then(|node| read_neighbour(node, complaints));
         if let Some(prefix) = fields.take("prefix").and_then(|node| prefix(node, complaints)) {

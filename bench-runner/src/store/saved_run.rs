@@ -169,6 +169,7 @@ impl SavedRun {
             calibrations: BTreeMap::new(),
             warnings,
             folder: None,
+            capacity: Vec::new(),
         })
     }
 

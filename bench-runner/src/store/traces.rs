@@ -57,6 +57,10 @@ impl SavedRun {
 
 /// What to type to carry out the same trial again; a control has no scenario of its own.
 fn replay(run: &SavedRun, cell: &str, trial: u32) -> Option<String> {
+    // The probes of a capacity search depend on each other.
+    if !run.plan()["effective"]["capacity"].is_null() {
+        return None;
+    }
     let cells = run.plan().get("cells")?.as_array()?;
     cells.iter().find(|known| known.pointer("/head/id").is_some_and(|id| id == cell))?;
     let scenario = run.path().join(SCENARIO_FILE);

@@ -107,7 +107,7 @@ pub fn keep_the_one_with(plan: &mut Plan, seed: u64) {
 /// From the seed of one trial to that of the next.
 const BETWEEN_TRIALS: u64 = 0x9e37_79b9_7f4a_7c15;
 
-fn seed_of(plan: &Plan, trial: u32) -> u64 {
+pub(crate) fn seed_of(plan: &Plan, trial: u32) -> u64 {
     plan.seed.wrapping_add(u64::from(trial).wrapping_mul(BETWEEN_TRIALS))
 }
 

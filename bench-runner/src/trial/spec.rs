@@ -3,6 +3,8 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use results::run::capacity::ProbeSpec;
+
 use crate::plan::resolved::ResolvedCell;
 use crate::trial::schedule::Job;
 
@@ -15,12 +17,20 @@ pub(crate) struct TrialSpec {
     pub(crate) warmup: Duration,
     pub(crate) measure: Duration,
     pub(crate) seed: u64,
+    /// Its load, if it is a probe of a capacity search.
+    pub(crate) probe: Option<ProbeSpec>,
 }
 
 impl TrialSpec {
     pub(crate) fn new(job: Job<'_>, cell: Rc<ResolvedCell>) -> Self {
         let Job { control, trial, tag, warmup, measure, seed, .. } = job;
-        Self { cell, control, trial, tag, warmup, measure, seed }
+        Self { cell, control, trial, tag, warmup, measure, seed, probe: None }
+    }
+
+    /// What the progress display calls it.
+    pub(crate) fn label(&self) -> String {
+        let load = self.probe.map(|it| format!(" ({:?}, {}/s)", it.stage, it.rate).to_lowercase());
+        format!("{} trial {}{}", self.cell.head.id, self.trial, load.unwrap_or_default())
     }
 
     pub(crate) fn job(&self) -> Job<'_> {

@@ -2,6 +2,7 @@
 
 mod agent;
 mod business;
+mod capacity;
 mod ci;
 mod clock_faults;
 mod cluster;

@@ -24,6 +24,7 @@ use crate::history::operation::Operation;
 use crate::history::trial::{AgentFacts, TrialFacts};
 use crate::history::verdict::{Finding, Promise, Verdict};
 use crate::metrics::latency::{Latencies, LatencySet};
+use crate::metrics::service::ServiceTally;
 
 /// What is known about a trial besides its histories.
 pub const TRIAL_FILE: &str = "trial.json";
@@ -126,9 +127,13 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
     if let Some(neighbour) = &neighbour {
         figures.neighbour(neighbour);
     }
+    let mut service = ServiceTally::new(&facts);
     let history = assemble(directory, &facts, aftermath, &mut |operation| {
         contradictions += u64::from(is_contradiction(operation));
         figures.operation(operation);
+        if let Some(service) = &mut service {
+            service.count(operation);
+        }
     })?;
     let mut findings = all_findings(&facts.checks, &history);
     // What decides the verdict comes first, and so do the numbers of its violations.
@@ -146,6 +151,7 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
         bound_chances(finding, met);
     }
     let (mut figures, latencies) = figures.finish(&history);
+    figures.service = service.map(|service| service.finish(figures.offered));
     let requests =
         facts.agents.iter().try_fold(0, |sum: u64, agent| sum.checked_add(agent.requests?));
     figures.requests = requests.map(|requests| (requests, history.holds.len() as u64));
@@ -328,7 +334,7 @@ fn nanos(micros: f64) -> Nanos {
     (micros * 1e3).round() as Nanos
 }
 
-fn read<T: DeserializeOwned>(path: PathBuf) -> Result<T, JudgeError> {
+pub(crate) fn read<T: DeserializeOwned>(path: PathBuf) -> Result<T, JudgeError> {
     let bytes = bytes(&path, SIZE_MAX)?;
     serde_json::from_slice(&bytes).map_err(|source| JudgeError::Malformed { path, source })
 }

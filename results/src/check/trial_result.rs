@@ -11,6 +11,7 @@ use crate::history::trial::SlowCommand;
 use crate::history::verdict::{Finding, Violation};
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::availability::Availability;
+use crate::metrics::service::Service;
 use crate::run::{Activity, HandOvers, PerOutcome, TimeSplit, TrialSeries};
 use crate::stats::percentiles::Percentiles;
 use crate::workload::admission::Admission;
@@ -166,6 +167,9 @@ pub struct TrialFigures {
     /// The window in steps for a chart.
     #[serde(default)]
     pub activity: Option<Activity>,
+    /// How an open-loop trial met its SLO.
+    #[serde(default)]
+    pub service: Option<Service>,
     /// What woke callers before they were granted a lock, whole trial; `None` if an agent died.
     #[serde(default)]
     pub wake_ups: Option<WakeUps>,

@@ -16,7 +16,7 @@ pub struct MetricWord {
 pub fn metric_words() -> Vec<MetricWord> {
     let word = |(name, meaning, example): (_, &str, &str)| MetricWord {
         name,
-        summary: format!("{meaning}: {example}"),
+        summary: format!("{}: {example}", meaning.trim_end_matches('.')),
     };
     let latencies = Latency::ALL.map(|latency| {
         let example = match latency {
@@ -35,7 +35,7 @@ pub fn explained_as(metric: &str) -> Option<&str> {
     Metric::named(metric).map(|_| name)
 }
 
-const SINGLE: [(&str, &str, &str); 10] = [
+const SINGLE: [(&str, &str, &str); 11] = [
     ("violations", "violations of all kinds that count for the cell", "violations == 0"),
     ("KIND", "violations of one kind, such as mutual-exclusion or oversell", "oversell == 0"),
     (
@@ -54,6 +54,11 @@ const SINGLE: [(&str, &str, &str); 10] = [
         "damage == 0 where guard == cas",
     ),
     ("throughput", meanings::THROUGHPUT, "throughput >= 800/s"),
+    (
+        "capacity",
+        "the highest arrival rate within the SLO, as `lockbench capacity` finds it",
+        "capacity >= 5000/s",
+    ),
     ("goodput", meanings::GOODPUT, "goodput >= 95%"),
     ("cost.commands", meanings::COMMANDS, "cost.commands <= 5"),
     (

@@ -7,6 +7,7 @@ pub mod versus;
 use crate::gate::rule::{Comparison, Rule};
 use crate::gate::versus::{Base, Baselines, Subject, Versus};
 use crate::run::finding_summary::Place;
+use crate::run::metric::Metric;
 use crate::run::metric::Unit;
 use crate::run::{CellResult, GateDetail, GateOutcome, GateResult, RunResult};
 use crate::text::quantity::quantity;
@@ -146,7 +147,11 @@ impl Limit {
 
     /// Why `cell` does not pass; `None` if it does.
     fn complaint(&self, run: &RunResult, cell: &CellResult) -> Option<GateDetail> {
-        let (outcome, measured) = self.judge(cell)?;
+        let (outcome, measured) = if self.rule.metric == Metric::Capacity {
+            self.capacity(run, cell)
+        } else {
+            self.judge(cell)
+        }?;
         let Rule { metric, comparison, value, .. } = self.rule;
         let allowed = format!("{} {}", comparison.symbol(), metric.show(value));
         let command = self.closer_look(run, cell, outcome);
@@ -166,6 +171,27 @@ impl Limit {
             |Place { trial, violation }| format!("--trial {trial} --violation {violation}"),
         );
         format!("lockbench history {} {} {which}", run.run, cell.head.id)
+    }
+
+    fn capacity(&self, run: &RunResult, cell: &CellResult) -> Option<(GateOutcome, String)> {
+        let Some(found) = run.capacity.iter().find(|it| it.cell == cell.head.id) else {
+            return Some((
+                GateOutcome::NoData,
+                "not measured; it needs a finished `lockbench capacity`".to_owned(),
+            ));
+        };
+        let shown = Metric::Capacity.show(found.rate);
+        if found.at_least && self.more_might_decide(found.rate) {
+            return Some((
+                GateOutcome::NoData,
+                format!("at least {shown}; the test set-up was the limit"),
+            ));
+        }
+        if !self.rule.comparison.holds(found.rate, self.rule.value) {
+            return Some((GateOutcome::Fail, shown));
+        }
+        let doubt = Metric::Violations.doubt(cell).filter(|_| !cell.uncontended)?;
+        Some((GateOutcome::NoData, format!("{shown}, but {doubt}")))
     }
 
     fn judge(&self, cell: &CellResult) -> Option<(GateOutcome, String)> {

@@ -6,4 +6,5 @@ pub mod cost;
 pub mod latency;
 pub mod per_outcome;
 pub(crate) mod saturation;
+pub mod service;
 pub(crate) mod trial_series;

@@ -2,7 +2,9 @@
 
 use itertools::Itertools;
 
+use crate::capacity::Settings;
 use crate::history::verdict::Verdict;
+use crate::report::capacity;
 use crate::report::columns::{P99, THROUGHPUT};
 use crate::report::group::Group;
 use crate::report::ranking::{Basis, Ranking, TRIALS_MIN, eligible, rank};
@@ -34,7 +36,9 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
             sentences.extend(safety(&tr!(lang, "Under {fault}", "注入 {fault} 时"), &cells, lang));
         }
     }
-    if !run.partial {
+    if let Some(settings) = Settings::of(&run.scenario) {
+        sentences.extend(capacity::conclusion(run, groups, &settings, lang));
+    } else if !run.partial {
         sentences.extend(speed(groups, lang));
     }
     if sentences.is_empty() {

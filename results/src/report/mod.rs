@@ -1,6 +1,7 @@
 //! Renders the result of a run.
 
 pub(crate) mod business_columns;
+mod capacity;
 pub(crate) mod column;
 pub mod columns;
 mod conclusion;

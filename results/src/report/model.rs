@@ -3,6 +3,7 @@
 use itertools::Itertools;
 
 use crate::history::verdict::ViolationKind;
+use crate::report::capacity;
 use crate::report::column::Column;
 use crate::report::columns::HEADLINE;
 use crate::report::conclusion::conclusion;
@@ -166,13 +167,19 @@ impl<'r> Report<'r> {
         }
         let caveats =
             warnings::caveats(cell, lang).into_iter().map(|it| format!("* {it}")).collect();
+        let searches = self.run.capacity.iter().filter(|it| it.cell == cell.head.id);
+        let probes =
+            searches.flat_map(|it| &it.probes).map(|it| capacity::probe(it, lang)).collect();
         let texts =
-            [caveats, findings(cell, lang), remarks(cell, lang), cell.notes.clone()].concat();
+            [caveats, findings(cell, lang), remarks(cell, lang), cell.notes.clone(), probes]
+                .concat();
         let (run, id) = (self.run.place(), shell(&cell.head.id));
         let command =
             |en, zh, command| Note { text: lang.pick(en, zh).to_owned(), command: Some(command) };
         let evidence = self.evidence(cell).map(|it| command("evidence:", "查看证据：", it));
-        let again = format!("lockbench run {} --only {id}", shell(format!("{run}/scenario.yaml")));
+        let verb = if self.run.scenario["capacity"].is_null() { "run" } else { "capacity" };
+        let again =
+            format!("lockbench {verb} {} --only {id}", shell(format!("{run}/scenario.yaml")));
         texts
             .into_iter()
             .map(Note::from)

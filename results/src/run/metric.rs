@@ -28,6 +28,8 @@ pub enum Metric {
     CostCommands,
     /// Operations that ended with an error or unknown, or whose release failed, as a share of all.
     ErrorShare,
+    /// The result of a capacity search. It is in the run, not in the cell.
+    Capacity,
 }
 
 /// A latency that a gate can ask about; those kept by outcome are those of granted operations.
@@ -138,6 +140,7 @@ impl Metric {
             "violations" => return Some(Self::Violations),
             "damage" => return Some(Self::Damage),
             "throughput" => return Some(Self::Throughput),
+            "capacity" => return Some(Self::Capacity),
             "goodput" => return Some(Self::Goodput),
             "cost.commands" => return Some(Self::CostCommands),
             "error-share" => return Some(Self::ErrorShare),
@@ -165,8 +168,15 @@ impl Metric {
 
     /// Every name that [`named`](Self::named) understands.
     pub fn names() -> Vec<String> {
-        let single =
-            ["violations", "damage", "throughput", "goodput", "cost.commands", "error-share"];
+        let single = [
+            "violations",
+            "damage",
+            "throughput",
+            "goodput",
+            "cost.commands",
+            "error-share",
+            "capacity",
+        ];
         let kinds = ViolationKind::ALL.into_iter().map(ViolationKind::name);
         let broken = kinds.clone().chain(["violations"]).map(|name| format!("{name}.{TRIALS}"));
         let latencies = Latency::ALL.into_iter().flat_map(|latency| {
@@ -181,7 +191,7 @@ impl Metric {
     pub const fn unit(self) -> Unit {
         match self {
             Self::Violations | Self::Kind(_) | Self::BrokenTrials(_) | Self::Damage => Unit::Count,
-            Self::Throughput => Unit::Rate,
+            Self::Capacity | Self::Throughput => Unit::Rate,
             Self::Goodput | Self::ErrorShare => Unit::Share,
             Self::Latency(..) => Unit::Micros,
             Self::CostCommands => Unit::Number,
@@ -204,6 +214,7 @@ impl Metric {
     /// What `cell` says; `None` if it was not measured.
     pub fn measure(self, cell: &CellResult) -> Option<f64> {
         match self {
+            Self::Capacity => None,
             Self::Violations => cell.violation_count().map(|count| count as f64),
             Self::Kind(kind) => cell.finding(kind).map(|finding| finding.count as f64),
             Self::BrokenTrials(None) => cell.broken_trials.map(|rate| f64::from(rate.seen)),

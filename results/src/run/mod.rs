@@ -3,6 +3,7 @@
 //! Durations are microseconds, rates per second, shares between 0 and 1. What was not measured is `null`, never 0.
 //! Fields are added, never renamed; `docs/run.schema.json` is its JSON Schema.
 
+pub mod capacity;
 pub mod cell;
 pub(crate) mod censoring;
 pub mod control_result;
@@ -75,6 +76,9 @@ pub struct RunResult {
     pub controls: Vec<ControlResult>,
     /// One entry per rule.
     pub gates: Vec<GateResult>,
+    /// One entry per finished capacity search; only in runs of `lockbench capacity`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub capacity: Vec<capacity::Capacity>,
     /// Cells and gates skipped by a filter; `null` if the whole scenario was selected.
     #[serde(default)]
     pub left_out: Option<LeftOut>,

@@ -185,5 +185,6 @@ pub(crate) fn run() -> RunResult {
         .into(),
         warnings: vec!["redis runs without persistence".to_owned()],
         folder: None,
+        capacity: Vec::new(),
     }
 }

@@ -1,5 +1,6 @@
 //! `lockbench clean`: what a run that was cut off left on somebody's servers.
 
+use results::capacity::Settings;
 use results::text::quantity::quantity;
 use tokio::runtime::Builder;
 
@@ -8,6 +9,7 @@ use crate::cli::usage::{Misuse, plan_of};
 use crate::exit::Exit;
 use crate::os::terminal;
 use crate::planning::selection::select;
+use crate::run::capacity::plan::convert;
 use crate::run::cleanup::clean;
 use crate::store::run_directory::RunDirectory;
 use crate::store::saved_run::SavedRun;
@@ -26,6 +28,9 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
     let mut plan = plan_of(args.scenario.as_ref().unwrap_or(&kept))?;
     // The run may have been of some cells only.
     let saved = SavedRun::open(directory.path())?;
+    if let Some(settings) = Settings::of(&saved.plan()["effective"]) {
+        convert(&mut plan, settings)?;
+    }
     if let Some(pattern) = saved.asked_for() {
         select(&mut plan, pattern).map_err(Misuse)?;
     }

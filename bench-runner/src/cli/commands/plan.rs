@@ -95,6 +95,7 @@ fn text(plan: &Plan) -> String {
             ));
         }
     }
+    disk::caveats(plan).into_iter().for_each(&mut line);
     let second_look = plan.second_look();
     if !second_look.is_zero() {
         let longest = whole_seconds(plan.duration() + second_look);

@@ -16,6 +16,7 @@ use crate::planning::selection;
 use crate::run::execute::{Order, execute_with};
 use crate::run::gates::Gates;
 use crate::run::limits::respect_ceilings;
+use crate::scenario::syntax::diagnostic::Source;
 use crate::scenario::syntax::secrets;
 use crate::store::saved_run::SavedRun;
 use crate::trial::progress::Loudness;
@@ -37,8 +38,18 @@ pub(crate) fn run_with(args: &RunArgs, view: View) -> anyhow::Result<Exit> {
     if let Some(trial) = args.trial {
         schedule::keep_one(&mut plan, trial);
     }
+    start(plan, &source, args, view)
+}
+
+/// Checks baselines and ceilings, and runs `plan`.
+pub(super) fn start(
+    mut plan: Plan,
+    source: &Source,
+    args: &RunArgs,
+    view: View,
+) -> anyhow::Result<Exit> {
     Gates::read(plan.gates.iter().map(String::as_str))?.must_have_baselines()?;
-    respect_ceilings(&plan, &source)?;
+    respect_ceilings(&plan, source)?;
     plan.server_warmup = args.server_warmup.map_or(plan.server_warmup, Into::into);
     let order = Order {
         plan: &plan,
@@ -87,7 +98,7 @@ fn carry_out(order: Order<'_>, view: View) -> Result<Exit, Failure> {
 }
 
 /// Which cells are asked for: by this command, or by the one that began the run which it finishes.
-fn asked_for(args: &RunArgs) -> Option<String> {
+pub(super) fn asked_for(args: &RunArgs) -> Option<String> {
     let begun = || {
         // A folder that is no run is a complaint of who goes on with it.
         let run = SavedRun::open(args.resume.as_deref()?).ok()?;

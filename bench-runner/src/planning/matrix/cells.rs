@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use results::history::BLOCK_BYTES;
 use results::run::cell::CellHead;
 use serde_json::{Value, json};
 use workloads::caller::Caller;
@@ -15,18 +14,18 @@ use crate::planning::sense::counted;
 use crate::scenario::faults::{NONE, name_of};
 use crate::scenario::syntax::values::show;
 
-/// History bytes of one operation: up to twelve records of forty bytes.
-const BYTES_PER_OPERATION: f64 = 480.0;
+/// Compressed history bytes of one operation: up to twelve records of about six bytes.
+const BYTES_PER_OPERATION: f64 = 72.0;
 
-/// Every history has a header block, an open block, and a last block that is written in full.
-const BYTES_PER_HISTORY: u64 = 3 * BLOCK_BYTES as u64;
+/// The header, and a block of the file system.
+const BYTES_PER_HISTORY: u64 = 8 << 10;
 
 /// The facts, result and histograms of a trial.
 const BYTES_PER_TRIAL: u64 = 32 << 10;
 /// What an operation takes besides its work, as a guess for the size of histories.
 const OVERHEAD: Duration = Duration::from_micros(500);
 /// More operations per second than a host carries.
-const MOST_PER_SECOND: f64 = 150_000.0;
+pub(crate) const MOST_PER_SECOND: f64 = 150_000.0;
 
 /// A point of the matrix besides the strategy and the workload.
 #[derive(Debug, Clone)]
@@ -169,4 +168,12 @@ fn fault_value(fault: &Fault) -> Value {
 /// Who asks, as it is stored.
 pub fn clients_value(clients: Clients) -> Value {
     json!({ "agents": clients.agents, "instances": clients.instances, "workers": clients.workers })
+}
+
+/// The history bytes of a trial of this `length` if closed-loop operations skip their work, as cache hits and rejections do.
+#[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
+pub(crate) fn history_bytes_at_full_speed(cell: &Cell, length: Duration) -> u64 {
+    let Load::Closed { think, .. } = cell.load else { return cell.history_bytes };
+    let rate = (f64::from(cell.clients.total()) / think.as_secs_f64()).min(MOST_PER_SECOND);
+    cell.history_bytes.max((rate * length.as_secs_f64() * BYTES_PER_OPERATION) as u64)
 }

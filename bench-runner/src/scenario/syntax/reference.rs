@@ -224,6 +224,12 @@ static KEYS: &[Key] = &[
         "response time limit for `goodput` (SLO attainment), which is measured only if this is set",
     ),
     key(
+        "slo.percentile",
+        Form::Text,
+        "p99",
+        "the percentile at which [`lockbench capacity`](capacity.md) applies `slo.response`: p50, p90, p99 or p99.9",
+    ),
+    key(
         "neighbour",
         Form::Block,
         "off",

@@ -3,12 +3,15 @@
 use itertools::Itertools;
 use serde::Serialize;
 
+use crate::capacity::Settings;
 use crate::report::column::Column;
 use crate::report::columns::{P99, THROUGHPUT, response};
 use crate::report::group::Group;
 use crate::report::model::Report;
 use crate::report::value::Value;
 use crate::run::CellResult;
+use crate::run::capacity::Stage;
+use crate::stats::median::median;
 use crate::stats::percentiles::Percentile;
 use crate::text::lang::tr;
 use crate::text::{duration, escape};
@@ -27,6 +30,10 @@ pub(super) struct Chart {
     lines: Vec<Line>,
     /// Fault windows in seconds.
     faults: Vec<(f64, f64)>,
+    /// The SLO in microseconds. With one, x is a rate.
+    slo: Option<f64>,
+    /// The capacity of each line, by name.
+    knees: Vec<(String, f64)>,
 }
 
 #[derive(Serialize)]
@@ -72,7 +79,7 @@ pub(super) fn of_group(report: &Report<'_>, group: &Group<'_>) -> Vec<Chart> {
         ticks: ["p50", "p90", "p99", "p99.9", "max"].map(str::to_owned).to_vec(),
         latency: true,
         lines: group.cells.iter().map(curve).collect(),
-        faults: Vec::new(),
+        ..Chart::default()
     };
     let mut time = Chart::default();
     let fine = group.cells.iter().all(|cell| cell.activity.is_some() || cell.series.is_empty());
@@ -188,10 +195,46 @@ pub(super) fn sweeps(report: &Report<'_>) -> Vec<Chart> {
                 "{family}：{metric} 随 {key} 的变化"
             );
             charts.extend(
-                Chart { title, ticks: ticks.clone(), latency, lines, faults: Vec::new() }
+                Chart { title, ticks: ticks.clone(), latency, lines, ..Chart::default() }
                     .drawable(),
             );
         }
     }
     charts
+}
+
+/// Latency against offered load for each group of a capacity search. Repeated probes of a rate give their median.
+pub(super) fn capacity(report: &Report<'_>) -> Vec<Chart> {
+    let Some(Settings { percentile, slo_us, .. }) = Settings::of(&report.run.scenario) else {
+        return Vec::new();
+    };
+    let chart = |Group { title, cells, .. }: &Group<'_>| {
+        let title = tr!(
+            report.lang,
+            "{title}: {percentile} by arrival rate; vertical lines mark the capacity",
+            "{title}：{percentile} 随到达速率的变化，竖线为容量"
+        );
+        let mut chart = Chart { title, latency: true, slo: Some(slo_us), ..Chart::default() };
+        for cell in cells {
+            let Some(found) = report.run.capacity.iter().find(|it| it.cell == cell.head.id) else {
+                continue;
+            };
+            let probes = found
+                .probes
+                .iter()
+                .filter(|it| matches!(it.spec.stage, Stage::Search | Stage::Confirm));
+            let probes = probes.sorted_by(|a, b| a.spec.rate.total_cmp(&b.spec.rate)).collect_vec();
+            let points = probes.chunk_by(|a, b| a.spec.rate >= b.spec.rate).filter_map(|same| {
+                Some((
+                    same[0].spec.rate,
+                    median(same.iter().map(|it| it.latency_us.unwrap_or(f64::INFINITY)).collect())?,
+                ))
+            });
+            let name = cell.head.strategy_label().to_owned();
+            chart.knees.extend((found.rate > 0.0).then(|| (name.clone(), found.rate)));
+            chart.lines.push(Line { name, points: points.collect(), bounds: Vec::new() });
+        }
+        chart.drawable()
+    };
+    report.groups.iter().filter_map(chart).collect()
 }

@@ -1,0 +1,49 @@
+//! The arguments of `lockbench capacity`.
+
+use std::path::PathBuf;
+
+use clap::Args;
+
+use crate::scenario::syntax::values::MOST_PER_SECOND;
+
+/// What `capacity` takes.
+#[derive(Debug, Args)]
+pub struct CapacityArgs {
+    /// The scenario file. It needs `slo.response`.
+    pub(crate) scenario: PathBuf,
+    /// The directory for runs; `runs` by default.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) out: Option<PathBuf>,
+    /// Continue an interrupted search, with its settings.
+    #[arg(long, value_name = "RUN")]
+    pub(crate) resume: Option<PathBuf>,
+    /// Search only the cells whose id matches this pattern (`*` and `?`).
+    #[arg(long, value_name = "GLOB")]
+    pub(crate) only: Option<String>,
+    /// Size keys and workers for this rate, such as 20000/s.
+    #[arg(long, value_name = "RATE", value_parser = rate)]
+    pub(crate) target: Option<f64>,
+    /// The client pause that the suggested lease allows for; 1s by default.
+    #[arg(long, value_name = "DURATION", value_parser = micros)]
+    pub(crate) pause: Option<f64>,
+    /// The window of a search probe; 1.5s by default. Confirming probes are four times as long.
+    #[arg(long, value_name = "DURATION", value_parser = micros)]
+    pub(crate) probe: Option<f64>,
+    /// Time limit for warming each managed backend; `0s` turns it off. Overrides the scenario.
+    #[arg(long, value_name = "DURATION", env = "LOCKBENCH_SERVER_WARMUP")]
+    pub(crate) server_warmup: Option<humantime::Duration>,
+}
+
+fn rate(text: &str) -> Result<f64, &'static str> {
+    let rate = text.split_once('/').and_then(|(count, unit)| {
+        Some(count.trim().parse::<f64>().ok()? * 1e6 / micros(&format!("1{unit}")).ok()?)
+    });
+    rate.filter(|rate| *rate > 0.0 && *rate <= MOST_PER_SECOND)
+        .ok_or("write a rate above 0 and up to 10000000/s, such as 20000/s")
+}
+
+fn micros(text: &str) -> Result<f64, &'static str> {
+    let length = results::text::duration::read(text)
+        .filter(|(nanos, rest)| rest.is_empty() && (1e6..=3.6e12).contains(nanos));
+    length.map(|(nanos, _)| nanos / 1e3).ok_or("write a duration from 1ms to 1h, such as 2s")
+}

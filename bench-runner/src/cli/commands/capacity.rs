@@ -1,0 +1,56 @@
+//! `lockbench capacity`.
+
+use std::collections::BTreeMap;
+
+use results::capacity::Settings;
+use results::report::model::View;
+
+use crate::cli::arguments::{CapacityArgs, RunArgs};
+use crate::cli::commands::run::{asked_for, start};
+use crate::cli::usage::read;
+use crate::exit::Exit;
+use crate::failure::Misuse;
+use crate::planning::selection::select;
+use crate::run::capacity::plan::convert;
+use crate::store::saved_run::SavedRun;
+
+const PROBE_US: f64 = 1.5e6;
+const PAUSE_US: f64 = 1e6;
+
+pub(crate) fn run(args: CapacityArgs, quiet: bool, view: View) -> anyhow::Result<Exit> {
+    let CapacityArgs { scenario, out, resume, only, target, pause, probe, server_warmup } = args;
+    let (mut plan, source) = read(&scenario)?;
+    let slo = plan.slo_response.ok_or_else(|| {
+        Misuse(format!(
+            "{} has no SLO to search against; add a line such as `slo: {{ response: 100ms }}`",
+            source.file
+        ))
+    })?;
+    let saved = resume
+        .as_deref()
+        .and_then(|run| Settings::of(&SavedRun::open(run).ok()?.plan()["effective"]));
+    let saved = saved.as_ref();
+    let settings = Settings {
+        slo_us: slo.as_secs_f64() * 1e6,
+        percentile: plan.effective["slo"]["percentile"].as_str().unwrap_or("p99").to_owned(),
+        probe_us: probe.or(saved.map(|it| it.probe_us)).unwrap_or(PROBE_US),
+        pause_us: pause.or(saved.map(|it| it.pause_us)).unwrap_or(PAUSE_US),
+        target: target.or_else(|| saved?.target),
+        cells: BTreeMap::new(),
+    };
+    convert(&mut plan, settings)?;
+    let args = RunArgs {
+        scenario,
+        out,
+        only,
+        trial: None,
+        server_warmup,
+        resume,
+        metrics_address: None,
+        quiet,
+    };
+    if let Some(pattern) = asked_for(&args) {
+        select(&mut plan, &pattern).map_err(Misuse)?;
+    }
+    start(plan, &source, &args, view)
+}

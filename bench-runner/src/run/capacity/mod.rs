@@ -1,0 +1,4 @@
+//! Runs the capacity search of `results::capacity`.
+
+pub(crate) mod plan;
+pub(super) mod probes;

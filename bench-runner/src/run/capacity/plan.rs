@@ -1,0 +1,145 @@
+//! Turns the plan of a scenario into that of a capacity search.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use results::capacity::{Lease, Settings, Shape, WORKERS_MAX};
+use results::gate::Gate;
+use results::text::quantity::quantity;
+use serde_json::json;
+use workloads::workload::Pick;
+
+use crate::failure::Misuse;
+use crate::plan::checks::scarce_connections;
+use crate::plan::load::Spread;
+use crate::plan::resolved::ResolvedCell;
+use crate::plan::{Arrivals, Cell, Load, Plan};
+use crate::run::limits::allows;
+use crate::scenario::syntax::values::MOST_PER_SECOND;
+
+/// Keeps one open-loop cell for each fault-free configuration, and saves `settings` with their shapes in the plan.
+pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
+    let constant = plan.cells.iter().find(|cell| matches!(cell.load, Load::Constant { .. }));
+    let arrivals = constant.and_then(|cell| cell.load.arrivals()).unwrap_or(Arrivals::Poisson);
+    let (cells, faulted): (Vec<_>, Vec<_>) =
+        plan.cells.drain(..).partition(|cell| cell.faults.is_empty());
+    if !faulted.is_empty() {
+        plan.warnings.push(format!(
+            "capacity is measured without faults: skipped {}",
+            quantity(faulted.len(), "cell")
+        ));
+    }
+    let mut ids = BTreeSet::new();
+    settings.cells.clear();
+    for mut cell in cells
+        .into_iter()
+        .map(|cell| open_loop(cell, arrivals))
+        .filter(|cell| ids.insert(cell.head.id.clone()))
+    {
+        let resolved = cell.resolve().map_err(|failure| failure.error)?;
+        if resolved.workload.lapses() {
+            cell.head.applicable = false;
+            cell.head.reason =
+                Some("the lease sets the rate of this workload, so it has no capacity".into());
+        }
+        if cell.head.applicable {
+            let shape = shape(plan, resolved, settings.target);
+            cell.load = Load::Constant { rate: shape.start, arrivals };
+            settings.cells.insert(cell.head.id.clone(), shape);
+        }
+        plan.cells.push(cell);
+    }
+    if settings.cells.is_empty() {
+        return Err(Misuse("no cell to search: capacity needs a cell without faults whose workload releases its locks; add `none` to `faults`, or use another workload".into()).into());
+    }
+    for rule in std::mem::take(&mut plan.gates) {
+        let gate = Gate::parse(&rule)?;
+        if gate.base().is_none() && plan.cells.iter().any(|cell| gate.matches(&cell.head))
+            || rule.starts_with("capacity")
+        {
+            plan.gates.push(rule);
+        } else {
+            plan.warnings
+                .push(format!("skipped a gate that does not apply to a capacity search: {rule}"));
+        }
+    }
+    (plan.trials, plan.repeat) = (1, None);
+    plan.effective["capacity"] = serde_json::to_value(settings)?;
+    Ok(())
+}
+
+/// `cell` without its own load, in its name too.
+fn open_loop(mut cell: Cell, arrivals: Arrivals) -> Cell {
+    let head = &mut cell.head;
+    let mut parts: Vec<&str> = head.id.split('.').collect();
+    if let Some(load) = parts.get_mut(2) {
+        *load = "constant";
+    }
+    if head.options["sweep"]
+        .as_object()
+        .is_some_and(|swept| swept.keys().all(|key| key.starts_with("load.")))
+    {
+        parts.pop();
+        head.swept = None;
+        head.options["sweep"].take();
+    }
+    (head.id, head.load) = (parts.join("."), "constant".to_owned());
+    head.options["load"] = json!({ "constant": { "arrivals": arrivals.name() } });
+    cell
+}
+
+fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
+    let clients = cell.clients;
+    let mut allowed = |load, workers| {
+        (cell.saved.load, cell.saved.clients.workers) = (load, workers);
+        allows(plan, &cell)
+    };
+    let at = |rate| Load::Constant { rate, arrivals: Arrivals::Uniform };
+    let mut rates =
+        std::iter::successors(Some(MOST_PER_SECOND), |rate| Some((rate * 0.99).floor()))
+            .take_while(|rate| *rate >= 1.0);
+    // If no rate is allowed, the check of the ceilings rejects the plan with the reason.
+    let max_rate = rates.find(|rate| allowed(at(*rate), clients.workers)).unwrap_or(1.0);
+    let target_workers_max = target.and_then(|rate| {
+        (1..=WORKERS_MAX).rev().find(|all| allowed(at(rate), all.div_ceil(clients.instances)))
+    });
+    let unlimited = allowed(CLOSED, clients.workers);
+    let (keys, workers) = (cell.workload.keys(clients.total()), clients.total());
+    // A third of what the keys could serve with a millisecond of overhead.
+    let guess = f64::from(keys.min(workers)) / (cell.workload.work().as_secs_f64() + 1e-3) / 3.0;
+    let lease = match (cell.strategy.session_option(), cell.strategy.lapses(), cell.lock.renewed) {
+        (Some(_), ..) | (_, true, true) => Some(Lease::Renewed),
+        (None, expires, _) => expires.then_some(Lease::Fixed),
+    };
+    Shape {
+        start: if guess > 1.0 { guess.floor().min(1000.0).min(max_rate) } else { guess },
+        max_rate,
+        target_workers_max: target_workers_max.unwrap_or(0),
+        keys,
+        skew: match cell.workload.pick() {
+            Pick::Own => None,
+            Pick::Uniform => Some(0.0),
+            Pick::Zipf { exponent } => Some(exponent),
+        },
+        instances: clients.instances,
+        workers,
+        pool: scarce_connections(&*cell.strategy, clients)
+            .map(|pool| pool * u64::from(clients.instances)),
+        lease: lease.filter(|_| cell.needs.iter().any(|kind| kind.under_test())),
+        closed_loop: unlimited && !cell.head.options["sweep"]["clients.workers"].is_null(),
+    }
+}
+
+pub(super) const CLOSED: Load =
+    Load::Closed { think: std::time::Duration::ZERO, spread: Spread::None };
+
+/// `plan` with as many workers as the verification of a target may use, to size servers and file limits.
+pub(crate) fn widest(plan: &Plan) -> Plan {
+    let mut widest = plan.clone();
+    let shapes = Settings::of(&plan.effective).map(|it| it.cells).unwrap_or_default();
+    for Cell { head, clients, .. } in &mut widest.cells {
+        let most = shapes.get(&head.id).map_or(0, |shape| shape.target_workers_max);
+        clients.workers = clients.workers.max(most / clients.instances.max(1));
+    }
+    widest
+}

@@ -1,0 +1,92 @@
+//! The trials of a capacity search.
+
+use std::path::Path;
+use std::rc::Rc;
+use std::time::Duration;
+
+use anyhow::{Context, anyhow};
+use results::capacity::{Settings, next_probe};
+use results::run::capacity::{ProbeSpec, Stage};
+
+use crate::failure::Failure;
+use crate::plan::resolved::ResolvedCell;
+use crate::plan::{Cell, Load, Plan};
+use crate::run::capacity::plan::CLOSED;
+use crate::run::limits::allows;
+use crate::trial::schedule::seed_of;
+use crate::trial::spec::TrialSpec;
+
+/// The later stages have windows this many times as long.
+const LONGER: f64 = 4.0;
+
+/// The next probe of the first unfinished search in the run `directory`.
+pub(crate) fn next(
+    plan: &Plan,
+    settings: &Settings,
+    directory: &Path,
+) -> Result<Option<TrialSpec>, Failure> {
+    for (number, cell) in plan.cells.iter().enumerate() {
+        let Some((trial, probe)) =
+            next_probe(directory, settings, &cell.head).context("could not read the probes")?
+        else {
+            continue;
+        };
+        let cell = with_load(cell, probe)?;
+        if !allows(plan, &cell) {
+            return Err(Failure::usage(anyhow!(
+                "a probe of {} would exceed a ceiling",
+                cell.head.id
+            )));
+        }
+        let unit = (settings.probe_us / 1e6).max(10.0 * cell.workload.work().as_secs_f64());
+        // A low rate gets up to four times as long, to reach the samples that the percentile needs.
+        let samples = settings.percentile().samples_needed() as f64;
+        let seconds = match probe.stage {
+            Stage::Search => (samples / 5.0 / probe.rate).clamp(unit, LONGER * unit),
+            Stage::ClosedLoop => LONGER * unit,
+            _ => (samples / probe.rate).clamp(LONGER * unit, LONGER * LONGER * unit),
+        };
+        return Ok(Some(TrialSpec {
+            cell: Rc::new(cell),
+            control: false,
+            trial,
+            tag: number.to_string(),
+            warmup: Duration::from_secs_f64(unit / 5.0),
+            measure: Duration::from_secs_f64(seconds),
+            seed: seed_of(plan, trial),
+            probe: Some(probe),
+        }));
+    }
+    Ok(None)
+}
+
+fn with_load(cell: &Cell, probe: ProbeSpec) -> Result<ResolvedCell, Failure> {
+    let mut cell = cell.clone();
+    cell.load = match cell.load {
+        Load::Constant { arrivals, .. } if probe.stage != Stage::ClosedLoop => {
+            Load::Constant { rate: probe.rate, arrivals }
+        }
+        _ => CLOSED,
+    };
+    cell.clients.workers = probe.workers / cell.clients.instances;
+    let resolved = cell.resolve()?;
+    let has_keys = |it: &ResolvedCell| it.workload.keys(probe.workers) == probe.keys;
+    if has_keys(&resolved) {
+        return Ok(resolved);
+    }
+    // Each workload has its own name for its keys: items, users, accounts.
+    let options = resolved.workload.options();
+    let changed = |name: &String| {
+        let mut cell = cell.clone();
+        cell.workload.options[name] = probe.keys.into();
+        cell.resolve().ok().filter(has_keys)
+    };
+    let found = options.as_object().and_then(|options| options.keys().find_map(changed));
+    found.ok_or_else(|| {
+        Failure::usage(anyhow!(
+            "{} cannot run with {} keys; choose another --target",
+            cell.workload.name,
+            probe.keys
+        ))
+    })
+}

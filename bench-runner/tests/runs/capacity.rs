@@ -1,0 +1,109 @@
+//! `lockbench capacity` against real servers. Holds and SLOs are long, so that a busy machine changes no answer.
+
+use nix::sys::signal::Signal;
+use test_servers::{PATIENCE, RedisServer, within};
+
+use crate::support::browser::browse;
+use crate::support::single::scenario;
+use crate::support::{Bench, Running};
+
+fn search(bench: &Bench, more: &[&str]) -> Running {
+    bench.command(&[&["capacity", "scenario.yaml", "--probe", "500ms"], more].concat())
+}
+
+#[test]
+fn a_hot_key_limits_the_rate_and_more_keys_reach_the_target() {
+    let bench = Bench::new(&scenario(&[
+        "strategies: [redisson-lock]",
+        "workloads: [seckill: { items: 1, stock: 100000, work: 50ms }]",
+        "load: [constant: { rate: 1/s }]",
+        "lock: { lease: 10s, acquire-timeout: 5s }",
+        "slo: { response: 500ms, percentile: p90 }",
+        "gates: [capacity >= 3/s, capacity >= 30/s]",
+    ]));
+    let ended = search(&bench, &["--target", "40/s"]).ends_within(3 * PATIENCE);
+    assert_eq!(ended.code, Some(1), "{ended:?}");
+    let run = bench.run_json();
+    let found = &run["capacity"][0];
+    assert!((8.0..21.0).contains(&found["rate"].as_f64().unwrap()), "{found}");
+    assert_eq!(found["limited_by"], "hot-key", "{found}");
+    assert_eq!([&run["gates"][0]["outcome"], &run["gates"][1]["outcome"]], ["pass", "fail"]);
+    let last = found["probes"].as_array().unwrap().last().unwrap();
+    assert!(last["stage"] == "target" && last["keys"].as_u64() >= Some(2), "{found}");
+    assert_eq!(found["target"]["verified"], last["passed"]);
+
+    assert_eq!(bench.command(&["judge", "runs/latest"]).ends().code, Some(1));
+    assert_eq!(bench.run_json()["capacity"], run["capacity"]);
+    let page = browse(&std::fs::read_to_string(bench.latest().join("report.html")).unwrap());
+    assert!(
+        page["charts"] == 3
+            && page["text"].as_str().unwrap().contains("limited by the hottest key")
+    );
+}
+
+#[test]
+fn a_killed_search_is_cleaned_and_resumed_and_stops_at_the_ceiling() {
+    let server = RedisServer::start(&[]);
+    let bench = Bench::new(&scenario(&[
+        &format!(
+            "backends: {{ redis: {{ address: '{}', ceiling: {{ operations: 200/s, connections: 50 }} }} }}",
+            server.url()
+        ),
+        "workloads: [lock-only: { pick: own, hold: 5ms }]",
+        "lock: { lease: 30s, acquire-timeout: 0ms }",
+        "slo: { response: 2s, percentile: p90 }",
+        "gates: [capacity >= 5000/s]",
+    ]));
+    let running = search(&bench, &["--target", "5000/s"]);
+    let trials =
+        bench.folder.path().join("runs/latest/cells/redis-lua.lock-only.constant.naive.none.none");
+    within(PATIENCE, "the second probe starts", || trials.join("2/trial.json").exists());
+    let agents = running.agents();
+    running.signal(Signal::SIGKILL);
+    running.ends();
+    within(PATIENCE, "the agents end", || !agents.iter().any(|pid| crate::support::alive(*pid)));
+    let first = std::fs::read(trials.join("1/result.json")).unwrap();
+    let cleaned = bench.command(&["clean", "runs/latest"]).ends();
+    assert!(cleaned.stdout.contains("aborted: 1 trial") && server.keys().is_empty(), "{cleaned:?}");
+    assert_eq!(
+        search(&bench, &["--resume", "runs/latest", "--target", "7/s"]).ends().code,
+        Some(2)
+    );
+
+    let ended = search(&bench, &["--resume", "runs/latest"]).ends();
+    assert!(
+        ended.stdout.contains("at least") && ended.stdout.contains("extrapolated"),
+        "{ended:?}"
+    );
+    assert!(std::fs::read(trials.join("1/result.json")).unwrap() == first);
+    let run = bench.run_json();
+    assert_eq!(
+        [&run["capacity"][0]["limited_by"], &run["gates"][0]["outcome"]],
+        ["ceiling", "no-data"]
+    );
+    // An acquisition takes four commands.
+    assert!(
+        run["capacity"][0]["probes"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .all(|it| it["rate"].as_f64().unwrap() <= 50.0)
+    );
+}
+
+#[test]
+fn a_missing_or_unreachable_slo_is_reported() {
+    let bench = Bench::new(&scenario(&[]));
+    let missing = search(&bench, &[]).ends();
+    assert!(
+        missing.code == Some(2) && missing.stderr.contains("slo: { response: 100ms }"),
+        "{missing:?}"
+    );
+    let bench = Bench::new(&scenario(&[
+        "workloads: [lock-only: { hold: 20ms }]",
+        "slo: { response: 5ms }",
+        "gates: [capacity > 0/s]",
+    ]));
+    let ended = search(&bench, &[]).ends();
+    assert!(ended.code == Some(1) && ended.stdout.contains("no rate meets the SLO"), "{ended:?}");
+}

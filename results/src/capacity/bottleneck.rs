@@ -1,0 +1,59 @@
+//! The busiest resource of a probe.
+
+use crate::capacity::settings::Shape;
+use crate::check::trial_result::TrialFigures;
+use crate::history::trial::{ServerFacts, TrialFacts};
+use crate::metrics::saturation::cores;
+use crate::run::capacity::Bottleneck;
+
+const SATURATED: f64 = 0.9;
+/// Queueing breaks an SLO well before saturation, but a resource below this utilisation is not blamed.
+const BUSY: f64 = 0.4;
+
+pub(super) fn bottleneck(
+    facts: &TrialFacts,
+    figures: &TrialFigures,
+    shape: &Shape,
+    slo_us: f64,
+) -> (Bottleneck, Option<f64>) {
+    let utilisation = |micros| cores(micros, figures.window_ns);
+    let servers = |witness: bool, time: fn(&ServerFacts) -> Option<u64>| {
+        let servers = facts.servers.iter().filter(|(name, _)| (*name == "witness") == witness);
+        servers.filter_map(|(_, server)| time(server)).max().map(utilisation)
+    };
+    let agents = facts
+        .agents
+        .iter()
+        .filter_map(|it| Some(utilisation(it.cpu_us?) / it.histories.len().max(1) as f64));
+    let host = figures.host_cpu_percent.map(|percent| percent as f64 / 100.0);
+    // Only Redis is limited to one core.
+    let one_core = facts.servers.keys().any(|name| name.starts_with("redis"));
+    let server_cpu = servers(false, |it| it.cpu_us)
+        .map(|used| if one_core { used } else { used.min(host.unwrap_or(0.0)) });
+    let busy = figures.service.map(|it| it.busy_workers);
+    // Causes come before their symptoms: a slow server keeps keys busy, and a hot key keeps workers waiting.
+    let limit = busiest(&[
+        (Bottleneck::Generator, agents.reduce(f64::max)),
+        (Bottleneck::ResourceStore, servers(true, |it| it.cpu_us)),
+        (Bottleneck::ServerCpu, server_cpu),
+        (Bottleneck::Fsync, servers(false, |it| it.sync_us)),
+        (Bottleneck::HostCpu, host),
+        (Bottleneck::HotKey, shape.skew.and(figures.time_split).map(|it| 1.0 - it.idle)),
+        (Bottleneck::Connections, busy.zip(shape.pool).map(|(busy, pool)| busy / pool as f64)),
+        (Bottleneck::Workers, busy.map(|busy| busy / f64::from(facts.workers))),
+    ]);
+    let late =
+        figures.latencies.get("pacer-lag").and_then(|it| it.p99.or(it.max)) > Some(slo_us / 2.0);
+    if late && limit.1 < Some(SATURATED) { (Bottleneck::Generator, None) } else { limit }
+}
+
+/// The first saturated resource, or else the busiest.
+pub(super) fn busiest(resources: &[(Bottleneck, Option<f64>)]) -> (Bottleneck, Option<f64>) {
+    let busy =
+        resources.iter().filter_map(|(it, used)| Some((*it, used.filter(|used| *used >= BUSY)?)));
+    let found = busy
+        .clone()
+        .find(|(_, used)| *used >= SATURATED)
+        .or_else(|| busy.max_by(|a, b| a.1.total_cmp(&b.1)));
+    found.map_or((Bottleneck::Slo, None), |(it, used)| (it, Some(used.min(1.0))))
+}

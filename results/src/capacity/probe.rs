@@ -1,0 +1,76 @@
+//! One saved trial of a search, held against the SLO.
+
+use std::path::Path;
+
+use crate::capacity::bottleneck::bottleneck;
+use crate::capacity::settings::{Settings, Shape};
+use crate::check::judgement::{self, JudgeError, RESULT_FILE, TRIAL_FILE};
+use crate::history::trial::TrialFacts;
+use crate::run::capacity::{Bottleneck, ProbeResult};
+use crate::run::wording::LONGEST_US;
+
+/// The load of a probe, in the folder of its trial.
+pub const PROBE_FILE: &str = "probe.json";
+
+pub(super) struct Probe {
+    pub(super) result: ProbeResult,
+    /// What was busiest, and its utilisation.
+    pub(super) limit: (Bottleneck, Option<f64>),
+    pub(super) busy_workers: f64,
+    pub(super) longest_hold_us: f64,
+    /// The utilisation of the busiest key.
+    pub(super) key_busy: Option<f64>,
+}
+
+/// The probes of the cell in `folder`, up to the first that is missing or was cut short without a violation.
+pub(super) fn load(
+    folder: &Path,
+    settings: &Settings,
+    shape: &Shape,
+) -> Result<Vec<Probe>, JudgeError> {
+    let folders = (1..=u32::MAX).map(|trial| folder.join(trial.to_string()));
+    let saved =
+        folders.take_while(|it| it.join(PROBE_FILE).exists() && it.join(RESULT_FILE).exists());
+    saved.map_while(|folder| one(&folder, settings, shape).transpose()).collect()
+}
+
+fn one(folder: &Path, settings: &Settings, shape: &Shape) -> Result<Option<Probe>, JudgeError> {
+    let facts: TrialFacts = judgement::read(folder.join(TRIAL_FILE))?;
+    let checked = judgement::load_result(folder)?;
+    let violated =
+        checked.findings.iter().any(|it| it.count > 0 && facts.counted.contains(&it.kind));
+    if checked.partial.is_some() && !violated {
+        return Ok(None);
+    }
+    let (figures, percentile) = (&checked.figures, settings.percentile());
+    let (service, offered) = (figures.service, figures.offered);
+    let in_time = service.map_or(0, |it| it.in_time);
+    let backlog_grew = service.is_some_and(|it| it.backlog_grew);
+    let met =
+        in_time > 0 && offered.saturating_sub(in_time) <= offered / percentile.samples_needed();
+    let latency = service.and_then(|it| it.response.at(percentile).or(it.response.max));
+    let served = figures.outcomes.granted as f64 + figures.outcomes.refused as f64;
+    let result = ProbeResult {
+        trial: facts.trial,
+        spec: judgement::read(folder.join(PROBE_FILE))?,
+        offered,
+        served_per_second: served * 1e9 / figures.window_ns.max(1) as f64,
+        attainment: in_time as f64 / offered.max(1) as f64,
+        latency_us: latency.filter(|it| *it < LONGEST_US && (met || *it > settings.slo_us)),
+        backlog_grew,
+        violated,
+        passed: met && !backlog_grew && !violated,
+    };
+    let holds = figures.latencies.iter().filter(|(name, _)| name.starts_with("hold"));
+    Ok(Some(Probe {
+        result,
+        limit: if violated {
+            (Bottleneck::Violation, None)
+        } else {
+            bottleneck(&facts, figures, shape, settings.slo_us)
+        },
+        busy_workers: service.map_or(0.0, |it| it.busy_workers),
+        longest_hold_us: holds.filter_map(|(_, it)| it.max).fold(0.0, f64::max),
+        key_busy: figures.time_split.map(|it| 1.0 - it.idle),
+    }))
+}

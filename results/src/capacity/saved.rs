@@ -1,0 +1,155 @@
+//! The state of the searches in a run directory.
+
+use std::path::Path;
+
+use itertools::Itertools;
+
+use crate::capacity::probe::{self, Probe};
+use crate::capacity::search::{Bracket, Replay};
+use crate::capacity::settings::{Settings, Shape};
+use crate::capacity::sizing;
+use crate::capacity::usl::fit;
+use crate::check::judgement::{self, JudgeError};
+use crate::run::capacity::{Bottleneck, Capacity, ProbeSpec, Stage};
+use crate::run::cell::CellHead;
+use crate::run::{CellResult, RunResult};
+use crate::summary::cell_summary::CellSummary;
+
+/// The trial number and load of the next probe of a cell of the run in `directory`; `None` when its search is finished.
+pub fn next_probe(
+    directory: &Path,
+    settings: &Settings,
+    head: &CellHead,
+) -> Result<Option<(u32, ProbeSpec)>, JudgeError> {
+    let Some(shape) = settings.cells.get(&head.id) else { return Ok(None) };
+    let probes = probe::load(&directory.join("cells").join(&head.id), settings, shape)?;
+    let trial = probes.last().map_or(0, |probe| probe.result.trial) + 1;
+    Ok(conclude(&probes, settings, shape, head).err().map(|spec| (trial, spec)))
+}
+
+pub(super) fn conclude(
+    probes: &[Probe],
+    settings: &Settings,
+    shape: &Shape,
+    head: &CellHead,
+) -> Result<Capacity, ProbeSpec> {
+    let mut replay = Replay(probes.iter());
+    let Bracket { low, high } = replay.search(shape)?;
+    let (limited_by, utilisation) = match high {
+        None => (Bottleneck::Ceiling, None),
+        Some(probe) if low.is_none() && !probe.result.violated => (Bottleneck::Slo, None),
+        Some(probe) => probe.limit,
+    };
+    let target = low
+        .zip(settings.target)
+        .map(|(best, rate)| sizing::size(&mut replay, shape, best, limited_by, rate))
+        .transpose()?;
+    if shape.closed_loop {
+        replay.probe(ProbeSpec {
+            stage: Stage::ClosedLoop,
+            rate: 0.0,
+            keys: shape.keys,
+            workers: shape.workers,
+        })?;
+    }
+    let rate = low.map_or(0.0, |probe| probe.result.spec.rate);
+    Ok(Capacity {
+        cell: head.id.clone(),
+        strategy: head.strategy.clone(),
+        workload: head.workload.clone(),
+        rate,
+        low: rate,
+        high: high.map(|probe| probe.result.spec.rate),
+        at_least: limited_by.is_setup(),
+        limited_by,
+        utilisation,
+        lease: low.and(sizing::lease(probes, settings, shape)),
+        target,
+        scalability: None,
+        probes: probes.iter().map(|probe| probe.result.clone()).collect(),
+    })
+}
+
+/// Adds the finished searches in `directory` to `run`, which is partial if one is unfinished. Does nothing to an ordinary run.
+pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), JudgeError> {
+    let Some(settings) = Settings::of(&run.scenario) else { return Ok(()) };
+    let cores = run.environment["cpu_count"].as_f64();
+    let mut sweeps = Vec::new();
+    run.capacity.clear();
+    for cell in &mut run.cells {
+        let Some(shape) = settings.cells.get(&cell.head.id) else { continue };
+        let folder = directory.join("cells").join(&cell.head.id);
+        let probes = probe::load(&folder, &settings, shape)?;
+        let Ok(capacity) = conclude(&probes, &settings, shape, &cell.head) else {
+            run.partial = true;
+            continue;
+        };
+        *cell = at_capacity(cell, &capacity, &folder, cores)?;
+        let sound = |it: &&Probe| {
+            shape.closed_loop && !it.result.violated && it.limit.0 != Bottleneck::Generator
+        };
+        let point = probes
+            .last()
+            .filter(sound)
+            .map(|it| (f64::from(shape.workers), it.result.served_per_second));
+        sweeps.extend(sweep(&cell.head).map(|key| (key, (run.capacity.len(), point))));
+        run.capacity.push(capacity);
+    }
+    for cells in sweeps.into_iter().into_group_map().into_values() {
+        let points = cells.iter().filter_map(|(_, point)| *point).collect_vec();
+        run.capacity[cells[cells.len() - 1].0].scalability = Some(fit(&points));
+    }
+    Ok(())
+}
+
+/// What the cells of one sweep over workers have in common.
+fn sweep(head: &CellHead) -> Option<String> {
+    let mut others = head.options["sweep"].as_object()?.clone();
+    others.remove("clients.workers")?;
+    Some(format!("{} {others:?}", head.id.rsplit_once('.')?.0))
+}
+
+/// The metrics of the confirming probes, or of the lowest rate if there are none, with the violations of all probes.
+fn at_capacity(
+    all: &CellResult,
+    capacity: &Capacity,
+    folder: &Path,
+    cores: Option<f64>,
+) -> Result<CellResult, JudgeError> {
+    let mut summary = CellSummary::new(&all.head, &all.counted, cores);
+    for probe in &capacity.probes {
+        let ProbeSpec { stage, rate, .. } = probe.spec;
+        let shown = if capacity.rate > 0.0 {
+            stage == Stage::Confirm && rate <= capacity.rate
+        } else {
+            Some(rate) == capacity.high
+        };
+        if shown {
+            summary.add(judgement::load(&folder.join(probe.trial.to_string()))?);
+        }
+    }
+    let cell = summary.finish();
+    if !capacity.probes.iter().any(|probe| probe.violated) {
+        return Ok(cell);
+    }
+    let CellResult {
+        verdict,
+        uncontended,
+        counted,
+        violations,
+        damage,
+        stale_writes,
+        broken_trials,
+        ..
+    } = all.clone();
+    Ok(CellResult {
+        verdict,
+        uncontended,
+        counted,
+        violations,
+        damage,
+        stale_writes,
+        broken_trials,
+        ..cell
+    })
+}

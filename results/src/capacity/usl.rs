@@ -1,0 +1,71 @@
+//! Fits the Universal Scalability Law, X = λN / (1 + σ(N − 1) + κN(N − 1)).
+//!
+//! N / X is linear in 1, N − 1 and N(N − 1), so this is a least-squares fit of relative errors.
+
+use std::array::from_fn;
+
+use statrs::distribution::{ContinuousCDF, StudentsT};
+
+use crate::run::capacity::Scalability;
+
+const POINTS_MIN: usize = 5;
+/// The largest relative error of a point in a good fit.
+const ERROR_MAX: f64 = 0.1;
+
+type Vector = [f64; 3];
+
+fn dot(a: Vector, b: Vector) -> f64 {
+    a[0] * b[0] + a[1] * b[1] + a[2] * b[2]
+}
+
+/// The inverse of a symmetric matrix.
+fn inverse(m: [Vector; 3]) -> [Vector; 3] {
+    let at = |row: usize, column: usize| m[row % 3][column % 3];
+    let cofactors: [Vector; 3] = from_fn(|i| {
+        from_fn(|j| at(i + 1, j + 1) * at(i + 2, j + 2) - at(i + 1, j + 2) * at(i + 2, j + 1))
+    });
+    cofactors.map(|row| row.map(|it| it / dot(m[0], cofactors[0])))
+}
+
+/// `points` are workers and their throughput.
+pub(super) fn fit(points: &[(f64, f64)]) -> Scalability {
+    let freedom = points.len() as f64 - 3.0;
+    let Some(student) =
+        StudentsT::new(0.0, 1.0, freedom).ok().filter(|_| points.len() >= POINTS_MIN)
+    else {
+        return Scalability::Refused(format!(
+            "it needs {POINTS_MIN} worker counts without violations, a ceiling or a saturated generator, and has {}",
+            points.len()
+        ));
+    };
+    let rows: Vec<Vector> = points
+        .iter()
+        .map(|(n, x)| [1.0, n - 1.0, n * (n - 1.0)].map(|term| term * x / n))
+        .collect();
+    let inverse = inverse(from_fn(|i| from_fn(|j| rows.iter().map(|row| row[i] * row[j]).sum())));
+    let fitted = inverse.map(|it| dot(it, from_fn(|i| rows.iter().map(|row| row[i]).sum())));
+    let errors = rows.iter().map(|row| (dot(*row, fitted) - 1.0).abs());
+    let worst = errors.clone().fold(0.0, f64::max);
+    if worst > ERROR_MAX {
+        return Scalability::Refused(format!("a point is {:.0}% off the curve", worst * 100.0));
+    }
+    let variance = errors.map(|error| error * error).sum::<f64>() / freedom;
+    // The delta method, for a coefficient divided by the first.
+    let interval = |value: f64, second, third| {
+        let gradient = [-value, second, third].map(|it| it / fitted[0]);
+        let half = student.inverse_cdf(0.975)
+            * (variance * dot(gradient, inverse.map(|row| dot(row, gradient)))).sqrt();
+        [value, value - half, value + half]
+    };
+    let lambda = interval(1.0 / fitted[0], 0.0, 0.0);
+    let (sigma, kappa) =
+        (interval(fitted[1] / fitted[0], 1.0, 0.0), interval(fitted[2] / fitted[0], 0.0, 1.0));
+    if !(lambda[1] > 0.0 && sigma[2] >= 0.0 && kappa[2] >= 0.0) {
+        return Scalability::Refused(
+            "a coefficient is negative, so the law does not describe this curve".into(),
+        );
+    }
+    let peak_workers = (kappa[1] > 0.0).then(|| ((1.0 - sigma[0]) / kappa[0]).max(1.0).sqrt());
+    let [sigma, kappa] = [sigma, kappa].map(|it| it.map(|value| value.max(0.0)));
+    Scalability::Fitted { lambda, sigma, kappa, peak_workers }
+}

@@ -1,0 +1,197 @@
+//! The answers of a capacity search, in words.
+
+use crate::capacity::Settings;
+use crate::report::group::Group;
+use crate::report::value::Value;
+use crate::run::RunResult;
+use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Scalability, Sizing, Stage};
+use crate::run::wording::{duration, number, percentage};
+use crate::text::lang::{Lang, tr};
+
+pub(super) fn conclusion(
+    run: &RunResult,
+    groups: &[Group<'_>],
+    settings: &Settings,
+    lang: Lang,
+) -> Vec<String> {
+    let (percentile, slo) = (&settings.percentile, duration(settings.slo_us));
+    let mut lines = vec![tr!(
+        lang,
+        "Capacity with {percentile} of all offered operations within {slo}:",
+        "全部请求的 {percentile} 不超过 {slo} 时的容量："
+    )];
+    let mut leases: Vec<(String, Vec<&str>)> = Vec::new();
+    for (group, cell) in
+        groups.iter().flat_map(|group| group.cells.iter().map(move |cell| (group, cell)))
+    {
+        let name =
+            if groups.len() > 1 { group.name(cell) } else { cell.head.strategy_label().to_owned() };
+        let Some(found) = run.capacity.iter().find(|it| it.cell == cell.head.id) else {
+            lines.extend(
+                cell.head.applicable.then(|| {
+                    tr!(lang, "{name}: the search is unfinished.", "{name}：搜索尚未完成。")
+                }),
+            );
+            continue;
+        };
+        let sizing = found.target.as_ref().map(|it| target(it, lang)).unwrap_or_default();
+        lines.push(format!("{name}{}{}{sizing}", lang.pick(": ", "："), answer(found, lang)));
+        let (strategy, family) = (cell.head.strategy_label(), &group.family);
+        lines.extend(
+            found
+                .scalability
+                .iter()
+                .map(|fit| format!("{strategy} ({family}): {}", scalability(fit, lang))),
+        );
+        if let Some(lease) = found.lease.as_ref().map(|it| duration(it.lease_us)) {
+            match leases.iter_mut().find(|(known, _)| *known == lease) {
+                Some((_, names)) if names.contains(&strategy) => {}
+                Some((_, names)) => names.push(strategy),
+                None => leases.push((lease, vec![strategy])),
+            }
+        }
+    }
+    let pause = duration(settings.pause_us);
+    lines.extend(leases.iter().map(|(lease, names)| {
+let names = lang.list(names);
+tr!(lang, "A lease of {lease} covers the measured holds and a {pause} pause for {names}; a crashed holder then blocks its key for up to about that lease.", "{names}：{lease} 的租约可覆盖实测持锁时间和 {pause} 的暂停；持锁者崩溃后，该键最长约有一个租约的时间不可用。")
+}));
+    lines
+}
+
+fn answer(found: &Capacity, lang: Lang) -> String {
+    let (rate, high, limit) = (
+        number(found.rate),
+        number(found.high.unwrap_or_default()),
+        bottleneck(found.limited_by, lang),
+    );
+    if found.rate <= 0.0 {
+        return if found.limited_by == Bottleneck::Violation {
+            tr!(lang, "violations at every rate, down to {high}/s.", "低至 {high}/s 仍有违规。")
+        } else {
+            tr!(
+                lang,
+                "no rate meets the SLO, down to {high}/s.",
+                "没有任何速率满足 SLO（最低测到 {high}/s）。"
+            )
+        };
+    }
+    let evidence = match found.utilisation.map(|it| (it * 100.0).round()) {
+        Some(busy) => tr!(lang, " ({busy}% busy at {high}/s)", "（{high}/s 时利用率 {busy}%）"),
+        None if found.limited_by == Bottleneck::Generator => {
+            tr!(lang, " (late starts at {high}/s)", "（{high}/s 时请求发起滞后）")
+        }
+        None if found.high.is_some() => tr!(lang, " (at {high}/s)", "（{high}/s 时）"),
+        None => String::new(),
+    };
+    let bound = if found.at_least { lang.pick("at least ", "至少 ") } else { "" };
+    tr!(
+        lang,
+        "{bound}{rate}/s, limited by {limit}{evidence}.",
+        "{bound}{rate}/s，瓶颈是{limit}{evidence}。"
+    )
+}
+
+const fn bottleneck(limit: Bottleneck, lang: Lang) -> &'static str {
+    match limit {
+        Bottleneck::HotKey => lang.pick("the hottest key", "热点键"),
+        Bottleneck::ServerCpu => lang.pick("server CPU", "服务端 CPU"),
+        Bottleneck::Fsync => lang.pick("fsync", "刷盘"),
+        Bottleneck::Workers => lang.pick("too few workers", "并发 worker 不足"),
+        Bottleneck::Connections => lang.pick("too few connections", "连接数不足"),
+        Bottleneck::ResourceStore => lang.pick("the resource store", "资源存储"),
+        Bottleneck::Generator => lang.pick("the load generator", "施压端"),
+        Bottleneck::HostCpu => lang.pick("this host's CPUs", "本机 CPU"),
+        Bottleneck::Ceiling => lang.pick("the declared ceiling", "声明的负载上限"),
+        Bottleneck::Violation => lang.pick("a violation", "出现违规"),
+        Bottleneck::Slo => lang.pick(
+            "latency or errors, with no measured resource busy",
+            "延迟或错误，所测资源均不繁忙",
+        ),
+    }
+}
+
+fn target(sizing: &Sizing, lang: Lang) -> String {
+    let (rate, workers) = (number(sizing.rate), sizing.workers);
+    let Some(keys) = sizing.keys else {
+        return tr!(
+            lang,
+            " Even a million keys do not reach {rate}/s with this skew (extrapolated); split the hottest key.",
+            "在此倾斜度下，一百万个键也达不到 {rate}/s（外推）；请拆分最热的键。"
+        );
+    };
+    match sizing.limited_by.map(|it| bottleneck(it, lang)) {
+        None => tr!(
+            lang,
+            " For {rate}/s: keys {keys}, workers {workers}, verified.",
+            "{rate}/s 需要 {keys} 个键、{workers} 个 worker，已验证。"
+        ),
+        Some(limit) => tr!(
+            lang,
+            " For {rate}/s: keys {keys}, workers {workers}, extrapolated and not verified; limited here by {limit}.",
+            "{rate}/s 需要 {keys} 个键、{workers} 个 worker，此为外推，未经验证；本次受限于{limit}。"
+        ),
+    }
+}
+
+fn scalability(fit: &Scalability, lang: Lang) -> String {
+    match fit {
+        Scalability::Refused(why) => {
+            tr!(lang, "no scalability fit: {why}.", "未拟合扩展性模型：{why}。")
+        }
+        Scalability::Fitted { lambda, sigma, kappa, peak_workers } => {
+            let [lambda, sigma, kappa] =
+                [(lambda, 0), (sigma, 3), (kappa, 5)].map(|([it, low, high], digits)| {
+                    format!("{it:.digits$} [{low:.digits$}, {high:.digits$}]")
+                });
+            let peak = peak_workers
+                .map(|it| {
+                    tr!(
+                        lang,
+                        "; the model peaks at {it:.0} workers",
+                        "；模型峰值在 {it:.0} 个 worker"
+                    )
+                })
+                .unwrap_or_default();
+            tr!(
+                lang,
+                "Universal Scalability Law with 95% intervals: {lambda} per second and worker, contention {sigma}, coherency {kappa}{peak}.",
+                "通用扩展定律（95% 置信区间）：单 worker 每秒 {lambda}，争用系数 {sigma}，一致性系数 {kappa}{peak}。"
+            )
+        }
+    }
+}
+
+/// One line about a probe.
+pub(super) fn probe(probe: &ProbeResult, lang: Lang) -> String {
+    let (trial, keys, workers) = (probe.trial, probe.spec.keys, probe.spec.workers);
+    let stage = match probe.spec.stage {
+        Stage::Search => lang.pick("search", "搜索").to_owned(),
+        Stage::Confirm => lang.pick("confirm", "确认").to_owned(),
+        Stage::Target => {
+            tr!(lang, "keys {keys}, workers {workers}", "{keys} 个键，{workers} 个 worker")
+        }
+        Stage::ClosedLoop => {
+            let rate = number(probe.served_per_second);
+            return tr!(
+                lang,
+                "trial {trial} (closed loop): {rate}/s",
+                "第 {trial} 轮（闭环）：{rate}/s"
+            );
+        }
+    };
+    let outcome = match probe {
+        ProbeResult { passed: true, .. } => lang.pick("passed", "通过"),
+        ProbeResult { violated: true, .. } => lang.pick("violated", "违规"),
+        ProbeResult { backlog_grew: true, .. } => lang.pick("growing backlog", "积压增长"),
+        _ => lang.pick("missed the SLO", "未达 SLO"),
+    };
+    let (rate, share, offered) =
+        (number(probe.spec.rate), percentage(probe.attainment), probe.offered);
+    let latency = probe.latency_us.map_or(Value::Censored, Value::Micros).show(lang);
+    tr!(
+        lang,
+        "trial {trial} ({stage}): {rate}/s, {latency}, {share} of {offered} in time, {outcome}",
+        "第 {trial} 轮（{stage}）：{rate}/s，{latency}，{offered} 个请求中 {share} 达标，{outcome}"
+    )
+}

@@ -1,0 +1,174 @@
+//! The results of a capacity search, as `run.json` has them. Rates are per second.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The highest arrival rate at which one cell meets the SLO.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Capacity {
+    /// Id of the cell.
+    pub cell: String,
+    /// Its strategy.
+    pub strategy: String,
+    /// Its workload.
+    pub workload: String,
+    /// The confirmed rate; 0 if no rate met the SLO.
+    pub rate: f64,
+    /// The lower end of the bracket, equal to `rate`.
+    pub low: f64,
+    /// The lowest rate that was rejected; `null` if none was.
+    pub high: Option<f64>,
+    /// Whether the test set-up, not the lock, was the limit.
+    pub at_least: bool,
+    /// The bottleneck.
+    pub limited_by: Bottleneck,
+    /// Its utilisation at `high`, as a share of 1.
+    pub utilisation: Option<f64>,
+    /// The suggested lease; `null` if the lock has none.
+    pub lease: Option<LeaseAdvice>,
+    /// What the target rate needs, if one was given.
+    pub target: Option<Sizing>,
+    /// The fit over a sweep of workers, in the entry of its last cell.
+    pub scalability: Option<Scalability>,
+    /// Every probe, in order.
+    pub probes: Vec<ProbeResult>,
+}
+
+/// What limits the rate.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Bottleneck {
+    /// The busiest key.
+    HotKey,
+    /// The CPU of the busiest lock server.
+    ServerCpu,
+    /// Log syncs of a lock server.
+    Fsync,
+    /// Too few workers.
+    Workers,
+    /// Too small a connection pool.
+    Connections,
+    /// The store of the protected resource.
+    ResourceStore,
+    /// The load generator.
+    Generator,
+    /// The CPUs that the generator shares with everything else on its host.
+    HostCpu,
+    /// The declared ceiling of an external server.
+    Ceiling,
+    /// A violation at a higher rate.
+    Violation,
+    /// The SLO was missed although nothing measured was busy.
+    Slo,
+}
+
+/// The purpose of a probe.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Stage {
+    /// Doubling and bisection.
+    Search,
+    /// A longer probe at the candidate rate.
+    Confirm,
+    /// A longer probe at the target rate, with other keys and workers.
+    Target,
+    /// Closed-loop load, for the scalability fit.
+    ClosedLoop,
+}
+
+/// The load of one probe.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct ProbeSpec {
+    /// Its purpose.
+    pub stage: Stage,
+    /// The arrival rate; 0 for closed-loop load.
+    pub rate: f64,
+    /// Lock keys.
+    pub keys: u32,
+    /// Workers of all instances.
+    pub workers: u32,
+}
+
+/// One trial of a search.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct ProbeResult {
+    /// Its number.
+    pub trial: u32,
+    /// Its load.
+    #[serde(flatten)]
+    pub spec: ProbeSpec,
+    /// Operations offered in its window.
+    pub offered: u64,
+    /// Operations served, per second.
+    pub served_per_second: f64,
+    /// The share of offered operations served within the SLO.
+    pub attainment: f64,
+    /// The SLO's percentile over all offered operations; `null` if it falls among those never served.
+    pub latency_us: Option<f64>,
+    /// Whether latency kept rising.
+    pub backlog_grew: bool,
+    /// Whether it had a counted violation.
+    pub violated: bool,
+    /// Whether it met the SLO without either.
+    pub passed: bool,
+}
+
+/// A lease that outlasts the measured holds and a pause. After a crash, the key is unavailable for up to this long.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct LeaseAdvice {
+    /// The lease.
+    pub lease_us: f64,
+    /// The longest hold in the probes that passed.
+    pub longest_hold_us: f64,
+    /// The pause allowed for.
+    pub pause_us: f64,
+}
+
+/// What a target rate needs.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Sizing {
+    /// The target.
+    pub rate: f64,
+    /// The keys predicted from the capacity; `null` if no number is enough.
+    pub predicted_keys: Option<u32>,
+    /// The keys of the last attempt to verify it, or else the prediction.
+    pub keys: Option<u32>,
+    /// Workers of all instances.
+    pub workers: u32,
+    /// Whether probes confirmed it. Otherwise it is an extrapolation.
+    pub verified: bool,
+    /// What prevented the verification.
+    pub limited_by: Option<Bottleneck>,
+}
+
+/// The Universal Scalability Law, fitted to closed-loop throughput. Coefficients are the estimate and its 95% interval.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Scalability {
+    /// A good fit.
+    Fitted {
+        /// Throughput of one worker.
+        lambda: [f64; 3],
+        /// Contention.
+        sigma: [f64; 3],
+        /// Coherency.
+        kappa: [f64; 3],
+        /// The workers at which throughput peaks, if coherency is above zero.
+        peak_workers: Option<f64>,
+    },
+    /// Why there is no fit.
+    Refused(String),
+}
+
+impl Bottleneck {
+    /// Whether it belongs to the test set-up, so that the lock may take more.
+    pub(crate) const fn is_setup(self) -> bool {
+        !matches!(self, Self::HotKey | Self::ServerCpu | Self::Fsync | Self::Violation | Self::Slo)
+    }
+}
