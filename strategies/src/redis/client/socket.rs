@@ -20,6 +20,9 @@ use tokio::time::{Instant, Sleep, sleep};
 
 use crate::redis::client::replies::Answers;
 
+/// A batch of this size is sent at once, so that the server works on it while the next one is prepared.
+const BATCH_BYTES: usize = 1024;
+
 /// A connection that callers on one thread may use at the same time.
 pub(crate) struct RedisSocket(RefCell<Traffic>);
 
@@ -63,7 +66,11 @@ impl RedisSocket {
             waker: Cell::default(),
         });
         traffic.asked.push_back(Rc::clone(&question));
-        Answer { socket: self, question, gathers: traffic.shared }
+        Answer {
+            socket: self,
+            question,
+            gathers: traffic.shared && traffic.outgoing.len() < BATCH_BYTES,
+        }
     }
 
     /// Sends the commands of `pipeline` together; their answers, with those to `MULTI` and `EXEC` if it is atomic.
