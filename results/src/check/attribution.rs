@@ -4,7 +4,7 @@ use crate::history::event::Nanos;
 use crate::history::injection::Injection;
 use crate::history::verdict::Finding;
 
-/// How many proved injections had a violation before the next injection of the same fault.
+/// How many proved injections had a violation before the next injection; `None` if different faults act together.
 ///
 /// A violation that only the final state of the resource shows has no time. If there are no others, it is attributed
 /// to a single injection, and the result for several is `None`.
@@ -14,15 +14,17 @@ pub(super) fn violated(injections: &[Injection], findings: &[&Finding]) -> Optio
 }
 
 fn count(injections: &[Injection], instants: &[Nanos], any: bool) -> Option<u64> {
+    if injections.iter().any(|it| it.fault != injections[0].fault) {
+        return None;
+    }
     let proved = injections.iter().filter(|it| it.unproved.is_none());
-    let proved: Vec<_> = proved.filter_map(|it| Some((&it.fault, it.struck()?))).collect();
+    let proved: Vec<_> = proved.filter_map(Injection::struck).collect();
     if any && instants.is_empty() {
         return (proved.len() == 1).then_some(1);
     }
-    let violated = proved.iter().filter(|(fault, start)| {
-        let later = proved.iter().filter(|(other, at)| other == fault && at > start);
-        let end = later.map(|(_, at)| *at).min().unwrap_or(Nanos::MAX);
-        instants.iter().any(|at| (*start..end).contains(at))
+    let violated = proved.iter().filter(|start| {
+        let end = proved.iter().filter(|at| at > start).min().copied().unwrap_or(Nanos::MAX);
+        instants.iter().any(|at| (**start..end).contains(at))
     });
     Some(violated.count() as u64)
 }
@@ -39,6 +41,8 @@ mod tests {
         assert_eq!(count(&pauses, &[50], true), Some(0));
         assert_eq!(count(&pauses, &[], false), Some(0));
         assert_eq!(count(&pauses, &[], true), None);
+        let mixed = [pause(100, None), Injection { fault: "delay".into(), ..pause(100, None) }];
+        assert_eq!(count(&mixed, &[110], true), None);
         assert_eq!(count(&pauses[..1], &[], true), Some(1));
     }
 }

@@ -71,7 +71,8 @@ impl<'r> Group<'r> {
 
 /// The verdict of `cell`, with how often it was put to the test under faults.
 pub(crate) fn verdict(cell: &CellResult, lang: Lang) -> String {
-    match (cell.verdict, cell.injections) {
+    // Injections of faults that act together are not separate tests.
+    match (cell.verdict, cell.injections.filter(|_| !cell.head.fault.contains('+'))) {
         _ if !cell.head.applicable => lang.pick("not applicable", "不适用").to_owned(),
         (None, _) => lang.pick("not run", "未运行").to_owned(),
         (Some(Verdict::Unknown), _) => lang.pick("unknown", "无法判定").to_owned(),
