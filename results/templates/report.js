@@ -111,7 +111,11 @@ function draw(figure, width) {
   const plot = new uPlot(options, data, figure);
   all(".u-marker", figure).slice(1).forEach((marker, index) => {
     const { colour, dash: [on = 1, off = 0] } = appearance(lines[index].name);
-    marker.style.background = `repeating-linear-gradient(90deg, ${colour} 0 ${on}px, transparent 0 ${on + off}px)`;
+    const sample = Object.assign(document.createElement("canvas"), { width: 26, height: 3 });
+    const ctx = /** @type {CanvasRenderingContext2D} */ (sample.getContext("2d"));
+    ctx.fillStyle = colour;
+    for (let x = 0; x < sample.width; x += on + off) ctx.fillRect(x, 0, on, sample.height);
+    marker.replaceWith(sample);
   });
   return plot;
 }

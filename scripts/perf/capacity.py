@@ -1,4 +1,4 @@
-"""Checks `lockbench capacity` against queueing theory: capacity.py LOCKBENCH. About ten minutes on an idle machine."""
+"""Checks `lockbench capacity` against queueing theory: capacity.py LOCKBENCH. About six minutes on an idle machine."""
 
 import json
 import random

@@ -6,7 +6,7 @@ use crate::history::trial::{ServerFacts, TrialFacts};
 use crate::metrics::saturation::cores;
 use crate::run::capacity::Bottleneck;
 
-const SATURATED: f64 = 0.9;
+pub(super) const SATURATED: f64 = 0.9;
 /// Queueing breaks an SLO well before saturation, but a resource below this utilisation is not blamed.
 const BUSY: f64 = 0.4;
 

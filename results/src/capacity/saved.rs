@@ -4,6 +4,7 @@ use std::path::Path;
 
 use itertools::Itertools;
 
+use crate::capacity::bottleneck::SATURATED;
 use crate::capacity::probe::{self, Probe};
 use crate::capacity::search::{Bracket, Replay};
 use crate::capacity::settings::{Settings, Shape};
@@ -86,7 +87,9 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), JudgeError> {
         };
         *cell = at_capacity(cell, &capacity, &folder, cores)?;
         let sound = |it: &&Probe| {
-            shape.closed_loop && !it.result.violated && it.limit.0 != Bottleneck::Generator
+            shape.closed_loop
+                && !it.result.violated
+                && !(it.limit.0 == Bottleneck::Generator && it.limit.1 >= Some(SATURATED))
         };
         let point = probes
             .last()

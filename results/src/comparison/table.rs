@@ -222,7 +222,7 @@ const fn word(outcome: Outcome, lang: Lang) -> &'static str {
         Outcome::NotMeasured => lang.pick("not measured", "未测量"),
         Outcome::Same => lang.pick("same", "持平"),
         Outcome::Better => lang.pick("better", "变好"),
-        Outcome::NoData => lang.pick(NO_DATA, "无数据"),
+        Outcome::NoData => lang.pick("inconclusive", "无法判定"),
         Outcome::Worse => lang.pick("WORSE", "变差"),
     }
 }

@@ -34,7 +34,8 @@ pub(super) fn conclusion(
             );
             continue;
         };
-        let sizing = found.target.as_ref().map(|it| target(it, lang)).unwrap_or_default();
+        let sizing =
+            found.target.as_ref().map(|it| target(it, &found.probes, lang)).unwrap_or_default();
         lines.push(format!("{name}{}{}{sizing}", lang.pick(": ", "："), answer(found, lang)));
         let (strategy, family) = (cell.head.strategy_label(), &group.family);
         lines.extend(
@@ -111,7 +112,7 @@ const fn bottleneck(limit: Bottleneck, lang: Lang) -> &'static str {
     }
 }
 
-fn target(sizing: &Sizing, lang: Lang) -> String {
+fn target(sizing: &Sizing, probes: &[ProbeResult], lang: Lang) -> String {
     let (rate, workers) = (number(sizing.rate), sizing.workers);
     let Some(keys) = sizing.keys else {
         return tr!(
@@ -125,6 +126,11 @@ fn target(sizing: &Sizing, lang: Lang) -> String {
             lang,
             " For {rate}/s: keys {keys}, workers {workers}, verified.",
             "{rate}/s 需要 {keys} 个键、{workers} 个 worker，已验证。"
+        ),
+        Some(limit) if probes.iter().any(|it| it.spec.stage == Stage::Target) => tr!(
+            lang,
+            " For {rate}/s: the extrapolated keys {keys}, workers {workers} failed here, limited by {limit}.",
+            "按外推的 {keys} 个键、{workers} 个 worker 未能在本机达到 {rate}/s，受限于{limit}。"
         ),
         Some(limit) => tr!(
             lang,
