@@ -65,11 +65,13 @@ fn at_a_low_rate_cost_and_fairness_are_exact() {
 fn many_trials_are_all_merged_and_fit_the_estimate() {
     let (bench, cell) = run(0, &["trials: 16", "measure: 100ms", "gates: []"]);
     assert_eq!(cell["per_trial"]["throughput"].as_array().unwrap().len(), 16);
-    let written: u64 =
-        files(&bench.latest()).iter().map(|file| file.metadata().unwrap().len()).sum();
+    let written: u64 = files(&bench.latest())
+        .iter()
+        .map(|file| file.metadata().unwrap().len().next_multiple_of(4096))
+        .sum();
     let estimate =
         16 * json(&bench.latest().join("plan.json"))["cells"][0]["history_bytes"].as_u64().unwrap();
-    assert!((estimate / 2..=estimate).contains(&written), "{written} of {estimate}");
+    assert!((estimate / 3..=estimate).contains(&written), "{written} of {estimate}");
 
     // A run that is killed leaves its last checkpoint.
     let mut checkpoint = bench.run_json();

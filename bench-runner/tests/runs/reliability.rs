@@ -15,7 +15,7 @@ use bench_runner::scenario::Scenario;
 use bench_runner::signals::Signals;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use results::history::BLOCK_BYTES;
+use results::history::HEADER_BYTES;
 use results::history::event::{Event, EventKind, StepOutcome};
 use results::report::reporters::REPORTERS;
 use serde_json::Value;
@@ -410,9 +410,10 @@ fn damage_history(bench: &Bench, run: &Path) {
     let bytes = fs::read(&history).unwrap();
     let path = run.to_str().unwrap();
     let mut flipped = bytes.clone();
-    // A byte of the first record of the first full block.
-    flipped[2 * BLOCK_BYTES + 40 + 7] ^= 0x55;
-    for damaged in [&bytes[..bytes.len() / 2], &flipped] {
+    // In the middle of the events.
+    let middle = HEADER_BYTES.midpoint(bytes.len());
+    flipped[middle] ^= 0x55;
+    for damaged in [&bytes[..middle], &flipped] {
         fs::write(&history, damaged).unwrap();
         let judged = bench.command(&["judge", path]).ends();
         assert_eq!(judged.code, Some(4), "{judged:?}");

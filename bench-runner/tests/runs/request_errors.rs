@@ -59,8 +59,8 @@ fn failed_requests_to_a_minority_are_shown() {
             "gates: []",
         ],
     );
-    assert_reported(&bench, "text", "node errors");
-    assert_reported(&bench, "text", "redisson-red-lock: node errors");
+    let report = bench.command(&["report", "runs/latest", "--details"]).ends().stdout;
+    assert_eq!(report.matches("  node errors").count(), 2, "{report}");
 }
 
 #[test]

@@ -152,7 +152,7 @@ fn gates_of_cells_that_nobody_asked_for_are_left_out_and_the_others_decide() {
         assert!(ended.stdout.replace("\n  ", " ").contains(&told), "{ended:?}");
     }
     let junit = bench.command(&["report", "runs/latest", "--format", "junit"]).ends().stdout;
-    assert!(junit.contains("tests=\"2\" failures=\"0\" errors=\"0\" skipped=\"1\""), "{junit}");
+    assert!(junit.contains("tests=\"2\" skipped=\"1\" errors=\"0\" failures=\"0\""), "{junit}");
 
     let missing = bench.run(&["--only", "redis-lua.*"]).ends();
     assert_eq!(missing.code, Some(1), "data that nobody left out are missing: {missing:?}");
