@@ -9,6 +9,7 @@ use crate::run::capacity::Bottleneck;
 pub(super) const SATURATED: f64 = 0.9;
 /// Queueing breaks an SLO well before saturation, but a resource below this utilisation is not blamed.
 const BUSY: f64 = 0.4;
+const HELD: f64 = 0.75;
 
 pub(super) fn bottleneck(
     facts: &TrialFacts,
@@ -31,13 +32,15 @@ pub(super) fn bottleneck(
     let server_cpu = servers(false, |it| it.cpu_us)
         .map(|used| if one_core { used } else { used.min(host.unwrap_or(0.0)) });
     let busy = figures.service.map(|it| it.busy_workers);
+    // More CPUs would not help a key that is held most of the time.
+    let held = shape.skew.and(figures.time_split).is_some_and(|it| it.work >= HELD);
     // Causes come before their symptoms: a slow server keeps keys busy, and a hot key keeps workers waiting.
     let limit = busiest(&[
         (Bottleneck::Generator, agents.reduce(f64::max)),
         (Bottleneck::ResourceStore, servers(true, |it| it.cpu_us)),
         (Bottleneck::ServerCpu, server_cpu),
         (Bottleneck::Fsync, servers(false, |it| it.sync_us)),
-        (Bottleneck::HostCpu, host),
+        (Bottleneck::HostCpu, host.filter(|_| !held)),
         (Bottleneck::HotKey, shape.skew.and(figures.time_split).map(|it| 1.0 - it.idle)),
         (Bottleneck::Connections, busy.zip(shape.pool).map(|(busy, pool)| busy / pool as f64)),
         (Bottleneck::Workers, busy.map(|busy| busy / f64::from(facts.workers))),

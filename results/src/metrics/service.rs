@@ -11,6 +11,8 @@ use crate::stats::percentiles::Percentiles;
 
 /// A backlog grows if latency rises by more than this share of the time that passes.
 const BACKLOG_SLOPE: f64 = 0.02;
+/// A smaller rise may be scheduling jitter.
+const RISE_MIN_NS: f64 = 25e6;
 
 /// A request is served if it succeeded or the workload rejected it.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
@@ -82,7 +84,8 @@ impl ServiceTally {
                 .with_endless(offered.saturating_sub(self.served.count()))
                 .percentiles(),
             // Both overlapping halves must rise, which a single stall does not cause.
-            backlog_grew: (third - first).min(last - second) > BACKLOG_SLOPE * length / 2.0,
+            backlog_grew: (third - first).min(last - second)
+                > RISE_MIN_NS.max(BACKLOG_SLOPE * length / 2.0),
             busy_workers: self.busy_ns / length,
         }
     }
@@ -132,7 +135,7 @@ mod tests {
 
     #[test]
     fn a_rising_latency_is_a_backlog_and_a_stall_is_not() {
-        assert!(service(1000, |number| (Outcome::Granted, number * MS / 30)).backlog_grew);
+        assert!(service(1000, |number| (Outcome::Granted, number * MS / 15)).backlog_grew);
         assert!(
             !service(1000, |number| (Outcome::Granted, if number > 800 { 200 * MS } else { MS }))
                 .backlog_grew
