@@ -1,7 +1,7 @@
 # Does a Redis failover lose the lock?
 # The master crashes while the lock is held, and a replica is promoted. Variants with an unreplicated lock are gated on
-# showing a violation. Locks that wait for replicas cannot be acquired during the partition, so they have nothing to
-# lose and no gate. Random losses have no gate either. Each variant runs ten trials.
+# showing a violation. Locks that wait for replicas cannot be acquired during the partition, so they read as
+# unavailable, with no double grant. Random losses have no gate. Each variant runs ten trials.
 # Takes about eight minutes: lockbench run scenarios/failover.yaml
 name: failover
 seed: 42
@@ -49,3 +49,4 @@ gates:
   - mutual-exclusion.trials >= 9 where variant == unheard
   - mutual-exclusion.trials >= 9 where variant == alone
   - mutual-exclusion.trials >= 9 where variant == redisson-alone
+  - double-grants == 0 where strategy == redis-lua-wait

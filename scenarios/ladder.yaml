@@ -1,6 +1,6 @@
 # Where does each native Redis lock fail?
 # Injects a crash between SETNX and EXPIRE, a pause between the owner check and DEL, and a pause beyond the lease. If a
-# lock never reaches the fault point, its verdict is unknown. Violations are expected, so there are no gates.
+# lock does not have the fault point, its cell is not applicable. Violations are expected, so there are no gates.
 # Takes about two minutes: lockbench run scenarios/ladder.yaml
 name: ladder
 seed: 42

@@ -161,6 +161,7 @@ fn facts(histories: Vec<String>, keys: u32) -> TrialFacts {
         counted: Vec::new(),
         agents: vec![agent],
         servers: BTreeMap::new(),
+        renewed_lease_ns: None,
         servers_seen: None,
         partial: None,
         injections: Vec::new(),

@@ -169,6 +169,7 @@ function filter() {
   }
   const shown = "[data-name]:not([hidden])";
   for (const group of all("[data-group]")) group.hidden = !group.querySelector(shown);
+  for (const overview of all("[data-overview]")) overview.hidden = text !== "" || status !== "";
   all("#no-match")[0].hidden = all(shown).length > 0;
   layOut();
   for (const [figure, plot] of plots) {

@@ -25,9 +25,9 @@ await page.waitForFunction(() =>
     return pixels.some((red, at) => at % 4 === 0 && pixels[at + 3] > 200 && Math.abs(red - pixels[at + 2]) > 80);
   }),
 );
-const shown = { text: await page.innerText("body"), charts: await count(".u-wrap canvas"), timelines: await count(".timeline svg") };
+const shown = { text: await page.innerText("body"), charts: await count(".u-wrap canvas"), timelines: await count(".timeline svg"), marks: await count(".plot b") };
 
-const table = page.locator(".scroll table").first();
+const table = page.locator(".scroll table:has(thead)").first();
 const column = await table.locator("td[data-sort]").first().evaluate((cell) => cell.cellIndex + 1);
 for (const sign of [-1, 1]) {
   await table.locator(`thead th:nth-child(${column}) button`).click();

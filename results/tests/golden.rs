@@ -23,6 +23,8 @@ struct Golden {
     checks: Vec<Check>,
     workers: u32,
     aftermath: Aftermath,
+    #[serde(default)]
+    injections: Vec<Injection>,
 }
 
 #[derive(Deserialize)]
@@ -55,7 +57,8 @@ fn golden_histories_get_their_verdicts() {
     let mut wrong = Vec::new();
     for name in names() {
         let golden = golden(&name);
-        let facts = facts::of(&[&name], golden.workers);
+        let facts =
+            TrialFacts { injections: golden.injections, ..facts::of(&[&name], golden.workers) };
         let history = assemble(&directory(), &facts, golden.aftermath, &mut |_| {}).unwrap();
         let findings = all_findings(&golden.checks, &history);
         assert_eq!(findings.len(), golden.expect.len(), "{name}");
@@ -85,6 +88,8 @@ fn who_stood_still_was_neither_passed_over_nor_left_asleep() {
         missed: None,
         away: false,
         back: None,
+        degraded: None,
+        cut: None,
     };
     for name in ["waiter_passed_over_by_101.jsonl", "waiter_was_not_woken.jsonl"] {
         let golden = golden(name);

@@ -138,6 +138,8 @@ fn the_faults_that_led_to_an_overlap_are_told_and_drawn() {
         missed: None,
         away: false,
         back: None,
+        degraded: None,
+        cut: None,
     };
     let injections = [
         injection("pause-client", "agent 0", 4_000_000, Some(35_000_000), Some(vec![(0, 1)])),

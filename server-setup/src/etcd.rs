@@ -32,10 +32,33 @@ pub fn find() -> io::Result<PathBuf> {
 
 /// The client port and the arguments of each member of a new cluster.
 pub fn cluster(size: usize) -> io::Result<Vec<(u16, Vec<String>)>> {
+    Ok(members(size, false)?.into_iter().map(|it| (it.port, it.arguments)).collect())
+}
+
+/// Without this flag, a member of etcd 3.4 that rejoins after a partition forces another election.
+pub const PRE_VOTE: &str = "--pre-vote=true";
+
+/// A member of a new cluster.
+#[derive(Debug)]
+pub struct Member {
+    /// Its client port.
+    pub port: u16,
+    /// Its peer port.
+    pub peer_port: u16,
+    /// Its command line.
+    pub arguments: Vec<String>,
+}
+
+/// The members of a new cluster. If `proxied`, each dials a peer at the Unix socket `127.0.0.1:PEER_PORT` in its own working
+/// directory, so that one advertised URL can lead to a different proxy for each member.
+pub fn members(size: usize, proxied: bool) -> io::Result<Vec<Member>> {
+    let advertised =
+        |port: u16| format!("{}://127.0.0.1:{port}", if proxied { "unix" } else { "http" });
     let url = |port: u16| format!("http://127.0.0.1:{port}");
-    let member = |number: usize| Ok((number.to_string(), free_port()?, url(free_port()?)));
+    let member = |number: usize| Ok((number.to_string(), free_port()?, free_port()?));
     let members: Vec<_> = (1..=size).map(member).collect::<io::Result<_>>()?;
-    let all: Vec<_> = members.iter().map(|(name, _, peers)| format!("{name}={peers}")).collect();
+    let all: Vec<_> =
+        members.iter().map(|(name, _, peers)| format!("{name}={}", advertised(*peers))).collect();
     let all = all.join(",");
     let members = members.iter().map(|(name, port, peers)| {
         let clients = url(*port);
@@ -44,11 +67,13 @@ pub fn cluster(size: usize) -> io::Result<Vec<(u16, Vec<String>)>> {
             ("--data-dir", "data"),
             ("--listen-client-urls", &clients),
             ("--advertise-client-urls", &clients),
-            ("--listen-peer-urls", peers),
-            ("--initial-advertise-peer-urls", peers),
+            ("--listen-peer-urls", &url(*peers)),
+            ("--initial-advertise-peer-urls", &advertised(*peers)),
             ("--initial-cluster", &all),
         ];
-        (*port, flatten(options.into_iter().chain(SETTINGS)))
+        let mut arguments = flatten(options.into_iter().chain(SETTINGS));
+        arguments.extend(proxied.then(|| PRE_VOTE.to_owned()));
+        Member { port: *port, peer_port: *peers, arguments }
     });
     Ok(members.collect())
 }

@@ -79,6 +79,11 @@ fn fetched() -> Option<String> {
     jars.is_dir().then(|| format!("{}/*", jars.display()))
 }
 
+/// A free quorum port and election port for each of `size` servers.
+pub fn peer_ports(size: usize) -> io::Result<Vec<(u16, u16)>> {
+    (0..size).map(|_| Ok((free_port()?, free_port()?))).collect()
+}
+
 /// How the servers of an ensemble are configured.
 #[derive(Debug, Clone, Default)]
 pub struct Config {
@@ -95,15 +100,25 @@ pub struct Config {
 impl Config {
     /// Writes the files of an ensemble with one server in each of `folders`, and returns their client ports.
     pub fn write(&self, folders: &[impl AsRef<Path>]) -> io::Result<Vec<u16>> {
+        self.write_routed(folders, &vec![peer_ports(folders.len())?; folders.len()])
+    }
+
+    /// The same, where server `i` finds the quorum and election ports of server `j` at `routes[i][j]`.
+    pub fn write_routed(
+        &self,
+        folders: &[impl AsRef<Path>],
+        routes: &[Vec<(u16, u16)>],
+    ) -> io::Result<Vec<u16>> {
         let size = folders.len();
-        let peer = |number| {
+        let peer = |(number, (quorum, election)): (usize, &(u16, u16))| {
             let role = if number + self.observers > size { "observer" } else { "participant" };
-            Ok(format!("server.{number}=127.0.0.1:{}:{}:{role}\n", free_port()?, free_port()?))
+            format!("server.{number}=127.0.0.1:{quorum}:{election}:{role}\n")
         };
-        let peers: String = (1..=size).filter(|_| size > 1).map(peer).collect::<io::Result<_>>()?;
         let (tick, lines) = (self.tick.as_millis(), &self.lines);
         let server = |(number, folder): (usize, &Path)| {
             let port = free_port()?;
+            let peers: String =
+                (1..).zip(&routes[number - 1]).filter(|_| size > 1).map(peer).collect();
             let text = format!(
                 "tickTime={tick}\ninitLimit=100\nsyncLimit=50\ndataDir=data\nclientPort={port}\n\
                  clientPortAddress=127.0.0.1\nmaxClientCnxns=0\nadmin.enableServer=false\n{peers}{lines}"

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::calibration::Calibration;
 use crate::lock::{LeasePolicy, LockError, LockInstance, Modes};
-use crate::probe::Probe;
+use crate::probe::{Point, Probe};
 
 /// A kind of server that a strategy needs.
 #[derive(
@@ -291,6 +291,11 @@ pub trait Strategy {
     /// Whether the loss of any one of its servers makes the lock unavailable, although it has several.
     fn needs_every_server(&self) -> bool {
         false
+    }
+
+    /// The fault points inside its own protocol.
+    fn points(&self) -> &'static [Point] {
+        &[]
     }
 
     /// Whether its queue drops live waiters by design, so that order is best effort.

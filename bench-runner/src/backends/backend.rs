@@ -2,11 +2,11 @@
 //! them.
 
 use std::any::Any;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use async_trait::async_trait;
 use results::history::aftermath::Leftover;
 use results::history::trial::ServerFacts;
@@ -17,6 +17,7 @@ use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
 use crate::backends::server_info::ServerInfo;
 use crate::network::links::AgentLinks;
+use crate::os::local_ports;
 use crate::os::process::Process;
 
 /// Counters of a server of ours at one moment.
@@ -162,7 +163,26 @@ pub trait Backend: Debug {
     }
 
     /// Ends all sessions that a process of this host has with its servers, as if they had expired; how many there were.
-    async fn end_sessions(&self, _of: Process) -> Result<usize> {
+    async fn end_sessions(&self, of: Process) -> Result<usize> {
+        self.expire_sessions(of, &local_ports::connections(of)?).await
+    }
+
+    /// The same for a process whose `connections` have these server and source ports, as the servers see them.
+    async fn expire_sessions(
+        &self,
+        _of: Process,
+        _connections: &BTreeSet<(u16, u16)>,
+    ) -> Result<usize> {
         Ok(0)
+    }
+
+    /// Commits `marker` through the managed server at `node`.
+    async fn write_marker(&self, node: &ServerAddress, _marker: &str) -> Result<()> {
+        bail!("{node} does not replicate")
+    }
+
+    /// Whether the managed server at `node` serves `marker` from its own data.
+    async fn has_marker(&self, node: &ServerAddress, _marker: &str) -> Result<bool> {
+        bail!("{node} does not replicate")
     }
 }

@@ -8,6 +8,14 @@ pub(crate) enum Capability {
     Clock,
     /// Clients can reach the servers through proxies.
     Proxy,
+    /// Its servers tell clients each other's addresses.
+    Redirects,
+    /// Managed servers can reach each other through proxies.
+    PeerProxy,
+    /// Clients count the votes of independent servers.
+    Voting,
+    /// It has a leader or a master, or a minority that stands in for one.
+    Leader,
     /// One Redis server holds all keys, scripts and subscriptions.
     Standalone,
     /// The neighbour probe can read from it.
@@ -34,7 +42,7 @@ impl Capability {
     /// Why a fault does not apply to a lock whose backend lacks this; `None` if the limit is lockbench's.
     pub(crate) const fn missing(self) -> Option<&'static str> {
         Some(match self {
-            Self::Election => "its backend has no leader election",
+            Self::Election | Self::Leader => "its backend has no leader election",
             Self::Sessions => "it does not use sessions",
             Self::SessionExpiry => "its backend does not track which client owns a session",
             Self::Replication => "its servers have no replicas",

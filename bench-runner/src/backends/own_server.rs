@@ -16,6 +16,11 @@ pub trait OwnServer: Debug {
     /// Its process.
     fn pid(&self) -> u32;
 
+    /// Saves the run-time configuration that must survive a restart.
+    async fn save_config(&mut self) -> Result<()> {
+        Ok(())
+    }
+
     /// Starts it again after its end, at the same address and in the same folder, and does not wait for it.
     ///
     /// # Errors

@@ -11,6 +11,7 @@ use crate::backends::capability::Capability;
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::service::{Entry, Order};
 use crate::failure::Failure;
+use crate::network::peers::PeerLinks;
 use crate::os::wall_clock::WallClock;
 use crate::plan::Plan;
 use crate::plan::backend_spec::BackendSpec;
@@ -39,6 +40,8 @@ pub(crate) struct Provision<'a> {
     pub(crate) clocks: &'a BTreeMap<String, WallClock>,
     /// Receives the process ids of managed servers, by name.
     pub(crate) pids: &'a mut BTreeMap<String, u32>,
+    /// Receives the links between members, if the plan wants any.
+    pub(crate) peers: Option<&'a mut PeerLinks>,
 }
 
 #[async_trait(?Send)]
@@ -101,7 +104,8 @@ impl Provider for ServiceProvider {
                 .await;
         }
         let order = Order { link: cx.supervisor, servers: spec.size(), connections, logs };
-        let started = self.entry.service.start(order).await?;
+        let started =
+            self.entry.service.start_with(order, cx.peers.filter(|_| spec.size() > 1)).await?;
         cx.pids.extend(started.pids);
         Ok(started.backend)
     }

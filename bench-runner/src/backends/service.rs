@@ -9,6 +9,9 @@ use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
 use crate::failure::Failure;
+use crate::network::address::with_hosts;
+use crate::network::peers::PeerLinks;
+use crate::plan::server_name;
 use crate::supervisor::client::SupervisorLink;
 
 /// An entry of the catalogue of services. Its name in scenarios is that of its kind.
@@ -43,6 +46,15 @@ pub trait Service: Debug + Sync {
     /// Starts servers of ours on free loopback ports and waits until they serve.
     async fn start(&self, order: Order<'_>) -> Result<Started, Failure>;
 
+    /// The same, with proxies between the servers if there are `peers` to receive them.
+    async fn start_with(
+        &self,
+        order: Order<'_>,
+        _peers: Option<&mut PeerLinks>,
+    ) -> Result<Started, Failure> {
+        self.start(order).await
+    }
+
     /// Looks at somebody's servers, as a run needs them. What is called `probe` there is ours, and is gone afterwards.
     async fn look_at(
         &self,
@@ -71,4 +83,12 @@ pub struct Started {
     pub pids: BTreeMap<String, u32>,
     /// What a run reads from them and clears on them.
     pub backend: Box<dyn Backend>,
+}
+
+/// The name and the own address of each server in `address`.
+pub(crate) fn nodes(kind: BackendKind, address: &ServerAddress) -> Vec<(String, ServerAddress)> {
+    (1..)
+        .zip(address.hosts())
+        .map(|(number, host)| (server_name(kind, number), with_hosts(address, host)))
+        .collect()
 }

@@ -6,6 +6,7 @@ use anyhow::Result;
 use async_trait::async_trait;
 use rand::seq::IteratorRandom;
 use rand_xoshiro::Xoshiro256PlusPlus;
+use results::history::injection::Injection;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 
@@ -18,6 +19,9 @@ use crate::testbed::Testbed;
 
 /// What stands behind `for` if a fault lasts until the measured window ends.
 pub const REST: &str = "rest";
+
+/// A default that the planner resolves for each cell.
+pub(crate) const AUTO: &str = "auto";
 
 /// Whom a fault hits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,6 +40,8 @@ pub enum Target {
     Clock,
     /// Servers that elect a leader among themselves, whose processes must be ours.
     Ensemble,
+    /// The leader or master of managed servers, or a minority of independent ones.
+    Leader,
     /// The sessions that the callers of one agent have with servers of ours.
     Session,
     /// A master and its replicas, which are ours: a replicated Redis, or a part of a Cluster.
@@ -108,6 +114,7 @@ impl Entry {
             Target::Process | Target::Link | Target::Data | Target::Scripts => &[Can::Standalone],
             Target::Clock => &[Can::Clock],
             Target::Ensemble => &[Can::Election, Can::Processes],
+            Target::Leader => &[Can::Leader],
             Target::Session => &[Can::Sessions, Can::SessionExpiry],
             Target::Replicas => &[Can::Replication],
             Target::Sentinels => &[Can::Replication, Can::Sentinels],
@@ -261,6 +268,19 @@ pub trait Fault {
     fn began(&self) -> Option<Moment> {
         None
     }
+
+    /// Whether it is still waiting for its moment, and has certainly changed nothing.
+    fn is_waiting(&self) -> bool {
+        false
+    }
+
+    /// Whether `for` counts from [`Fault::began`] instead of from the proof.
+    fn lasts_from_start(&self) -> bool {
+        false
+    }
+
+    /// Adds what only this fault knows to the record of a proved `injection`, just before it is healed.
+    fn annotate(&self, _injection: &mut Injection) {}
 
     /// What proves that it has had its effect; `None` as long as nothing does. Asked again and again after
     /// [`Fault::inject`], so it must not wait.

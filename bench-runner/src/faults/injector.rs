@@ -168,10 +168,17 @@ impl Threat {
                 let begun = self.fault.began().unwrap_or(seen);
                 (injection.begun, injection.proof) = (Some(begun.0), Some(proof));
                 injection.back = self.fault.back().map(|back| back.0);
-                self.plan.lasts
+                let elapsed =
+                    if self.fault.lasts_from_start() { seen.since(begun) } else { Duration::ZERO };
+                self.plan.lasts.saturating_sub(elapsed)
             }
             Ok(None) => {
-                if let Some(point) = &self.plan.point {
+                if let Some(point) = self
+                    .plan
+                    .point
+                    .as_ref()
+                    .filter(|_| self.fault.began().is_none_or(|at| at.0 < injection.planned))
+                {
                     let nobody = format!("no client of the target agent reached {point}");
                     injection.missed = Some(nobody);
                 } else {
@@ -199,6 +206,10 @@ impl Threat {
         if matches!(phase, Phase::Healing(_)) {
             return;
         }
+        if matches!(phase, Phase::Striking(_)) && self.fault.is_waiting() {
+            injection.missed =
+                Some("the trial ended before the servers were ready for it".to_owned());
+        }
         *phase = Phase::Healing(Moment::now() + HEALED_WITHIN);
         let mut scene = Scene { agents, testbed, random: &mut self.random, plan: &self.plan };
         if let Some(proof) = injection.proof.take() {
@@ -207,6 +218,7 @@ impl Threat {
                 Ok(Some(more)) => injection.proof = Some(format!("{proof}; {more}")),
                 Err(error) => injection.unproved = Some(format!("{error:#}")),
             }
+            self.fault.annotate(injection);
         }
         // What happens while it is undone happens after it.
         let undone = Moment::now();
@@ -259,6 +271,8 @@ impl Threat {
             workers: None,
             away: self.fault.takes_away(),
             back: None,
+            degraded: None,
+            cut: None,
             proof: None,
             unproved: None,
             missed: None,

@@ -5,6 +5,7 @@ pub(crate) mod client;
 mod clock_jump;
 pub mod fault;
 pub mod injector;
+mod leadership;
 pub mod nemesis;
 pub(crate) mod network;
 pub(crate) mod redis;
@@ -15,7 +16,7 @@ use crate::faults::fault::Entry;
 pub use clock_jump::{CLIENT, OF};
 
 /// Every fault, in the order of lists.
-pub const FAULTS: [&Entry; 22] = [
+pub const FAULTS: [&Entry; 23] = [
     &client::pause_client::ENTRY,
     &client::slow_client::ENTRY,
     &client::kill_client::ENTRY,
@@ -32,6 +33,7 @@ pub const FAULTS: [&Entry; 22] = [
     &network::lost_reply::ENTRY,
     &clock_jump::ENTRY,
     &server::kill_leader::ENTRY,
+    &network::isolate_leader::ENTRY,
     &server::lose_quorum::ENTRY,
     &client::expire_session::ENTRY,
     &redis::failover::ENTRY,

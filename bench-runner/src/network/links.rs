@@ -4,28 +4,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow};
-use redis::{ConnectionAddr, IntoConnectionInfo, Value};
+use anyhow::{Context, Result};
+use itertools::Itertools as _;
 use serde::Serialize;
-use strategies::clock::Moment;
+use server_setup::port::free_port;
 use strategies::strategy::ServerAddress;
 
-use crate::network::redis_connection::{ask, connect};
+use crate::network::address::{host_and_port, port, with_hosts};
+use crate::network::calibration::{Calibrated, calibrate, micros};
+use crate::network::peers::PeerLinks;
+use crate::os::local_ports;
+use crate::os::process::Process;
 use crate::plan::{Network, Plan};
-use crate::proxy::condition::Condition;
+use crate::proxy::adapter::{Adapter, Rewrite};
 use crate::supervisor::client::SupervisorLink;
-use crate::supervisor::protocol::LinkOrder;
 
-/// Round trips of which a median is taken, at most and at least.
-const SAMPLES: (usize, usize) = (201, 5);
-
-/// How long they may take together, unless even the fewest take longer.
-const SAMPLING: Duration = Duration::from_millis(300);
-
-/// More than this is not the cost of a proxy and its timers but of a busy machine, and is not made up for.
-const MOST_OWN: Duration = Duration::from_micros(250);
+pub use crate::network::calibration::LinkFacts;
+pub use crate::network::through::Through;
 
 /// A round trip that is off by a larger share than this is worth a warning.
 const TOLERANCE: f64 = 0.1;
@@ -44,6 +40,7 @@ pub enum Reach {
 pub struct Links {
     /// By name of their server.
     all: BTreeMap<String, ServerLinks>,
+    pub(crate) peers: PeerLinks,
 }
 
 /// The links to one server.
@@ -53,13 +50,6 @@ struct ServerLinks {
     each: Vec<Through>,
     /// What each network of the run is made of.
     calibrated: BTreeMap<Network, Calibrated>,
-}
-
-/// What links do so that callers are as far away as a network says.
-#[derive(Debug, Clone)]
-struct Calibrated {
-    condition: Condition,
-    facts: LinkFacts,
 }
 
 /// The link that the callers of one agent have to one server.
@@ -77,37 +67,6 @@ impl fmt::Display for LinkId {
     }
 }
 
-/// One link.
-#[derive(Debug)]
-pub struct Through {
-    name: String,
-    server: ServerAddress,
-    address: ServerAddress,
-    usual: Condition,
-}
-
-impl Through {
-    /// What the supervisor calls it.
-    pub fn name(&self) -> &str {
-        &self.name
-    }
-
-    /// Where its server really is.
-    pub const fn server(&self) -> &ServerAddress {
-        &self.server
-    }
-
-    /// Where callers find the server through it.
-    pub const fn address(&self) -> &ServerAddress {
-        &self.address
-    }
-
-    /// What it does as long as no fault befalls it.
-    pub const fn usual(&self) -> &Condition {
-        &self.usual
-    }
-}
-
 /// What is known about the links of a run under one of its networks.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct NetworkFacts {
@@ -117,17 +76,6 @@ pub struct NetworkFacts {
     pub jitter_us: f64,
     /// The proxies, by name of their server.
     pub links: BTreeMap<String, LinkFacts>,
-}
-
-/// One proxy, measured with PING on one connection before the run; where several lead to the same host, the first of them.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize)]
-pub struct LinkFacts {
-    /// Median round trip without the proxy, microseconds.
-    pub direct_us: f64,
-    /// What a proxy without delay adds to that, microseconds: its own cost.
-    pub own_cost_us: f64,
-    /// Median round trip through the proxy with its delay and without jitter, microseconds, all of the above included.
-    pub round_trip_us: f64,
 }
 
 impl NetworkFacts {
@@ -150,32 +98,86 @@ impl Links {
         plan: &Plan,
         servers: Vec<(String, ServerAddress)>,
     ) -> Result<Self> {
+        let mut links = Self::default();
+        links.add(supervisor, plan, &servers, false).await?;
+        Ok(links)
+    }
+
+    /// Adds the links to the `servers` of one backend. If they `redirect` clients to each other, the links rewrite those addresses.
+    pub(crate) async fn add(
+        &mut self,
+        supervisor: &mut SupervisorLink,
+        plan: &Plan,
+        servers: &[(String, ServerAddress)],
+        redirect: bool,
+    ) -> Result<()> {
         let networks = plan.networks();
-        let Some(apart) = networks.first().map(|network| network.apart) else {
-            return Ok(Self::default());
-        };
-        let mut all = BTreeMap::new();
-        let mut hosts: BTreeMap<String, BTreeMap<Network, Calibrated>> = BTreeMap::new();
-        for (server, address) in servers {
-            let mut each = Vec::new();
-            for number in 0..count(plan, apart) {
-                let seed = plan.seed.wrapping_add(u64::from(number));
-                let name = if apart { format!("{server}-{number}") } else { server.clone() };
-                each.push(Through::open(supervisor, name, address.clone(), seed).await?);
-            }
-            // Links are alike, and servers of one host are equally far: the first is measured for all.
-            let host = host_and_port(&each[0].server)?;
-            let host = host.rsplit_once(':').map_or("", |(host, _)| host).to_owned();
-            let calibrated = if let Some(known) = hosts.get(&host) {
-                known.clone()
+        let Some(apart) = networks.first().map(|network| network.apart) else { return Ok(()) };
+        for number in 0..count(plan, apart) {
+            let seed = plan.seed.wrapping_add(u64::from(number));
+            let adapters = if redirect {
+                self.redirecting(servers)?
             } else {
-                let measured = calibrate(supervisor, &each[0], &networks).await;
-                measured.with_context(|| format!("the link to {server}"))?
+                vec![Adapter::default(); servers.len()]
             };
-            hosts.insert(host, calibrated.clone());
-            all.insert(server, ServerLinks { each, calibrated });
+            for ((server, address), adapter) in servers.iter().zip(adapters) {
+                let name = if apart { format!("{server}-{number}") } else { server.clone() };
+                let link = Through::open(supervisor, name, address.clone(), seed, adapter).await?;
+                // Links are alike, and servers of one host are equally far: the first is measured for all.
+                let calibrated =
+                    match self.all.values().find(|known| host(&known.each[0]) == host(&link)) {
+                        Some(known) => known.calibrated.clone(),
+                        None => calibrate(supervisor, &link, &networks)
+                            .await
+                            .with_context(|| format!("the link to {server}"))?,
+                    };
+                self.all
+                    .entry(server.clone())
+                    .or_insert(ServerLinks { each: Vec::new(), calibrated })
+                    .each
+                    .push(link);
+            }
         }
-        Ok(Self { all })
+        Ok(())
+    }
+
+    /// Adapters for one link to each of `servers`, which map every advertised port to these links.
+    fn redirecting(&self, servers: &[(String, ServerAddress)]) -> Result<Vec<Adapter>> {
+        let own = servers.iter().map(|_| free_port()).collect::<Result<Vec<_>, _>>()?;
+        let mut ports = Vec::new();
+        for ((name, address), own) in servers.iter().zip(&own) {
+            ports.push((port(address)?, *own));
+            ports.extend(
+                self.peers.all.iter().filter(|link| link.to == *name).map(|link| (link.port, *own)),
+            );
+        }
+        let adapter = |own| Adapter {
+            rewrite: Some(Rewrite::Redirects(ports.clone())),
+            ..Adapter::on_port(own)
+        };
+        Ok(own.into_iter().map(adapter).collect())
+    }
+
+    /// The links of all agents to `server`.
+    pub(crate) fn to(&self, server: &str) -> &[Through] {
+        self.all.get(server).map_or(&[], |links| &links.each)
+    }
+
+    /// The connections of `process` as servers see them: the server's port and the source port.
+    pub(crate) async fn connections(
+        &self,
+        supervisor: &mut SupervisorLink,
+        process: Process,
+    ) -> Result<BTreeSet<(u16, u16)>> {
+        let mut connections = local_ports::connections(process)?;
+        for link in self.all.values().flat_map(|links| &links.each) {
+            for (client, upstream) in supervisor.source_ports(&link.name).await? {
+                if connections.remove(&(port(&link.address)?, client)) {
+                    connections.insert((port(&link.server)?, upstream));
+                }
+            }
+        }
+        Ok(connections)
     }
 
     /// Puts all callers as far from the servers as `network` says. Without one they do not come through links.
@@ -185,6 +187,7 @@ impl Links {
         network: Option<Network>,
     ) -> Result<()> {
         let Some(network) = network else { return Ok(()) };
+        self.peers.set(supervisor, network.peer_rtt.unwrap_or_default()).await?;
         for links in self.all.values_mut() {
             let calibrated = links.calibrated.get(&network).context("an unknown network")?;
             for through in &mut links.each {
@@ -236,7 +239,7 @@ impl Links {
     /// What callers say about servers, with the servers' own addresses instead of those of links.
     pub fn in_real_names(&self, words: &str) -> String {
         self.all.values().flat_map(|links| &links.each).fold(words.to_owned(), |words, through| {
-            words.replace(&through.address.to_string(), &through.server.to_string())
+            words.replace(&through.address.hosts().join(","), &through.server.hosts().join(","))
         })
     }
 }
@@ -253,6 +256,20 @@ impl AgentLinks<'_> {
     pub fn address(&self, name: &str, real: &ServerAddress) -> ServerAddress {
         self.links.find(name, self.agent).map_or(real, Through::address).clone()
     }
+
+    /// `real` with each of its hosts replaced by the agent's link to it, if there are `links`.
+    pub(crate) fn route(links: Option<Self>, real: &ServerAddress) -> ServerAddress {
+        let Some(Self { links, agent }) = links else { return real.clone() };
+        let mut hosts = real.hosts().map(|host| {
+            let mut own = links.all.keys().filter_map(|server| links.find(server, agent));
+            // Services on one host may all omit their port.
+            let link = own.find(|link| {
+                link.server.hosts().eq([host]) && real.scheme().starts_with(link.server.scheme())
+            });
+            link.and_then(|link| link.address.hosts().next()).unwrap_or(host)
+        });
+        with_hosts(real, &hosts.join(","))
+    }
 }
 
 /// How many links each server gets.
@@ -261,157 +278,26 @@ fn count(plan: &Plan, apart: bool) -> u32 {
     if apart { agents.max().unwrap_or(1) } else { 1 }
 }
 
-impl Through {
-    /// One that passes everything on at once.
-    async fn open(
-        supervisor: &mut SupervisorLink,
-        name: String,
-        server: ServerAddress,
-        seed: u64,
-    ) -> Result<Self> {
-        let usual = Condition::default();
-        let order = LinkOrder {
-            name: name.clone(),
-            server: host_and_port(&server)?,
-            seed,
-            condition: usual.clone(),
-        };
-        let port = supervisor.open_link(order).await?;
-        Ok(Self { name, address: redirected(&server, port)?, server, usual })
-    }
-}
-
-/// What `link` has to do for each of `networks`.
-async fn calibrate(
-    supervisor: &mut SupervisorLink,
-    link: &Through,
-    networks: &BTreeSet<Network>,
-) -> Result<BTreeMap<Network, Calibrated>> {
-    let direct = round_trips(&link.server).await?;
-    let idle = round_trips(&link.address).await?;
-    let mut calibrated = BTreeMap::new();
-    for network in networks {
-        let (condition, seen) = if network.rtt.is_zero() {
-            (Condition::default(), idle)
-        } else {
-            delayed(supervisor, link, (direct, idle), *network).await?
-        };
-        let facts = LinkFacts {
-            direct_us: micros(direct.median),
-            own_cost_us: micros(idle.median.saturating_sub(direct.median)),
-            round_trip_us: micros(seen.median),
-        };
-        calibrated.insert(*network, Calibrated { condition, facts });
-    }
-    Ok(calibrated)
-}
-
-/// The delay of `link` with which a round trip takes as long as `network` says, with all that it takes anyway, and what round
-/// trips took with it.
-async fn delayed(
-    supervisor: &mut SupervisorLink,
-    link: &Through,
-    (direct, idle): (RoundTrips, RoundTrips),
-    network: Network,
-) -> Result<(Condition, RoundTrips)> {
-    let anyway =
-        |seen: RoundTrips, delay| seen.median.saturating_sub(delay).min(direct.quick + MOST_OWN);
-    let guess = network.rtt.saturating_sub(anyway(idle, Duration::ZERO));
-    supervisor.set_link(&link.name, Condition::of_round_trip(guess, Duration::ZERO)).await?;
-    // Timers are late by a little, which shows only with a delay.
-    let tried = round_trips(&link.address).await?;
-    let delay = network.rtt.saturating_sub(anyway(tried, guess));
-    supervisor.set_link(&link.name, Condition::of_round_trip(delay, Duration::ZERO)).await?;
-    let seen = round_trips(&link.address).await?;
-    Ok((Condition::of_round_trip(delay, network.jitter), seen))
-}
-
-/// What many round trips took.
-#[derive(Debug, Clone, Copy)]
-struct RoundTrips {
-    /// The quickest quarter took no longer: what others do on the machine disturbs that least.
-    quick: Duration,
-    median: Duration,
-}
-
-/// PINGs on a connection of their own. A server that forbids PING answers just as fast.
-async fn round_trips(address: &ServerAddress) -> Result<RoundTrips> {
-    let mut connection = connect(address).await.map_err(|error| anyhow!("{error}"))?;
-    let (most, fewest) = SAMPLES;
-    let give_up = Moment::now() + SAMPLING;
-    let mut samples = Vec::with_capacity(most);
-    while samples.len() < most && (samples.len() < fewest || Moment::now() < give_up) {
-        let before = Moment::now();
-        let answer = ask::<Value>(&mut connection, &["PING"]).await;
-        samples.push(Moment::now().since(before));
-        if let Err(error) = answer
-            && (error.is_io_error() || error.is_timeout())
-        {
-            return Err(anyhow!("connection lost: {:?}", error.kind()));
-        }
-    }
-    samples.sort_unstable();
-    Ok(RoundTrips { quick: samples[samples.len() / 4], median: samples[samples.len() / 2] })
-}
-
-fn host_and_port(address: &ServerAddress) -> Result<String> {
-    // The parser's own words could repeat the credentials, so they are not passed on.
-    let info = address.reveal().into_connection_info().ok();
-    match info.as_ref().map(redis::ConnectionInfo::addr) {
-        Some(ConnectionAddr::Tcp(host, port)) if host.contains(':') && !host.starts_with('[') => {
-            Ok(format!("[{host}]:{port}"))
-        }
-        Some(ConnectionAddr::Tcp(host, port)) => Ok(format!("{host}:{port}")),
-        _ => Err(anyhow!("{address} cannot be reached through a proxy")),
-    }
-}
-
-/// The same server, user, password and database at `port` of 127.0.0.1.
-fn redirected(address: &ServerAddress, port: u16) -> Result<ServerAddress> {
-    let url = address.reveal();
-    let (scheme, rest) = url.split_once("://").context("the address must be a URL")?;
-    let (authority, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
-    let who = authority.rsplit_once('@').map_or(String::new(), |(who, _)| format!("{who}@"));
-    Ok(ServerAddress::new(format!("{scheme}://{who}127.0.0.1:{port}{path}")))
-}
-
-fn micros(duration: Duration) -> f64 {
-    duration.as_secs_f64() * 1e6
+fn host(link: &Through) -> Option<String> {
+    Some(host_and_port(&link.server).ok()?.rsplit_once(':')?.0.to_owned())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn only_host_and_port_of_an_address_change() {
-        for (url, server, through) in [
-            ("redis://127.0.0.1:7001", "127.0.0.1:7001", "redis://127.0.0.1:9"),
-            ("redis://me:a%40b@db.example/3", "db.example:6379", "redis://me:a%40b@127.0.0.1:9/3"),
-            (
-                "redis://:pw@[::1]:7001/?protocol=resp3",
-                "[::1]:7001",
-                "redis://:pw@127.0.0.1:9/?protocol=resp3",
-            ),
-        ] {
-            let address = ServerAddress::new(url);
-            assert_eq!(host_and_port(&address).unwrap(), server);
-            assert_eq!(redirected(&address, 9).unwrap().reveal(), through);
-        }
-    }
+    use crate::proxy::condition::Condition;
 
     #[test]
     fn errors_name_the_real_server() {
-        let real = ServerAddress::new("redis://me:secret@redis.example.com:6379");
-        let link = redirected(&real, 40_123).unwrap();
+        let server = ServerAddress::new("redis://me:secret@redis.example.com:6379");
         let through = Through {
             name: "redis".into(),
-            server: real,
-            address: link,
+            address: with_hosts(&server, "127.0.0.1:40123"),
+            server,
             usual: Condition::default(),
         };
         let redis = ServerLinks { each: vec![through], calibrated: BTreeMap::new() };
-        let links = Links { all: [("redis".to_owned(), redis)].into() };
+        let links = Links { all: [("redis".to_owned(), redis)].into(), ..Links::default() };
         assert_eq!(
             links.in_real_names("redis://127.0.0.1:40123: timed out"),
             "redis://redis.example.com:6379: timed out"

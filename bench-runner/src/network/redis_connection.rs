@@ -58,3 +58,12 @@ pub async fn ask<T: FromRedisValue>(
     }
     words.query_async(connection).await
 }
+
+/// Sends one command over a new connection.
+pub(crate) async fn ask_once<T: FromRedisValue>(
+    address: &ServerAddress,
+    command: &[&str],
+) -> anyhow::Result<T> {
+    let mut connection = connect(address).await.map_err(|error| anyhow::anyhow!("{error}"))?;
+    Ok(ask(&mut connection, command).await?)
+}

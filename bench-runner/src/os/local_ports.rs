@@ -13,6 +13,16 @@ use crate::os::process::Process;
 ///
 /// When the system does not tell: the process is gone, or is not ours.
 pub fn to(port: u16, process: Process) -> io::Result<BTreeSet<u16>> {
+    Ok(select(port, &connections(process)?))
+}
+
+/// The local ports of those `connections` that lead to `port`.
+pub(crate) fn select(port: u16, connections: &BTreeSet<(u16, u16)>) -> BTreeSet<u16> {
+    connections.iter().filter(|(remote, _)| *remote == port).map(|(_, local)| *local).collect()
+}
+
+/// The remote and the local port of each TCP connection of `process`.
+pub(crate) fn connections(process: Process) -> io::Result<BTreeSet<(u16, u16)>> {
     let process = procfs::process::Process::new(process.pid()).map_err(io::Error::other)?;
     // A file that was closed meanwhile is no connection.
     let files = process.fd().map_err(io::Error::other)?.flatten();
@@ -22,8 +32,11 @@ pub fn to(port: u16, process: Process) -> io::Result<BTreeSet<u16>> {
         )
         .collect();
     let mut table = process.tcp().map_err(io::Error::other)?;
-    table.retain(|entry| entry.remote_address.port() == port && sockets.contains(&entry.inode));
-    Ok(table.iter().map(|entry| entry.local_address.port()).collect())
+    table.retain(|entry| sockets.contains(&entry.inode));
+    Ok(table
+        .iter()
+        .map(|entry| (entry.remote_address.port(), entry.local_address.port()))
+        .collect())
 }
 
 #[cfg(test)]

@@ -17,6 +17,9 @@ const WAKE_SLACK: Duration = Duration::from_millis(250);
 /// The fault after which two servers decide at the same time who has a lock.
 const SPLIT_BRAIN: &str = "split-brain";
 
+/// The fault that puts servers and clients on two sides of a partition.
+pub(crate) const ISOLATE_LEADER: &str = "isolate-leader";
+
 /// Everything that is looked for in the histories of `cell`.
 pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
     let (entry, workload) = (cell.entry, &*cell.workload);
@@ -44,7 +47,8 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
     if entry.role == Role::Lock && !workload.lapses() {
         checks.extend(hygiene(cell, entry, permits));
     }
-    if cell.faults.iter().any(|fault| fault.name == SPLIT_BRAIN) {
+    if cell.faults.iter().any(|fault| [SPLIT_BRAIN, ISOLATE_LEADER].contains(&&*fault.name)) {
+        checks.extend((!permits).then_some(Check::SplitGrant));
         // A holder may remove its own grant on one server while another has given the lock away.
         checks.retain(|check| *check != Check::NonOwnerRelease);
     }
@@ -148,6 +152,7 @@ pub const fn kind(check: &Check) -> ViolationKind {
         Check::FalseRelease(_) => ViolationKind::FalseRelease,
         Check::FifoInversion => ViolationKind::FifoInversion,
         Check::LossUnnoticed => ViolationKind::LossUnnoticed,
+        Check::SplitGrant => ViolationKind::SplitGrant,
         Check::Oversell => ViolationKind::Oversell,
         Check::DoubleRun => ViolationKind::DoubleRun,
         Check::LostUpdate

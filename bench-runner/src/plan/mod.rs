@@ -83,6 +83,9 @@ pub struct Network {
     pub jitter: Duration,
     /// Whether each agent has links of its own, as faults of links need; otherwise all share them.
     pub apart: bool,
+    /// What a round trip between servers takes longer; `None` if they reach each other directly.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub peer_rtt: Option<Duration>,
 }
 
 /// What remains of the histories of a trial after it was judged.
@@ -121,6 +124,9 @@ pub struct Cell {
     pub clients: Clients,
     /// What lies between them and the servers; `None`: nothing of ours.
     pub network: Option<Network>,
+    /// The measured window, if its variant has its own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub measure: Option<Duration>,
     /// The kinds that count as violations of this cell.
     pub counted: Vec<ViolationKind>,
     /// History bytes foreseen per trial.

@@ -13,11 +13,15 @@ use crate::plan::Cell;
 
 /// The timeout of the sessions of an `instance` of `strategy`; `None` for a lock that no server watches over.
 pub fn granted(strategy: &dyn Strategy, instance: &dyn LockInstance) -> Option<SessionTimeout> {
-    let asked = strategy.options().get(strategy.session_option()?)?.clone();
-    let asked: Period = serde_json::from_value(asked).ok()?;
     let micros = |length: Duration| u64::try_from(length.as_micros()).unwrap_or(u64::MAX);
     let granted_us = micros(instance.session_timeout()?);
-    Some(SessionTimeout { granted_us, asked_us: micros(asked.0) })
+    Some(SessionTimeout { granted_us, asked_us: micros(asked(strategy)?) })
+}
+
+/// The session timeout that `strategy` requests.
+pub(crate) fn asked(strategy: &dyn Strategy) -> Option<Duration> {
+    let option = strategy.options().get(strategy.session_option()?)?.clone();
+    Some(serde_json::from_value::<Period>(option).ok()?.0)
 }
 
 /// `cell` as if its lock had asked for the sessions that these `agents` were granted: who waits behind a client that died

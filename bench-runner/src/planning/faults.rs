@@ -3,16 +3,21 @@
 use std::time::Duration;
 
 use results::text::quantity::quantity;
+use strategies::probe::Point;
 use strategies::strategy::BackendKind;
 
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
-use crate::faults::fault::{NODES, Target, nodes_meant};
+use crate::faults::fault::{AUTO, NODES, Target, nodes_meant};
+use crate::faults::network::isolate_leader;
 use crate::faults::network::link_fault::{AGENTS, LINK, ONE, REGISTER};
 use crate::faults::redis::replication_links::{RESET, SILENT};
 use crate::faults::{CLIENT, OF};
 use crate::plan::backend_spec::BackendSpec;
+use crate::plan::checks::ISOLATE_LEADER;
+use crate::plan::session_length;
 use crate::plan::{Fault, Setting, server_name};
+use crate::planning::fit::NO_POINT;
 use crate::planning::matrix::pairs::Pair;
 use crate::scenario::Scenario;
 use crate::scenario::faults::{FaultAt, Lasting, WantedFault, WantedSetting};
@@ -62,6 +67,7 @@ fn collision(at: &FaultAt) -> Option<Complaint> {
 
 /// Everything that a fault has its hands on, in words.
 fn hits(wanted: &WantedFault) -> Vec<String> {
+    let lock_link = || "a link to the lock servers".to_owned();
     let agent = || "an agent".to_owned();
     let target = match wanted.entry.target {
         Target::Client => agent(),
@@ -69,15 +75,21 @@ fn hits(wanted: &WantedFault) -> Vec<String> {
         | Target::Data
         | Target::Scripts
         | Target::Ensemble
+        | Target::Leader
         | Target::Replicas
         | Target::Sentinels
         | Target::Slots => "the server under test".to_owned(),
         Target::Session => "the sessions of an agent".to_owned(),
         Target::Clock => format!("the clock of a {}", wanted.word(OF.name).unwrap_or(OF.default)),
-        Target::Link => format!("a link to {}", wanted.word(LINK.name).unwrap_or(LINK.default)),
+        Target::Link if wanted.word(LINK.name) == Some(REGISTER) => "a link to register".to_owned(),
+        Target::Link => lock_link(),
     };
     // Whoever waits for a caller at a point stops its agent there.
-    [target].into_iter().chain(wanted.point.map(|_| agent())).collect()
+    [target]
+        .into_iter()
+        .chain((wanted.entry.name == ISOLATE_LEADER).then(lock_link))
+        .chain(wanted.point.map(|_| agent()))
+        .collect()
 }
 
 /// The fault of a cell of `pair`, its multiples resolved; the error says in words which cannot be.
@@ -88,11 +100,23 @@ fn resolve(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Result<Fau
     let at = time("at", wanted.at)?;
     let lasts = match wanted.lasts {
         None => Duration::ZERO,
+        Some(Lasting::Auto) => {
+            session_length::asked(&*pair.strategy).unwrap_or(pair.lock.lease)
+                + isolate_leader::MARGIN
+        }
         Some(Lasting::For(length)) => time("for", length)?,
         // Undone just before the window ends, so that what is looked at afterwards is there again.
         Some(Lasting::Rest) => scenario.measure.saturating_sub(at + Duration::from_millis(1)),
     };
-    let servers = servers_of(scenario, pair);
+    let servers = servers_of(scenario, wanted, pair);
+    let independent = [Capability::Voting, Capability::Standalone]
+        .into_iter()
+        .any(|it| backend_with(scenario, pair, it).is_some());
+    let nodes = match wanted.word(NODES.name).unwrap_or_default() {
+        AUTO if independent || wanted.word(LINK.name) == Some(REGISTER) => ONE,
+        AUTO => "all",
+        word => word,
+    };
     Ok(Fault {
         name: wanted.entry.name.to_owned(),
         at,
@@ -102,9 +126,18 @@ fn resolve(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Result<Fau
         settings: wanted
             .settings
             .iter()
-            .map(|(name, setting)| Ok((*name, setting_of(name, setting, &time)?)))
+            .map(|(name, setting)| {
+                Ok((
+                    *name,
+                    if *name == NODES.name {
+                        Setting::Word(nodes.to_owned())
+                    } else {
+                        setting_of(name, setting, &time)?
+                    },
+                ))
+            })
             .collect::<Result<_, String>>()?,
-        strikes: nodes_meant(wanted.word(NODES.name).unwrap_or_default(), servers.len()),
+        strikes: nodes_meant(nodes, servers.len()),
         servers,
         commands: wanted.entry.commands,
     })
@@ -133,18 +166,26 @@ fn backend_with(
 }
 
 /// The names of the servers among which a fault chooses.
-fn servers_of(scenario: &Scenario, pair: &Pair) -> Vec<String> {
-    let with = |capability| backend_with(scenario, pair, capability);
-    match with(Capability::Processes).or_else(|| with(Capability::Slots)) {
-        Some((kind, spec)) => (1..=spec.size()).map(|number| server_name(kind, number)).collect(),
+fn servers_of(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Vec<String> {
+    let chooses = matches!(wanted.entry.target, Target::Link | Target::Process | Target::Leader);
+    let named =
+        |kind| chooses || !matches!(kind, BackendKind::RedisReplicated | BackendKind::Postgres);
+    let Some((kind, spec)) =
+        backend_with(scenario, pair, Capability::Proxy).filter(|(kind, _)| named(*kind))
+    else {
         // A placeholder that saved plans contain, and `--resume` compares.
-        None => vec!["redis".to_owned()],
-    }
+        return vec!["redis".to_owned()];
+    };
+    let size = match spec.external() {
+        [ensemble] if chooses => ensemble.address.hosts().count(),
+        _ => spec.size(),
+    };
+    (1..=size).map(|number| server_name(kind, number)).collect()
 }
 
 /// Why a fault makes no sense in cells of `pair`, if it does not.
 pub fn nonsense(scenario: &Scenario, fault: &FaultAt, pair: &Pair) -> Option<&'static str> {
-    let one = servers_of(scenario, pair).len() == 1;
+    let one = |wanted| servers_of(scenario, wanted, pair).len() == 1;
     let unsupported = if pair.needs.iter().any(|kind| kind.under_test()) {
         "this fault is not supported for its backend yet"
     } else {
@@ -158,18 +199,29 @@ pub fn nonsense(scenario: &Scenario, fault: &FaultAt, pair: &Pair) -> Option<&'s
         Target::Scripts if !pair.needs.is_empty() && !sends_scripts(pair) => {
             Some("it does not use server-side scripts")
         }
-        _ if one && wanted.word(NODES.name).is_some_and(|word| nodes_meant(word, 1) == 0) => {
+        _ if wanted.point.is_some_and(|point| !has_point(pair, point)) => Some(NO_POINT),
+        _ if one(wanted)
+            && wanted.word(NODES.name).is_some_and(|word| nodes_meant(word, 1) == 0) =>
+        {
             Some("a single server has no minority")
         }
         target => {
             let mut needs = wanted.entry.needs().iter();
             match needs.find(|need| backend_with(scenario, pair, **need).is_none()) {
                 Some(need) => Some(need.missing().unwrap_or(unsupported)),
-                None => (one && target == Target::Ensemble)
+                None => (one(wanted) && matches!(target, Target::Ensemble | Target::Leader))
                     .then_some("a single server has no leader election"),
             }
         }
     })
+}
+
+fn has_point(pair: &Pair, point: Point) -> bool {
+    match point {
+        Point::AfterGrant | Point::BeforeRelease => true,
+        Point::BeforeWrite => pair.workload.register(),
+        own => pair.strategy.points().contains(&own),
+    }
 }
 
 /// Whether the lock of `pair` has scripts that its server could forget.
@@ -241,11 +293,12 @@ fn no_target(
             ),
             "set clients: { agents: 2 } or more, with as many instances".to_owned(),
         )),
-        Target::Client if entry.lasts.is_none() && times >= agents as usize => Some((
+        Target::Leader if name == ISOLATE_LEADER && agents.min(scenario.clients.instances) < 2 => Some((format!("{name} needs an agent on each side"), "set clients: { agents: 2 } or more, with as many instances".to_owned())),
+Target::Client if entry.lasts.is_none() && times >= agents as usize => Some((
             format!("{name} would kill {times} of {}", quantity(agents, "agent")),
             "at least one must survive: add agents, or increase `every`".to_owned(),
         )),
-        Target::Process | Target::Clock | Target::Ensemble | Target::Session
+        Target::Process | Target::Clock | Target::Leader | Target::Ensemble | Target::Session
             if !of_client && external.is_some() =>
         {
             Some((
@@ -275,7 +328,7 @@ fn no_target(
                 format!("set {silent}: {RESET} on the fault; the master then sees its replicas disconnect"),
             ))
         }
-        Target::Sentinels if no_sentinels => Some((
+        target if no_sentinels && (target == Target::Sentinels || name == ISOLATE_LEADER) => Some((
             format!("{name} needs sentinels to promote a replica"),
             "set backends: { redis-replicated: { managed: { sentinels: 3 } } }".to_owned(),
         )),

@@ -5,6 +5,9 @@ use results::gate::rule::Field;
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
 
+/// A reason that is no mistake: the absence of a vulnerable point is a result.
+pub(super) const NO_POINT: &str = "its clients never pass this fault point";
+
 /// One value of an axis.
 struct Value {
     axis: Field,
@@ -17,7 +20,7 @@ struct Value {
 
 impl Value {
     fn note(&mut self, misfit: Option<Misfit>) {
-        self.fits |= misfit.is_none();
+        self.fits |= misfit.is_none_or(|it| it.reason == NO_POINT);
         let own = |misfit: &Misfit| misfit.blamed == self.axis;
         let known = self.misfit.filter(own);
         self.misfit = known.or(misfit.filter(own)).or(self.misfit).or(misfit);

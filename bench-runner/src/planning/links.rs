@@ -9,6 +9,8 @@ use serde_json::{Value, json};
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::faults::fault::Target;
+use crate::network::address::is_encrypted;
+use crate::plan::checks::ISOLATE_LEADER;
 use crate::plan::{Cell, Network, Plan, RedisBackend};
 use crate::planning::matrix::expansion::Matrix;
 use crate::scenario::Scenario;
@@ -18,10 +20,26 @@ use crate::scenario::syntax::values::show;
 /// What lies between callers and servers in the cells of `version`: if any cell of the whole scenario needs a link, to be far
 /// away or to be broken, all go through links, so that they can be set beside each other.
 pub fn network(scenario: &Scenario, version: &Scenario) -> Option<Network> {
-    let apart = any_version(scenario, breaks_links);
+    let apart = any_version(scenario, |it| breaks_links(it) || isolates(it));
+    let peers = any_version(scenario, |it| {
+        isolates(it) || it.network.is_some_and(|it| it.peer_rtt.is_some())
+    });
     let linked = apart || any_version(scenario, |version| version.network.is_some());
-    let near = Network { rtt: Duration::ZERO, jitter: Duration::ZERO, apart };
-    linked.then(|| Network { apart, ..version.network.unwrap_or(near) })
+    let near = Network { rtt: Duration::ZERO, jitter: Duration::ZERO, apart, peer_rtt: None };
+    let own = version.network.unwrap_or(near);
+    linked.then(|| Network {
+        apart,
+        peer_rtt: peers.then(|| own.peer_rtt.unwrap_or_default()),
+        ..own
+    })
+}
+
+fn isolates(scenario: &Scenario) -> bool {
+    scenario
+        .faults
+        .iter()
+        .flat_map(|at| &at.wanted)
+        .any(|wanted| wanted.entry.name == ISOLATE_LEADER)
 }
 
 fn any_version(scenario: &Scenario, is_so: fn(&Scenario) -> bool) -> bool {
@@ -45,12 +63,16 @@ pub fn complaints(
     let encrypted = scenario.backends.redis_servers().filter(|backend| {
         matches!(&backend.value, RedisBackend::Address { address, .. } if address.reveal().starts_with("rediss://"))
     });
-    let servers = matrix.needs.iter().filter(|kind| kind.under_test());
-    let direct = servers.filter(|kind| !supports(**kind, Capability::Proxy)).map(|kind| {
-        let message =
-            format!("`network` and network faults are not supported for {} yet", kind.name());
-        Complaint::of_file(message).remedy("remove them, or the strategies that use this backend")
-    });
+    let distant = network.and_then(|it| it.peer_rtt).is_some_and(|rtt| !rtt.is_zero());
+    let backends = scenario.backends.resolve(|kind| matrix.needs.contains(&kind));
+    let direct = backends.specs().filter_map(|(kind, spec)| {
+let (name, can) = (kind.name(), |capability| supports(kind, capability));
+if backends.services.contains_key(&kind) && spec.external().iter().any(|it| is_encrypted(&it.address)) {
+ let problem = format!("backends.{name}: a TLS address cannot be reached through a proxy, which `network` and network faults need: the certificate would not match the host");
+ return Some(Complaint::of_file(problem).remedy("remove them, or use an address without TLS")); }
+let has_peers = can(Capability::Election) || can(Capability::Replication);
+(distant && has_peers && !(can(Capability::PeerProxy) && spec.external().is_empty())).then(|| {
+ Complaint::of_file(format!("network.peer-rtt: the links between the servers of backends.{name} cannot be proxied")).remedy("remove it, or use a managed zookeeper, etcd or redis-replicated") }) });
     let encrypted = encrypted
         .map(|backend| {
             Complaint::at(
@@ -64,8 +86,11 @@ pub fn complaints(
 
 /// The network as it is stored; `null` for none.
 pub fn network_value(network: Option<Network>) -> Value {
-    network.map_or(Value::Null, |Network { rtt, jitter, apart }| {
+    network.map_or(Value::Null, |Network { rtt, jitter, apart, peer_rtt }| {
         let mut block = json!({ "rtt": show(rtt), "jitter": show(jitter) });
+        if let Some(rtt) = peer_rtt {
+            block["peer-rtt"] = show(rtt).into();
+        }
         if apart {
             block["links"] = "one per agent".into();
         }
@@ -90,7 +115,7 @@ pub fn warning(plan: &Plan) -> Option<String> {
     lengths.dedup();
     let farthest = networks.last()?;
     if farthest.rtt.is_zero() {
-        return Some("network: all cells use proxies because a network fault needs them; do not compare with unproxied cells".to_owned());
+        return Some("network: all cells use proxies because a network fault or peer-rtt needs them; do not compare with unproxied cells".to_owned());
     }
     Some(format!(
         "network: all cells use a proxy so that a round trip takes {}; do not compare with unproxied cells",

@@ -60,6 +60,15 @@ impl Plan {
         if let Some(plan) = &mut plan {
             versus::settle(scenario, plan, &mut complaints);
             clocks::provide(scenario, plan);
+            for kind in scenario.backends.named() {
+                if !plan.cells.iter().any(|cell| cell.head.applicable && cell.needs.contains(&kind))
+                {
+                    plan.warnings.push(format!(
+                        "backends.{} is configured, but no cell needs it",
+                        kind.name()
+                    ));
+                }
+            }
             plan.warnings.extend(links::warning(plan));
             plan.warnings.extend(links::too_far(plan));
             // A rule may be about what is misspelt or refused.
@@ -77,7 +86,7 @@ impl Plan {
 
     /// How long the run takes, controls included; a guess.
     pub fn duration(&self) -> Duration {
-        self.of_trials(self.each_trial())
+        self.of_trials(self.quiet() + self.warmup + OVERHEAD)
             + self.of_controls(Control::WARMUP + Control::MEASURE + OVERHEAD)
     }
 
@@ -97,12 +106,6 @@ impl Plan {
         self.repeat.filter(|_| !cell.faults.is_empty()).unwrap_or(self.trials)
     }
 
-    /// The trials of all cells that make sense, controls not among them.
-    fn all_trials(&self) -> u32 {
-        let cells = self.cells.iter().filter(|cell| cell.head.applicable);
-        cells.fold(0, |sum, cell| sum.saturating_add(self.trials_of(cell)))
-    }
-
     /// How long one trial takes; a guess.
     pub fn each_trial(&self) -> Duration {
         self.quiet() + self.warmup + self.measure + OVERHEAD
@@ -110,12 +113,20 @@ impl Plan {
 
     /// How long of that there is load.
     pub fn loaded(&self) -> Duration {
-        self.of_trials(self.warmup + self.measure)
-            + self.of_controls(Control::WARMUP + Control::MEASURE)
+        self.of_trials(self.warmup) + self.of_controls(Control::WARMUP + Control::MEASURE)
     }
 
-    fn of_trials(&self, each: Duration) -> Duration {
-        each.saturating_mul(self.all_trials())
+    /// The measured window of `cell`.
+    pub(crate) fn measure_of(&self, cell: &Cell) -> Duration {
+        cell.measure.unwrap_or(self.measure)
+    }
+
+    /// The time of all trials, if each takes `extra` besides its measured window.
+    fn of_trials(&self, extra: Duration) -> Duration {
+        let cells = self.cells.iter().filter(|cell| cell.head.applicable);
+        cells
+            .map(|cell| (self.measure_of(cell) + extra).saturating_mul(self.trials_of(cell)))
+            .fold(Duration::ZERO, Duration::saturating_add)
     }
 
     fn of_controls(&self, each: Duration) -> Duration {
@@ -292,11 +303,7 @@ fn warnings(scenario: &Scenario, pairs: &[Vec<Option<Pair>>], matrix: &Matrix) -
             ));
         }
     }
-    for kind in scenario.backends.named() {
-        if !matrix.needs.contains(&kind) {
-            warnings.push(format!("backends.{} is configured, but no cell needs it", kind.name()));
-        }
-    }
+
     if scenario.neighbour.is_some() {
         let missed =
             |kind: &&BackendKind| kind.under_test() && !supports(**kind, Capability::Neighbour);

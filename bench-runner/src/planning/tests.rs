@@ -246,7 +246,7 @@ fn what_is_wrong_with_a_sweep_or_a_variant_is_said_where_it_stands() {
         ("sweep: { clients.workers: 4 }", "s.yaml:4:27: a sweep takes a list"),
         ("sweep: { clients: [4] }", "clients must be a mapping"),
         ("sweep: { strategies: [4] }", "this is a list, not a single value"),
-        ("sweep: { measure: [4s] }", "`measure` applies to the whole run"),
+        ("sweep: { warmup: [4s] }", "`warmup` applies to the whole run"),
         ("sweep: { strategies.redis-lau.retry.fixed: [4ms] }", "did you mean `redis-lua`?"),
         ("sweep: { strategies.redis-lua.rety.fixed: [4ms] }", "unknown key `rety` in redis-lua"),
         ("sweep: { lock.lease.renewed.for: [4ms] }", "lease must be a duration"),
@@ -731,7 +731,7 @@ fn a_fault_that_cannot_be_injected_is_a_complaint() {
         ),
         ("[pause-client, none]", "", "cannot be combined with other faults"),
         ("[pause-server, evict]", "", "both target the server under test"),
-        ("[partition, delay]", "", "both target a link to redis"),
+        ("[partition, delay]", "", "both target a link to the lock servers"),
         ("[pause-client, evct]", "", "did you mean `evict`"),
         ("partition", "clients: { agents: 1 }", "the only agent"),
         ("partition: { link: redsi }", "", "did you mean `redis`"),
@@ -785,7 +785,7 @@ fn faults_of_ensembles_go_with_locks_that_live_on_one() {
     let minority = "a single server has no minority";
     let none = "this fault is not supported for its backend yet";
     assert_eq!(reasons[..4], [leader, session, minority, ""]);
-    assert_eq!(reasons[4..8], [leader, session, "", none]);
+    assert_eq!(reasons[4..8], ["", session, "", none]);
     assert_eq!(reasons[8..], ["", "", "", none]);
 }
 
@@ -800,8 +800,7 @@ fn what_is_not_built_is_not_blamed_on_the_lock() {
     for strategy in ["etcd-mutex", "postgres-advisory-lock"] {
         assert_eq!(reason(strategy, "flush-scripts"), Some("it does not use server-side scripts"));
     }
-    let session = reason("etcd-mutex", "expire-session");
-    assert_eq!(session, Some("its backend does not track which client owns a session"));
+    assert_eq!(reason("etcd-mutex", "expire-session"), None);
     assert_eq!(reason("postgres-advisory-lock", "expire-session"), None);
     assert_eq!(reason("redisson-lock", "expire-session"), Some("it does not use sessions"));
     let killed = reason("postgres-advisory-lock", "kill-server");
@@ -832,12 +831,13 @@ fn every_fault_goes_with_what_it_takes_if_nothing_is_said() {
     for entry in FAULTS {
         let name = entry.name;
         let strategy = match entry.target {
-            Target::Ensemble | Target::Session => "zookeeper-mutex",
+            Target::Ensemble | Target::Leader | Target::Session => "zookeeper-mutex",
             Target::Replicas | Target::Sentinels => "redis-lua: { backend: redis-replicated }",
             Target::Slots => "redis-lua: { backend: redis-cluster }",
             _ => "redis-lua",
         };
-        let text = format!("{MINIMAL}faults: [{name}]\ngates: []\n").replace("redis-lua", strategy);
+        let text = format!("{MINIMAL}faults: [{name}]\ngates: []\nmeasure: 1m\n")
+            .replace("redis-lua", strategy);
         let planned = plan(&text).unwrap_or_else(|complaints| panic!("{name}: {complaints}"));
         let options = &planned.effective["faults"][0][name];
         for option in entry.options {

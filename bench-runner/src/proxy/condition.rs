@@ -78,6 +78,13 @@ impl Condition {
         Self { to_server: way.clone(), to_client: way, door: Door::Open }
     }
 
+    /// The same link with both directions blocked.
+    pub(crate) fn silenced(mut self) -> Self {
+        self.to_server.flow = Flow::BlackHole;
+        self.to_client.flow = Flow::BlackHole;
+        self
+    }
+
     /// What happens in `direction`.
     pub const fn way(&self, direction: Direction) -> &Way {
         match direction {

@@ -1,7 +1,9 @@
 //! One connection of a client, led on to the server.
 
 use std::cell::Cell;
+use std::io;
 use std::rc::Rc;
+use std::time::Duration;
 
 use tokio::net::TcpStream;
 use tokio::sync::watch;
@@ -28,9 +30,15 @@ pub(crate) async fn carry(
         pipe = lead_on(&link, &client, conditions.clone()) => pipe,
     };
     if let Some(server) = ended {
+        let ports =
+            client.peer_addr().and_then(|from| Ok((from.port(), server.local_addr()?.port()))).ok();
+        link.meters.source_ports().extend(ports);
         let pipe = Pipe { client, server, marked: Cell::new(false) };
         if let Err(broken) = both_ways(&link, &pipe, &conditions).await {
             break_off(&link, &pipe, broken, conditions).await;
+        }
+        if let Some((client, _)) = ports {
+            link.meters.source_ports().remove(&client);
         }
     }
     link.meters.ended.add(1);
@@ -48,15 +56,28 @@ async fn lead_on(
         now.to_server.delay + now.to_client.delay
     };
     link.timer.sleep(handshake).await;
-    let Ok(server) = TcpStream::connect(&link.server).await else {
+    let Ok(server) = connect(link).await else {
         link.meters.unreachable.add(1);
         // Fails only for a connection that is gone already.
         let _ = client.set_zero_linger();
         return None;
     };
     // A link that waits to fill its packets would add some 40 ms of its own.
-    server.set_nodelay(true).and_then(|()| client.set_nodelay(true)).ok()?;
+    server.set_nodelay(true).ok()?;
+    // Fails for a Unix socket, which has no such delay.
+    let _ = client.set_nodelay(true);
     Some(server)
+}
+
+async fn connect(link: &Link) -> io::Result<TcpStream> {
+    let mut retries = if link.adapter.retry { 50 } else { 0 };
+    loop {
+        match TcpStream::connect(&link.server).await {
+            Err(_) if retries > 0 => link.timer.sleep(Duration::from_millis(20)).await,
+            connected => return connected,
+        }
+        retries -= 1;
+    }
 }
 
 async fn both_ways(

@@ -1,16 +1,19 @@
 //! The port that clients connect to: opened, closed and opened again without losing it to somebody else.
 
+use std::fs::{self, File};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::os::fd::{AsRawFd, OwnedFd};
 use std::rc::Rc;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use tokio::net::{TcpListener, TcpSocket};
+use tokio::net::{TcpListener, TcpSocket, UnixListener};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
+use crate::proxy::adapter::Listen;
 use crate::proxy::condition::{Condition, Door};
 use crate::proxy::connection::carry;
 use crate::proxy::link::Link;
@@ -21,29 +24,58 @@ const BACKLOG: u32 = 1024;
 /// How long we wait when a connection cannot be taken, for want of descriptors for instance.
 const BREATH: Duration = Duration::from_millis(10);
 
-/// A port of loopback that is ours whether anybody listens on it or not.
+/// An address that stays reserved while connections are refused.
 #[derive(Debug)]
-pub(crate) struct Doorway {
-    /// Bound and never listening: while we refuse connections, nobody else can take the port.
-    _holder: TcpSocket,
-    address: SocketAddr,
+pub(crate) enum Doorway {
+    Tcp {
+        /// Bound and never listening, so that no other process can take the port.
+        _holder: TcpSocket,
+        address: SocketAddr,
+    },
+    Unix {
+        directory: File,
+        name: String,
+    },
+}
+
+enum Listener {
+    Tcp(TcpListener),
+    Unix(UnixListener),
 }
 
 impl Doorway {
-    /// A free port of 127.0.0.1.
-    pub(crate) fn on_loopback() -> io::Result<Self> {
-        let holder = socket((Ipv4Addr::LOCALHOST, 0).into())?;
-        let address = holder.local_addr()?;
-        Ok(Self { _holder: holder, address })
+    pub(crate) fn reserve(listen: &Listen) -> io::Result<Self> {
+        let port = match listen {
+            Listen::AnyPort => 0,
+            Listen::Port(port) => *port,
+            Listen::Unix { directory, name } => {
+                fs::create_dir_all(directory)?;
+                return Ok(Self::Unix { directory: File::open(directory)?, name: name.clone() });
+            }
+        };
+        let holder = socket((Ipv4Addr::LOCALHOST, port).into())?;
+        Ok(Self::Tcp { address: holder.local_addr()?, _holder: holder })
     }
 
-    /// The port.
+    /// The port; 0 for a Unix socket.
     pub(crate) const fn port(&self) -> u16 {
-        self.address.port()
+        match self {
+            Self::Tcp { address, .. } => address.port(),
+            Self::Unix { .. } => 0,
+        }
     }
 
-    fn open(&self) -> io::Result<TcpListener> {
-        socket(self.address)?.listen(BACKLOG)
+    fn open(&self) -> io::Result<Listener> {
+        match self {
+            Self::Tcp { address, .. } => socket(*address)?.listen(BACKLOG).map(Listener::Tcp),
+            Self::Unix { directory, name } => {
+                // The real path may exceed the 107 bytes that a socket address can hold.
+                let path = format!("/proc/self/fd/{}/{name}", directory.as_raw_fd());
+                // The file exists only if the socket was open before.
+                let _ = fs::remove_file(&path);
+                UnixListener::bind(path).map(Listener::Unix)
+            }
+        }
     }
 
     /// Takes connections as `conditions` say until their sender is gone; tells once whether it can.
@@ -73,7 +105,8 @@ impl Doorway {
                     if changed.is_err() {
                         return;
                     }
-                    let refuses = conditions.borrow_and_update().door == Door::Refuse;
+                    let refuses = conditions.borrow_and_update().door == Door::Refuse
+                        || link.meters.refusing.load(Ordering::Relaxed);
                     self.turn(&mut listener, refuses);
                     link.meters.listening.store(listener.is_some(), Ordering::Relaxed);
                 }
@@ -90,7 +123,7 @@ impl Doorway {
     }
 
     /// Opens or closes; a door that cannot be opened again is seen in the counts.
-    fn turn(&self, listener: &mut Option<TcpListener>, refuses: bool) {
+    fn turn(&self, listener: &mut Option<Listener>, refuses: bool) {
         if refuses {
             *listener = None;
         } else if listener.is_none() {
@@ -99,9 +132,14 @@ impl Doorway {
     }
 }
 
-async fn accept(listener: Option<&TcpListener>) -> io::Result<tokio::net::TcpStream> {
+async fn accept(listener: Option<&Listener>) -> io::Result<tokio::net::TcpStream> {
     match listener {
-        Some(listener) => listener.accept().await.map(|(client, _)| client),
+        Some(Listener::Tcp(listener)) => Ok(listener.accept().await?.0),
+        Some(Listener::Unix(listener)) => {
+            // Reading, writing and shutting down are the same for every stream socket.
+            let socket = OwnedFd::from(listener.accept().await?.0.into_std()?);
+            tokio::net::TcpStream::from_std(socket.into())
+        }
         None => std::future::pending().await,
     }
 }

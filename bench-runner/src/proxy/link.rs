@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use workloads::timer::Timer;
 
+use crate::proxy::adapter::Adapter;
 use crate::proxy::meters::Meters;
 
 /// Bytes read at once.
@@ -17,6 +18,7 @@ const PIECE: usize = 64 << 10;
 pub(crate) struct Link {
     /// Host and port of the server.
     pub(crate) server: String,
+    pub(crate) adapter: Adapter,
     /// What has come through.
     pub(crate) meters: Arc<Meters>,
     /// When delayed bytes are due.
@@ -28,9 +30,15 @@ pub(crate) struct Link {
 
 impl Link {
     /// A link to `server`. Must be called within a tokio runtime.
-    pub(crate) fn new(server: String, seed: u64, meters: Arc<Meters>) -> io::Result<Rc<Self>> {
+    pub(crate) fn new(
+        server: String,
+        adapter: Adapter,
+        seed: u64,
+        meters: Arc<Meters>,
+    ) -> io::Result<Rc<Self>> {
         Ok(Rc::new(Self {
             server,
+            adapter,
             meters,
             timer: Timer::new()?,
             scratch: RefCell::new(vec![0; PIECE]),

@@ -1,6 +1,8 @@
 //! The counters of a link, written by its thread and read by others.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::proxy::condition::Direction;
 use crate::proxy::counts::{Connections, Counts, Traffic};
@@ -24,10 +26,14 @@ impl Meter {
 #[derive(Debug, Default)]
 pub(crate) struct Meters {
     pub(crate) listening: AtomicBool,
+    /// Set from outside: refuse new connections, whatever the condition says.
+    pub(crate) refusing: AtomicBool,
     pub(crate) accepted: Meter,
     pub(crate) reset: Meter,
     pub(crate) unreachable: Meter,
     pub(crate) ended: Meter,
+    /// For each open connection, the source port that the server sees, by the source port of the client.
+    source_ports: Mutex<BTreeMap<u16, u16>>,
     to_server: TrafficMeters,
     to_client: TrafficMeters,
 }
@@ -42,6 +48,10 @@ pub(crate) struct TrafficMeters {
 }
 
 impl Meters {
+    pub(crate) fn source_ports(&self) -> MutexGuard<'_, BTreeMap<u16, u16>> {
+        self.source_ports.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Those of `direction`.
     pub(crate) const fn of(&self, direction: Direction) -> &TrafficMeters {
         match direction {

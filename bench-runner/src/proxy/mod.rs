@@ -1,9 +1,11 @@
 //! The TCP proxy of lockbench: the link between clients and one server, which can be slowed down, cut and reset while it carries traffic.
 //!
-//! A proxy has a thread and a runtime of its own and speaks no protocol: it passes bytes on, later or not at all.
+//! A proxy has a thread and a runtime of its own and forwards bytes, later or not at all. It changes only advertised addresses.
 
+pub(crate) mod adapter;
 pub mod condition;
 pub mod counts;
+mod rewrite;
 
 mod connection;
 mod delays;
@@ -14,6 +16,7 @@ mod pump;
 mod queue;
 
 use std::io;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, mpsc};
 use std::thread::{self, JoinHandle};
 
@@ -26,6 +29,8 @@ use counts::Counts;
 use doorway::Doorway;
 use link::Link;
 use meters::Meters;
+
+use crate::proxy::adapter::Adapter;
 
 /// Where a proxy leads, and how it begins.
 #[derive(Debug, Clone)]
@@ -51,14 +56,18 @@ pub struct Proxy {
 impl Proxy {
     /// Begins to listen on a free port of loopback.
     pub fn start(order: Order) -> io::Result<Self> {
-        let doorway = Doorway::on_loopback()?;
+        Self::adapted(order, Adapter::default())
+    }
+
+    pub(crate) fn adapted(order: Order, adapter: Adapter) -> io::Result<Self> {
+        let doorway = Doorway::reserve(&adapter.listen)?;
         let port = doorway.port();
         let meters = Arc::new(Meters::default());
         let (condition, conditions) = watch::channel(order.condition);
         let (tell, told) = mpsc::channel();
         let theirs = Arc::clone(&meters);
         let thread = thread::Builder::new().name(format!("proxy-{port}")).spawn(move || {
-            let link = (order.server, order.seed, theirs, conditions);
+            let link = (order.server, adapter, order.seed, theirs, conditions);
             serve(doorway, link, &tell);
         })?;
         told.recv().map_err(io::Error::other)??;
@@ -77,6 +86,19 @@ impl Proxy {
         }
     }
 
+    /// Refuses new connections, or accepts them again, without changing the condition.
+    pub(crate) fn refuse(&self, refuse: bool) {
+        self.meters.refusing.store(refuse, Ordering::Relaxed);
+        if let Some(sender) = &self.condition {
+            sender.send_modify(|_| {});
+        }
+    }
+
+    /// The source port of each client, with the source port that the server sees for it.
+    pub(crate) fn source_ports(&self) -> Vec<(u16, u16)> {
+        self.meters.source_ports().clone().into_iter().collect()
+    }
+
     /// What has come through, and what has not, since the start.
     pub fn counts(&self) -> Counts {
         self.meters.counts()
@@ -93,11 +115,11 @@ impl Drop for Proxy {
     }
 }
 
-type Parts = (String, u64, Arc<Meters>, watch::Receiver<Condition>);
+type Parts = (String, Adapter, u64, Arc<Meters>, watch::Receiver<Condition>);
 
 fn serve(
     doorway: Doorway,
-    (server, seed, meters, conditions): Parts,
+    (server, adapter, seed, meters, conditions): Parts,
     tell: &mpsc::Sender<io::Result<()>>,
 ) {
     let runtime = match Builder::new_current_thread().enable_all().build() {
@@ -106,7 +128,7 @@ fn serve(
         Err(error) => return drop(tell.send(Err(error))),
     };
     LocalSet::new().block_on(&runtime, async move {
-        let link = match Link::new(server, seed, meters) {
+        let link = match Link::new(server, adapter, seed, meters) {
             Ok(link) => link,
             Err(error) => return drop(tell.send(Err(error))),
         };

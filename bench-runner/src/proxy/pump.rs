@@ -14,6 +14,7 @@ use crate::proxy::delays::Delays;
 use crate::proxy::link::Link;
 use crate::proxy::meters::TrafficMeters;
 use crate::proxy::queue::Queue;
+use crate::proxy::rewrite::Rewriter;
 
 /// The first word of a message of a channel, as Redis sends it to whoever listens, in both versions of its protocol.
 const MESSAGE: &str = "\r\n$7\r\nmessage\r\n";
@@ -48,6 +49,7 @@ pub(crate) struct Pump<'a> {
     condition: Condition,
     delays: Delays,
     queue: Queue,
+    rewriter: Option<Rewriter<'a>>,
     /// Whether the source has said everything.
     ended: bool,
     /// Whether the sink takes nothing more at the moment.
@@ -71,6 +73,7 @@ impl<'a> Pump<'a> {
             condition,
             delays: Delays::new(link.seed()),
             queue: Queue::default(),
+            rewriter: link.adapter.rewrite.as_ref().and_then(|rule| Rewriter::new(rule, direction)),
             ended: false,
             congested: false,
         }
@@ -129,7 +132,10 @@ impl<'a> Pump<'a> {
         self.ended = piece.is_empty();
         self.meter(piece)?;
         let delay = self.delays.next(self.condition.way(self.direction));
-        self.queue.push(now + delay, piece);
+        match self.rewriter.as_mut().filter(|_| !self.ended).map(|it| it.push(piece)) {
+            Some(ready) if ready.is_empty() => {}
+            ready => self.queue.push(now + delay, ready.as_deref().unwrap_or(piece)),
+        }
         Ok(())
     }
 

@@ -90,7 +90,8 @@ pub(crate) fn caveats(plan: &Plan) -> Vec<String> {
     let size = |bytes| ByteSize(bytes).display().iec();
     let cells = plan.cells.iter().filter(|cell| cell.head.applicable);
     let more = cells.map(|cell| {
-        (history_bytes_at_full_speed(cell, plan.warmup + plan.measure) - cell.history_bytes)
+        (history_bytes_at_full_speed(cell, plan.warmup + plan.measure_of(cell))
+            - cell.history_bytes)
             .saturating_mul(plan.trials_of(cell).into())
     });
     let most = more.fold(plan.history_bytes(), u64::saturating_add);

@@ -10,6 +10,7 @@ use results::check::judgement::{self, Judgement, RESULT_FILE};
 use results::check::trial_result::TrialResult;
 use results::history::trial::TrialFacts;
 use results::history::verdict::Verdict;
+use results::report::decision;
 use results::report::model::View;
 use results::run::cell::CellHead;
 use results::run::file as run_file;
@@ -247,6 +248,7 @@ impl<'a> Ledger<'a> {
             warnings,
             folder: None,
             capacity: Vec::new(),
+            decision: None,
         };
         if let Some(Err(error)) =
             self.search.as_ref().map(|directory| capacity::attach(&mut run, directory))
@@ -255,6 +257,7 @@ impl<'a> Ledger<'a> {
             run.warnings.push(format!("could not read the probes: {error}"));
         }
         run.gates = self.gates.evaluate(&run);
+        decision::attach(&mut run);
         run
     }
 

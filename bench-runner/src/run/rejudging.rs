@@ -5,6 +5,7 @@ use std::fs;
 use anyhow::{Context, Result};
 use results::check::judgement::{self, Judgement};
 use results::history::verdict::ViolationKind;
+use results::report::decision;
 use results::run::cell::CellHead;
 use results::run::{CellResult, ControlResult, RunResult};
 use results::summary::cell_summary::CellSummary;
@@ -72,6 +73,7 @@ fn made_anew(saved: &SavedRun, before: RunResult, which: Which) -> Result<RunRes
     run.trusted = rejudging.balanced && run.controls.iter().all(ControlResult::right);
     results::capacity::attach(&mut run, saved.path())?;
     run.gates = Gates::of_run(saved)?.evaluate(&run);
+    decision::attach(&mut run);
     Ok(run)
 }
 

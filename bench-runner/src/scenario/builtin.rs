@@ -13,6 +13,7 @@ macro_rules! embed {
 /// The name and text of each scenario.
 pub(crate) const SCENARIOS: &[(&str, &str)] = embed![
     "ap-vs-cp",
+    "ap-vs-cp-faults",
     "back-office",
     "capacity",
     "ci",

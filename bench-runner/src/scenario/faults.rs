@@ -5,7 +5,7 @@ use std::time::Duration;
 use strategies::probe::Point;
 
 pub use crate::faults::fault::REST;
-use crate::faults::fault::{Entry, FaultOption, Takes};
+use crate::faults::fault::{AUTO, Entry, FaultOption, Takes};
 use crate::faults::{self, FAULTS};
 use crate::scenario::axes::{Item, item, items, unknown};
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
@@ -59,6 +59,8 @@ pub enum Lasting {
     For(Length),
     /// Until the measured window ends.
     Rest,
+    /// Long enough for an election and the expiry of a lease.
+    Auto,
 }
 
 /// What the scenario says behind an option, or would say if it left it out.
@@ -144,13 +146,16 @@ fn fault_at(node: &Node, complaints: &mut Vec<Complaint>) -> Option<FaultAt> {
 fn usual(entry: &Entry) -> Option<Lasting> {
     match entry.lasts? {
         REST => Some(Lasting::Rest),
+        AUTO => Some(Lasting::Auto),
         length => parse_length(length).ok().map(Lasting::For),
     }
 }
 
 fn lasting(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Lasting> {
-    if matches!(&node.shape, Shape::Scalar(scalar) if scalar.text == REST) {
-        return Some(Lasting::Rest);
+    match &node.shape {
+        Shape::Scalar(scalar) if scalar.text == REST => return Some(Lasting::Rest),
+        Shape::Scalar(scalar) if scalar.text == AUTO => return Some(Lasting::Auto),
+        _ => {}
     }
     length("for", SHORTEST, node, complaints).map(Lasting::For)
 }

@@ -11,20 +11,31 @@ use crate::scenario::syntax::yaml::Node;
 /// Below this the cost of the proxy itself would be most of it; above it connecting alone takes seconds.
 const RTT: Bounds = Bounds { min: Duration::from_micros(100), max: Duration::from_millis(250) };
 
+/// More would come close to the election timeouts of managed servers.
+const PEER_RTT: Bounds = Bounds { min: Duration::ZERO, max: Duration::from_millis(100) };
+
 /// The block `network`.
 pub fn read_network(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Network> {
     let mut fields = Fields::open(node, "network", complaints)?;
-    let rtt_node = fields.need("rtt", || {
-        Complaint::at(node.place, "network has no `rtt`")
-            .remedy("write network: { rtt: 1ms }, or omit `network`")
-    });
-    let rtt = rtt_node.and_then(|node| duration("rtt", RTT, node, complaints));
+    let peer_rtt = fields
+        .take("peer-rtt")
+        .map(|node| duration("peer-rtt", PEER_RTT, node, complaints).unwrap_or_default());
+    let rtt_node = if peer_rtt.is_some() {
+        fields.take("rtt")
+    } else {
+        fields.need("rtt", || {
+            Complaint::at(node.place, "network has no `rtt`")
+                .remedy("write network: { rtt: 1ms }, or omit `network`")
+        })
+    };
+    let rtt = rtt_node
+        .map_or(peer_rtt.and(Some(Duration::ZERO)), |node| duration("rtt", RTT, node, complaints));
     let bounds = Bounds { min: Duration::ZERO, max: RTT.max };
     let jitter_node = fields.take("jitter");
     let jitter = jitter_node
         .map_or(Some(Duration::ZERO), |node| duration("jitter", bounds, node, complaints));
     fields.finish(complaints);
-    let network = Network { rtt: rtt?, jitter: jitter?, apart: false };
+    let network = Network { rtt: rtt?, jitter: jitter?, apart: false, peer_rtt };
     if let Some(node) = jitter_node.filter(|_| network.jitter > network.rtt) {
         complaints.push(
             Complaint::at(

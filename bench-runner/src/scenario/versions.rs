@@ -9,7 +9,7 @@ use crate::scenario::syntax::values::{alike, scalar};
 use crate::scenario::syntax::yaml::{Node, Pair, Scalar, Shape};
 
 /// What may differ between versions; everything else holds for the whole run.
-const FREE: [&str; 9] = [
+const FREE: [&str; 10] = [
     "strategies",
     "workloads",
     "load",
@@ -19,6 +19,7 @@ const FREE: [&str; 9] = [
     "clients",
     "lock",
     "network",
+    "measure",
 ];
 /// Lists whose items are found by name.
 const NAMED: [&str; 3] = ["strategies", "workloads", "load"];

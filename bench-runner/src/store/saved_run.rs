@@ -170,6 +170,7 @@ impl SavedRun {
             warnings,
             folder: None,
             capacity: Vec::new(),
+            decision: None,
         })
     }
 

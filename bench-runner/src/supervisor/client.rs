@@ -9,6 +9,7 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
 
+use crate::proxy::adapter::Adapter;
 use crate::proxy::condition::Condition;
 use crate::proxy::counts::Counts;
 use crate::supervisor::protocol::{LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand};
@@ -88,8 +89,12 @@ impl SupervisorLink {
 
     /// Opens a link and returns its port on 127.0.0.1.
     pub async fn open_link(&mut self, order: LinkOrder) -> Result<u16> {
+        self.open_adapted(order, Adapter::default()).await
+    }
+
+    pub(crate) async fn open_adapted(&mut self, order: LinkOrder, adapter: Adapter) -> Result<u16> {
         let server = order.server.clone();
-        match self.ask(&Request::Open(order)).await? {
+        match self.ask(&Request::OpenWith(order, adapter)).await? {
             Reply::Opened(port) => Ok(port),
             other => bail!("could not open a link to {server}: {other:?}"),
         }
@@ -98,6 +103,19 @@ impl SupervisorLink {
     /// Changes what a link does.
     pub async fn set_link(&mut self, name: &str, condition: Condition) -> Result<()> {
         self.done(&Request::Set(LinkSetting { name: name.to_owned(), condition })).await
+    }
+
+    /// Makes a link refuse new connections, or accept them again.
+    pub(crate) async fn refuse(&mut self, name: &str, refuse: bool) -> Result<()> {
+        self.done(&Request::Refuse(name.to_owned(), refuse)).await
+    }
+
+    /// The source port of each client of a link, with the source port that the server sees for it.
+    pub(crate) async fn source_ports(&mut self, name: &str) -> Result<Vec<(u16, u16)>> {
+        match self.ask(&Request::SourcePorts(name.to_owned())).await? {
+            Reply::SourcePorts(ports) => Ok(ports),
+            other => bail!("the supervisor could not list the connections of {name}: {other:?}"),
+        }
     }
 
     /// What has come through a link.

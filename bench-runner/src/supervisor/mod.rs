@@ -23,6 +23,7 @@ use tokio::runtime::Builder;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::exit::Exit;
+use crate::proxy::adapter::Adapter;
 use crate::proxy::{self, Proxy};
 use crate::supervisor::protocol::{
     Account, Farewell, LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand,
@@ -132,8 +133,17 @@ impl Supervisor {
             Request::Status(pid) => {
                 return self.status(pid).map_or_else(|e| failed(&e), Reply::Status);
             }
+            Request::Refuse(name, refuse) => self.link(&name).map(|link| link.refuse(refuse)),
+            Request::SourcePorts(name) => {
+                return self
+                    .link(&name)
+                    .map_or_else(|e| failed(&e), |link| Reply::SourcePorts(link.source_ports()));
+            }
             Request::Open(order) => {
-                return self.open(order).map_or_else(|e| failed(&e), Reply::Opened);
+                return self.answer(Request::OpenWith(order, Adapter::default()));
+            }
+            Request::OpenWith(order, adapter) => {
+                return self.open(order, adapter).map_or_else(|e| failed(&e), Reply::Opened);
             }
             Request::Counts(name) => {
                 return self.link(&name).map_or_else(|e| failed(&e), |l| Reply::Counts(l.counts()));
@@ -192,9 +202,9 @@ impl Supervisor {
         server.wait().map(|_| ())
     }
 
-    fn open(&mut self, order: LinkOrder) -> io::Result<u16> {
+    fn open(&mut self, order: LinkOrder, adapter: Adapter) -> io::Result<u16> {
         let LinkOrder { name, server, seed, condition } = order;
-        let proxy = Proxy::start(proxy::Order { server, seed, condition })?;
+        let proxy = Proxy::adapted(proxy::Order { server, seed, condition }, adapter)?;
         let port = proxy.port();
         self.links.insert(name, proxy);
         Ok(port)

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
+use crate::proxy::adapter::Adapter;
 use crate::proxy::condition::Condition;
 use crate::proxy::counts::Counts;
 
@@ -22,6 +23,12 @@ pub enum Request {
     Stop(u32),
     /// Open a link to a server.
     Open(LinkOrder),
+    /// Open a link with protocol-specific settings.
+    OpenWith(LinkOrder, Adapter),
+    /// Make this link refuse new connections, or accept them again.
+    Refuse(String, bool),
+    /// List the connections of this link.
+    SourcePorts(String),
     /// Change what a link does.
     Set(LinkSetting),
     /// What has come through this link?
@@ -111,6 +118,8 @@ pub enum Reply {
     Opened(u16),
     /// What has come through the link.
     Counts(Counts),
+    /// The source port of each client, with the source port that the server sees for it.
+    SourcePorts(Vec<(u16, u16)>),
     /// `None` while the server runs; otherwise how it ended, in words.
     Status(Option<String>),
     /// Done.

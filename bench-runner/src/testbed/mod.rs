@@ -1,5 +1,7 @@
 //! The running servers of a run, and the controls over them.
 
+mod servers;
+
 use std::collections::BTreeMap;
 use std::fs::DirBuilder;
 use std::os::unix::fs::DirBuilderExt;
@@ -8,7 +10,6 @@ use std::time::Duration;
 
 use anyhow::{Context, anyhow};
 use clock_shim::Shim;
-use nix::sys::signal::Signal;
 use results::history::aftermath::Leftover;
 use results::history::trial::ServerFacts;
 use strategies::strategy::{BackendKind, Endpoints};
@@ -21,7 +22,6 @@ use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
 use crate::backends::provider::{Provision, Setup};
 use crate::backends::redis::cluster::RedisCluster;
-use crate::backends::redis::managed::clock_ahead;
 use crate::backends::redis::replicated::RedisReplicated;
 use crate::backends::redis::server::RedisServer;
 use crate::backends::server_info::ServerInfo;
@@ -59,6 +59,8 @@ impl Testbed {
 
         let shim = setup.plan.own_clocks.then(|| Shim::unpack(link.folder())).transpose()?;
         let (mut backends, mut clocks) = (Vec::new(), BTreeMap::new());
+        let mut links = Links::default();
+        let proxied = setup.plan.networks().iter().any(|it| it.peer_rtt.is_some());
         for (kind, spec) in setup.plan.backends.specs() {
             if let Some(shim) = shim.as_ref().filter(|_| supports(kind, Capability::Clock)) {
                 for name in (1..=spec.size()).map(|number| server_name(kind, number)) {
@@ -66,13 +68,25 @@ impl Testbed {
                 }
             }
             let missing = || Failure::usage(anyhow!("{} is not in this build", kind.name()));
-            let cx = Provision { setup, supervisor: &mut link, clocks: &clocks, pids: &mut pids };
+            let cx = Provision {
+                setup,
+                supervisor: &mut link,
+                clocks: &clocks,
+                pids: &mut pids,
+                peers: proxied.then_some(&mut links.peers),
+            };
             backends.push(provider(kind).ok_or_else(missing)?.open(&spec, cx).await?);
         }
+        // The witness precedes the slower protocols, so its PING calibrates the links to all managed servers.
+        for backend in &backends {
+            let redirects = supports(backend.kind(), Capability::Redirects);
+            links
+                .add(&mut link, setup.plan, &backend.nodes(), redirects)
+                .await
+                .map_err(Failure::environment)?;
+        }
         backends.sort_by_key(|backend| backend.kind() == BackendKind::Witness);
-        let nodes = backends.iter().flat_map(|backend| backend.nodes()).collect();
-        let links =
-            Links::open(&mut link, setup.plan, nodes).await.map_err(Failure::environment)?;
+
         let testbed = Self { link, backends, links, shim, clocks, pids, still: Vec::new() };
         testbed.check_witness()?;
         Ok(testbed)
@@ -82,7 +96,9 @@ impl Testbed {
     fn check_witness(&self) -> Result<(), Failure> {
         let (witness, infos) = (self.witness(), self.server_infos());
         let mut nodes = self.backends().flat_map(Backend::nodes);
-        match nodes.find(|(name, _)| *name != witness.name && infos[name].is_same(&witness.info)) {
+        match nodes.find(|(name, _)| {
+            *name != witness.name && infos.get(name).is_some_and(|it| it.is_same(&witness.info))
+        }) {
             Some((name, address)) => Err(Failure::environment(anyhow!(
                 "{} and {name} at {address} are the same server: the resource store must be isolated from the lock's load and faults; use another server, or omit it to start a managed one",
                 witness.place()
@@ -269,85 +285,12 @@ impl Testbed {
         several::silent(self.backends_mut()).await
     }
 
-    /// The process of the server `name`.
-    ///
-    /// # Errors
-    ///
-    /// When it is not ours.
-    pub fn pid_of(&mut self, name: &str) -> anyhow::Result<u32> {
-        Ok(self.own(name)?.0.pid())
-    }
-
-    /// The server `name`, which must be ours, as a process, and who keeps it.
-    pub fn own(&mut self, name: &str) -> anyhow::Result<(&mut dyn OwnServer, &mut SupervisorLink)> {
-        let own = self.backends.iter_mut().find_map(|backend| backend.own_server(name));
-        let own = own.with_context(|| format!("{name} is not a managed server"))?;
-        Ok((own, &mut self.link))
-    }
-
-    /// The wall clock of the server `name`.
-    ///
-    /// # Errors
-    ///
-    /// When it has the host's.
-    pub fn clock(&mut self, name: &str) -> anyhow::Result<&mut WallClock> {
-        self.clocks.get_mut(name).with_context(|| format!("{name} uses the host clock"))
-    }
-
-    /// What the wall clock of the server `name` is ahead of the monotonic clock of this host, nanoseconds, give or take the
-    /// way there and back.
-    ///
-    /// # Errors
-    ///
-    /// When it is not ours, or does not answer.
-    pub async fn clock_ahead(&self, name: &str) -> anyhow::Result<i64> {
-        let node = self.backends().flat_map(Backend::nodes).find(|(node, _)| node == name);
-        let (_, address) = node.with_context(|| format!("the run has no server {name}"))?;
-        clock_ahead(&address).await.with_context(|| format!("{name} did not report its time"))
-    }
-
     /// What gives the agents of a trial clocks of their own, with a new folder for them; `None` if no fault sets any.
     pub fn clocks_of_agents(&self, name: &str) -> Result<Option<Shim>, Failure> {
         if self.shim.is_none() {
             return Ok(None);
         }
         Ok(Some(Shim::unpack(&self.folder(name)?)?))
-    }
-
-    /// Makes the process `pid` stand still (SIGSTOP); it goes on when all ends, in whatever way, if not before.
-    pub async fn make_stand_still(&mut self, pid: u32) -> anyhow::Result<Process> {
-        let process = Process::now(pid).context("the server is down")?;
-        // First how to undo it: whatever happens to us, it must not stand still for ever.
-        self.link.note_stopped(pid).await?;
-        process.signal(Signal::SIGSTOP)?;
-        self.still.push(process);
-        Ok(process)
-    }
-
-    /// Lets a process go on that stands still.
-    pub async fn let_go_on(&mut self, process: Process) -> anyhow::Result<()> {
-        self.still.retain(|still| *still != process);
-        process.signal(Signal::SIGCONT)?;
-        self.link.note_going_on(process.pid().unsigned_abs()).await
-    }
-
-    /// Starts the server `name`, which must be ours, again after its end, and does not wait for it.
-    pub async fn launch(&mut self, name: &str) -> anyhow::Result<()> {
-        let (server, link) = self.own(name)?;
-        server.launch(link).await?;
-        let pid = server.pid();
-        self.pids.insert(name.to_owned(), pid);
-        Ok(())
-    }
-
-    /// What the server `name` is among its like, such as `leader`; `None` while it serves nobody.
-    pub async fn role(&self, name: &str) -> Option<String> {
-        for backend in self.backends() {
-            if let Some(role) = backend.role(name).await {
-                return Some(role);
-            }
-        }
-        None
     }
 
     /// The Redis under test, to do harm to its data; the plan has seen to it that this is allowed.

@@ -33,6 +33,8 @@ use workloads::register::{RegisterError, RegisterSetup};
 use crate::agent::pool::Agents;
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
+use crate::backends::capability::Capability;
+use crate::backends::catalog::supports;
 use crate::backends::lock_objects::LockObjects;
 use crate::failure::Failure;
 use crate::faults;
@@ -318,7 +320,9 @@ async fn aftermath(
 
 /// What is known of a trial before it begins.
 fn outline(stage: &Stage<'_>, job: &TrialSpec, names: &Names, timetable: Timetable) -> TrialFacts {
+    let sessions = job.cell.needs.iter().any(|kind| supports(*kind, Capability::Sessions));
     TrialFacts {
+        renewed_lease_ns: (job.cell.lock.renewed && !sessions).then(|| nanos(job.cell.lock.lease)),
         format: 1,
         run: stage.directory.journal().run.clone(),
         cell: job.cell.head.id.clone(),

@@ -8,6 +8,8 @@ use rand::SeedableRng;
 use rand::seq::SliceRandom;
 use rand_xoshiro::Xoshiro256PlusPlus;
 
+use crate::backends::capability::Capability;
+use crate::backends::catalog::supports;
 use crate::plan::{Cell, Control, Plan};
 
 /// One trial to carry out.
@@ -78,11 +80,19 @@ fn rounds(
             trial,
             tag: number.to_string(),
             warmup: plan.warmup,
-            measure: plan.measure,
+            measure: plan.measure_of(cell),
             seed: seed_of(plan, trial),
         }));
     }
+    // A restarted JVM is cold, which must not slow down the other cells.
+    jobs.sort_by_key(|job| restarts_jvm(job.cell));
     jobs
+}
+
+fn restarts_jvm(cell: &Cell) -> bool {
+    const RESTARTS: [&str; 4] = ["restart-server", "kill-server", "kill-leader", "lose-quorum"];
+    cell.needs.iter().any(|kind| supports(*kind, Capability::Jvm))
+        && cell.faults.iter().any(|fault| RESTARTS.contains(&&*fault.name))
 }
 
 /// Makes of `plan` one that repeats nothing, and whose only trial is what its trial `trial` would have been.

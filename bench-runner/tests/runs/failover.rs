@@ -62,10 +62,11 @@ fn replicas_that_are_cut_off_matter_to_who_waits_for_them() {
 
 #[test]
 fn f8_two_masters_grant_the_same_lock_and_the_one_without_replicas_no_lock_that_waits_for_them() {
-    let fault = "split-brain: { at: 300ms, for: 2s }";
+    let fault = "split-brain: { at: 300ms, for: 4s }";
     let seen = |cell: &Value| count(cell, "mutual-exclusion") > 0;
     let (bench, cell) = measured(&replicated(NATIVE, "200ms", 3, fault));
     assert!(seen(&cell), "{:?}", injections(&bench, &cell));
+    assert!(count(&cell, "split-grant") > 0, "{cell}");
     assert!(proof(&bench, &cell).contains("both reported the master role"), "{cell}");
     // Sentinels take as long as they take: perhaps longer than the window.
     let split = |cell: &Value| proved(cell).0 == 1;

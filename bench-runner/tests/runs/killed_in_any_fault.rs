@@ -68,15 +68,14 @@ fn strikes(entry: &Entry, bench: &Bench, running: &Running) {
     });
 }
 
-fn killed_in_the_middle_of(entry: &Entry) {
-    let bench = fitting(entry);
+fn killed_in_the_middle_of(entry: &Entry, bench: &Bench) {
     let running = bench.run(&["--metrics-address", "127.0.0.1:0"]);
     let mut all = Vec::new();
     within(PATIENCE, "agents are there", || {
         all.extend(running.children());
         running.agents().len() == 3
     });
-    strikes(entry, &bench, &running);
+    strikes(entry, bench, &running);
     all.extend(running.children());
     assert_eq!(folders(&all), 1, "{}: the supervisor has one", entry.name);
     running.signal(Signal::SIGKILL);
@@ -89,6 +88,15 @@ fn killed_in_the_middle_of(entry: &Entry) {
 #[test]
 fn d21_when_lockbench_is_killed_in_the_middle_of_any_fault_nothing_is_left() {
     for entry in FAULTS {
-        killed_in_the_middle_of(entry);
+        killed_in_the_middle_of(entry, &fitting(entry));
+    }
+}
+
+#[test]
+fn nothing_is_left_of_any_backend_whose_leader_was_isolated_or_killed() {
+    for entry in FAULTS.into_iter().filter(|entry| entry.name.ends_with("-leader")) {
+        for strategy in ["redis-lua-wait", "redlock", "zookeeper-mutex", "etcd-mutex"] {
+            killed_in_the_middle_of(entry, &Bench::new(&scenario(entry, strategy)));
+        }
     }
 }

@@ -18,6 +18,7 @@ mod link_faults;
 mod measurement;
 mod metrics;
 mod network;
+mod partitions;
 mod postgres;
 mod quorum;
 mod quorum_faults;

@@ -5,13 +5,14 @@ use crate::history::event::{Nanos, OpId};
 use crate::history::hold::Hold;
 use crate::history::injection::Injection;
 
-/// Whether a fault kept the caller of `op` itself, and not everybody, from its business at any time in `from..to`.
+/// Whether a fault kept the caller of `op` from reaching a working lock service at any time in `from..to`.
 pub(crate) fn hindered(injections: &[Injection], op: OpId, from: Nanos, to: Nanos) -> bool {
     injections.iter().any(|injection| hinders(injection, op, from, to))
 }
 
 fn hinders(injection: &Injection, op: OpId, from: Nanos, to: Nanos) -> bool {
-    let of_some = injection.workers.is_some() && injection.concerns(op.worker());
+    let of_some = (injection.workers.is_some() || injection.cut.is_some() || injection.away)
+        && injection.concerns(op.worker());
     of_some && injection.at_work().is_some_and(|(begun, ended)| begun < to && from < ended)
 }
 

@@ -10,6 +10,7 @@ pub(crate) mod hindrance;
 pub(crate) mod lockouts;
 pub(crate) mod open_operation;
 pub(crate) mod overlaps;
+pub(crate) mod partition;
 pub(crate) mod populate;
 pub(crate) mod silence;
 pub(crate) mod sort;

@@ -20,7 +20,12 @@ use crate::history::verdict::{Finding, ViolationKind};
 /// `nobody` is why nobody can tell if no grant was wanted by another.
 pub(crate) fn judge(kind: ViolationKind, history: &History, nobody: &str) -> Finding {
     let mut tally = Tally::new(kind);
-    count(history, &mut tally);
+    let exposures = each(history, &mut |Overlap { earlier, later, at, until }| {
+        tally.overlap(at, within_leases(earlier, later), || {
+            until.map_or_else(|| tell_of_write(earlier, later), |to| tell(earlier, later, to))
+        });
+    });
+    tally.expose(exposures);
     let reason = if tally.is_exposed() { None } else { unsure(history) };
     match reason {
         Some(reason) => tally.undecided(history, reason),
@@ -28,7 +33,19 @@ pub(crate) fn judge(kind: ViolationKind, history: &History, nobody: &str) -> Fin
     }
 }
 
-fn count(history: &History, tally: &mut Tally) {
+/// Two holds that exclude each other and overlap.
+#[derive(Clone, Copy)]
+pub(crate) struct Overlap<'a> {
+    pub(crate) earlier: &'a Hold,
+    pub(crate) later: &'a Hold,
+    pub(crate) at: Nanos,
+    /// `None` if only the order of writes shows it.
+    until: Option<Nanos>,
+}
+
+/// Visits every overlap, and returns the number of exposures.
+pub(crate) fn each(history: &History, visit: &mut impl FnMut(Overlap<'_>)) -> u64 {
+    let mut exposures = 0;
     let epsilon = epsilon(history);
     for (holds, _) in by_key(&history.holds, &history.waits) {
         if holds.iter().all(|hold| hold.has(flags::SHARED | flags::PERMIT)) {
@@ -36,11 +53,12 @@ fn count(history: &History, tally: &mut Tally) {
         }
         let mut active = Vec::new();
         for (place, hold) in holds.iter().enumerate().filter(|(_, hold)| !hold.has(flags::PERMIT)) {
-            tally.expose(u64::from(hold.contended && hold.end() - hold.start > epsilon));
-            meet(hold, &mut active, epsilon, tally);
-            late_writes(hold, &holds[place + 1..], epsilon, tally);
+            exposures += u64::from(hold.contended && hold.end() - hold.start > epsilon);
+            meet(hold, &mut active, epsilon, visit);
+            late_writes(hold, &holds[place + 1..], epsilon, visit);
         }
     }
+    exposures
 }
 
 /// Why grants that others wanted could not overlap all the same, if there are any: whoever looks at his lease is sure of it
@@ -54,12 +72,17 @@ fn unsure(history: &History) -> Option<&'static str> {
 
 /// Counts the overlaps of `hold` with those of the earlier ones that are `active` still.
 #[inline]
-fn meet<'a>(hold: &'a Hold, active: &mut Vec<&'a Hold>, epsilon: Nanos, tally: &mut Tally) {
+fn meet<'a>(
+    hold: &'a Hold,
+    active: &mut Vec<&'a Hold>,
+    epsilon: Nanos,
+    visit: &mut impl FnMut(Overlap<'_>),
+) {
     active.retain(|earlier| earlier.end() > hold.start.saturating_add(epsilon));
     for earlier in active.iter() {
         let to = earlier.end().min(hold.end());
         if exclude(earlier, hold) && to > hold.start.saturating_add(epsilon) {
-            tally.overlap(hold.start, within_leases(earlier, hold), || tell(earlier, hold, to));
+            visit(Overlap { earlier, later: hold, at: hold.start, until: Some(to) });
         }
     }
     if hold.end() - hold.start > epsilon {
@@ -69,7 +92,7 @@ fn meet<'a>(hold: &'a Hold, active: &mut Vec<&'a Hold>, epsilon: Nanos, tally: &
 
 /// Whether both leases were good when the `later` hold began, if anybody can tell.
 #[inline]
-fn within_leases(earlier: &Hold, later: &Hold) -> Option<bool> {
+pub(crate) fn within_leases(earlier: &Hold, later: &Hold) -> Option<bool> {
     more_are_good([earlier, later].into_iter(), later.start, 1)
 }
 
@@ -97,7 +120,7 @@ pub(crate) fn more_are_good<'a>(
 }
 
 /// Whether the two must not be at the same time.
-const fn exclude(one: &Hold, other: &Hold) -> bool {
+pub(crate) const fn exclude(one: &Hold, other: &Hold) -> bool {
     let both = one.flags & other.flags;
     let either = one.flags | other.flags;
     one.op.0 != other.op.0 && both & flags::SHARED == 0 && either & flags::PERMIT == 0
@@ -105,7 +128,7 @@ const fn exclude(one: &Hold, other: &Hold) -> bool {
 
 /// Counts, for a caller that checked, the `later` holders whom the witness had answered before this one wrote.
 #[inline]
-fn late_writes(hold: &Hold, later: &[Hold], epsilon: Nanos, tally: &mut Tally) {
+fn late_writes(hold: &Hold, later: &[Hold], epsilon: Nanos, visit: &mut impl FnMut(Overlap<'_>)) {
     if hold.wrote == 0 || !hold.has(flags::CHECKING_CALLER) {
         return;
     }
@@ -117,7 +140,7 @@ fn late_writes(hold: &Hold, later: &[Hold], epsilon: Nanos, tally: &mut Tally) {
         let acted_after = later.entered != 0 && later.entered < hold.wrote;
         let swept = hold.end().min(later.end()) > later.start.saturating_add(epsilon);
         if acted_after && !swept && exclude(hold, later) {
-            tally.overlap(last, within_leases(hold, later), || tell_of_write(hold, later));
+            visit(Overlap { earlier: hold, later, at: last, until: None });
         }
     }
 }

@@ -11,8 +11,9 @@ use crate::analysis::tally::{Named, UNCONTENDED, epsilon};
 use crate::check::attribution;
 use crate::check::figures::{Figures, FiguresError};
 use crate::check::hdr_log::{self, HdrLogError};
+use crate::check::impact::{self, Loss};
 use crate::check::neighbour::NeighbourFacts;
-use crate::check::trial_result::{FORMAT, TrialResult};
+use crate::check::trial_result::{FORMAT, TrialFigures, TrialResult};
 use crate::checkers::all_findings;
 use crate::fs::atomic_file;
 use crate::fs::regular_file;
@@ -128,9 +129,11 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
         figures.neighbour(neighbour);
     }
     let mut service = ServiceTally::new(&facts);
+    let mut losses = Vec::new();
     let history = assemble(directory, &facts, aftermath, &mut |operation| {
         contradictions += u64::from(is_contradiction(operation));
         figures.operation(operation);
+        losses.extend(Loss::of(operation));
         if let Some(service) = &mut service {
             service.count(operation);
         }
@@ -155,16 +158,13 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
     let requests =
         facts.agents.iter().try_fold(0, |sum: u64, agent| sum.checked_add(agent.requests?));
     figures.requests = requests.map(|requests| (requests, history.holds.len() as u64));
-    if let Some(injections) = figures.injections {
-        let counted = findings.iter().filter(|finding| facts.counted.contains(&finding.kind));
-        figures.violated_injections =
-            attribution::violated(&history.injections, &counted.collect::<Vec<_>>());
-        let doubt = doubt(&history.injections);
-        let idle = idle(&history.injections, injections.locks);
-        for finding in &mut findings {
-            expose(finding, injections, (doubt.as_deref(), &idle));
-        }
-    }
+    figures.impact = impact::measure(&facts, &history, &findings, &losses);
+    figures.leased = history
+        .holds
+        .first()
+        .map(|hold| hold.valid_until() != Nanos::MAX || facts.renewed_lease_ns.is_some());
+    figures.waiting_ns = facts.servers_seen.map(|seen| impact::waiting_time(&history, seen));
+    weigh_faults(&facts, &history, &mut figures, &mut findings);
     if let Some(anomaly) = &facts.host.anomaly {
         for finding in &mut findings {
             cast_doubt(finding, anomaly);
@@ -183,6 +183,25 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
         imbalance,
     };
     Ok(Judgement { result, latencies })
+}
+
+/// Attributes violations to injections, and makes the injections the exposures.
+fn weigh_faults(
+    facts: &TrialFacts,
+    history: &History,
+    figures: &mut TrialFigures,
+    findings: &mut [Finding],
+) {
+    if let Some(injections) = figures.injections {
+        let counted = findings.iter().filter(|finding| facts.counted.contains(&finding.kind));
+        figures.violated_injections =
+            attribution::violated(&history.injections, &counted.collect::<Vec<_>>());
+        let doubt = doubt(&history.injections);
+        let idle = idle(&history.injections, injections.locks);
+        for finding in findings {
+            expose(finding, injections, (doubt.as_deref(), &idle));
+        }
+    }
 }
 
 /// Whether some findings that count are not `valid`, all of them for lack of contention.

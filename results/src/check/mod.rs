@@ -5,6 +5,7 @@ pub(crate) mod fairness;
 pub mod figures;
 pub(crate) mod hand_over;
 pub mod hdr_log;
+mod impact;
 pub mod judgement;
 pub mod neighbour;
 pub(crate) mod recovery;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::lockouts::leftover;
+use crate::analysis::partition::{Partition, refused};
 use crate::analysis::wait::Wait;
 use crate::history::event::{Nanos, flags};
 use crate::history::hold::Hold;
@@ -58,7 +59,8 @@ pub(crate) fn aftershocks(
                 }
             }
         }
-        counts.hit += u64::from(tried);
+        let tried = Partition::of(injection).map_or(tried, |it| it.is_contested(history));
+        counts.hit += u64::from(tried || refused(injection, history));
         counts.locks += locks;
         counts.sessions += instances.len() as u64;
     }

@@ -11,6 +11,7 @@ use crate::history::trial::SlowCommand;
 use crate::history::verdict::{Finding, Violation};
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::availability::Availability;
+use crate::metrics::impact::Impact;
 use crate::metrics::service::Service;
 use crate::run::{Activity, HandOvers, PerOutcome, TimeSplit, TrialSeries};
 use crate::stats::percentiles::Percentiles;
@@ -138,6 +139,15 @@ pub struct TrialFigures {
     /// Grants before, during and after faults; `None` if none had its effect.
     #[serde(default)]
     pub availability: Option<Availability>,
+    /// What the faults did; `None` if none was proved.
+    #[serde(default)]
+    pub impact: Option<Impact>,
+    /// The time that all clients spent in acquire while `commands` were counted.
+    #[serde(default)]
+    pub waiting_ns: Option<u64>,
+    /// Whether its locks had leases, fixed or renewed.
+    #[serde(default)]
+    pub leased: Option<bool>,
     /// What the workload did to its register, besides selling.
     #[serde(flatten)]
     pub business: Business,

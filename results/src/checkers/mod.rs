@@ -24,6 +24,7 @@ mod phantom_hold;
 mod reader_writer_overlap;
 mod revision;
 mod serial_number;
+mod split_grant;
 mod stale_transition;
 mod stale_write_accepted;
 mod starvation;
@@ -49,6 +50,7 @@ pub fn checker(check: &Check) -> Box<dyn Checker> {
         Check::FalseRelease(handoff) => Box::new(false_release::FalseRelease(*handoff)),
         Check::FifoInversion => Box::new(fifo_inversion::FifoInversion),
         Check::LossUnnoticed => Box::new(loss_unnoticed::LossUnnoticed),
+        Check::SplitGrant => Box::new(split_grant::SplitGrant),
         Check::Leak => Box::new(leak::Leak),
         Check::Oversell => Box::new(oversell::Oversell),
         Check::LostUpdate => Box::new(lost_update::LostUpdate),

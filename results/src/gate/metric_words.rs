@@ -35,7 +35,7 @@ pub fn explained_as(metric: &str) -> Option<&str> {
     Metric::named(metric).map(|_| name)
 }
 
-const SINGLE: [(&str, &str, &str); 11] = [
+const SINGLE: [(&str, &str, &str); 13] = [
     ("violations", "violations of all kinds that count for the cell", "violations == 0"),
     ("KIND", "violations of one kind, such as mutual-exclusion or oversell", "oversell == 0"),
     (
@@ -52,6 +52,16 @@ const SINGLE: [(&str, &str, &str); 11] = [
         "damage",
         "data anomalies in the protected resource, regardless of overlaps",
         "damage == 0 where guard == cas",
+    ),
+    (
+        "double-grants",
+        "overlaps in which the service granted the lock twice; excludes holders that ran past their lease or session",
+        "double-grants == 0",
+    ),
+    (
+        "outage",
+        "the longest time with requests but no acquisition under a server fault; under isolate-leader, on the majority side",
+        "outage < 5s where fault == kill-leader",
     ),
     ("throughput", meanings::THROUGHPUT, "throughput >= 800/s"),
     (

@@ -68,6 +68,11 @@ impl Gate {
         }
     }
 
+    /// Whether it demands violations, as a demonstration does.
+    pub(crate) fn expects_violations(&self) -> bool {
+        matches!(&self.meaning, Meaning::Limit(Limit { rule, .. }) if rule.metric.unit() == Unit::Count && !rule.comparison.holds(0.0, rule.value))
+    }
+
     /// What it sets a run against, if anything.
     pub fn base(&self) -> Option<&Base> {
         match &self.meaning {

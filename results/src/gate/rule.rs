@@ -236,19 +236,13 @@ impl<'a> Reader<'a> {
 
     fn metric(&mut self) -> Result<Metric, GateError> {
         let (offset, word) = self.expect_word("a metric")?;
-        let metric = Metric::named(word).ok_or_else(|| {
+        Metric::named(word).ok_or_else(|| {
             let names = Metric::names();
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
             let guess = nearest(word, &names)
                 .map_or_else(|| "see `lockbench list gates`".to_owned(), did_you_mean);
             error(offset, format!("unknown metric `{word}`"), Some(guess))
-        })?;
-        match metric {
-            Metric::Kind(kind) | Metric::BrokenTrials(Some(kind)) if !kind.is_judged() => {
-                Err(error(offset, format!("checking `{}` is not supported yet", kind.name()), None))
-            }
-            metric => Ok(metric),
-        }
+        })
     }
 
     fn comparison(&mut self) -> Result<Comparison, GateError> {

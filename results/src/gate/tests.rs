@@ -317,10 +317,3 @@ proptest! {
         }
     }
 }
-
-#[test]
-fn a_kind_that_nobody_looks_for_yet_is_refused() {
-    let refused = Gate::parse("split-grant == 0").unwrap_err();
-    assert_eq!(refused.message, "checking `split-grant` is not supported yet");
-    assert!(Gate::parse("starvation == 0").is_ok());
-}

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::history::event::{Nanos, Released};
+use crate::history::event::{Nanos, OpId, Released};
 use crate::history::hold::Hold;
 use crate::history::operation::Operation;
 
@@ -35,6 +35,29 @@ pub struct Injection {
     pub unproved: Option<String>,
     /// Why it certainly had none: nobody came to its point, or its turn never came.
     pub missed: Option<String>,
+    /// From when to when clients could reach a server that had lost its replicas or its quorum.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub degraded: Option<(Nanos, Nanos)>,
+    /// The sides, if it partitioned both servers and clients.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cut: Option<Cut>,
+}
+
+/// A partition with servers and clients on both sides. It starts with its injection.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Cut {
+    /// The workers on the side of the old leader: first and last of each range.
+    pub minority: Vec<(u32, u32)>,
+    /// When healing started.
+    pub healed: Nanos,
+}
+
+impl Cut {
+    /// Whether `op` ran on the minority side.
+    pub(crate) fn isolates(&self, op: OpId) -> bool {
+        self.minority.iter().any(|(first, last)| (*first..=*last).contains(&op.worker()))
+    }
 }
 
 impl Injection {
@@ -78,7 +101,7 @@ pub struct Injections {
     pub planned: u64,
     /// Injections with a confirmed effect.
     pub proved: u64,
-    /// Confirmed injections that affected a holder that could then overlap with another: opportunities for a violation.
+    /// Confirmed injections that affected a holder that could then overlap with another, or during which the lock had to refuse requests: opportunities for a violation.
     pub hit: u64,
     /// Total locks held by the affected clients at injection time.
     #[serde(default)]
@@ -148,6 +171,9 @@ pub(crate) fn doubt(injections: &[Injection]) -> Option<String> {
 
 /// Why nobody was tried, if no fault struck a holder who could then meet another; it struck so many `locks` that were held.
 pub(crate) fn idle(injections: &[Injection], locks: u64) -> String {
+    if injections.iter().any(|it| it.cut.is_some()) {
+        return "the two sides did not compete for a free key during the cut; lengthen `for`, or use more clients per key".to_owned();
+    }
     let outage = |it: &Injection| Some(it.lets_in()?.saturating_sub(it.struck()?));
     let away = injections.iter().filter(|it| it.away && it.struck().is_some());
     if let Some(outage) = away.filter_map(outage).min() {
@@ -181,6 +207,8 @@ pub(crate) mod tests {
             workers,
             away: false,
             back: None,
+            degraded: None,
+            cut: None,
             proof: Some("it stood still".into()),
             unproved: None,
             missed: None,

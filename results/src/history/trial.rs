@@ -59,6 +59,9 @@ pub struct TrialFacts {
     /// What the host did meanwhile.
     #[serde(default)]
     pub host: HostFacts,
+    /// The length of a lease that is renewed in the background and is not a session.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub renewed_lease_ns: Option<Nanos>,
 }
 
 /// One thing to look for.
@@ -122,6 +125,8 @@ pub enum Check {
     FifoInversion,
     /// A holder that used a lost lock and was never notified.
     LossUnnoticed,
+    /// A key owned on two servers at once.
+    SplitGrant,
 }
 
 /// How a lock passes from one client to the next, as far as checkers can rely on it.

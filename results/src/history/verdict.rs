@@ -190,7 +190,7 @@ impl ViolationKind {
 
     /// Whether this build looks for violations of this kind.
     pub const fn is_judged(self) -> bool {
-        !matches!(self, Self::SplitGrant)
+        true
     }
 
     /// Whether a violation of this kind is two or more that hold a lock at the same time and must not.

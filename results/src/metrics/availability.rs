@@ -123,6 +123,8 @@ mod tests {
             missed: None,
             away: false,
             back: None,
+            degraded: None,
+            cut: None,
         }
     }
 

@@ -3,6 +3,7 @@
 pub mod availability;
 pub(crate) mod cell_metrics;
 pub mod cost;
+pub mod impact;
 pub mod latency;
 pub mod per_outcome;
 pub(crate) mod saturation;

@@ -4,6 +4,7 @@ use crate::history::verdict::Verdict;
 use crate::metrics::latency::LatencyKind;
 use crate::report::business_columns::BUSINESS;
 use crate::report::column::Column;
+use crate::report::side_columns::{MAJORITY, MINORITY};
 use crate::report::value::Value;
 use crate::run::CellResult;
 use crate::run::meanings;
@@ -12,10 +13,12 @@ use crate::stats::percentiles::Percentile;
 use crate::text::lang::Lang;
 
 /// Every column, under the title of its topic.
-pub(crate) const fn topics(lang: Lang) -> [(&'static str, &'static [Column]); 4] {
+pub(crate) const fn topics(lang: Lang) -> [(&'static str, &'static [Column]); 6] {
     [
         (lang.pick("Throughput and latency", "吞吐与延迟"), SPEED),
         (lang.pick("Safety", "安全性"), SAFETY),
+        (lang.pick("Minority side of the partition", "分区的少数派一侧"), MINORITY),
+        (lang.pick("Majority side of the partition", "分区的多数派一侧"), MAJORITY),
         (lang.pick("Workload results", "业务结果"), BUSINESS),
         (lang.pick("Cost per acquisition, and fairness", "每次加锁的开销与公平性"), COST),
     ]
@@ -127,6 +130,45 @@ pub(crate) const COMMANDS: Column = Column {
     read: |cell| Value::number(cell.cost.and_then(|it| it.commands_per_grant)),
 };
 
+pub(super) const HANDOFF: Column = Column {
+    name: ["handoff p50", "锁交接 p50"],
+    meaning: [meanings::latency(Latency::HandOver), "从一个持锁者释放到等待者加锁成功。"],
+    read: handoff,
+};
+
+pub(super) const RECOVERY: Column = Column {
+    name: ["recovery max", "最长恢复时间"],
+    meaning: [
+        meanings::latency(Latency::Recovery),
+        "从故障发生（或之后首次有人请求）到当时被持有的键再次加锁成功。",
+    ],
+    read: recovery,
+};
+
+pub(super) const FSYNCS: Column = Column {
+    name: ["fsyncs", "刷盘次数"],
+    meaning: ["Log syncs of all servers per acquisition.", "每次加锁所有服务器的日志刷盘次数。"],
+    read: |cell| Value::number(cell.cost.and_then(|it| it.syncs_per_grant)),
+};
+
+pub(super) const OUTAGE: Column = Column {
+    name: ["longest outage", "最长中断"],
+    meaning: [
+        "The longest time with requests but no acquisition under a server fault; in a partition, on the majority side.",
+        "服务端故障下有请求却无人加锁成功的最长时间；分区时取多数派一侧。",
+    ],
+    read: |cell| Value::span(cell.impact.and_then(|it| it.outage)),
+};
+
+pub(super) const WAITING: Column = Column {
+    name: ["commands per waiting second", "每等待秒的命令数"],
+    meaning: [
+        "All server commands, per second that one client spent in acquire. With long holds this is the cost of waiting.",
+        "服务端命令总数除以所有客户端的等待秒数；持锁时间较长时即为等待的开销。",
+    ],
+    read: |cell| Value::number(cell.commands_per_waiting_second),
+};
+
 /// The columns of the summary.
 pub(crate) const HEADLINE: &[Column] = &[THROUGHPUT, P50, P99, ROUND_TRIPS, COMMANDS];
 
@@ -169,13 +211,23 @@ const SAFETY: &[Column] = &[
         read: |cell| Value::count(cell.stale_writes.and_then(|it| it.rejected)),
     },
     Column {
-        name: ["recovery max", "最长恢复时间"],
+        name: ["double grants", "重复授予"],
         meaning: [
-            meanings::latency(Latency::Recovery),
-            "从故障发生（或之后首次有人请求）到当时被持有的键再次加锁成功。",
+            "Overlaps in which the service granted the lock twice.",
+            "锁服务把同一把锁同时授予两方而造成的重叠。",
         ],
-        read: recovery,
+        read: |cell| Value::count(cell.impact.map(|it| it.double_grants.count)),
     },
+    Column {
+        name: ["overruns", "超期持锁"],
+        meaning: [
+            "Overlaps in which a holder ran past its lease or session. Only a guard such as fencing makes them harmless.",
+            "持锁者在租约或会话过期后仍继续工作而造成的重叠；只有 fencing 等资源端防护能使其无害。",
+        ],
+        read: |cell| Value::count(cell.impact.map(|it| it.overruns.count)),
+    },
+    OUTAGE,
+    RECOVERY,
 ];
 
 const SPEED: &[Column] = &[
@@ -210,11 +262,7 @@ const SPEED: &[Column] = &[
             Value::share(cell.outcomes.map(|it| it.denied as f64 / it.total().max(1) as f64))
         },
     },
-    Column {
-        name: ["handoff p50", "锁交接 p50"],
-        meaning: [meanings::latency(Latency::HandOver), "从一个持锁者释放到等待者加锁成功。"],
-        read: handoff,
-    },
+    HANDOFF,
     Column {
         name: ["per-key limit", "单键吞吐上限"],
         meaning: [
@@ -252,14 +300,8 @@ const COST: &[Column] = &[
         ],
         read: |cell| Value::micros(cell.cost.and_then(|it| it.agent_cpu_us_per_grant)),
     },
-    Column {
-        name: ["fsyncs", "刷盘次数"],
-        meaning: [
-            "Log syncs of all servers per acquisition.",
-            "每次加锁所有服务器的日志刷盘次数。",
-        ],
-        read: |cell| Value::number(cell.cost.and_then(|it| it.syncs_per_grant)),
-    },
+    WAITING,
+    FSYNCS,
     Column {
         name: ["fsync time", "刷盘耗时"],
         meaning: ["Time in those syncs per acquisition.", "每次加锁的刷盘耗时。"],

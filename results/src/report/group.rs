@@ -19,6 +19,10 @@ pub(crate) struct Group<'r> {
 }
 
 impl<'r> Group<'r> {
+    pub(crate) fn cell_of(&self, strategy: &str) -> Option<&'r CellResult> {
+        self.cells.iter().copied().find(|cell| cell.head.strategy_label() == strategy)
+    }
+
     /// Groups `cells`, in their order.
     pub(crate) fn all(cells: &'r [CellResult]) -> Vec<Self> {
         let many_loads = !cells.iter().map(|cell| cell.head.load_label()).all_equal();
@@ -71,6 +75,9 @@ impl<'r> Group<'r> {
 
 /// The verdict of `cell`, with how often it was put to the test under faults.
 pub(crate) fn verdict(cell: &CellResult, lang: Lang) -> String {
+    if let Some(text) = unavailable(cell, lang) {
+        return text;
+    }
     // Injections of faults that act together are not separate tests.
     match (cell.verdict, cell.injections.filter(|_| !cell.head.fault.contains('+'))) {
         _ if !cell.head.applicable => lang.pick("not applicable", "不适用").to_owned(),
@@ -93,4 +100,12 @@ pub(crate) fn verdict(cell: &CellResult, lang: Lang) -> String {
             tr!(lang, "violated in {seen} of {all}", "{of} 轮中 {seen} 轮违规")
         }
     }
+}
+
+/// The verdict of a lock that stayed safe by refusing requests.
+pub(super) fn unavailable(cell: &CellResult, lang: Lang) -> Option<String> {
+    let safe = cell.verdict == Some(Verdict::Valid) && cell.overlaps()?.count == 0;
+    let outage = cell.impact.filter(|it| safe && it.refused > 0)?.outage?;
+    let time = format!("{}{:.1}", if outage.at_least { "≥" } else { "" }, outage.us as f64 / 1e6);
+    Some(tr!(lang, "unavailable for {time} s, no double grant", "不可用 {time} 秒，无重复授予"))
 }

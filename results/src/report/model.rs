@@ -7,10 +7,12 @@ use crate::report::capacity;
 use crate::report::column::Column;
 use crate::report::columns::HEADLINE;
 use crate::report::conclusion::conclusion;
+use crate::report::decision::decide;
 use crate::report::findings::findings;
 use crate::report::group::{self, Group};
 use crate::report::remarks::remarks;
 use crate::report::{environment, warnings};
+use crate::run::decision::Decision;
 use crate::run::finding_summary::Place;
 use crate::run::{CellResult, GateDetail, GateOutcome, GateResult, RunResult};
 use crate::text::escape::shell;
@@ -43,6 +45,7 @@ pub struct Report<'r> {
     pub(crate) groups: Vec<Group<'r>>,
     pub(crate) environment: Vec<(&'static str, String)>,
     pub(crate) timelines: Vec<Timeline>,
+    pub(crate) decision: Option<Decision>,
 }
 
 pub(crate) struct Gate<'r> {
@@ -97,6 +100,7 @@ impl<'r> Report<'r> {
             conclusion: conclusion(run, &groups, lang),
             warnings: warnings::warnings(run, &groups, lang),
             gates: run.gates.iter().map(|result| gate(run, result, lang)).collect(),
+            decision: decide(run, &groups, lang),
             environment: environment::facts(run, lang),
             groups,
             timelines: Vec::new(),

@@ -1,5 +1,6 @@
 //! A metric with its unit, or the reason why there is none.
 
+use crate::metrics::impact::Span;
 use crate::metrics::latency::LatencyKind;
 use crate::run::{CellResult, wording};
 use crate::stats::percentiles::{Percentile, Percentiles};
@@ -35,6 +36,14 @@ impl Value {
 
     pub(crate) fn micros(micros: Option<f64>) -> Self {
         micros.map_or(Self::NoData, Self::Micros)
+    }
+
+    pub(crate) const fn span(span: Option<Span>) -> Self {
+        match span {
+            Some(Span { us, at_least: true }) => Self::AtLeastMicros(us as f64),
+            Some(Span { us, .. }) => Self::Micros(us as f64),
+            None => Self::NoData,
+        }
     }
 
     pub(crate) fn percentile(latency: Option<Percentiles>, at: Percentile) -> Self {

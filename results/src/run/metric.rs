@@ -30,6 +30,10 @@ pub enum Metric {
     ErrorShare,
     /// The result of a capacity search. It is in the run, not in the cell.
     Capacity,
+    /// Overlaps in which the service granted the lock twice.
+    DoubleGrants,
+    /// The longest time without an acquisition under a server fault.
+    Outage,
 }
 
 /// A latency that a gate can ask about; those kept by outcome are those of granted operations.
@@ -138,6 +142,8 @@ impl Metric {
     pub fn named(name: &str) -> Option<Self> {
         match name {
             "violations" => return Some(Self::Violations),
+            "double-grants" => return Some(Self::DoubleGrants),
+            "outage" => return Some(Self::Outage),
             "damage" => return Some(Self::Damage),
             "throughput" => return Some(Self::Throughput),
             "capacity" => return Some(Self::Capacity),
@@ -176,6 +182,8 @@ impl Metric {
             "cost.commands",
             "error-share",
             "capacity",
+            "double-grants",
+            "outage",
         ];
         let kinds = ViolationKind::ALL.into_iter().map(ViolationKind::name);
         let broken = kinds.clone().chain(["violations"]).map(|name| format!("{name}.{TRIALS}"));
@@ -190,10 +198,14 @@ impl Metric {
     /// How its values are written.
     pub const fn unit(self) -> Unit {
         match self {
-            Self::Violations | Self::Kind(_) | Self::BrokenTrials(_) | Self::Damage => Unit::Count,
+            Self::Violations
+            | Self::Kind(_)
+            | Self::BrokenTrials(_)
+            | Self::DoubleGrants
+            | Self::Damage => Unit::Count,
             Self::Capacity | Self::Throughput => Unit::Rate,
             Self::Goodput | Self::ErrorShare => Unit::Share,
-            Self::Latency(..) => Unit::Micros,
+            Self::Outage | Self::Latency(..) => Unit::Micros,
             Self::CostCommands => Unit::Number,
         }
     }
@@ -215,6 +227,8 @@ impl Metric {
     pub fn measure(self, cell: &CellResult) -> Option<f64> {
         match self {
             Self::Capacity => None,
+            Self::DoubleGrants => Some(cell.causes()?.double_grants.count as f64),
+            Self::Outage => Some(cell.impact?.outage?.us as f64),
             Self::Violations => cell.violation_count().map(|count| count as f64),
             Self::Kind(kind) => cell.finding(kind).map(|finding| finding.count as f64),
             Self::BrokenTrials(None) => cell.broken_trials.map(|rate| f64::from(rate.seen)),
@@ -269,6 +283,15 @@ impl Metric {
         if let Self::Latency(latency, percentile) = self {
             return latency.endless(percentile, cell);
         }
+        if self == Self::Outage && cell.impact?.outage?.at_least {
+            return Some("the lock was still unavailable when the trial ended".to_owned());
+        }
+        if self == Self::DoubleGrants && cell.causes().is_some_and(|it| it.unattributed.count > 0) {
+            return Some(
+                "holds overlapped, and the history does not show whether a lease had expired"
+                    .to_owned(),
+            );
+        }
         if cell.trials == 0 {
             return Some("no trial was checked".to_owned());
         }
@@ -315,6 +338,13 @@ impl Metric {
         match self {
             Self::Violations | Self::BrokenTrials(None) => cell.counted.clone(),
             Self::Kind(kind) | Self::BrokenTrials(Some(kind)) => vec![kind],
+            Self::DoubleGrants => {
+                let kinds = ViolationKind::ALL
+                    .into_iter()
+                    .rev()
+                    .filter(|kind| kind.is_overlap() || *kind == ViolationKind::SplitGrant);
+                kinds.filter(|kind| cell.finding(*kind).is_some()).collect()
+            }
             Self::Damage => {
                 ViolationKind::ALL.into_iter().filter(|kind| kind.is_damage()).collect()
             }

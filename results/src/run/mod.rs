@@ -7,6 +7,7 @@ pub mod capacity;
 pub mod cell;
 pub(crate) mod censoring;
 pub mod control_result;
+pub mod decision;
 pub mod file;
 pub mod finding_summary;
 pub(crate) mod gate_result;
@@ -30,6 +31,7 @@ use crate::history::trial::SlowCommand;
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::availability::Availability;
+use crate::metrics::impact::Impact;
 use crate::run::cell::CellHead;
 use crate::run::finding_summary::{FindingSummary, Place};
 use crate::stats::percentiles::{Percentile, Percentiles};
@@ -79,6 +81,9 @@ pub struct RunResult {
     /// One entry per finished capacity search; only in runs of `lockbench capacity`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub capacity: Vec<capacity::Capacity>,
+    /// The decision matrix; only in runs with several strategies and a fault.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub decision: Option<decision::Decision>,
     /// Cells and gates skipped by a filter; `null` if the whole scenario was selected.
     #[serde(default)]
     pub left_out: Option<LeftOut>,
@@ -215,6 +220,15 @@ pub struct CellResult {
     /// Acquisitions before, during and after faults; `null` if no fault took effect.
     #[serde(default)]
     pub availability: Option<Availability>,
+    /// Overlaps by cause, outages, and the sides of a partition; `null` if no fault took effect.
+    #[serde(default)]
+    pub impact: Option<Impact>,
+    /// Whether its locks had leases, fixed or renewed, rather than a session or a connection.
+    #[serde(default)]
+    pub leased: Option<bool>,
+    /// All commands of the lock servers, per second that one client spent in acquire.
+    #[serde(default)]
+    pub commands_per_waiting_second: Option<f64>,
     /// Time from a fault taking effect until the affected holder is notified of the lock loss.
     pub loss_notice_us: Option<Percentiles>,
     /// Whether something other than the lock was the bottleneck.
@@ -311,6 +325,9 @@ impl CellResult {
             recovery_us: None,
             injections: None,
             availability: None,
+            impact: None,
+            leased: None,
+            commands_per_waiting_second: None,
             loss_notice_us: None,
             saturated: None,
             time_split: None,
@@ -339,6 +356,27 @@ impl CellResult {
     /// What was found of `kind`; `None` if nobody looked.
     pub fn finding(&self, kind: ViolationKind) -> Option<&FindingSummary> {
         self.violations.get(&kind)?.as_ref()
+    }
+
+    /// The finding about overlapping holds.
+    pub(crate) fn overlaps(&self) -> Option<&FindingSummary> {
+        ViolationKind::ALL
+            .into_iter()
+            .filter(|kind| kind.is_overlap())
+            .find_map(|kind| self.finding(kind))
+    }
+
+    /// Its impact, with the overlaps of trials that have none attributed by their leases alone.
+    pub(crate) fn causes(&self) -> Option<Impact> {
+        let (all, mut impact) = (self.overlaps()?, self.impact.unwrap_or_default());
+        impact.double_grants.count = impact.double_grants.count.max(all.within_lease);
+        impact.overruns.count = impact.overruns.count.max(all.past_lease);
+        let rest = all
+            .count
+            .saturating_sub(impact.double_grants.count)
+            .saturating_sub(impact.overruns.count);
+        impact.unattributed.count = impact.unattributed.count.max(rest);
+        Some(impact)
     }
 
     /// Violations of the counted kinds together; `None` if none of them was looked for.

@@ -186,5 +186,6 @@ pub(crate) fn run() -> RunResult {
         warnings: vec!["redis runs without persistence".to_owned()],
         folder: None,
         capacity: Vec::new(),
+        decision: None,
     }
 }

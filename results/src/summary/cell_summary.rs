@@ -12,6 +12,7 @@ use crate::history::trial::SlowCommand;
 use crate::history::verdict::ViolationKind;
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::availability::Availability;
+use crate::metrics::impact::Impact;
 use crate::metrics::latency::{LatencyKind, LatencySet, Tag};
 use crate::metrics::saturation;
 use crate::run::cell::CellHead;
@@ -176,6 +177,12 @@ fn measure(cell: &mut CellResult, figures: &[&TrialFigures]) {
     cell.cache = Cache::sum(figures.iter().filter_map(|f| f.cache.as_ref()));
     cell.activity = figures.first().and_then(|f| f.activity.clone());
     cell.violated_injections = total(figures, |f| f.violated_injections);
+    cell.impact = figures.iter().filter_map(|f| f.impact).reduce(Impact::merge);
+    cell.leased = figures.iter().find_map(|f| f.leased);
+    let waiting = total(figures, |f| f.waiting_ns).filter(|ns| *ns > 0);
+    cell.commands_per_waiting_second = total(figures, |f| f.commands)
+        .zip(waiting)
+        .map(|(commands, ns)| commands as f64 * 1e9 / ns as f64);
     cell.round_trips_per_grant = round_trips(figures);
     cell.series = figures.iter().map(|f| f.series.clone()).collect();
     for figures in figures {

@@ -2,6 +2,7 @@
 
 use comfy_table::{CellAlignment, ContentArrangement, Table, presets};
 use itertools::Itertools;
+use textwrap::core::display_width;
 
 use crate::text::escape::{markdown, plain};
 
@@ -30,4 +31,26 @@ pub(crate) fn markdown_grid(columns: &[impl AsRef<str>], rows: &[Vec<String>]) -
     let rule = vec!["---"; columns.len()].join(" | ");
     let rows = rows.iter().map(|row| row.iter().map(|text| markdown(text)).join(" | "));
     [head, rule].into_iter().chain(rows).map(|line| format!("| {line} |")).join("\n")
+}
+
+/// One row of equally wide columns within `width`. A text that does not fit is wrapped, at its colons and semicolons first.
+pub(crate) fn wrapped_row(texts: &[&str], width: usize) -> String {
+    let column = (width + 2) / texts.len().max(1);
+    let wrap = |text: &&str| {
+        let mut text = plain(text);
+        if display_width(&text) > column - 2 {
+            text = text.replace(": ", ":\n").replace("; ", ";\n");
+        }
+        textwrap::wrap(&text, column - 2).into_iter().map(String::from).collect_vec()
+    };
+    let cells = texts.iter().map(wrap).collect_vec();
+    let line = |index| {
+        let parts = cells.iter().map(|lines| lines.get(index).map_or("", String::as_str));
+        parts
+            .map(|part| part.to_owned() + &" ".repeat(column.saturating_sub(display_width(part))))
+            .join("")
+            .trim_end()
+            .to_owned()
+    };
+    (0..cells.iter().map(Vec::len).max().unwrap_or(0)).map(line).join("\n")
 }

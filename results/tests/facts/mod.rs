@@ -23,6 +23,7 @@ pub(crate) fn of(histories: &[&str], workers: u32) -> TrialFacts {
         counted: Vec::new(),
         agents: vec![agent(0, histories)],
         servers: BTreeMap::new(),
+        renewed_lease_ns: None,
         servers_seen: None,
         partial: None,
         injections: Vec::new(),

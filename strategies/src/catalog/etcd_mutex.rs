@@ -67,7 +67,7 @@ TTL.
 **Based on.** `Session` and `Mutex` of etcd `client/v3/concurrency` (3.8.0-alpha.0, `c34dc7ee`), with the same names,
 requests and timing. Tests verify mutual exclusion against `etcdctl lock`, which uses that code. If a release fails or a
 request is cancelled before its reply, this client retries the deletion in the background; upstream leaves that to the
-application. The fencing token is the key's create revision.
+application. The fencing token is the key's create revision. The client chooses its lease ids, so that `expire-session` can find them.
 
 **Limitations.** A holder that is paused or partitioned beyond its session loses the lock, and learns of it only on resuming,
 if at all. Until then there are two holders, and only fencing protects the resource. After a holder crashes, the lock stays

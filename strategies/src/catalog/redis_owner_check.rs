@@ -47,6 +47,7 @@ struct OwnerCheck;
 
 impl Wire for OwnerCheck {
     const BACKEND: BackendKind = BackendKind::Redis;
+    const POINTS: &'static [Point] = &[Point::BetweenGetAndDel];
 
     async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
         set_nx(line, ask).await

@@ -51,6 +51,7 @@ struct SetnxExpire;
 
 impl Wire for SetnxExpire {
     const BACKEND: BackendKind = BackendKind::Redis;
+    const POINTS: &'static [Point] = &[Point::AfterSetnx];
 
     async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
         let sent = Moment::now();

@@ -2,6 +2,7 @@
 
 pub mod connection;
 pub mod errors;
+pub mod lease_id;
 pub(crate) mod options;
 pub(crate) mod session;
 pub(crate) mod watches;

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
-use etcd_client::{Client, Error, KvClient, LeaseClient, LeaseKeepAliveStream, LeaseKeeper};
+use etcd_client::{
+    Client, Error, KvClient, LeaseClient, LeaseGrantOptions, LeaseKeepAliveStream, LeaseKeeper,
+};
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -13,6 +15,7 @@ use tokio::time::{sleep, timeout};
 use crate::clock::Moment;
 use crate::etcd::connection::answer;
 use crate::etcd::errors::explain;
+use crate::etcd::lease_id;
 use crate::lock::{LockError, LossNotice};
 use crate::probe::{Probe, Request};
 
@@ -52,7 +55,11 @@ impl EtcdSession {
         probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {
         let mut leases = client.lease_client();
-        let granting = async || leases.grant(whole_seconds(ttl), None).await;
+        let granting = async || {
+            leases
+                .grant(whole_seconds(ttl), Some(LeaseGrantOptions::new().with_id(lease_id::next())))
+                .await
+        };
         let granted = within(server, patience, granting).await?;
         let session = Self {
             lease: granted.id(),

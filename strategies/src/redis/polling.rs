@@ -17,7 +17,7 @@ use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Mode, Modes, Release,
 };
-use crate::probe::Probe;
+use crate::probe::{Point, Probe};
 use crate::redis::client::link::{RedisLink, Transport};
 use crate::redis::client::links::{Connections, LinkOptions, Links, WorkerLink};
 use crate::redis::client::script::Script;
@@ -115,6 +115,9 @@ pub(crate) trait Wire: Clone + 'static {
     /// The modes in which it can be had.
     const MODES: Modes = Modes::EXCLUSIVE;
 
+    /// The fault points inside its protocol.
+    const POINTS: &'static [Point] = &[];
+
     /// Scripts that the server is made to know when a connection opens.
     fn scripts(&self) -> Vec<Script> {
         Vec::new()
@@ -185,6 +188,10 @@ impl<W: Wire> Strategy for PollingStrategy<W> {
 
     fn options(&self) -> Value {
         self.options.clone()
+    }
+
+    fn points(&self) -> &'static [Point] {
+        W::POINTS
     }
 
     fn modes(&self) -> Modes {

@@ -71,6 +71,7 @@ fn facts(outcomes: &Outcomes) -> TrialFacts {
             ..AgentFacts::default()
         }],
         servers: BTreeMap::new(),
+        renewed_lease_ns: None,
         servers_seen: None,
         partial: None,
         injections: Vec::new(),

@@ -1,6 +1,6 @@
 //! A cluster of etcd of a run, ours or somebody's: what is read from it and what is cleared on it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
@@ -13,6 +13,7 @@ use results::history::aftermath::Leftover;
 use strategies::clock::Moment;
 use strategies::etcd::connection::{answer, members, options};
 use strategies::etcd::errors::words;
+use strategies::etcd::lease_id;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use tokio::time::{sleep, timeout};
 
@@ -22,7 +23,9 @@ use crate::backends::etcd::metrics::{fetch, sum};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
 use crate::backends::server_info::ServerInfo;
+use crate::backends::service;
 use crate::network::links::AgentLinks;
+use crate::os::process::Process;
 use crate::os::process::cpu_us;
 
 /// The longest time to wait for an answer.
@@ -181,8 +184,12 @@ impl Backend for EtcdCluster {
         self.members.iter().map(|member| (member.name.clone(), member.info.clone())).collect()
     }
 
-    fn enter(&self, endpoints: &mut Endpoints, _links: Option<AgentLinks<'_>>) {
-        endpoints.services.insert(BackendKind::Etcd, self.address.clone());
+    fn enter(&self, endpoints: &mut Endpoints, links: Option<AgentLinks<'_>>) {
+        endpoints.services.insert(self.kind(), AgentLinks::route(links, &self.address));
+    }
+
+    fn nodes(&self) -> Vec<(String, ServerAddress)> {
+        service::nodes(self.kind(), &self.address)
     }
 
     async fn company(&mut self) -> Vec<String> {
@@ -264,6 +271,31 @@ impl Backend for EtcdCluster {
     fn own_server(&mut self, name: &str) -> Option<&mut dyn OwnServer> {
         let member = self.members.iter_mut().find(|member| member.name == name)?;
         member.process.as_mut().map(|process| process as &mut dyn OwnServer)
+    }
+
+    async fn expire_sessions(&self, of: Process, _: &BTreeSet<(u16, u16)>) -> Result<usize> {
+        if !self.is_managed() {
+            return Ok(0);
+        }
+        let mut client = self.client.lease_client();
+        let mut revoked = 0;
+        for lease in answered_by_any(async || client.leases().await).await?.leases() {
+            if lease_id::process(lease.id()) == i64::from(of.pid()) {
+                answered_by_any(async || client.revoke(lease.id()).await).await?;
+                revoked += 1;
+            }
+        }
+        Ok(revoked)
+    }
+
+    async fn write_marker(&self, node: &ServerAddress, marker: &str) -> Result<()> {
+        Client::connect(members(node), None).await?.put(marker, "", None).await?;
+        Ok(())
+    }
+
+    async fn has_marker(&self, node: &ServerAddress, marker: &str) -> Result<bool> {
+        let local = GetOptions::new().with_serializable();
+        Ok(Client::connect(members(node), None).await?.get(marker, Some(local)).await?.count() > 0)
     }
 
     /// A member that knows no leader serves nobody.

@@ -5,12 +5,16 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use async_trait::async_trait;
+use itertools::iproduct;
+use server_setup::etcd::{Member, PRE_VOTE};
 pub use server_setup::etcd::{REMEDY, settings};
 
 use crate::backends::etcd::metrics::fetch;
 use crate::backends::own_server::{OwnServer, wait_until_ready};
 use crate::backends::service::Order;
 use crate::failure::Failure;
+use crate::network::peers::PeerLinks;
+use crate::proxy::adapter::{Adapter, Listen};
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::ServerCommand;
 
@@ -23,6 +27,8 @@ pub struct ManagedMember {
     pub address: String,
     /// How it was started.
     command: ServerCommand,
+    /// The setting that it has only behind peer proxies.
+    pub(super) tuning: Option<&'static str>,
 }
 
 #[async_trait(?Send)]
@@ -53,14 +59,38 @@ pub fn find() -> Result<PathBuf, Failure> {
 
 /// Starts a cluster on free loopback ports and waits until every member of it serves.
 pub async fn start(order: Order<'_>) -> Result<Vec<ManagedMember>, Failure> {
-    let program = find()?;
-    launch(order, program).await.map_err(Failure::environment)
+    launch(order, None).await.map_err(Failure::environment)
 }
 
-async fn launch(order: Order<'_>, program: PathBuf) -> Result<Vec<ManagedMember>> {
+pub(super) async fn launch(
+    order: Order<'_>,
+    peers: Option<&mut PeerLinks>,
+) -> Result<Vec<ManagedMember>> {
     let Order { link, servers, logs, .. } = order;
+    let program = server_setup::etcd::find()?;
+    let tuning = peers.is_some().then_some(PRE_VOTE);
+    let cluster = server_setup::etcd::members(servers, peers.is_some())?;
+    if let Some(peers) = peers {
+        // A member receives Raft streams over connections that it dials, so each ordered pair needs a link.
+        for (from, to) in iproduct!(1..=servers, 1..=servers).filter(|(from, to)| from != to) {
+            let (from, port) = (format!("etcd-{from}"), cluster[to - 1].peer_port);
+            let listen = Listen::Unix {
+                directory: link.folder().join(&from),
+                name: format!("127.0.0.1:{port}"),
+            };
+            peers
+                .open(
+                    link,
+                    Some(from),
+                    format!("etcd-{to}"),
+                    port,
+                    Adapter { listen, ..Adapter::default() },
+                )
+                .await?;
+        }
+    }
     let mut members = Vec::new();
-    for (number, (port, arguments)) in (1..).zip(server_setup::etcd::cluster(servers)?) {
+    for (number, Member { port, arguments, .. }) in (1..).zip(cluster) {
         let name = format!("etcd-{number}");
         let command = ServerCommand {
             environment: BTreeMap::new(),
@@ -71,7 +101,7 @@ async fn launch(order: Order<'_>, program: PathBuf) -> Result<Vec<ManagedMember>
         };
         let pid = link.start_server(command.clone()).await?;
         let address = format!("127.0.0.1:{port}");
-        members.push(ManagedMember { pid, address, command });
+        members.push(ManagedMember { pid, address, command, tuning });
     }
     wait_until_ready(link, "etcd", &members).await?;
     Ok(members)

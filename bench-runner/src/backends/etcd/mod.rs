@@ -10,15 +10,20 @@ use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
-use crate::backends::capability::Capability::{Election, Processes, Sessions};
+use crate::backends::capability::Capability::{
+    Election, Leader, PeerProxy, Processes, Proxy, SessionExpiry, Sessions,
+};
 use crate::backends::provider::ServiceProvider;
 use crate::backends::server_info::millis_since;
 use crate::backends::service::{Entry, Order, Service, Started};
 use crate::failure::Failure;
+use crate::network::peers::PeerLinks;
 use crate::plan::server_name;
 
-pub(crate) const PROVIDER: ServiceProvider =
-    ServiceProvider { entry: &ENTRY, capabilities: &[Processes, Election, Sessions] };
+pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
+    entry: &ENTRY,
+    capabilities: &[Processes, Election, Leader, Sessions, SessionExpiry, Proxy, PeerProxy],
+};
 
 const ENTRY: Entry = Entry {
     kind: BackendKind::Etcd,
@@ -43,8 +48,16 @@ struct Etcd;
 #[async_trait(?Send)]
 impl Service for Etcd {
     async fn start(&self, order: Order<'_>) -> Result<Started, Failure> {
+        self.start_with(order, None).await
+    }
+
+    async fn start_with(
+        &self,
+        order: Order<'_>,
+        peers: Option<&mut PeerLinks>,
+    ) -> Result<Started, Failure> {
         let began = Moment::now();
-        let members = managed::start(order).await?;
+        let members = managed::launch(order, peers).await.map_err(Failure::environment)?;
         let ready_ms = millis_since(began);
         let names = (1..).map(|number| server_name(BackendKind::Etcd, number));
         let pids = names.zip(members.iter().map(|member| member.pid)).collect();

@@ -28,6 +28,10 @@ pub async fn check_ours(
         found.info.managed = true;
         found.info.same_host = true;
         found.info.settings = settings();
+        found
+            .info
+            .settings
+            .extend(found.process.as_ref().and_then(|it| it.tuning).map(str::to_owned));
         found.info.ready_ms = ready_ms;
         looked_at.push(found);
     }

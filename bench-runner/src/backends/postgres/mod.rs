@@ -9,14 +9,14 @@ use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
-use crate::backends::capability::Capability::{SessionExpiry, Sessions};
+use crate::backends::capability::Capability::{Proxy, SessionExpiry, Sessions};
 use crate::backends::provider::ServiceProvider;
 use crate::backends::server_info::millis_since;
 use crate::backends::service::{Entry, Order, Service, Started};
 use crate::failure::Failure;
 
 pub(crate) const PROVIDER: ServiceProvider =
-    ServiceProvider { entry: &ENTRY, capabilities: &[Sessions, SessionExpiry] };
+    ServiceProvider { entry: &ENTRY, capabilities: &[Sessions, SessionExpiry, Proxy] };
 
 const ENTRY: Entry = Entry {
     kind: BackendKind::Postgres,

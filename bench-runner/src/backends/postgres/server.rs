@@ -1,6 +1,6 @@
 //! A PostgreSQL server of a run, ours or somebody's: what is read from it and what is cleared on it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
@@ -17,6 +17,7 @@ use tokio_postgres::{Client, Error, Row};
 use crate::backends::backend::{Backend, Counters, Snapshot};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::server_info::ServerInfo;
+use crate::backends::service;
 use crate::network::links::AgentLinks;
 use crate::os::local_ports;
 use crate::os::process::{Family, Process};
@@ -130,8 +131,12 @@ impl Backend for PostgresServer {
         [("postgres".to_owned(), self.info.clone())].into()
     }
 
-    fn enter(&self, endpoints: &mut Endpoints, _links: Option<AgentLinks<'_>>) {
-        endpoints.services.insert(BackendKind::Postgres, self.address.clone());
+    fn enter(&self, endpoints: &mut Endpoints, links: Option<AgentLinks<'_>>) {
+        endpoints.services.insert(self.kind(), AgentLinks::route(links, &self.address));
+    }
+
+    fn nodes(&self) -> Vec<(String, ServerAddress)> {
+        service::nodes(self.kind(), &self.address)
     }
 
     async fn company(&mut self) -> Vec<String> {
@@ -204,13 +209,13 @@ impl Backend for PostgresServer {
         format!("postgres at {}", self.address.servers())
     }
 
-    async fn end_sessions(&self, of: Process) -> Result<usize> {
+    async fn expire_sessions(&self, _: Process, own: &BTreeSet<(u16, u16)>) -> Result<usize> {
         if self.processes.is_none() {
             return Ok(0);
         }
         let port = self.address.hosts().find_map(|host| host.rsplit_once(':')?.1.parse().ok());
         let port = port.with_context(|| format!("{} has no port", self.place()))?;
-        let callers: Vec<i32> = local_ports::to(port, of)?.into_iter().map(i32::from).collect();
+        let callers: Vec<i32> = local_ports::select(port, own).into_iter().map(i32::from).collect();
         Ok(self.connection.ask(END_FROM, &[&callers]).await?.len())
     }
 }

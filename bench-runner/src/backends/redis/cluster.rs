@@ -176,8 +176,12 @@ impl Backend for RedisCluster {
         self.parts.iter().flat_map(Backend::infos).collect()
     }
 
-    fn enter(&self, endpoints: &mut Endpoints, _links: Option<AgentLinks<'_>>) {
-        endpoints.redis = Some(self.address());
+    fn enter(&self, endpoints: &mut Endpoints, links: Option<AgentLinks<'_>>) {
+        endpoints.redis = Some(AgentLinks::route(links, &self.address()));
+    }
+
+    fn nodes(&self) -> Vec<(String, ServerAddress)> {
+        self.parts.iter().flat_map(Backend::nodes).collect()
     }
 
     async fn company(&mut self) -> Vec<String> {

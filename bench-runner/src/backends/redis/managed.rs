@@ -55,6 +55,8 @@ pub struct ManagedRedis {
     pub address: ServerAddress,
     /// How it was started.
     command: ServerCommand,
+    /// The port of the proxy through which its peers reach it.
+    pub(super) announced: Option<u16>,
 }
 
 /// The first Redis server on PATH.
@@ -91,7 +93,7 @@ pub async fn start(link: &mut SupervisorLink, order: Order<'_>) -> Result<Manage
         let pid = link.start_server(command.clone()).await.map_err(Failure::environment)?;
         let address = ServerAddress::new(format!("redis://127.0.0.1:{port}"));
         if wait_until_ready(link, pid, &address).await.map_err(Failure::environment)? {
-            return Ok(ManagedRedis { pid, address, command });
+            return Ok(ManagedRedis { pid, address, command, announced: None });
         }
     }
     Err(Failure::environment(anyhow!(
@@ -109,10 +111,22 @@ impl ManagedRedis {
 
     /// Has it be a replica of the server at `port` from its first moment when it is started again.
     pub fn will_follow(&mut self, port: u16) {
+        self.restart_as(Some(port));
+    }
+
+    /// Makes its next start that of a replica of the server at the port `master`, or of a master.
+    pub(super) fn restart_as(&mut self, master: Option<u16>) {
+        const FIRST: &str = "--repl-diskless-sync-delay";
         let arguments = &mut self.command.arguments;
-        let told = arguments.iter().position(|word| word == "--replicaof");
-        arguments.truncate(told.unwrap_or(arguments.len()));
-        arguments.extend(["--replicaof", "127.0.0.1", &port.to_string()].map(str::to_owned));
+        arguments
+            .truncate(arguments.iter().position(|word| word == FIRST).unwrap_or(arguments.len()));
+        arguments.extend(
+            [FIRST, "0", "--replica-announce-port", &self.announced.unwrap_or(0).to_string()]
+                .map(str::to_owned),
+        );
+        if let Some(port) = master {
+            arguments.extend(["--replicaof", "127.0.0.1", &port.to_string()].map(str::to_owned));
+        }
     }
 }
 

@@ -7,14 +7,14 @@ use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
 use crate::backends::capability::Capability::{
-    self, Clock, Neighbour, Processes, Proxy, Replication, ReplicationProxy, Sentinels, Slots,
-    Standalone,
+    self, Clock, Leader, Neighbour, PeerProxy, Processes, Proxy, Redirects, Replication,
+    ReplicationProxy, Sentinels, Slots, Standalone, Voting,
 };
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::provider::{Provider, Provision};
 use crate::backends::redis::permissions::Permissions;
 use crate::backends::redis::quorum::RedisQuorum;
-use crate::backends::redis::replicated_setup::{start, start_cluster};
+use crate::backends::redis::replicated_setup::{start_cluster, start_with};
 use crate::backends::redis::server::RedisServer;
 use crate::backends::redis::startup::{Needs, Origin};
 use crate::failure::Failure;
@@ -75,9 +75,18 @@ impl Provider for Redis {
     fn capabilities(&self) -> &'static [Capability] {
         match self {
             Self::Standalone => &[Processes, Clock, Proxy, Neighbour, Standalone],
-            Self::Quorum => &[Processes, Clock, Proxy, Neighbour],
-            Self::Replicated => &[Replication, ReplicationProxy, Sentinels],
-            Self::Cluster => &[Replication, Slots],
+            Self::Quorum => &[Processes, Clock, Proxy, Neighbour, Voting, Leader],
+            Self::Replicated => &[
+                Replication,
+                ReplicationProxy,
+                Sentinels,
+                Processes,
+                Proxy,
+                Redirects,
+                PeerProxy,
+                Leader,
+            ],
+            Self::Cluster => &[Replication, Slots, Proxy, Redirects],
             Self::Witness => &[Proxy],
         }
     }
@@ -94,7 +103,7 @@ impl Provider for Redis {
             }
             Self::Quorum => Box::new(RedisQuorum::new(self.servers(spec, cx).await?)?),
             Self::Replicated => {
-                Box::new(start(&cx.setup, cx.supervisor).await?.context(unplanned)?)
+                Box::new(start_with(&cx.setup, cx.supervisor, cx.peers).await?.context(unplanned)?)
             }
             Self::Cluster => {
                 Box::new(start_cluster(&cx.setup, cx.supervisor).await?.context(unplanned)?)

@@ -1,11 +1,13 @@
 //! One server of a replicated Redis, or of a Cluster: what it says about master and replicas, and whom it follows.
 
-use anyhow::{Context, Result};
+use anyhow::Result;
+use async_trait::async_trait;
 
 use crate::backends::own_server::OwnServer;
 use crate::backends::redis::managed::ManagedRedis;
 use crate::backends::redis::server::RedisServer;
 use crate::backends::server_info::Info;
+use crate::network::address;
 use crate::supervisor::client::SupervisorLink;
 
 /// A server that is master or replica, and may change from one to the other.
@@ -36,15 +38,19 @@ impl Replica {
         Self { server, process }
     }
 
-    /// Where it listens on loopback.
+    /// The loopback port at which its peers reach it.
     ///
     /// # Errors
     ///
     /// When its address has no port, which those of ours have.
     pub fn port(&self) -> Result<u16> {
-        let address = self.server.address.to_string();
-        let port = address.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
-        port.with_context(|| format!("{} has no port", self.server.name))
+        self.process.announced.map_or_else(|| address::port(&self.server.address), Ok)
+    }
+
+    /// Makes its peers reach it at `port`.
+    pub(super) async fn announce(&mut self, port: u16) -> Result<()> {
+        self.process.announced = Some(port);
+        self.server.ask(&["CONFIG", "SET", "replica-announce-port", &port.to_string()]).await
     }
 
     /// What it says about it now.
@@ -128,6 +134,27 @@ impl Replica {
     /// When it does not answer.
     pub async fn hurry(&mut self) -> Result<()> {
         self.server.ask::<()>(&["CONFIG", "SET", "repl-diskless-sync-delay", "0"]).await
+    }
+}
+
+#[async_trait(?Send)]
+impl OwnServer for Replica {
+    fn pid(&self) -> u32 {
+        self.process.pid
+    }
+
+    async fn save_config(&mut self) -> Result<()> {
+        let master = self.replication().await?.follows;
+        self.process.restart_as(master);
+        Ok(())
+    }
+
+    async fn launch(&mut self, link: &mut SupervisorLink) -> Result<()> {
+        self.process.launch(link).await
+    }
+
+    async fn serves(&self) -> bool {
+        self.process.serves().await
     }
 }
 

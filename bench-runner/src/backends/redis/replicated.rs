@@ -1,27 +1,20 @@
 //! A Redis master and the replicas that can take its place, all of them ours: alone, with sentinels that see to it, or as
 //! the part of a Cluster that has some of its slots.
 
-use std::any::Any;
-use std::collections::BTreeMap;
+mod backend;
+
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use async_trait::async_trait;
-use results::history::aftermath::Leftover;
-use results::history::trial::ServerFacts;
 use strategies::clock::Moment;
-use strategies::strategy::{BackendKind, Endpoints, REPLICATED, SENTINEL, ServerAddress};
+use strategies::strategy::{REPLICATED, SENTINEL, ServerAddress};
 use tokio::time::sleep;
 
-use crate::backends::backend::{Backend, Snapshot};
-use crate::backends::lock_objects::LockObjects;
+use crate::backends::backend::Backend;
 use crate::backends::own_server::OwnServer;
 use crate::backends::redis::replica::{Replica, Replication};
 use crate::backends::redis::sentinel::{MASTER, Opinion, Sentinel};
 use crate::backends::redis::server::RedisServer;
-use crate::backends::server_info::ServerInfo;
-use crate::backends::several;
-use crate::network::links::AgentLinks;
 use crate::os::process::Process;
 use crate::supervisor::client::SupervisorLink;
 
@@ -228,7 +221,9 @@ impl RedisReplicated {
     /// When a server does not answer.
     pub async fn unsettled(&mut self) -> Result<Option<String>> {
         // A master may have been replaced that only was slow.
-        if self.heals_itself() && self.former.is_none() {
+        if self.heals_itself()
+            && (self.former.is_none() || self.master().replication().await?.follows.is_some())
+        {
             self.has_successor().await?;
         }
         if !self.is_announced().await? {
@@ -298,77 +293,4 @@ pub async fn settled(mut look: impl AsyncFnMut() -> Result<Option<String>>) -> R
         sleep(LOOK_AGAIN).await;
     }
     Ok(())
-}
-
-#[async_trait(?Send)]
-impl Backend for RedisReplicated {
-    fn kind(&self) -> BackendKind {
-        BackendKind::RedisReplicated
-    }
-
-    fn infos(&self) -> BTreeMap<String, ServerInfo> {
-        self.members.iter().flat_map(|member| member.server.infos()).collect()
-    }
-
-    fn enter(&self, endpoints: &mut Endpoints, _links: Option<AgentLinks<'_>>) {
-        endpoints.redis = Some(self.address());
-    }
-
-    async fn company(&mut self) -> Vec<String> {
-        Vec::new()
-    }
-
-    async fn refresh(&mut self) -> Result<()> {
-        self.settle().await?;
-        self.master().server.refresh().await?;
-        for replica in self.replicas() {
-            replica.server.ask::<()>(&["SLOWLOG", "RESET"]).await?;
-        }
-        let replicas = (self.members.len() - 1).to_string();
-        let reached: u64 = self.master().server.ask(&["WAIT", &replicas, "4000"]).await?;
-        if reached.to_string() != replicas {
-            bail!("{reached} of {replicas} replicas were flushed in 4 s");
-        }
-        Ok(())
-    }
-
-    async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64> {
-        self.master().server.count(objects).await
-    }
-
-    async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
-        self.master().server.delete(objects).await
-    }
-
-    async fn leftovers(
-        &mut self,
-        objects: LockObjects<'_>,
-        patience: Duration,
-    ) -> Result<Vec<Leftover>> {
-        self.master().server.leftovers(objects, patience).await
-    }
-
-    async fn counters(&mut self) -> Snapshot {
-        several::counters(self.servers()).await
-    }
-
-    async fn facts(
-        &mut self,
-        before: &Snapshot,
-        after: &Snapshot,
-    ) -> BTreeMap<String, ServerFacts> {
-        several::facts(self.servers(), (before, after)).await
-    }
-
-    async fn silent(&mut self) -> Vec<String> {
-        several::silent(self.servers()).await
-    }
-
-    fn as_any_mut(&mut self) -> Option<&mut dyn Any> {
-        Some(self)
-    }
-
-    fn place(&self) -> String {
-        format!("redis-replicated at {}", self.address())
-    }
 }

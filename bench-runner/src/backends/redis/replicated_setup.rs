@@ -1,6 +1,7 @@
 //! How the servers of a replicated Redis or of a Redis Cluster come to be there, and sentinels.
 
 use anyhow::{Context, Result};
+use server_setup::port::free_port;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 
@@ -12,14 +13,25 @@ use crate::backends::redis::sentinel;
 use crate::backends::redis::startup::{Needs, Origin};
 use crate::backends::server_info::millis_since;
 use crate::failure::Failure;
+use crate::network::peers::PeerLinks;
 pub use crate::plan::backend_spec::CLUSTER_NODES as NODES;
 use crate::plan::{ClusterBackend, ReplicatedBackend, server_name};
+use crate::proxy::adapter::Adapter;
 use crate::supervisor::client::SupervisorLink;
 
 /// Starts the replicated Redis of the plan, if it has one, and waits until it is whole.
 pub async fn start(
     setup: &Setup<'_>,
     link: &mut SupervisorLink,
+) -> Result<Option<RedisReplicated>, Failure> {
+    start_with(setup, link, None).await
+}
+
+/// With `peers`, each server announces a proxy as its own address, so replicas and sentinels reach it only through that.
+pub(super) async fn start_with(
+    setup: &Setup<'_>,
+    link: &mut SupervisorLink,
+    mut peers: Option<&mut PeerLinks>,
 ) -> Result<Option<RedisReplicated>, Failure> {
     let Some(backend) = setup.plan.backends.redis_replicated else { return Ok(None) };
     let ReplicatedBackend::Managed { replicas, sentinels, persistence } = backend;
@@ -31,13 +43,33 @@ pub async fn start(
         let (mut server, process) =
             setup.server(link, Origin::Managed(persistence), needs, None).await?;
         server.info.settings.push(format!("sentinels={sentinels}"));
-        members.push(Replica::new(server, process.context("managed server has no process")?));
+        let mut member = Replica::new(server, process.context("managed server has no process")?);
+        if let Some(peers) = &mut peers {
+            let adapter = Adapter::on_port(free_port().map_err(Failure::environment)?);
+            let proxy =
+                peers.open(link, None, member.server.name.clone(), member.port()?, adapter).await?;
+            member.announce(proxy).await?;
+        }
+        members.push(member);
     }
     let mut watching = Vec::new();
     for number in 1..=sentinels {
         let port = members[0].port()?;
-        let started = sentinel::start(link, (number, sentinels), port, setup.logs).await;
+        let started =
+            sentinel::start_with(link, (number, sentinels), port, setup.logs, peers.as_deref_mut())
+                .await;
         watching.push(started.map_err(Failure::environment)?);
+    }
+    if sentinels > 0 && (replicas > 1 || peers.is_some()) {
+        for sentinel in &watching {
+            sentinel.set_down_after(sentinel::STABLE_DOWN_AFTER).await?;
+        }
+        for member in &mut members {
+            member.server.info.settings.push(format!(
+                "down-after-milliseconds={}",
+                sentinel::STABLE_DOWN_AFTER.as_millis()
+            ));
+        }
     }
     let successors = match watching.as_slice() {
         [] => Successors::ByOperator,

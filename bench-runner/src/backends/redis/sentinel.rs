@@ -14,7 +14,9 @@ use strategies::strategy::ServerAddress;
 use tokio::time::sleep;
 
 use crate::backends::redis::managed;
-use crate::network::redis_connection::{ask, connect};
+use crate::network::peers::PeerLinks;
+use crate::network::redis_connection::{ask, ask_once, connect};
+use crate::proxy::adapter::Adapter;
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::ServerCommand;
 
@@ -23,6 +25,10 @@ pub const MASTER: &str = "lockbench";
 
 /// How long a master may be silent until a sentinel takes it for dead. Less would end masters that live, where a machine is busy.
 pub const DOWN_AFTER: Duration = Duration::from_millis(500);
+
+/// After a failover, a sentinel may take a second to connect to the new master. With a shorter timeout it declares that one
+/// down too, and fails over again if another replica is available.
+pub(super) const STABLE_DOWN_AFTER: Duration = Duration::from_millis(1300);
 
 /// How long a sentinel leaves a replica alone that follows something else than the master, and half of how long it waits
 /// until it tries again to replace one.
@@ -39,7 +45,7 @@ const ATTEMPTS: u32 = 5;
 pub struct Sentinel {
     /// Host and port.
     pub at: String,
-    address: ServerAddress,
+    pub(super) address: ServerAddress,
 }
 
 /// What a sentinel thinks.
@@ -64,11 +70,35 @@ pub async fn start(
     port: u16,
     logs: &Path,
 ) -> Result<Sentinel> {
+    start_with(link, (number, of), port, logs, None).await
+}
+
+pub(super) async fn start_with(
+    link: &mut SupervisorLink,
+    (number, of): (usize, usize),
+    port: u16,
+    logs: &Path,
+    mut peers: Option<&mut PeerLinks>,
+) -> Result<Sentinel> {
     let program = managed::find().map_err(|failure| failure.error)?;
     for attempt in 1..=ATTEMPTS {
         let own = free_port()?;
         let folder = format!("sentinel-{number}-{attempt}");
-        write_settings(&link.folder().join(&folder), (own, port), of / 2 + 1)?;
+        let announced = match &mut peers {
+            Some(peers) => {
+                peers
+                    .open(
+                        link,
+                        None,
+                        format!("sentinel-{number}"),
+                        own,
+                        Adapter::on_port(free_port()?),
+                    )
+                    .await?
+            }
+            None => own,
+        };
+        write_settings(&link.folder().join(&folder), own, announced, port, of / 2 + 1)?;
         let command = ServerCommand {
             folder,
             program: program.clone(),
@@ -86,10 +116,17 @@ pub async fn start(
 }
 
 /// A sentinel writes what it learns into its settings, so they need a file of their own.
-fn write_settings(folder: &Path, (own, master): (u16, u16), quorum: usize) -> Result<()> {
+fn write_settings(
+    folder: &Path,
+    own: u16,
+    announced: u16,
+    master: u16,
+    quorum: usize,
+) -> Result<()> {
     let mut text = format!("port {own}\nbind 127.0.0.1\nprotected-mode no\n");
     let (down, timeout) = (DOWN_AFTER.as_millis(), FAILOVER_TIMEOUT.as_millis());
     let lines = [
+        format!("announce-port {announced}"),
         format!("monitor {MASTER} 127.0.0.1 {master} {quorum}"),
         format!("down-after-milliseconds {MASTER} {down}"),
         format!("failover-timeout {MASTER} {timeout}"),
@@ -123,6 +160,20 @@ async fn answers(link: &mut SupervisorLink, pid: u32, address: &ServerAddress) -
 }
 
 impl Sentinel {
+    pub(super) async fn set_down_after(&self, timeout: Duration) -> Result<()> {
+        ask_once(
+            &self.address,
+            &[
+                "SENTINEL",
+                "SET",
+                MASTER,
+                "down-after-milliseconds",
+                &timeout.as_millis().to_string(),
+            ],
+        )
+        .await
+    }
+
     /// What it thinks now.
     ///
     /// # Errors

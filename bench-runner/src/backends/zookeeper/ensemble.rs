@@ -1,6 +1,6 @@
 //! A ZooKeeper ensemble of a run, ours or somebody's: what is read from it and what is cleared on it.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
@@ -10,12 +10,13 @@ use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use strategies::zookeeper::connection::{self as zookeeper_connection, is_encrypted};
 use tokio::time::{sleep, timeout};
-use zookeeper_client::{Client, Error, SessionState};
+use zookeeper_client::{Acls, Client, CreateMode, Error, SessionState};
 
 use crate::backends::backend::{Backend, Counters, Readings, Snapshot};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
 use crate::backends::server_info::ServerInfo;
+use crate::backends::service;
 use crate::backends::zookeeper::eviction::{evict, sessions};
 use crate::backends::zookeeper::four_letter_words::{PATIENCE, ask, figure, reach, role};
 use crate::backends::zookeeper::managed::ManagedServer;
@@ -205,8 +206,12 @@ impl Backend for ZooKeeperEnsemble {
         self.servers.iter().map(|server| (server.name.clone(), server.info.clone())).collect()
     }
 
-    fn enter(&self, endpoints: &mut Endpoints, _links: Option<AgentLinks<'_>>) {
-        endpoints.services.insert(BackendKind::ZooKeeper, self.address.clone());
+    fn enter(&self, endpoints: &mut Endpoints, links: Option<AgentLinks<'_>>) {
+        endpoints.services.insert(self.kind(), AgentLinks::route(links, &self.address));
+    }
+
+    fn nodes(&self) -> Vec<(String, ServerAddress)> {
+        service::nodes(self.kind(), &self.address)
     }
 
     async fn company(&mut self) -> Vec<String> {
@@ -295,14 +300,25 @@ impl Backend for ZooKeeperEnsemble {
         role(&self.servers.iter().find(|server| server.name == name)?.address).await
     }
 
-    async fn end_sessions(&self, of: Process) -> Result<usize> {
+    async fn write_marker(&self, node: &ServerAddress, marker: &str) -> Result<()> {
+        let options = CreateMode::Persistent.with_acls(Acls::anyone_all());
+        connect(node).await?.create(&format!("/{marker}"), &[], &options).await?;
+        Ok(())
+    }
+
+    async fn has_marker(&self, node: &ServerAddress, marker: &str) -> Result<bool> {
+        Ok(role(node.servers()).await.is_some()
+            && connect(node).await?.check_stat(&format!("/{marker}")).await?.is_some())
+    }
+
+    async fn expire_sessions(&self, _: Process, own: &BTreeSet<(u16, u16)>) -> Result<usize> {
         let mut ended = 0;
         for server in self.servers.iter().filter(|server| server.process.is_some()) {
             // One that is down has no connections.
             let Ok(connections) = ask(&server.address, "cons").await else { continue };
             let port = server.address.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
             let port = port.with_context(|| format!("{} has no port", server.name))?;
-            for session in sessions(&connections, &local_ports::to(port, of)?) {
+            for session in sessions(&connections, &local_ports::select(port, own)) {
                 evict(&server.address, session).await?;
                 ended += 1;
             }

@@ -6,12 +6,15 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
+use itertools::iproduct;
 pub use server_setup::zookeeper::REMEDY;
-use server_setup::zookeeper::{Config, JVM, class_path, java};
+use server_setup::zookeeper::{Config, JVM, class_path, java, peer_ports};
 
 use crate::backends::own_server::{OwnServer, wait_until_ready};
 use crate::backends::zookeeper::four_letter_words::role;
 use crate::failure::Failure;
+use crate::network::peers::PeerLinks;
+use crate::proxy::adapter::{Adapter, Rewrite};
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::ServerCommand;
 
@@ -24,6 +27,9 @@ const SHORTEST_SESSION: Duration = Duration::from_millis(400);
 /// The longest.
 const LONGEST_SESSION: Duration = Duration::from_mins(1);
 
+/// Detects a partition after one second instead of five.
+const SYNC_LIMIT: &str = "syncLimit=10";
+
 /// A server of an ensemble.
 #[derive(Debug, Clone)]
 pub struct ManagedServer {
@@ -33,6 +39,8 @@ pub struct ManagedServer {
     pub address: String,
     /// How it was started.
     command: ServerCommand,
+    /// The setting that it has only behind peer proxies.
+    pub(super) tuning: Option<&'static str>,
 }
 
 #[async_trait(?Send)]
@@ -57,7 +65,7 @@ pub async fn start(
     servers: usize,
     logs: &Path,
 ) -> Result<Vec<ManagedServer>, Failure> {
-    launch(link, servers, logs).await.map_err(Failure::environment)
+    launch(link, servers, logs, None).await.map_err(Failure::environment)
 }
 
 /// How its servers are set up, for the result.
@@ -71,20 +79,27 @@ pub fn find() -> Result<(PathBuf, String), Failure> {
     java().and_then(|java| Ok((java, class_path()?))).map_err(Failure::environment)
 }
 
-async fn launch(
+pub(super) async fn launch(
     link: &mut SupervisorLink,
     servers: usize,
     logs: &Path,
+    peers: Option<&mut PeerLinks>,
 ) -> Result<Vec<ManagedServer>> {
     let (min, max) = (SHORTEST_SESSION.as_millis(), LONGEST_SESSION.as_millis());
-    let lines = format!("minSessionTimeout={min}\nmaxSessionTimeout={max}\n");
+    let tuning = peers.is_some().then_some(SYNC_LIMIT);
+    let lines = format!(
+        "minSessionTimeout={min}\nmaxSessionTimeout={max}\n{}\n",
+        tuning.unwrap_or_default()
+    );
     let config = Config { tick: TICK, lines, ..Config::default() };
     let name = |number| format!("zookeeper-{number}");
     let folders: Vec<_> = (1..=servers).map(|number| link.folder().join(name(number))).collect();
+    let ports = match peers {
+        Some(peers) => config.write_routed(&folders, &route(link, peers, servers).await?),
+        None => config.write(&folders),
+    };
     let mut started = Vec::new();
-    for (number, port) in
-        (1..).zip(config.write(&folders).context("could not configure ZooKeeper")?)
-    {
+    for (number, port) in (1..).zip(ports.context("could not configure ZooKeeper")?) {
         let command = ServerCommand {
             environment: BTreeMap::new(),
             folder: name(number),
@@ -94,8 +109,30 @@ async fn launch(
         };
         let pid = link.start_server(command.clone()).await?;
         let address = format!("127.0.0.1:{port}");
-        started.push(ManagedServer { pid, address, command });
+        started.push(ManagedServer { pid, address, command, tuning });
     }
     wait_until_ready(link, "zookeeper", &started).await?;
     Ok(started)
+}
+
+/// Opens a quorum link and an election link for each ordered pair of servers, and returns the ports that each server must use.
+async fn route(
+    link: &mut SupervisorLink,
+    peers: &mut PeerLinks,
+    size: usize,
+) -> Result<Vec<Vec<(u16, u16)>>> {
+    let routes = (0..size).map(|_| peer_ports(size)).collect::<Result<Vec<_>, _>>()?;
+    let name = |index: usize| format!("zookeeper-{}", index + 1);
+    for (from, to) in iproduct!(0..size, 0..size).filter(|(from, to)| from != to) {
+        let (real, proxy) = (routes[to][to], routes[from][to]);
+        // A follower may dial before the new leader listens.
+        let quorum = Adapter { retry: true, ..Adapter::on_port(proxy.0) };
+        // A server with a higher id hangs up, and calls back at the address in the greeting.
+        let rewrite = Some(Rewrite::Greeting(routes[from][from].1, routes[to][from].1));
+        let election = Adapter { rewrite, ..Adapter::on_port(proxy.1) };
+        for (port, adapter) in [(real.0, quorum), (real.1, election)] {
+            peers.open(link, Some(name(from)), name(to), port, adapter).await?;
+        }
+    }
+    Ok(routes)
 }

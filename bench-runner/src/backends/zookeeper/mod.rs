@@ -11,16 +11,19 @@ use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
-use crate::backends::capability::Capability::{Election, Jvm, Processes, SessionExpiry, Sessions};
+use crate::backends::capability::Capability::{
+    Election, Jvm, Leader, PeerProxy, Processes, Proxy, SessionExpiry, Sessions,
+};
 use crate::backends::provider::ServiceProvider;
 use crate::backends::server_info::millis_since;
 use crate::backends::service::{Entry, Order, Service, Started};
 use crate::failure::Failure;
+use crate::network::peers::PeerLinks;
 use crate::plan::server_name;
 
 pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
     entry: &ENTRY,
-    capabilities: &[Processes, Election, Sessions, SessionExpiry, Jvm],
+    capabilities: &[Processes, Election, Sessions, SessionExpiry, Jvm, Leader, Proxy, PeerProxy],
 };
 
 const ENTRY: Entry = Entry {
@@ -50,8 +53,18 @@ struct ZooKeeper;
 #[async_trait(?Send)]
 impl Service for ZooKeeper {
     async fn start(&self, order: Order<'_>) -> Result<Started, Failure> {
+        self.start_with(order, None).await
+    }
+
+    async fn start_with(
+        &self,
+        order: Order<'_>,
+        peers: Option<&mut PeerLinks>,
+    ) -> Result<Started, Failure> {
         let began = Moment::now();
-        let servers = managed::start(order.link, order.servers, order.logs).await?;
+        let servers = managed::launch(order.link, order.servers, order.logs, peers)
+            .await
+            .map_err(Failure::environment)?;
         let ready_ms = millis_since(began);
         let names = (1..).map(|number| server_name(BackendKind::ZooKeeper, number));
         let pids = names.zip(servers.iter().map(|server| server.pid)).collect();

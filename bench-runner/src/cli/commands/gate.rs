@@ -30,6 +30,7 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
         return Err(Misuse(format!("{} has no gates: {remedy}", args.run.display())).into());
     }
     result.gates = gates.evaluate(&result);
+
     let mut text = String::new();
     if let Some(why) = result.distrust() {
         push(&mut text, format_args!("untrusted: {why}\n"));

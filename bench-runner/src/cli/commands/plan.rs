@@ -134,8 +134,9 @@ fn whole_seconds(duration: Duration) -> String {
 /// Each load once: what it is, and how many operations its schedule holds.
 fn loads(plan: &Plan) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
-    for load in plan.cells.iter().map(|cell| &cell.load) {
-        let legs = load.legs(plan.warmup, plan.measure);
+    for cell in &plan.cells {
+        let load = &cell.load;
+        let legs = load.legs(plan.warmup, plan.measure_of(cell));
         let operations: f64 = legs.iter().map(Leg::operations).sum();
         let words = match load.arrivals() {
             Some(_) => format!("load: {}; about {operations:.0} operations per trial", shown(load)),

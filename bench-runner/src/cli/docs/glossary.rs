@@ -139,8 +139,7 @@ pub fn of(kind: Kind) -> Vec<Word> {
         Kind::Gates => {
             let metrics = metric_words();
             let metrics = metrics.iter().map(|metric| (metric.name, metric.summary.as_str()));
-            let judged = ViolationKind::ALL.into_iter().filter(|judged| judged.is_judged());
-            let kinds = judged.map(|judged| (judged.name(), judged.demand()));
+            let kinds = ViolationKind::ALL.map(|it| (it.name(), it.demand()));
             pairs(kind, &metrics.chain(kinds).collect::<Vec<_>>())
         }
         Kind::Columns => {
@@ -230,6 +229,9 @@ fn of_fault(entry: &fault::Entry) -> Word {
         Target::Sentinels => "a replicated Redis with sentinels (managed)",
         Target::Clock => "the wall clock of the server under test (managed) or of one agent",
         Target::Ensemble => "servers under test that elect a leader (managed)",
+        Target::Leader => {
+            "the leader or master of managed servers, or a minority of independent ones"
+        }
         Target::Session => "one agent's sessions with managed servers",
     };
     let option = |path: &str, form: &str, default: &str, meaning: &str| OptionLine {

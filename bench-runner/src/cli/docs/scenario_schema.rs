@@ -9,7 +9,7 @@ use workloads::catalog::WORKLOADS;
 use crate::cli::arguments::Kind;
 use crate::cli::docs::glossary::of;
 use crate::faults::FAULTS;
-use crate::faults::fault::{Entry, Takes};
+use crate::faults::fault::{AUTO, Entry, Takes};
 use crate::scenario::backends::homes::{self, HOMES};
 use crate::scenario::faults::{NONE, REST};
 use crate::scenario::syntax::reference::{Form, keys};
@@ -105,7 +105,7 @@ fn fault_block(entry: &Entry) -> Value {
     let time = Form::Length.schema();
     let mut properties = json!({ "at": time, "every": time });
     if entry.lasts.is_some() {
-        properties["for"] = json!({ "anyOf": [time, { "const": REST }] });
+        properties["for"] = json!({ "anyOf": [time, { "enum": [REST, AUTO] }] });
     }
     if entry.points {
         properties["point"] = json!({ "enum": Point::ALL.map(Point::name) });

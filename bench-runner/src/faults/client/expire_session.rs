@@ -23,13 +23,13 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-Terminates all ZooKeeper or PostgreSQL sessions of one random agent on the server, as if they had expired, which frees their locks.
-The agent sees its connections close and learns of the expiry when it reconnects. It is paused for those few milliseconds, at `point` if set, so that it cannot reclaim a session. Managed servers only.
+Terminates all ZooKeeper, etcd or PostgreSQL sessions of one random agent on the server, as if they had expired, which frees their locks.
+The agent learns of the expiry when it reconnects, or from its next etcd keep-alive. It is paused for those few milliseconds, at `point` if set, so that it cannot reclaim a session. Managed servers only.
 
 **Proof.** The servers confirm that none of the sessions exists any more.
 
 **What to expect.** The next waiter acquires the lock immediately, while the previous holder keeps working until it is notified.
-A `lost-signal` client stops within about one round trip. Other clients run to completion, and only fencing at the resource blocks their
+A `lost-signal` client stops then. Other clients run to completion, and only fencing at the resource blocks their
 writes.
 ";
 
@@ -57,9 +57,11 @@ impl Fault for ExpireSession {
             return Ok(None);
         };
         self.began = Some(Moment::now());
+        let (links, supervisor) = scene.testbed.links();
+        let connections = links.connections(supervisor, process).await?;
         let mut ended = 0;
         for backend in scene.testbed.backends() {
-            ended += backend.end_sessions(process).await?;
+            ended += backend.expire_sessions(process, &connections).await?;
         }
         self.ambush.lift(scene).await;
         ensure!(ended > 0, "agent {number} had no session");

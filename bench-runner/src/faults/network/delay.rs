@@ -5,9 +5,9 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use async_trait::async_trait;
 
-use crate::faults::fault::{Entry, Fault, FaultOption, Hit, NODES, Scene, Takes, Target, WHICH};
+use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target, WHICH};
 use crate::faults::network::echo::Answer;
-use crate::faults::network::link_fault::{AGENTS, LINK, LinkFault};
+use crate::faults::network::link_fault::{AGENTS, LINK, LinkFault, SERVERS};
 use crate::plan;
 use crate::proxy::condition::Condition;
 use crate::proxy::counts::Traffic;
@@ -19,7 +19,7 @@ pub(crate) const ENTRY: Entry = Entry {
     target: Target::Link,
     lasts: Some("1.5x lease"),
     points: false,
-    options: &[LINK, AGENTS, NODES, WHICH, BY, WAY],
+    options: &[LINK, AGENTS, SERVERS, WHICH, BY, WAY],
     commands: &[],
     build: |fault| Box::new(Delay::of(fault)),
 };
@@ -41,7 +41,7 @@ const WAY: FaultOption = FaultOption {
 };
 
 const PAGE: &str = "\
-The proxies between one server and the clients of one agent, or of all agents, delay every byte.
+The proxies between the servers and the clients of one agent, or of all agents, delay every byte.
 Nothing is lost or reordered. Data in flight when the fault ends keeps its full delay.
 
 **Proof.** The proxy has buffered bytes that it has not yet forwarded, and a controller PING over the

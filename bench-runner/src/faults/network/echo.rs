@@ -3,13 +3,11 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
-use redis::Value;
-use redis::aio::MultiplexedConnection;
 use strategies::clock::Moment;
 use strategies::strategy::ServerAddress;
 use tokio::task::JoinSet;
 
-use crate::network::redis_connection::{ask, connect};
+use crate::network::ping::Pinger;
 
 /// One connection through a link; nothing here waits but what is asked to. It is gone when dropped.
 #[derive(Debug)]
@@ -23,7 +21,7 @@ pub struct Echo {
 
 #[derive(Debug)]
 struct Line {
-    connection: MultiplexedConnection,
+    pinger: Option<Pinger>,
     usual: Duration,
 }
 
@@ -64,11 +62,12 @@ impl Echo {
 
     /// Sends a PING on the connection that is there.
     pub fn send(&mut self) {
-        let Some(line) = &self.line else { return };
-        let mut connection = line.connection.clone();
+        let Some(mut pinger) = self.line.as_mut().and_then(|line| line.pinger.take()) else {
+            return;
+        };
         let sent = Moment::now();
         self.sent = Some(sent);
-        self.asking.spawn(async move { ping(&mut connection, sent).await });
+        self.asking.spawn(async move { ping(&mut pinger, sent).await });
     }
 
     /// How long ago the PING was sent, and what came of it; `None` for the latter as long as nothing did.
@@ -83,22 +82,14 @@ impl Echo {
 
 impl Line {
     async fn open(address: &ServerAddress) -> Result<Self> {
-        let mut connection = connect(address).await.map_err(|error| anyhow!("{error}"))?;
-        match ping(&mut connection, Moment::now()).await {
-            Answer::Heard(usual) => {
-                // A fault may hold the next answer back for any length of time.
-                connection.set_response_timeout(Duration::MAX);
-                Ok(Self { connection, usual })
-            }
+        let mut pinger = Pinger::open(address).await?;
+        match ping(&mut pinger, Moment::now()).await {
+            Answer::Heard(usual) => Ok(Self { pinger: Some(pinger), usual }),
             Answer::Broken => Err(anyhow!("no answer")),
         }
     }
 }
 
-/// A server that forbids PING answers just as well.
-async fn ping(connection: &mut MultiplexedConnection, sent: Moment) -> Answer {
-    match ask::<Value>(connection, &["PING"]).await {
-        Err(error) if error.code().is_none() => Answer::Broken,
-        _ => Answer::Heard(Moment::now().since(sent)),
-    }
+async fn ping(pinger: &mut Pinger, sent: Moment) -> Answer {
+    if pinger.ping().await { Answer::Heard(Moment::now().since(sent)) } else { Answer::Broken }
 }

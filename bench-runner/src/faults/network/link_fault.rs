@@ -5,10 +5,11 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use tokio::time::timeout;
 
-use crate::faults::fault::{FaultOption, Hit, Scene, Takes};
+use crate::faults::fault::{AUTO, FaultOption, Hit, NODES, Scene, Takes};
 use crate::faults::network::echo::Echo;
 use crate::network::links::LinkId;
-use crate::network::redis_connection::{PATIENCE, connect};
+use crate::network::ping::Pinger;
+use crate::network::redis_connection::PATIENCE;
 use crate::plan;
 use crate::proxy::condition::Condition;
 use crate::proxy::counts::Counts;
@@ -16,10 +17,10 @@ use crate::proxy::counts::Counts;
 /// The option that says where the links lead.
 pub const LINK: FaultOption = FaultOption {
     name: "link",
-    takes: Takes::Word(&["redis", REGISTER]),
+    takes: Takes::Word(&["redis", "lock", REGISTER]),
     default: "redis",
     goes_with: None,
-    meaning: "link to affect: to the lock server, or to the resource store (witness)",
+    meaning: "link to affect: to the lock servers of any backend (redis or lock), or to the resource store (witness)",
 };
 
 /// The link to the witness.
@@ -32,6 +33,14 @@ pub const AGENTS: FaultOption = FaultOption {
     default: ONE,
     goes_with: None,
     meaning: "agents to affect: one at random, or all",
+};
+
+/// The option that says how many servers the links lead to.
+pub(crate) const SERVERS: FaultOption = FaultOption {
+    default: AUTO,
+    takes: Takes::Word(&[AUTO, ONE, "minority", "majority", "all"]),
+    meaning: "how many servers to affect; auto: one of independent Redis servers, and all of any other backend",
+    ..NODES
 };
 
 /// The links of one agent.
@@ -86,6 +95,16 @@ impl LinkFault {
         let agents = chosen.map_or(0..scene.agents.count(), |agent| agent..agent + 1);
         let servers = if self.fault.word(LINK.name) == Some(REGISTER) {
             vec!["witness".to_owned()]
+        } else if self.fault.strikes == self.fault.servers.len() {
+            // This includes sentinels.
+            scene
+                .testbed
+                .node(&self.fault.servers[0])?
+                .0
+                .nodes()
+                .into_iter()
+                .map(|(name, _)| name)
+                .collect()
         } else {
             scene.choose_servers(&self.fault)
         };
@@ -177,7 +196,7 @@ impl LinkFault {
         for link in &chosen {
             let through = links.through(&link.id)?;
             let answers = async |address, within| {
-                matches!(timeout(within, connect(address)).await, Ok(Ok(_)))
+                matches!(timeout(within, Pinger::open(address)).await, Ok(Ok(_)))
             };
             // Another fault may have stopped the server itself: then nothing can be said about the link.
             if answers(through.server(), SERVER_ANSWERS).await

@@ -4,8 +4,8 @@ use anyhow::Result;
 use async_trait::async_trait;
 use results::text::quantity::quantity;
 
-use crate::faults::fault::{Entry, Fault, FaultOption, Hit, NODES, Scene, Takes, Target, WHICH};
-use crate::faults::network::link_fault::{AGENTS, LINK, LinkFault};
+use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target, WHICH};
+use crate::faults::network::link_fault::{AGENTS, LINK, LinkFault, SERVERS};
 use crate::plan;
 use crate::proxy::condition::{Condition, Flow};
 
@@ -16,7 +16,7 @@ pub(crate) const ENTRY: Entry = Entry {
     target: Target::Link,
     lasts: Some("0.5x lease"),
     points: false,
-    options: &[LINK, AGENTS, NODES, WHICH, COMMAND],
+    options: &[LINK, AGENTS, SERVERS, WHICH, COMMAND],
     commands: &[],
     build: |fault| Box::new(LostReply::of(fault)),
 };
@@ -32,7 +32,7 @@ const COMMAND: FaultOption = FaultOption {
 };
 
 const PAGE: &str = "\
-The proxies between one server and the clients of one agent, or of all agents, forward each request, drop its reply
+The proxies between the servers and the clients of one agent, or of all agents, forward each request, drop its reply
 and reset the connection, as if it had failed mid-request. With `command`, only replies to
 commands containing that word are dropped.
 

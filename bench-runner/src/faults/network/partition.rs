@@ -4,9 +4,9 @@ use anyhow::{Result, bail};
 use async_trait::async_trait;
 use results::text::quantity::quantity;
 
-use crate::faults::fault::{Entry, Fault, FaultOption, Hit, NODES, Scene, Takes, Target, WHICH};
+use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target, WHICH};
 use crate::faults::network::echo::Answer;
-use crate::faults::network::link_fault::{AGENTS, LINK, LinkFault};
+use crate::faults::network::link_fault::{AGENTS, LINK, LinkFault, SERVERS};
 use crate::plan;
 use crate::proxy::condition::{Condition, Door, Flow};
 
@@ -17,7 +17,7 @@ pub(crate) const ENTRY: Entry = Entry {
     target: Target::Link,
     lasts: Some("1.5x lease"),
     points: false,
-    options: &[LINK, AGENTS, NODES, WHICH, HOW, WAY],
+    options: &[LINK, AGENTS, SERVERS, WHICH, HOW, WAY],
     commands: &[],
     build: |fault| Box::new(Partition::of(fault)),
 };
@@ -41,7 +41,7 @@ const WAY: FaultOption = FaultOption {
 };
 
 const PAGE: &str = "\
-The proxies between one server and the clients of one agent, or of all agents, stop forwarding. With
+The proxies between the servers and the clients of one agent, or of all agents, stop forwarding. With
 `how: silent`, connections stay open and the data arrives when the partition heals, like TCP retransmissions. With
 `how: reset`, connections are reset immediately.
 

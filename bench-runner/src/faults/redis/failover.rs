@@ -4,10 +4,12 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use async_trait::async_trait;
+use results::history::injection::Injection;
 use strategies::clock::Moment;
 
 use crate::backends::own_server::OwnServer;
 use crate::backends::redis::replicated::SETTLED_WITHIN;
+use crate::faults::breakpoint::Ambush;
 use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target};
 use crate::faults::redis::replication_links::{LED_WITHIN, RESET, ReplicationLinks, SILENT};
 use crate::plan;
@@ -71,7 +73,11 @@ const CALM_WITHIN: Duration = Duration::from_secs(2);
 /// How long a replica may take to be master.
 const PROMOTED_WITHIN: Duration = Duration::from_secs(15);
 
-struct Failover {
+pub(crate) struct Failover {
+    /// Only with a `point`.
+    ambush: Option<Ambush>,
+    /// When replication was cut.
+    degraded: Option<Moment>,
     replication: String,
     cut_for: Duration,
     links: ReplicationLinks,
@@ -103,11 +109,24 @@ impl Failover {
         let healthy = replication == HEALTHY;
         Self {
             cut_for: fault.time(CUT_FOR.name).filter(|_| !healthy).unwrap_or_default(),
+            ambush: fault.point.is_some().then(|| Ambush::of(fault)),
+            degraded: None,
             replication,
             links: ReplicationLinks::default(),
             stage: Stage::Quiet,
             died: None,
             followed: None,
+        }
+    }
+
+    /// A crash of the master with healthy replication.
+    pub(crate) fn crash(fault: &plan::Fault) -> Self {
+        Self { replication: HEALTHY.to_owned(), ..Self::of(fault) }
+    }
+
+    async fn lift(&mut self, scene: &mut Scene<'_>) {
+        if let Some(ambush) = &mut self.ambush {
+            ambush.lift(scene).await;
         }
     }
 
@@ -127,6 +146,10 @@ impl Failover {
                 if self.is_healthy() || self.links.cut(scene, &self.replication).await? =>
             {
                 let offset = scene.replicated()?.0.master().replication().await?.offset;
+                self.degraded = (!self.is_healthy()).then(Moment::now);
+                if let Some(ambush) = &mut self.ambush {
+                    ambush.lay(scene).await?;
+                }
                 self.stage = Stage::Waiting { since: Moment::now(), offset, wrote: None };
             }
             _ => {}
@@ -137,6 +160,9 @@ impl Failover {
     /// Whether now is the moment for the master to die: it has just granted something.
     async fn is_due(&mut self, scene: &mut Scene<'_>) -> Result<bool> {
         let Stage::Waiting { since, offset, wrote } = &mut self.stage else { return Ok(false) };
+        if let Some(ambush) = &self.ambush {
+            return Ok(ambush.has_come());
+        }
         let now = Moment::now();
         if now.since(*since) < self.cut_for {
             return Ok(false);
@@ -145,7 +171,9 @@ impl Failover {
         if written != std::mem::replace(offset, written) {
             *wrote = Some(now);
             // A race is won or lost right after a write.
-            return Ok(self.replication == HEALTHY);
+            return Ok(
+                self.replication == HEALTHY || now.since(*since) > self.cut_for + CALM_WITHIN
+            );
         }
         let calm = wrote.is_some_and(|wrote| now.since(wrote) >= CALM);
         Ok(calm || now.since(*since) > self.cut_for + CALM_WITHIN)
@@ -198,6 +226,7 @@ impl Fault for Failover {
         self.prepare(scene).await?;
         if self.is_due(scene).await? {
             self.strike(scene).await?;
+            self.lift(scene).await;
         }
         let (Stage::Orphaned { lost }, Some(died)) = (self.stage, self.died) else {
             return Ok(None);
@@ -214,7 +243,16 @@ impl Fault for Failover {
         )))
     }
 
-    async fn heal(&mut self, _: &mut Scene<'_>) -> Result<()> {
+    fn is_waiting(&self) -> bool {
+        matches!(self.stage, Stage::Settling)
+    }
+
+    fn annotate(&self, injection: &mut Injection) {
+        injection.degraded = self.degraded.map(|at| at.0).zip(injection.begun);
+    }
+
+    async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+        self.lift(scene).await;
         self.stage = match self.stage {
             Stage::Orphaned { .. } | Stage::Returning => Stage::Returning,
             _ => Stage::Quiet,

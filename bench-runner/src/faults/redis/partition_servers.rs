@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use async_trait::async_trait;
+use results::history::injection::Injection;
+use strategies::clock::Moment;
 
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
 use crate::faults::redis::replication_links::{HOW, LED_WITHIN, RESET, ReplicationLinks};
@@ -81,6 +83,10 @@ impl Fault for PartitionServers {
             0 => bail!("a replica caught up before the fault ended"),
             bytes => Ok(Some(format!("{bytes} bytes at the end"))),
         }
+    }
+
+    fn annotate(&self, injection: &mut Injection) {
+        injection.degraded = injection.begun.zip(Some(Moment::now().0));
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {

@@ -4,38 +4,47 @@ use std::time::Duration;
 
 use anyhow::Result;
 use async_trait::async_trait;
+use strategies::strategy::BackendKind;
 
 use crate::faults::breakpoint::Ambush;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
+use crate::faults::leadership;
+use crate::faults::redis::failover::Failover;
 use crate::faults::server::outage::Outage;
 use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "kill-leader",
-    summary: "kills the leader of the ensemble under test and restarts it as a follower",
+    summary: "kills the leader or master under test and restarts it as a follower",
     page: PAGE,
-    target: Target::Ensemble,
+    target: Target::Leader,
     lasts: Some("1s"),
     points: true,
     options: &[],
     commands: &[],
-    build: |fault| Box::new(KillLeader::of(fault)),
+    build: |fault| {
+        if fault.is_on(BackendKind::RedisReplicated) {
+            Box::new(Failover::crash(fault))
+        } else {
+            Box::new(KillLeader::of(fault))
+        }
+    },
 };
 
 const PAGE: &str = "\
 Kills the server that reports itself as leader (SIGKILL), and restarts it with the same data directory after `for`. With
 `point`, the kill happens when a client of one random agent reaches that point; the agent is paused for a few milliseconds until the
-server has exited. Managed ensembles only.
+server has exited. Managed servers only.
+
+On a replicated Redis this is a `failover` with healthy replication. Independent Redis servers have no leader, so a random
+minority is killed.
 
 **Proof.** The leader's process has exited and is still down at the end of the fault. By then
 another server reports itself as leader, or none has been elected yet.
 
-**What to expect.** No acquire succeeds until a new leader is elected. Sessions and held locks survive the election, so no
-lock has two holders.
+**What to expect.** No acquire succeeds until a new leader is elected. On ZooKeeper and etcd, sessions and held locks survive the election, so no
+lock has two holders. Redis loses what it had not replicated yet.
 ";
-
-/// What a server says that leads.
-const LEADER: &str = "leader";
 
 /// How long an election may take that is under way when the fault is due.
 const ELECTED_WITHIN: Duration = Duration::from_secs(10);
@@ -49,15 +58,6 @@ struct KillLeader {
 impl KillLeader {
     fn of(fault: &plan::Fault) -> Self {
         Self { fault: fault.clone(), ambush: Ambush::of(fault), outage: Outage::default() }
-    }
-
-    async fn leader(&self, scene: &Scene<'_>) -> Option<String> {
-        for name in &self.fault.servers {
-            if scene.testbed.role(name).await.as_deref() == Some(LEADER) {
-                return Some(name.clone());
-            }
-        }
-        None
     }
 }
 
@@ -76,15 +76,21 @@ impl Fault for KillLeader {
         if !self.ambush.has_come() {
             return Ok(None);
         }
-        let Some(leader) = self.leader(scene).await else { return Ok(None) };
-        self.outage.kill(scene.testbed, &leader).await?;
+        let Some(leaders) = leadership::leaders(scene).await? else { return Ok(None) };
+        for name in &leaders {
+            self.outage.kill(scene.testbed, name).await?;
+        }
         self.ambush.lift(scene).await;
-        Ok(Some(format!("{leader} was the leader and was killed")))
+        let role = if leadership::is_leaderless(scene.plan) { "a minority" } else { "the leader" };
+        Ok(Some(format!("{} was {role} and was killed", leaders.join(", "))))
     }
 
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         self.outage.lasts(scene.testbed)?;
-        let next = self.leader(scene).await;
+        if leadership::is_leaderless(scene.plan) {
+            return Ok(None);
+        }
+        let next = scene.testbed.leader(&self.fault.servers).await;
         Ok(Some(next.map_or("no new leader was elected".to_owned(), |next| {
             format!("{next} became leader")
         })))

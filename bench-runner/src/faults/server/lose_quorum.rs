@@ -2,6 +2,8 @@
 
 use anyhow::{Result, bail};
 use async_trait::async_trait;
+use results::history::injection::Injection;
+use strategies::clock::Moment;
 
 use crate::faults::breakpoint::Ambush;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
@@ -84,6 +86,10 @@ impl Fault for LoseQuorum {
             Some(name) => bail!("{name} served requests during the fault"),
             None => Ok(None),
         }
+    }
+
+    fn annotate(&self, injection: &mut Injection) {
+        injection.degraded = injection.begun.zip(Some(Moment::now().0));
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {

@@ -20,8 +20,10 @@ impl Outage {
     /// When it is not ours, or is gone already.
     pub async fn kill(&mut self, testbed: &mut Testbed, name: &str) -> Result<()> {
         let (server, link) = testbed.own(name)?;
+        server.save_config().await?;
         self.down.push(name.to_owned());
-        link.stop_server(server.pid()).await
+        link.stop_server(server.pid()).await?;
+        testbed.set_down(name, true).await
     }
 
     /// Those that are down.
@@ -51,6 +53,7 @@ impl Outage {
     pub async fn end(&mut self, testbed: &mut Testbed) -> Result<()> {
         while let Some(name) = self.down.pop() {
             testbed.launch(&name).await?;
+            testbed.set_down(&name, false).await?;
             self.coming.push(name);
         }
         Ok(())

@@ -95,6 +95,7 @@ pub fn cell(
         clients: point.clients,
         counted: Vec::new(),
         network: None,
+        measure: None,
         history_bytes: history_bytes(point),
     };
     cell.counted = counted(&cell);

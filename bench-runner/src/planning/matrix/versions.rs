@@ -17,6 +17,8 @@ pub fn merged(plans: Vec<(&Version, Plan)>) -> Option<Plan> {
     for (version, mut plan) in plans {
         for cell in &mut plan.cells {
             mark(cell, version);
+            cell.measure =
+                whole.as_ref().filter(|whole| whole.measure != plan.measure).map(|_| plan.measure);
         }
         plan.cells.retain(|cell| ids.insert(cell.head.id.clone()));
         match &mut whole {

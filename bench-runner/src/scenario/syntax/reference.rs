@@ -120,7 +120,7 @@ static KEYS: &[Key] = &[
         "variants",
         Form::Variants,
         "none",
-        "axis: named sets of overrides, interleaved in one run: `variants: { now: {}, try-once: { lock: { acquire-timeout: 0ms } } }`. Mappings are merged by key and lists are replaced. Variants may change strategies, workloads, load, callers, guards, faults, clients, lock and network",
+        "axis: named sets of overrides, interleaved in one run: `variants: { now: {}, try-once: { lock: { acquire-timeout: 0ms } } }`. Mappings are merged by key and lists are replaced. Variants may change strategies, workloads, load, callers, guards, faults, clients, lock, network and measure",
     ),
     key(
         "sweep",
@@ -189,6 +189,12 @@ static KEYS: &[Key] = &[
         Form::Duration,
         "0s",
         "maximum random deviation of each round trip from rtt; at most rtt",
+    ),
+    key(
+        "network.peer-rtt",
+        Form::Duration,
+        "none",
+        "up to 100ms: added to each round trip between managed ZooKeeper servers, etcd members, or a Redis master, its replicas and sentinels, as between zones",
     ),
     key("warmup", Form::Duration, "1s", "time before the measured window of each trial"),
     key(

@@ -33,6 +33,7 @@ fn facts() -> TrialFacts {
         counted: Vec::new(),
         agents: Vec::new(),
         servers: BTreeMap::new(),
+        renewed_lease_ns: None,
         servers_seen: None,
         partial: None,
         injections: Vec::new(),

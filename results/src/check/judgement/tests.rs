@@ -40,6 +40,7 @@ fn facts(finished: u64) -> TrialFacts {
             ..AgentFacts::default()
         }],
         servers: BTreeMap::new(),
+        renewed_lease_ns: None,
         servers_seen: None,
         partial: None,
         injections: Vec::new(),

@@ -4,6 +4,7 @@ mod charts;
 mod comparison;
 mod page;
 mod run;
+mod scatter;
 
 pub use comparison::comparison;
 

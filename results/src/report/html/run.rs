@@ -7,9 +7,11 @@ use itertools::Itertools;
 
 use crate::report::column::Column;
 use crate::report::columns::{P99, THROUGHPUT};
+use crate::report::decision::sentences;
 use crate::report::group::Group;
 use crate::report::html::charts;
 use crate::report::html::page;
+use crate::report::html::scatter::Scatter;
 use crate::report::model::Report;
 use crate::run::{CellResult, wording};
 use crate::text::lang::Lang;
@@ -43,12 +45,7 @@ impl<'a> Page<'a> {
     fn matrix(&self) -> Matrix<'a> {
         let Report { groups, run, .. } = self.report;
         let names = run.cells.iter().map(|cell| cell.head.strategy_label()).unique().collect_vec();
-        let entry = |index: usize, name: &str| {
-            Some((
-                index,
-                *groups[index].cells.iter().find(|cell| cell.head.strategy_label() == name)?,
-            ))
-        };
+        let entry = |index: usize, name: &str| Some((index, groups[index].cell_of(name)?));
         let titles = groups.iter().map(|group| group.title.as_str());
         if groups.len() > GROUPS_ACROSS.max(names.len()) {
             let rows = titles.enumerate().map(|(index, title)| {

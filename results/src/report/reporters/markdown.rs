@@ -4,10 +4,13 @@ use std::io;
 
 use itertools::Itertools;
 
+use crate::report::decision::sentences;
 use crate::report::model::{Note, Report};
 use crate::report::reporter::{Entry, Readable};
+use crate::run::decision::Decision;
 use crate::text::escape::{code, markdown};
 use crate::text::grid::markdown_grid;
+use crate::text::lang::Lang;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "markdown",
@@ -46,6 +49,7 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     for warning in &report.warnings {
         writeln!(out, "- {}{}", lang.pick("warning: ", "警告："), markdown(warning))?;
     }
+    report.decision.iter().try_for_each(|it| decision(it, lang, out))?;
     for group in &report.groups {
         let rows = report.metric_rows(group, &group.cells);
         writeln!(
@@ -65,6 +69,28 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     }
     writeln!(out, "\n## {}\n", lang.pick("Definitions", "指标定义"))?;
     report.legend().iter().try_for_each(|(name, meaning)| writeln!(out, "- {name}: {meaning}"))
+}
+
+fn decision(decision: &Decision, lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
+    writeln!(out, "\n## {}\n", sentences::title(lang))?;
+    for sentence in decision.answer(lang) {
+        writeln!(out, "- {}", markdown(&sentence))?;
+    }
+    let head =
+        [""].into_iter().chain(decision.strategies.iter().map(|it| &*it.strategy)).collect_vec();
+    writeln!(out, "\n{}", markdown_grid(&head, &[]))?;
+    for (heading, rows) in decision.sections(lang) {
+        writeln!(out, "| **{}**{}", markdown(&heading), " |".repeat(head.len()))?;
+        for (label, row) in rows {
+            writeln!(
+                out,
+                "| {} | {} |",
+                markdown(label),
+                row.entries.iter().map(|it| markdown(&it.text)).join(" | ")
+            )?;
+        }
+    }
+    writeln!(out, "\n{}", sentences::legend(lang))
 }
 
 fn notes(notes: &[Note], out: &mut dyn io::Write) -> io::Result<()> {

@@ -6,10 +6,12 @@ use itertools::Itertools;
 use textwrap::core::display_width;
 use textwrap::{Options, WordSeparator, WordSplitter};
 
+use crate::report::decision::sentences;
 use crate::report::model::{Note, Report};
 use crate::report::reporter::{Entry, Readable};
+use crate::run::decision::Decision;
 use crate::text::escape::plain;
-use crate::text::grid::grid;
+use crate::text::grid::{grid, wrapped_row};
 use crate::text::lang::tr;
 
 pub(super) const ENTRY: Entry = Entry {
@@ -58,7 +60,57 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
             )
         )?;
     }
-    if report.details { details(report, out) } else { Ok(()) }
+    if report.details {
+        details(report, out)?;
+    }
+    report.decision.iter().try_for_each(|it| decision(report, it, out))
+}
+
+fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -> io::Result<()> {
+    const COLUMNS_MAX: usize = 5;
+    let lang = report.lang;
+    // In a run that is mostly about speed, the rows without faults would repeat the summary at length.
+    let healthy = report
+        .run
+        .cells
+        .iter()
+        .filter(|cell| cell.head.fault == "none")
+        .map(|cell| &cell.head.id)
+        .collect_vec();
+    let mut decision = decision.clone();
+    if !report.details && 2 * healthy.len() > report.run.cells.len() {
+        decision.rows.retain(|row| {
+            !row.entries.iter().flat_map(|it| &it.cell).any(|id| healthy.contains(&id))
+        });
+    }
+    writeln!(out, "\n{}", sentences::title(lang))?;
+    for (index, strategies) in decision.strategies.chunks(COLUMNS_MAX).enumerate() {
+        let head = [""].into_iter().chain(strategies.iter().map(|it| &*it.strategy));
+        writeln!(out, "\n{}", wrapped_row(&head.collect_vec(), WIDTH))?;
+        for (heading, rows) in decision.sections(lang) {
+            writeln!(out, "{}", rule(&heading, WIDTH))?;
+            for (label, row) in rows {
+                let entries = row.entries.iter().skip(index * COLUMNS_MAX).take(COLUMNS_MAX);
+                writeln!(
+                    out,
+                    "{}",
+                    wrapped_row(
+                        &[label].into_iter().chain(entries.map(|it| &*it.text)).collect_vec(),
+                        WIDTH
+                    )
+                )?;
+            }
+        }
+    }
+    writeln!(out)?;
+    paragraph(report, sentences::legend(lang), out)?;
+    writeln!(out)?;
+    decision.answer(lang).iter().try_for_each(|sentence| paragraph(report, sentence, out))
+}
+
+fn rule(title: &str, width: usize) -> String {
+    let title = format!("── {} ", plain(title));
+    format!("{title}{}", "─".repeat(width.saturating_sub(display_width(&title))))
 }
 
 /// The summary is wrapped. Details keep one fact on one line, for grep.
@@ -90,12 +142,7 @@ fn matrix(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     let head = lines.next().unwrap_or_default();
     writeln!(out, "\n{head}")?;
     for group in &report.groups {
-        let title = format!("── {} ", plain(&group.title));
-        writeln!(
-            out,
-            "{title}{}",
-            "─".repeat(display_width(head).saturating_sub(display_width(&title)))
-        )?;
+        writeln!(out, "{}", rule(&group.title, display_width(head)))?;
         lines.by_ref().take(group.cells.len()).try_for_each(|line| writeln!(out, "{line}"))?;
     }
     writeln!(

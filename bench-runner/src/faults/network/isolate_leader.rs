@@ -1,0 +1,248 @@
+//! `isolate-leader`: the leader and some clients are partitioned from all other servers and clients.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use async_trait::async_trait;
+use itertools::Itertools as _;
+use results::history::injection::{Cut, Injection};
+use strategies::clock::Moment;
+use tokio::time::timeout;
+
+use crate::faults::breakpoint::Ambush;
+use crate::faults::fault::{AUTO, Entry, Fault, FaultOption, Hit, Scene, Takes, Target};
+use crate::faults::leadership;
+use crate::faults::network::cut::{CutLinks, check_no_bypass};
+use crate::network::redis_connection::PATIENCE;
+use crate::plan::checks::ISOLATE_LEADER;
+
+pub(crate) const ENTRY: Entry = Entry {
+    name: ISOLATE_LEADER,
+    summary: "partitions the leader and half of the agents from all other servers and agents",
+    page: PAGE,
+    target: Target::Leader,
+    lasts: Some(AUTO),
+    points: true,
+    options: &[RESET_AFTER],
+    commands: &[],
+    build: |fault| {
+        Box::new(IsolateLeader {
+            ambush: Ambush::of(fault),
+            agents: Vec::new(),
+            isolation: None,
+            next_poll: Moment(0),
+        })
+    },
+};
+
+const RESET_AFTER: FaultOption = FaultOption {
+    name: "reset-after",
+    takes: Takes::Length,
+    default: "1s",
+    goes_with: None,
+    meaning: "when silent client connections across the cut are reset, as TCP keepalive would do. Set it above `for` to leave detection to the client",
+};
+
+const PAGE: &str = "\
+The *minority side* is the ZooKeeper or etcd leader, the Redis master without its replicas and sentinels, or a random minority
+of independent Redis servers, together with half of the agents, rounded down. With `point`, the cut is made when a client of
+that side reaches the point. Open connections across the cut go silent, and new ones are refused. Both sides still reach the
+resource store. Managed servers only.
+
+`for` counts from the cut. `auto` is the lease or session timeout plus 5 s, because a new leader restarts session timers. The
+cut is kept until there is a new leader, even beyond `for`. A replaced Redis master is demoted when the cut heals.
+
+**Proof.** The links across the cut forward no bytes, and no agent or server bypasses them. A new leader commits a marker that
+the old one still does not serve at the end. The fault has healed when all servers follow one leader.
+
+**What to expect.** ZooKeeper, etcd and RedLock grant nothing new on the minority side, and resume on the majority side. A
+holder on the minority side can still run past its session, which only fencing makes harmless. Under Sentinel both masters
+grant the lock (`split-grant`), unless the client waits for replicas.
+";
+
+/// What `for: auto` adds to the lease: detection, an election and reconnection.
+pub(crate) const MARGIN: Duration = Duration::from_secs(5);
+
+/// Each poll opens connections to the servers.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+struct IsolateLeader {
+    ambush: Ambush,
+    /// The agents of the minority side; empty until the servers are ready.
+    agents: Vec<usize>,
+    isolation: Option<Isolation>,
+    next_poll: Moment,
+}
+
+struct Isolation {
+    servers: Vec<String>,
+    workers: Vec<(u32, u32)>,
+    links: CutLinks,
+    began: Moment,
+    /// When client connections are to be reset, until they have been.
+    reset: Option<Moment>,
+    /// The bytes that the links had forwarded once all were blocked.
+    forwarded: Option<u64>,
+    successor: Option<Successor>,
+}
+
+struct Successor {
+    name: String,
+    marker: String,
+    since: Moment,
+}
+
+impl IsolateLeader {
+    fn poll_is_due(&mut self) -> bool {
+        let due = Moment::now() >= self.next_poll;
+        if due {
+            self.next_poll = Moment::now() + POLL_INTERVAL;
+        }
+        due
+    }
+
+    /// Makes the cut, once there is a leader and a client has reached the point.
+    async fn cut(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+        let ready =
+            if self.agents.is_empty() { self.poll_is_due() } else { self.ambush.has_come() };
+        if !ready {
+            return Ok(());
+        }
+        let Some(servers) = leadership::leaders(scene).await? else { return Ok(()) };
+        if self.agents.is_empty() {
+            let (first, count) = (self.ambush.lay(scene).await?.0, scene.agents.count());
+            self.agents = (first..first + count / 2).map(|agent| agent % count).collect();
+            return Ok(());
+        }
+        let links = CutLinks::around(scene, &servers, &self.agents)?;
+        let blocked = links.set_blocked(scene, true).await;
+        let began = Moment::now();
+        let reset = scene
+            .plan
+            .time(RESET_AFTER.name)
+            .filter(|after| *after < scene.plan.lasts)
+            .map(|after| began + after);
+        let workers = self.agents.iter().flat_map(|agent| scene.agents.workers(*agent)).collect();
+        self.isolation = Some(Isolation {
+            servers,
+            workers,
+            links,
+            began,
+            reset,
+            forwarded: None,
+            successor: None,
+        });
+        self.ambush.lift(scene).await;
+        blocked
+    }
+}
+
+impl Isolation {
+    /// Does what is due, and returns whether the isolation is complete.
+    async fn advance(&mut self, scene: &mut Scene<'_>) -> Result<bool> {
+        if self.forwarded.is_none() {
+            let (0, bytes) = self.links.state(scene).await? else { return Ok(false) };
+            self.forwarded = Some(bytes);
+        }
+        if self.reset.take_if(|at| *at <= Moment::now()).is_some() {
+            self.links.reset_clients(scene).await?;
+        }
+        if self.successor.is_none() && !leadership::is_leaderless(scene.plan) {
+            let Some(name) = leadership::successor(scene, &self.servers).await? else {
+                return Ok(false);
+            };
+            let since = Moment::now();
+            let Some(marker) = leadership::commit(scene, &name).await? else { return Ok(false) };
+            self.successor = Some(Successor { name, marker, since });
+        }
+        Ok(self.reset.is_none())
+    }
+}
+
+#[async_trait(?Send)]
+impl Fault for IsolateLeader {
+    async fn inject(&mut self, _: &mut Scene<'_>) -> Result<Hit> {
+        (self.agents, self.isolation) = (Vec::new(), None);
+        Ok(Hit { target: "the leader".to_owned(), workers: None })
+    }
+
+    /// Sentinels retry a split vote after twelve seconds.
+    fn patience(&self) -> Duration {
+        Duration::from_mins(1)
+    }
+
+    fn began(&self) -> Option<Moment> {
+        Some(self.isolation.as_ref()?.began)
+    }
+
+    fn back(&self) -> Option<Moment> {
+        Some(self.isolation.as_ref()?.successor.as_ref()?.since)
+    }
+
+    fn is_waiting(&self) -> bool {
+        self.isolation.is_none()
+    }
+
+    fn lasts_from_start(&self) -> bool {
+        true
+    }
+
+    async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
+        if self.isolation.is_none() {
+            return self.cut(scene).await.map(|()| None);
+        }
+        let due = self.poll_is_due();
+        let Some(isolation) = self.isolation.as_mut().filter(|_| due) else { return Ok(None) };
+        let complete = isolation.advance(scene).await?;
+        Ok(complete.then(|| {
+            format!(
+                "{} and agent {} were isolated",
+                isolation.servers.join(", "),
+                self.agents.iter().join(", ")
+            )
+        }))
+    }
+
+    async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
+        let Some(Isolation { servers, links, began, forwarded, successor, .. }) = &self.isolation
+        else {
+            return Ok(None);
+        };
+        ensure!(Some(links.state(scene).await?.1) == *forwarded, "data crossed the cut");
+        check_no_bypass(scene)?;
+        let sealed =
+            format!("{} links forwarded nothing, and none was bypassed", links.all().count());
+        let Some(Successor { name, marker, since }) = successor else { return Ok(Some(sealed)) };
+        let (backend, node) = scene.testbed.node(&servers[0])?;
+        let leaked = timeout(PATIENCE, backend.has_marker(&node, marker))
+            .await
+            .context("the old leader did not answer")??;
+        ensure!(!leaked, "{} received a write of {name} during the cut", servers[0]);
+        let after = since.since(*began).as_millis();
+        Ok(Some(format!(
+            "{sealed}; {name} led after {after} ms and committed a write that the old leader did not serve"
+        )))
+    }
+
+    fn annotate(&self, injection: &mut Injection) {
+        injection.cut = self
+            .isolation
+            .as_ref()
+            .map(|it| Cut { minority: it.workers.clone(), healed: Moment::now().0 });
+    }
+
+    async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+        self.ambush.lift(scene).await;
+        let Some(isolation) = &self.isolation else { return Ok(()) };
+        let demoted = leadership::demote(scene).await;
+        isolation.links.set_blocked(scene, false).await.and(demoted)
+    }
+
+    async fn is_healed(&mut self, scene: &mut Scene<'_>) -> Result<bool> {
+        let due = self.poll_is_due();
+        let Some(Isolation { links, .. }) = &self.isolation else { return Ok(true) };
+        Ok(due
+            && links.state(scene).await?.0 == links.all().count()
+            && leadership::is_united(scene).await?)
+    }
+}

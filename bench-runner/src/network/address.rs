@@ -1,0 +1,81 @@
+//! Addresses with their hosts replaced.
+
+use anyhow::{Context as _, Result, ensure};
+use strategies::strategy::ServerAddress;
+
+/// The same credentials, path and options with other `hosts`.
+pub(crate) fn with_hosts(address: &ServerAddress, hosts: &str) -> ServerAddress {
+    let (before, _, after) = split(address);
+    ServerAddress::new(format!("{before}{hosts}{after}"))
+}
+
+/// What precedes the hosts, the hosts, and what follows them.
+fn split(address: &ServerAddress) -> (&str, &str, &str) {
+    let url = address.reveal();
+    let start = url.rfind('@').map(|at| at + 1).or_else(|| Some(url.find("://")? + 3)).unwrap_or(0);
+    let (before, rest) = url.split_at(start);
+    let (hosts, after) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
+    (before, hosts, after)
+}
+
+/// Where a proxy finds the one server of `address`.
+pub(crate) fn host_and_port(address: &ServerAddress) -> Result<String> {
+    let (_, host, _) = split(address);
+    ensure!(
+        !host.is_empty() && !is_encrypted(address),
+        "{address} cannot be reached through a proxy"
+    );
+    if host.rsplit_once(':').is_some_and(|(_, port)| !port.ends_with(']')) {
+        return Ok(host.to_owned());
+    }
+    let port = match address.scheme() {
+        "zookeeper" => 2181,
+        "etcd" => 2379,
+        "postgres" | "postgresql" => 5432,
+        _ => 6379,
+    };
+    Ok(format!("{host}:{port}"))
+}
+
+pub(crate) fn port(address: &ServerAddress) -> Result<u16> {
+    let port = host_and_port(address)?.rsplit(':').next().and_then(|port| port.parse().ok());
+    port.with_context(|| format!("{address} has no port"))
+}
+
+pub(crate) fn is_encrypted(address: &ServerAddress) -> bool {
+    ["rediss", "zookeepers", "etcds"].contains(&address.scheme())
+        || split(address).2.contains("sslmode=require")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_host_changes() {
+        for (url, host, upstream) in [
+            ("redis://HOST", "cache", "cache:6379"),
+            ("redis://me:a%40b@HOST/3?protocol=resp3", "[::1]:7000", "[::1]:7000"),
+            ("zookeeper://me:a/b@c@HOST/chroot", "zk", "zk:2181"),
+            ("etcd://HOST", "[::1]", "[::1]:2379"),
+            ("postgres://me@HOST/db?sslmode=disable", "db", "db:5432"),
+        ] {
+            let address = ServerAddress::new(url.replace("HOST", host));
+            assert_eq!(host_and_port(&address).unwrap(), upstream);
+            assert_eq!(with_hosts(&address, "HOST").reveal(), url);
+        }
+    }
+
+    #[test]
+    fn tls_and_unix_sockets_are_rejected_without_their_password() {
+        for url in [
+            "rediss://:secret@a",
+            "etcds://u:secret@a",
+            "postgres://u:secret@a/b?sslmode=require",
+            "unix:///a?pass=secret",
+        ] {
+            let error = host_and_port(&ServerAddress::new(url)).unwrap_err().to_string();
+            assert!(error.contains("proxy") && !error.contains("secret"), "{error}");
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! The proxies between the members of managed backends.
+
+use std::time::Duration;
+
+use anyhow::Result;
+
+use crate::proxy::adapter::Adapter;
+use crate::proxy::condition::Condition;
+use crate::supervisor::client::SupervisorLink;
+use crate::supervisor::protocol::LinkOrder;
+
+/// All peer links of a run.
+#[derive(Debug, Default)]
+pub struct PeerLinks {
+    pub(crate) all: Vec<PeerLink>,
+    /// What they do without a fault.
+    pub(crate) usual: Condition,
+}
+
+#[derive(Debug)]
+pub(crate) struct PeerLink {
+    pub(crate) name: String,
+    /// The member that dials; `None` if all share the link.
+    pub(crate) from: Option<String>,
+    pub(crate) to: String,
+    /// The real port of `to`.
+    pub(crate) upstream: u16,
+    pub(crate) port: u16,
+}
+
+impl PeerLinks {
+    #[expect(clippy::too_many_arguments, reason = "each is a property of the link")]
+    pub(crate) async fn open(
+        &mut self,
+        supervisor: &mut SupervisorLink,
+        from: Option<String>,
+        to: String,
+        upstream: u16,
+        adapter: Adapter,
+    ) -> Result<u16> {
+        let name = format!("{} to {to}:{upstream}", from.as_deref().unwrap_or("peers"));
+        let order = LinkOrder {
+            name: name.clone(),
+            server: format!("127.0.0.1:{upstream}"),
+            seed: 0,
+            condition: self.usual.clone(),
+        };
+        let port = supervisor.open_adapted(order, adapter).await?;
+        self.all.push(PeerLink { name, from, to, upstream, port });
+        Ok(port)
+    }
+
+    /// Adds `rtt` to every round trip.
+    pub(crate) async fn set(
+        &mut self,
+        supervisor: &mut SupervisorLink,
+        rtt: Duration,
+    ) -> Result<()> {
+        self.usual = Condition::of_round_trip(rtt, Duration::ZERO);
+        for link in &self.all {
+            supervisor.set_link(&link.name, self.usual.clone()).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,113 @@
+//! What faults do to single servers.
+
+use anyhow::Context;
+use nix::sys::signal::Signal;
+use strategies::strategy::ServerAddress;
+
+use super::Testbed;
+use crate::backends::backend::Backend;
+use crate::backends::own_server::OwnServer;
+use crate::backends::redis::managed::clock_ahead;
+use crate::os::process::Process;
+use crate::os::wall_clock::WallClock;
+use crate::supervisor::client::SupervisorLink;
+
+impl Testbed {
+    /// The process of the server `name`.
+    ///
+    /// # Errors
+    ///
+    /// When it is not ours.
+    pub fn pid_of(&mut self, name: &str) -> anyhow::Result<u32> {
+        Ok(self.own(name)?.0.pid())
+    }
+
+    /// The server `name`, which must be ours, as a process, and who keeps it.
+    pub fn own(&mut self, name: &str) -> anyhow::Result<(&mut dyn OwnServer, &mut SupervisorLink)> {
+        let own = self.backends.iter_mut().find_map(|backend| backend.own_server(name));
+        let own = own.with_context(|| format!("{name} is not a managed server"))?;
+        Ok((own, &mut self.link))
+    }
+
+    /// The wall clock of the server `name`.
+    ///
+    /// # Errors
+    ///
+    /// When it has the host's.
+    pub fn clock(&mut self, name: &str) -> anyhow::Result<&mut WallClock> {
+        self.clocks.get_mut(name).with_context(|| format!("{name} uses the host clock"))
+    }
+
+    /// What the wall clock of the server `name` is ahead of the monotonic clock of this host, nanoseconds, give or take the
+    /// way there and back.
+    ///
+    /// # Errors
+    ///
+    /// When it is not ours, or does not answer.
+    pub async fn clock_ahead(&self, name: &str) -> anyhow::Result<i64> {
+        let (_, address) = self.node(name)?;
+        clock_ahead(&address).await.with_context(|| format!("{name} did not report its time"))
+    }
+
+    /// Makes the process `pid` stand still (SIGSTOP); it goes on when all ends, in whatever way, if not before.
+    pub async fn make_stand_still(&mut self, pid: u32) -> anyhow::Result<Process> {
+        let process = Process::now(pid).context("the server is down")?;
+        // First how to undo it: whatever happens to us, it must not stand still for ever.
+        self.link.note_stopped(pid).await?;
+        process.signal(Signal::SIGSTOP)?;
+        self.still.push(process);
+        Ok(process)
+    }
+
+    /// Lets a process go on that stands still.
+    pub async fn let_go_on(&mut self, process: Process) -> anyhow::Result<()> {
+        self.still.retain(|still| *still != process);
+        process.signal(Signal::SIGCONT)?;
+        self.link.note_going_on(process.pid().unsigned_abs()).await
+    }
+
+    /// Starts the server `name`, which must be ours, again after its end, and does not wait for it.
+    pub async fn launch(&mut self, name: &str) -> anyhow::Result<()> {
+        let (server, link) = self.own(name)?;
+        server.launch(link).await?;
+        let pid = server.pid();
+        self.pids.insert(name.to_owned(), pid);
+        Ok(())
+    }
+
+    /// What the server `name` is among its like, such as `leader`; `None` while it serves nobody.
+    pub async fn role(&self, name: &str) -> Option<String> {
+        for backend in self.backends() {
+            if let Some(role) = backend.role(name).await {
+                return Some(role);
+            }
+        }
+        None
+    }
+
+    /// The backend of the server `name`, and the server's own address.
+    pub(crate) fn node(&self, name: &str) -> anyhow::Result<(&dyn Backend, ServerAddress)> {
+        let found = self.backends().find_map(|backend| {
+            Some((backend, backend.nodes().into_iter().find(|(node, _)| node == name)?.1))
+        });
+        found.with_context(|| format!("the run has no server {name}"))
+    }
+
+    /// Makes the client links to the server `name` refuse connections while it is down, as its own port does.
+    pub(crate) async fn set_down(&mut self, name: &str, down: bool) -> anyhow::Result<()> {
+        for link in self.links.to(name) {
+            self.link.refuse(link.name(), down).await?;
+        }
+        Ok(())
+    }
+
+    /// The first of `servers` that reports itself as the leader.
+    pub(crate) async fn leader(&self, servers: &[String]) -> Option<String> {
+        for name in servers {
+            if self.role(name).await.as_deref() == Some("leader") {
+                return Some(name.clone());
+            }
+        }
+        None
+    }
+}

@@ -1,0 +1,134 @@
+//! What the two sides of a partition did, and when a key was owned on both.
+
+use crate::analysis::by_key::by_key;
+use crate::analysis::checker::{History, Wait};
+use crate::analysis::overlaps::exclude;
+use crate::analysis::tally::{epsilon, reported};
+use crate::history::event::{Nanos, Released, flags};
+use crate::history::hold::Hold;
+use crate::history::injection::{Cut, Injection};
+
+/// A proved partition with two sides.
+#[derive(Clone, Copy)]
+pub(crate) struct Partition<'a> {
+    pub(crate) cut: &'a Cut,
+    pub(crate) from: Nanos,
+    /// When the majority side had a leader.
+    elected: Nanos,
+}
+
+impl<'a> Partition<'a> {
+    pub(crate) fn of(injection: &'a Injection) -> Option<Self> {
+        let from = injection.struck()?;
+        Some(Self { cut: injection.cut.as_ref()?, from, elected: injection.back.unwrap_or(from) })
+    }
+
+    /// Whether `hold` was granted during the cut. A client that was already queued may read, just after the cut, a handoff
+    /// that was committed before it; that is no new acquisition.
+    pub(crate) fn is_new(self, hold: &Hold) -> bool {
+        hold.start < self.cut.healed
+            && (hold.wait_start() >= self.from || hold.request_sent() >= self.elected)
+    }
+
+    /// Whether one of `holds` was granted during the cut on the minority side, or else on the majority side.
+    pub(crate) fn granted(self, holds: &[Hold], minority: bool) -> bool {
+        holds.iter().any(|hold| self.is_new(hold) && self.cut.isolates(hold.op) == minority)
+    }
+
+    /// Whether the majority side acquired a key that the minority side held or wanted.
+    pub(crate) fn is_contested(self, history: &History) -> bool {
+        let meanwhile =
+            |op, from, to| self.cut.isolates(op) && from < self.cut.healed && to > self.elected;
+        by_key(&history.holds, &history.waits).any(|(holds, waits)| {
+            self.granted(holds, false)
+                && (holds
+                    .iter()
+                    .any(|hold| meanwhile(hold.op, hold.wait_start(), hold.last_seen()))
+                    || waits.iter().any(|wait| meanwhile(wait.op, wait.from, wait.to)))
+        })
+    }
+
+    /// Whether neither side granted anything, and both refused requests after the election.
+    fn is_refused(self, history: &History) -> bool {
+        [true, false].into_iter().all(|minority| {
+            !self.granted(&history.holds, minority)
+                && history.waits.iter().any(|wait| {
+                    self.cut.isolates(wait.op) == minority
+                        && failed_within(wait, self.elected, self.cut.healed)
+                })
+        })
+    }
+}
+
+const fn failed_within(wait: &Wait, from: Nanos, to: Nanos) -> bool {
+    wait.flags & flags::ACQUIRE_FAILED != 0 && wait.from >= from && wait.to < to
+}
+
+/// Whether the lock refused all requests while `injection` made it unsafe to grant them. A server that is down refuses nothing:
+/// that does not show whether it would have lost a lock.
+pub(crate) fn refused(injection: &Injection, history: &History) -> bool {
+    let Some((from, to)) = injection.degraded else {
+        return Partition::of(injection).is_some_and(|it| it.is_refused(history));
+    };
+    !history.holds.iter().any(|hold| hold.request_sent() >= from && hold.start < to)
+        && by_key(&history.holds, &history.waits).any(|(holds, waits)| {
+            waits.iter().any(|wait| failed_within(wait, from, to))
+                || withheld(holds, waits, from, to)
+        })
+}
+
+/// Whether a key was released and then requested, well before `to`. Every lock tries a free key at once.
+fn withheld(holds: &[Hold], waits: &[Wait], from: Nanos, to: Nanos) -> bool {
+    const SLACK: Nanos = 250_000_000;
+    let (before, after) = holds.split_at(holds.partition_point(|hold| hold.start < to));
+    let Some(last) = before.last() else { return false };
+    let Some(free) =
+        last.release_call().filter(|at| *at >= from || reported(last, Released::Removed))
+    else {
+        return false;
+    };
+    let orphaned = waits.iter().any(|wait| wait.perhaps && (last.start..from).contains(&wait.to));
+    let mut pending = waits
+        .iter()
+        .map(|wait| (wait.from, wait.to))
+        .chain(after.iter().map(|hold| (hold.wait_start(), hold.start)));
+    !orphaned
+        && pending.any(|(called, returned)| {
+            (free.max(from)..to.saturating_sub(SLACK)).contains(&called) && returned > free + SLACK
+        })
+}
+
+/// Until when the server that granted `hold` certainly kept it, by its lease or by a release confirmed `before` that time.
+pub(crate) fn owned_until(hold: &Hold, before: Nanos) -> Nanos {
+    let confirmed = reported(hold, Released::Removed) && hold.last_seen() < before;
+    if !confirmed && hold.valid_until() == Nanos::MAX {
+        return hold.start;
+    }
+    hold.release_call().unwrap_or(hold.end()).min(hold.valid_until())
+}
+
+/// Whether two servers had granted one key to `earlier` and to `later` at the same time.
+pub(crate) fn is_split(history: &History, earlier: &Hold, later: &Hold) -> bool {
+    let at = later.start.saturating_add(epsilon(history));
+    let both_own = |before| {
+        owned_until(earlier, before) > at
+            && (owned_until(later, before) > at
+                || later.request_sent() > earlier.start.saturating_add(epsilon(history)))
+    };
+    exclude(earlier, later)
+        && history.injections.iter().any(|injection| match Partition::of(injection) {
+            Some(Partition { cut, from, .. }) => {
+                cut.isolates(earlier.op) != cut.isolates(later.op)
+                    && (from..cut.healed).contains(&later.start)
+                    && both_own(cut.healed)
+            }
+            // There are two masters, but it is not known which client used which.
+            None => {
+                injection.fault == "split-brain"
+                    && injection
+                        .at_work()
+                        .is_some_and(|(from, to)| (from..to).contains(&later.start))
+                    && both_own(Nanos::MAX)
+            }
+        })
+}

@@ -1,0 +1,99 @@
+//! Tells a lock that was granted twice from a holder that ran past its lease or session.
+
+use std::collections::BTreeSet;
+
+use crate::analysis::checker::History;
+use crate::analysis::overlaps::{self, Overlap, within_leases};
+use crate::analysis::partition::is_split;
+use crate::history::event::Nanos;
+use crate::history::hold::Hold;
+use crate::history::injection::Injection;
+use crate::history::trial::TrialFacts;
+use crate::history::verdict::{Finding, ViolationKind};
+use crate::metrics::impact::{Impact, Overlaps};
+
+#[derive(Clone, Copy)]
+enum Cause {
+    DoubleGrant,
+    Overrun,
+    Unknown,
+}
+
+/// An impact with only its overlaps.
+pub(super) fn count(facts: &TrialFacts, history: &History, findings: &[Finding]) -> Impact {
+    let mut found: [(u64, BTreeSet<Nanos>); 3] = Default::default();
+    let mut add = |cause: Cause, count: u64, at: Option<Nanos>| {
+        let (sum, injections) = &mut found[cause as usize];
+        *sum += count;
+        injections.extend(
+            history
+                .injections
+                .iter()
+                .filter_map(Injection::struck)
+                .filter(|struck| Some(*struck) <= at)
+                .max(),
+        );
+    };
+    overlaps::each(history, &mut |overlap| {
+        add(cause(facts, history, overlap), 1, Some(overlap.at));
+    });
+    for it in findings.iter().filter(|it| it.kind == ViolationKind::PermitOverIssue) {
+        add(Cause::DoubleGrant, it.within_lease, None);
+        add(Cause::Overrun, it.past_lease, None);
+        add(Cause::Unknown, it.count - it.within_lease - it.past_lease, None);
+    }
+    // Clients that check their lease have shorter definite holds than their servers honour.
+    if let Some(split) = findings.iter().find(|it| it.kind == ViolationKind::SplitGrant) {
+        split.instants.iter().for_each(|at| add(Cause::DoubleGrant, 0, Some(*at)));
+        let (sum, _) = &mut found[Cause::DoubleGrant as usize];
+        *sum = split.count.max(*sum);
+    }
+    let [double_grants, overruns, unattributed] =
+        found.map(|(count, injections)| Overlaps { count, injections: injections.len() as u64 });
+    Impact { double_grants, overruns, unattributed, ..Impact::default() }
+}
+
+fn cause(
+    facts: &TrialFacts,
+    history: &History,
+    Overlap { earlier, later, .. }: Overlap<'_>,
+) -> Cause {
+    let both = [earlier, later];
+    let unexpired = |lease: Nanos| {
+        both.iter().all(|hold| later.start < hold.request_sent().saturating_add(lease))
+    };
+    match within_leases(earlier, later) {
+        Some(true) => Cause::DoubleGrant,
+        Some(false) => Cause::Overrun,
+        None if facts.renewed_lease_ns.is_some_and(unexpired)
+            || is_split(history, earlier, later) =>
+        {
+            Cause::DoubleGrant
+        }
+        None if both.iter().any(|hold| could_not_renew(facts, hold, later.start)) => Cause::Overrun,
+        None => Cause::Unknown,
+    }
+}
+
+/// Whether, before `at`, a fault ended the session of `hold`, or kept its client from renewing for a whole renewal interval.
+fn could_not_renew(facts: &TrialFacts, hold: &Hold, at: Nanos) -> bool {
+    let session = facts
+        .agents
+        .iter()
+        .find_map(|agent| Some(agent.session_timeout?.granted_us.saturating_mul(1000)));
+    facts.injections.iter().any(|injection| {
+        let Some((from, to)) =
+            injection.at_work().filter(|(from, to)| *from <= at && *to > hold.request_sent())
+        else {
+            return false;
+        };
+        let affected = match &injection.cut {
+            // An isolated Redis master goes on renewing leases.
+            Some(cut) => cut.isolates(hold.op) && session.is_some(),
+            None => injection.workers.is_some() && injection.concerns(hold.op.worker()),
+        };
+        let long =
+            session.or(facts.renewed_lease_ns).is_some_and(|lease| to.min(at) - from >= lease / 3);
+        affected && (long || injection.fault == "expire-session")
+    })
+}

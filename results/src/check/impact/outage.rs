@@ -1,0 +1,80 @@
+//! Periods in which clients requested locks and acquired none.
+
+use crate::analysis::by_key::by_key;
+use crate::analysis::checker::History;
+use crate::history::event::{Nanos, OpId};
+use crate::metrics::impact::Span;
+
+/// The acquires of some clients, over all keys, in the order in which they returned.
+pub(super) struct Acquires(Vec<Acquire>);
+
+struct Acquire {
+    called: Nanos,
+    returned: Nanos,
+    granted: bool,
+    /// Since when this acquire, or one that returned later, wanted a key that was not in use.
+    demand: Nanos,
+}
+
+impl Acquires {
+    pub(super) fn of(history: &History, include: impl Fn(OpId) -> bool) -> Self {
+        let mut all = Vec::new();
+        for (holds, waits) in by_key(&history.holds, &history.waits) {
+            let holds: Vec<_> = holds.iter().filter(|hold| include(hold.op)).collect();
+            let granted = holds.iter().map(|hold| (hold.wait_start(), hold.start, true));
+            let others = waits
+                .iter()
+                .filter(|wait| include(wait.op))
+                .map(|wait| (wait.from, wait.to, false));
+            all.extend(granted.chain(others).map(|(called, returned, granted)| {
+                // Waiting for one of these clients to finish its work is no outage.
+                let holder = holds[..holds.partition_point(|hold| hold.start < returned)].last();
+                let demand = match holder.and_then(|hold| hold.release_call()) {
+                    Some(released) if released <= returned => called.max(released),
+                    Some(_) if !granted => Nanos::MAX,
+                    _ => called,
+                };
+                Acquire { called, returned, granted, demand }
+            }));
+        }
+        all.sort_unstable_by_key(|it| it.returned);
+        let mut demand = Nanos::MAX;
+        for acquire in all.iter_mut().rev() {
+            demand = demand.min(acquire.demand);
+            acquire.demand = demand;
+        }
+        Self(all)
+    }
+
+    fn after(&self, from: Nanos) -> &[Acquire] {
+        &self.0[self.0.partition_point(|it| it.returned <= from)..]
+    }
+
+    /// How many acquires were pending between `from` and `to`, and how many of them succeeded before `to`.
+    pub(super) fn served(&self, from: Nanos, to: Nanos) -> (u64, u64) {
+        let pending = self.after(from).iter().filter(|it| it.called < to);
+        pending.fold((0, 0), |(all, served), it| {
+            (all + 1, served + u64::from(it.granted && it.returned < to))
+        })
+    }
+
+    /// The gaps between acquisitions after `from`: the start of each, and its length from the first request in it.
+    pub(super) fn gaps(&self, mut from: Nanos) -> impl Iterator<Item = (Nanos, Span)> {
+        self.after(from).split_inclusive(|it| it.granted).filter_map(move |gap| {
+            let last = gap.last().filter(|_| gap[0].demand != Nanos::MAX)?;
+            let start = std::mem::replace(&mut from, last.returned);
+            Some((
+                start,
+                Span::of(last.returned.saturating_sub(start.max(gap[0].demand)), !last.granted),
+            ))
+        })
+    }
+
+    /// The longest gap that starts between `from` and `to`.
+    pub(super) fn longest_outage(&self, from: Nanos, to: Nanos) -> Option<Span> {
+        self.gaps(from)
+            .take_while(|(start, _)| *start <= to)
+            .map(|(_, span)| span)
+            .max_by_key(|span| span.us)
+    }
+}

@@ -1,0 +1,109 @@
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use super::*;
+use crate::analysis::assemble::assemble;
+use crate::analysis::checker::Wait;
+use crate::history::aftermath::Aftermath;
+use crate::history::event::flags;
+use crate::history::hold::Hold;
+use crate::history::injection::Injection;
+use crate::history::injection::tests::pause;
+
+const MS: Nanos = 1_000_000;
+
+/// The impact in a golden history, with sessions of 15 ms unless `edit` changes that.
+fn golden(name: &str, edit: impl Fn(&mut TrialFacts)) -> Impact {
+    let (directory, file) =
+        (Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/histories"), format!("{name}.jsonl"));
+    let text = std::fs::read_to_string(directory.join(&file)).unwrap();
+    let header: Value = serde_json::from_str(text.lines().next().unwrap()).unwrap();
+    let mut facts = serde_json::from_value(json!({
+        "format": 1, "run": "golden", "cell": name, "trial": 1, "window_start": 0, "window_end": 200 * MS,
+        "workers": 2, "keys": 1, "open_load": false, "checks": [], "counted": [], "servers": {},
+        "injections": header["injections"],
+        "agents": [{
+            "agent": 0, "histories": [file], "errors": {}, "scripts_reloaded": 0,
+            "session_timeout": { "granted_us": 15_000, "asked_us": 15_000 },
+        }],
+    })).unwrap();
+    edit(&mut facts);
+    let mut losses = Vec::new();
+    let history =
+        assemble(&directory, &facts, Aftermath::default(), &mut |it| losses.extend(Loss::of(it)))
+            .unwrap();
+    measure(&facts, &history, &[], &losses).unwrap()
+}
+
+#[test]
+fn an_overlap_gets_a_cause_only_with_evidence() {
+    let causes =
+        |it: Impact| [it.double_grants, it.overruns, it.unattributed].map(|it| it.injections);
+    assert_eq!(causes(golden("both_sides_own_a_key", |_| {})), [1, 0, 0]);
+    let overrun = "isolated_holder_overruns";
+    assert_eq!(causes(golden(overrun, |_| {})), [0, 1, 0]);
+    assert_eq!(causes(golden(overrun, |it| it.injections[0].cut = None)), [0, 0, 1]);
+    for (lease, expected) in [(100, [1, 0, 0]), (15, [0, 0, 1])] {
+        let renewed = |it: &mut TrialFacts| {
+            it.agents[0].session_timeout = None;
+            it.renewed_lease_ns = Some(lease * MS);
+        };
+        assert_eq!(causes(golden(overrun, renewed)), expected);
+    }
+}
+
+#[test]
+fn each_side_has_its_own_metrics() {
+    let impact = golden("isolated_holder_overruns", |_| {});
+    let exactly = |ms| Some(Span::of(ms * MS, false));
+    assert_eq!(impact.minority, Some(Side { loss_notice: exactly(95), ..Side::default() }));
+    assert_eq!(
+        impact.majority,
+        Some(Side {
+            requests: 1,
+            served: 1,
+            new_acquisitions: 1,
+            granting_injections: 1,
+            outage: exactly(30),
+            ..Side::default()
+        })
+    );
+}
+
+/// Holds of 1 ms that start at `holds`, and one acquire from `from` to `to`, in milliseconds.
+fn history(holds: &[u64], from: u64, to: u64, flags: u16) -> History {
+    let holds =
+        holds.iter().map(|at| Hold::begun(OpId::new(0, *at), 0, at * MS).given_back((at + 1) * MS));
+    let wait = Wait {
+        op: OpId::new(1, 0),
+        key: 0,
+        from: from * MS,
+        to: to * MS,
+        flags,
+        perhaps: false,
+        unanswered: false,
+    };
+    History::new(holds.collect(), vec![wait], 2)
+}
+
+#[test]
+fn an_outage_starts_with_a_request_and_may_outlast_the_trial() {
+    let outage =
+        |holds| Acquires::of(&history(holds, 40, 50, 0), |_| true).longest_outage(10 * MS, 60 * MS);
+    assert_eq!(outage(&[5, 70, 900]), Some(Span::of(30 * MS, false)));
+    assert_eq!(outage(&[5]), Some(Span::of(10 * MS, true)));
+}
+
+#[test]
+fn only_a_reachable_server_that_grants_nothing_refuses() {
+    let crash = pause(1000 * MS, None);
+    let degraded = Injection { degraded: Some((10 * MS + 1, 1000 * MS)), ..crash.clone() };
+    let failed = flags::ACQUIRE_FAILED;
+    assert!(refused(&degraded, &history(&[5], 20, 30, failed)));
+    assert!(refused(&degraded, &history(&[10], 20, 1500, 0)), "a free key was withheld");
+    assert!(!refused(&degraded, &history(&[5], 20, 1500, 0)), "the key may not have been free");
+    assert!(!refused(&degraded, &history(&[5, 500], 20, 30, failed)), "it granted a lock");
+    assert!(!refused(&degraded, &history(&[10], 990, 1010, failed)), "the crash failed it");
+    assert!(!refused(&crash, &history(&[5], 20, 30, failed)));
+}

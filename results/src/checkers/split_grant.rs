@@ -1,0 +1,50 @@
+//! A19: a key was owned on two servers at once.
+
+use crate::analysis::by_key::by_key;
+use crate::analysis::checker::{Checker, History};
+use crate::analysis::partition::{Partition, is_split, owned_until};
+use crate::analysis::tally::{Named, Tally, ended, granted};
+use crate::history::event::Nanos;
+use crate::history::verdict::{Finding, ViolationKind};
+
+/// Counts pairs of holds that two servers honoured at the same time. A holder that merely ran past its lease or session is
+/// not counted. *Exposures* are injections.
+pub(crate) struct SplitGrant;
+
+impl Checker for SplitGrant {
+    fn kind(&self) -> ViolationKind {
+        ViolationKind::SplitGrant
+    }
+
+    fn check(&self, history: &History) -> Finding {
+        let mut tally = Tally::new(self.kind());
+        tally.expose(history.injections.iter().filter(|it| it.struck().is_some()).count() as u64);
+        let mut independent = false;
+        for (holds, _) in by_key(&history.holds, &history.waits) {
+            independent |= history
+                .injections
+                .iter()
+                .filter_map(Partition::of)
+                .any(|it| it.granted(holds, true));
+            for (index, earlier) in holds.iter().enumerate() {
+                let until = owned_until(earlier, Nanos::MAX);
+                let meanwhile = holds[index + 1..].iter().take_while(|later| later.start < until);
+                for later in meanwhile.filter(|later| is_split(history, earlier, later)) {
+                    tally.breach_at(later.start, || {
+                        let what = format!(
+                            "key {} was granted to {} while {} still owned it on another server",
+                            later.key,
+                            Named(later.op),
+                            Named(earlier.op)
+                        );
+                        (what, vec![granted(earlier), granted(later), ended(earlier), ended(later)])
+                    });
+                }
+            }
+        }
+        if independent {
+            return tally.undecided(history, "the minority side granted locks, but none overlapped with the other side; use a longer hold or fewer keys");
+        }
+        tally.conclude(history, "no partition took effect")
+    }
+}

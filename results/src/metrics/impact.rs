@@ -1,0 +1,115 @@
+//! What faults did to safety and availability.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The effect of the proved injections. Counts are sums, and times are those of the worst injection.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Impact {
+    /// Overlaps in which the service granted the lock twice.
+    pub double_grants: Overlaps,
+    /// Overlaps in which a holder ran past its lease or session.
+    pub overruns: Overlaps,
+    /// Overlaps for which the history cannot tell these causes apart.
+    pub unattributed: Overlaps,
+    /// Injections during which the lock refused all requests.
+    pub refused: u64,
+    /// The longest time with requests but no acquisition; on the majority side if there are sides. `null` for client faults.
+    pub outage: Option<Span>,
+    /// The side of an isolated leader.
+    pub minority: Option<Side>,
+    /// The other side.
+    pub majority: Option<Side>,
+}
+
+/// Overlaps with one cause.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Overlaps {
+    /// Pairs of holds.
+    pub count: u64,
+    /// Injections that at least one followed.
+    pub injections: u64,
+}
+
+/// A duration that may not have ended within its trial.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Span {
+    /// Microseconds.
+    pub us: u64,
+    /// Whether it is only a lower bound.
+    pub at_least: bool,
+}
+
+/// What the clients on one side of a partition saw.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Side {
+    /// Acquires that were pending at the cut, or called during it.
+    pub requests: u64,
+    /// Of these, the ones that succeeded before it healed.
+    pub served: u64,
+    /// Of these, the ones that the servers certainly granted after the cut.
+    pub new_acquisitions: u64,
+    /// Injections with at least one new acquisition.
+    pub granting_injections: u64,
+    /// The longest time with requests but no acquisition.
+    pub outage: Option<Span>,
+    /// From healing to the next acquisition.
+    pub recovery: Option<Span>,
+    /// From the cut until a client that held a lock then learned of its loss, by a signal or from its release; `null` if none did.
+    pub loss_notice: Option<Span>,
+}
+
+impl Span {
+    pub(crate) const fn of(nanos: u64, at_least: bool) -> Self {
+        Self { us: nanos / 1000, at_least }
+    }
+
+    pub(crate) fn worst(self, other: Self) -> Self {
+        Self { us: self.us.max(other.us), at_least: self.at_least || other.at_least }
+    }
+}
+
+impl Overlaps {
+    const fn merge(self, other: Self) -> Self {
+        Self {
+            count: self.count.saturating_add(other.count),
+            injections: self.injections.saturating_add(other.injections),
+        }
+    }
+}
+
+impl Side {
+    fn merge(self, other: Self) -> Self {
+        Self {
+            requests: self.requests.saturating_add(other.requests),
+            served: self.served.saturating_add(other.served),
+            new_acquisitions: self.new_acquisitions.saturating_add(other.new_acquisitions),
+            granting_injections: self.granting_injections.saturating_add(other.granting_injections),
+            outage: either(self.outage, other.outage, Span::worst),
+            recovery: either(self.recovery, other.recovery, Span::worst),
+            loss_notice: either(self.loss_notice, other.loss_notice, Span::worst),
+        }
+    }
+}
+
+impl Impact {
+    pub(crate) fn merge(self, other: Self) -> Self {
+        Self {
+            double_grants: self.double_grants.merge(other.double_grants),
+            overruns: self.overruns.merge(other.overruns),
+            unattributed: self.unattributed.merge(other.unattributed),
+            refused: self.refused.saturating_add(other.refused),
+            outage: either(self.outage, other.outage, Span::worst),
+            minority: either(self.minority, other.minority, Side::merge),
+            majority: either(self.majority, other.majority, Side::merge),
+        }
+    }
+}
+
+fn either<T>(one: Option<T>, other: Option<T>, merge: fn(T, T) -> T) -> Option<T> {
+    one.into_iter().chain(other).reduce(merge)
+}

@@ -1,0 +1,63 @@
+//! The decision matrix: the strategies of a run side by side, and which of them meet its gates.
+
+mod requirements;
+mod rows;
+mod safety;
+pub(super) mod sentences;
+#[cfg(test)]
+mod tests;
+
+use itertools::Itertools as _;
+
+use crate::report::group::Group;
+use crate::run::RunResult;
+use crate::run::decision::{Candidate, Decision, Safety};
+use crate::text::lang::Lang;
+
+/// Brings `run.decision` up to date with its cells and gates.
+pub fn attach(run: &mut RunResult) {
+    run.decision = decide(run, &Group::all(&run.cells), Lang::En);
+}
+
+/// `None` unless the run is trusted, and has several strategies and a fault.
+pub(super) fn decide(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Option<Decision> {
+    let names = run.cells.iter().map(|cell| cell.head.strategy_label()).unique().collect_vec();
+    if !run.trusted || names.len() < 2 || run.cells.iter().all(|cell| cell.head.fault == "none") {
+        return None;
+    }
+    let conditions =
+        groups.iter().map(|group| (condition(group, groups, lang), group)).collect_vec();
+    let rows = rows::all(&conditions, &names, lang);
+    let throughput = rows.iter().find(|row| row.topic == "throughput");
+    let strategies = names.iter().enumerate().map(|(index, name)| {
+        let cells = run.cells.iter().filter(|cell| cell.head.strategy_label() == *name);
+        let mut candidate = Candidate {
+            strategy: (*name).to_owned(),
+            safety: cells.map(safety::classify).max().unwrap_or(Safety::Unknown),
+            throughput: throughput.and_then(|row| row.entries[index].value),
+            recovery: rows::worst_recovery(&conditions, &names, name),
+            requirements: None,
+            unmet: Vec::new(),
+            untested: Vec::new(),
+        };
+        requirements::evaluate(&mut candidate, run, &conditions, lang);
+        candidate
+    });
+    Some(Decision { strategies: strategies.collect(), rows })
+}
+
+fn variant<'r>(group: &Group<'r>) -> Option<&'r str> {
+    group.cells.iter().map(|cell| cell.head.variant.as_deref()).all_equal_value().ok()?
+}
+
+/// The variant or the fault of `group`, and whatever else distinguishes it from the other `groups`.
+fn condition(group: &Group<'_>, groups: &[Group<'_>], lang: Lang) -> String {
+    let name = variant(group).unwrap_or(match group.cells[0].head.fault_label() {
+        "none" => lang.pick("no fault", "无故障"),
+        fault => fault,
+    });
+    let siblings = groups.iter().filter(|other| variant(other) == variant(group));
+    let differs =
+        |part: &&str| siblings.clone().any(|other| !other.title.split(", ").contains(part));
+    [name].into_iter().chain(group.title.split(", ").filter(differs)).unique().join(", ")
+}

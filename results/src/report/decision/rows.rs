@@ -1,0 +1,172 @@
+//! The rows of the decision matrix.
+
+use itertools::Itertools as _;
+
+use crate::metrics::impact::Span;
+use crate::report::column::Column;
+use crate::report::columns::{
+    FSYNCS, HANDOFF, OUTAGE, P99, RECOVERY, ROUND_TRIPS, THROUGHPUT, WAITING,
+};
+use crate::report::decision::safety;
+use crate::report::group::Group;
+use crate::report::side_columns::{MAJORITY, MINORITY};
+use crate::report::value::Value;
+use crate::run::decision::{Entry, Row, Safety};
+use crate::run::{CellResult, wording};
+use crate::text::lang::{Lang, tr};
+
+/// A group, and what the matrix calls it.
+pub(super) type Condition<'a> = (String, &'a Group<'a>);
+
+/// The faults after which another server takes over.
+const FAILOVERS: [&str; 4] = ["kill-leader", "isolate-leader", "failover", "split-brain"];
+
+struct Table<'a> {
+    rows: Vec<Row>,
+    strategies: &'a [&'a str],
+    lang: Lang,
+}
+
+impl Table<'_> {
+    fn add(
+        &mut self,
+        topic: &str,
+        metric: &str,
+        (condition, group): &Condition<'_>,
+        entry: impl Fn(&CellResult, Lang) -> Entry,
+    ) {
+        let lang = self.lang;
+        let plain = |text: &str| Entry { text: text.to_owned(), ..Entry::default() };
+        let entries = self.strategies.iter().map(|name| {
+            let Some(cell) = group.cell_of(name) else { return plain(wording::DASH) };
+            let entry = match cell.verdict {
+                _ if !cell.head.applicable => Entry {
+                    safety: Some(Safety::NotApplicable),
+                    ..plain(lang.pick("not applicable", "不适用"))
+                },
+                None => plain(lang.pick("not run", "未运行")),
+                Some(_) => entry(cell, lang),
+            };
+            Entry { cell: Some(cell.head.id.clone()), ..entry }
+        });
+        self.rows.push(Row {
+            topic: topic.to_owned(),
+            metric: metric.to_owned(),
+            condition: condition.clone(),
+            entries: entries.collect(),
+        });
+    }
+
+    /// A row for each of `columns` in which any strategy has a value.
+    fn metrics(&mut self, topic: &str, columns: &[Column], condition: &Condition<'_>) {
+        for column in columns.iter().filter(|column| {
+            condition.1.cells.iter().any(|cell| column.value(cell) != Value::NoData)
+        }) {
+            // The topic already names the side.
+            let name = column.name(self.lang).rsplit([':', '：']).next().unwrap_or_default().trim();
+            self.add(topic, name, condition, |cell, lang| {
+                let value = column.value(cell);
+                let exact = value.magnitude().filter(|_| !matches!(value, Value::AtLeastMicros(_)));
+                Entry {
+                    text: value.show(lang),
+                    value: exact,
+                    injections: cell.injections.map(|it| it.proved),
+                    ..Entry::default()
+                }
+            });
+        }
+    }
+}
+
+pub(super) fn all(conditions: &[Condition<'_>], strategies: &[&str], lang: Lang) -> Vec<Row> {
+    let mut table = Table { rows: Vec::new(), strategies, lang };
+    let healthy = conditions.iter().filter(|it| it.1.cells[0].head.fault == "none").collect_vec();
+    let first = |name: &&str| {
+        healthy
+            .iter()
+            .copied()
+            .chain(conditions)
+            .find_map(|it| it.1.cell_of(name).filter(|cell| cell.trials > 0))
+    };
+    let firsts = Group {
+        title: String::new(),
+        family: String::new(),
+        cells: strategies.iter().filter_map(first).collect(),
+    };
+    table.add("mechanism", lang.pick("held by", "持锁方式"), &(String::new(), &firsts), ownership);
+    if let Some(first) = healthy.first() {
+        table.metrics("mechanism", &[ROUND_TRIPS, FSYNCS], first);
+    }
+    for (topic, columns) in [("throughput", [THROUGHPUT, P99]), ("wake-up", [HANDOFF, WAITING])] {
+        for condition in &healthy {
+            table.metrics(topic, &columns, condition);
+        }
+    }
+    for condition in conditions {
+        table.add("consistency", lang.pick("violations", "违规"), condition, safety::consistency);
+    }
+    for condition in conditions
+        .iter()
+        .filter(|it| it.1.cells[0].head.fault.split('+').any(|fault| FAILOVERS.contains(&fault)))
+    {
+        table.add(
+            "failover",
+            lang.pick("double grants", "重复授予"),
+            condition,
+            safety::double_grants,
+        );
+    }
+    for condition in conditions {
+        table.metrics("recovery", &[recovery(condition.1)], condition);
+    }
+    for (topic, columns) in [("minority", MINORITY), ("majority", MAJORITY)] {
+        for condition in conditions {
+            table.metrics(topic, columns, condition);
+        }
+    }
+    table.rows
+}
+
+/// A server fault ends with its outage, a client fault when the client's keys are acquired again.
+fn recovery(group: &Group<'_>) -> Column {
+    if group.cells.iter().any(|cell| OUTAGE.value(cell) != Value::NoData) {
+        OUTAGE
+    } else {
+        RECOVERY
+    }
+}
+
+/// The longest recovery of `strategy` under the conditions that all `strategies` ran.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
+pub(super) fn worst_recovery(
+    conditions: &[Condition<'_>],
+    strategies: &[&str],
+    strategy: &str,
+) -> Option<Span> {
+    let shared = conditions.iter().filter(|it| {
+        strategies.iter().all(|name| it.1.cell_of(name).is_some_and(|cell| cell.trials > 0))
+    });
+    let spans = shared.filter_map(|(_, group)| {
+        let value = Some(recovery(group).value(group.cell_of(strategy)?))
+            .filter(|it| *it != Value::NoData)?;
+        Some(Span {
+            us: value.magnitude().unwrap_or_default() as u64,
+            at_least: !matches!(value, Value::Micros(_)),
+        })
+    });
+    spans.reduce(Span::worst).filter(|span| span.us > 0)
+}
+
+/// The session that the servers granted, or else the lease that the client requested.
+fn ownership(cell: &CellResult, lang: Lang) -> Entry {
+    let lease = &cell.head.options["lock"]["lease"];
+    let session = cell.session_timeout.map(|it| wording::duration(it.granted_us as f64));
+    let text = match (session, lease["renewed"].as_str(), lease.as_str()) {
+        (Some(time), ..) => tr!(lang, "session {time}", "会话 {time}"),
+        _ if cell.leased == Some(false) => lang.pick("no lease", "无租约").to_owned(),
+        (_, Some(time), _) => tr!(lang, "renewed lease {time}", "续期租约 {time}"),
+        (.., Some(time)) => tr!(lang, "fixed lease {time}", "固定租约 {time}"),
+        _ => wording::DASH.to_owned(),
+    };
+    Entry { text, ..Entry::default() }
+}

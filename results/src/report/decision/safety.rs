@@ -1,0 +1,120 @@
+//! What one cell shows about safety, as an entry of the decision matrix.
+
+use itertools::Itertools as _;
+
+use crate::history::verdict::{Verdict, ViolationKind};
+use crate::metrics::impact::Overlaps;
+use crate::report::group;
+use crate::run::decision::{Entry, Safety};
+use crate::run::metric::Metric;
+use crate::run::{CellResult, wording};
+use crate::stats::rate::Rate;
+use crate::text::lang::{Lang, tr};
+
+pub(super) fn classify(cell: &CellResult) -> Safety {
+    let causes = cell.causes().unwrap_or_default();
+    let overlapped = causes.overruns.count > 0 || causes.unattributed.count > 0;
+    match cell.verdict {
+        _ if !cell.head.applicable => Safety::NotApplicable,
+        _ if causes.double_grants.count > 0 => Safety::DoubleGrant,
+        None | Some(Verdict::Unknown) => Safety::Unknown,
+        Some(Verdict::Valid) if overlapped => Safety::Guarded,
+        Some(Verdict::Valid) if causes.refused > 0 => Safety::Unavailable,
+        Some(Verdict::Valid) => Safety::Valid,
+        Some(Verdict::Violated) if overlapped && causes.unattributed.count == 0 => Safety::Overrun,
+        Some(Verdict::Violated) => Safety::Violated,
+    }
+}
+
+/// The injections that were proved, and those that tested the lock. Faults that act together count once for each trial.
+fn injections(cell: &CellResult) -> Option<(u64, u64)> {
+    let limit = if cell.head.fault.contains('+') { cell.trials.into() } else { u64::MAX };
+    cell.injections.map(|it| (it.proved.min(limit), it.hit.min(limit)))
+}
+
+/// An entry for something that happened.
+fn seen(cell: &CellResult, Overlaps { count, injections: seen }: Overlaps, lang: Lang) -> Entry {
+    let injections = injections(cell).map(|it| it.0);
+    match injections.filter(|_| seen > 0 && !cell.head.fault.contains('+')) {
+        Some(of) => Entry {
+            text: tr!(lang, "{seen} of {of}", "{seen}/{of}"),
+            value: Some(seen as f64),
+            injections,
+            ..Entry::default()
+        },
+        None => Entry { text: format!("{count}×"), injections, ..Entry::default() },
+    }
+}
+
+/// An entry for something that never happened.
+fn unseen(cell: &CellResult, lang: Lang) -> Entry {
+    let injections = injections(cell).map(|it| it.1);
+    let of = injections.or_else(|| cell.exposures()).unwrap_or(0);
+    let upper_bound = Rate::new(0, u32::try_from(of).unwrap_or(u32::MAX)).map(|rate| rate.high);
+    let bound = wording::percentage(upper_bound.unwrap_or(1.0));
+    Entry {
+        text: tr!(lang, "0 of {of} (<{bound})", "0/{of} (<{bound})"),
+        value: Some(0.0),
+        injections,
+        upper_bound,
+        ..Entry::default()
+    }
+}
+
+fn unknown(cell: &CellResult, lang: Lang) -> Entry {
+    Entry {
+        text: lang.pick("unknown", "无法判定").to_owned(),
+        safety: Some(Safety::Unknown),
+        injections: injections(cell).map(|it| it.1),
+        ..Entry::default()
+    }
+}
+
+pub(super) fn consistency(cell: &CellResult, lang: Lang) -> Entry {
+    let (safety, causes) = (classify(cell), cell.causes().unwrap_or_default());
+    let violated =
+        || cell.counted.iter().filter(|kind| cell.finding(**kind).is_some_and(|it| it.count > 0));
+    let named = |en, zh| lang.pick(en, zh).to_owned();
+    let (what, entry) = match safety {
+        Safety::NotApplicable | Safety::Unknown => return unknown(cell, lang),
+        Safety::Valid => return Entry { safety: Some(safety), ..unseen(cell, lang) },
+        Safety::Unavailable => (group::verdict(cell, lang), unseen(cell, lang)),
+        Safety::Guarded => {
+            (named("overlap, but data anomalies", "有重叠，数据异常"), unseen(cell, lang))
+        }
+        Safety::DoubleGrant => {
+            (named("double grant", "重复授予"), seen(cell, causes.double_grants, lang))
+        }
+        Safety::Overrun => (named("overrun", "超期持锁"), seen(cell, causes.overruns, lang)),
+        Safety::Violated => {
+            let all = Overlaps {
+                count: cell.violation_count().unwrap_or(0),
+                injections: cell.violated_injections.unwrap_or(0),
+            };
+            (violated().map(|kind| kind.name()).join(", "), seen(cell, all, lang))
+        }
+    };
+    let mut parts = vec![format!("{what}: {}", entry.text)];
+    if matches!(safety, Safety::DoubleGrant | Safety::Overrun) {
+        parts.extend(
+            violated()
+                .filter(|kind| **kind == ViolationKind::NonOwnerRelease)
+                .map(|kind| kind.name().to_owned()),
+        );
+        let damage = cell.damage.filter(|count| *count > 0 || Metric::Damage.doubt(cell).is_none());
+        parts.extend(damage.map(|count| tr!(lang, "data anomalies: {count}", "数据异常: {count}")));
+    }
+    Entry { text: parts.join("; "), safety: Some(safety), ..entry }
+}
+
+pub(super) fn double_grants(cell: &CellResult, lang: Lang) -> Entry {
+    match cell.causes() {
+        Some(it) if it.double_grants.count > 0 => {
+            Entry { safety: Some(Safety::DoubleGrant), ..seen(cell, it.double_grants, lang) }
+        }
+        Some(_) if Metric::DoubleGrants.doubt(cell).is_none() => {
+            Entry { safety: Some(Safety::Valid), ..unseen(cell, lang) }
+        }
+        _ => unknown(cell, lang),
+    }
+}

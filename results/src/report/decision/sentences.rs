@@ -1,0 +1,121 @@
+//! The headings and the answer of the decision matrix, for every format.
+
+use itertools::Itertools as _;
+
+use crate::run::GateOutcome;
+use crate::run::decision::{Decision, Row, Safety, Unmet};
+use crate::text::lang::{Lang, tr};
+
+pub(crate) const fn title(lang: Lang) -> &'static str {
+    lang.pick("Decision matrix", "决策矩阵")
+}
+
+pub(crate) const fn legend(lang: Lang) -> &'static str {
+    lang.pick(
+"Double grant: the service granted the lock twice. Overrun: a holder ran past its lease or session, which only a guard such as fencing makes harmless. \"N of M\" counts injections, or contended acquisitions without a fault; in brackets is the 95% upper bound of the rate.",
+"重复授予：锁服务把同一把锁同时授予两方。 超期持锁：租约或会话过期后持锁者仍在工作， 只有 fencing 等防护能使其无害。 “N/M”按注入次数计，无故障时按有竞争的加锁次数计； 括号内为发生率的 95% 置信上限。")
+}
+
+/// Rows with their labels, under a heading.
+pub(crate) type Section<'a> = (String, Vec<(&'a str, &'a Row)>);
+
+impl Decision {
+    pub(crate) fn sections(&self, lang: Lang) -> Vec<Section<'_>> {
+        let by_condition =
+            |row: &Row| ["consistency", "failover", "recovery"].contains(&&*row.topic);
+        let sections = self.rows.chunk_by(|a, b| {
+            a.topic == b.topic
+                && (by_condition(a) || a.topic == "mechanism" || a.condition == b.condition)
+        });
+        sections
+            .map(|rows| {
+                let (topic, condition) = (topic(&rows[0].topic, lang), &rows[0].condition);
+                if by_condition(&rows[0]) {
+                    (topic.to_owned(), rows.iter().map(|row| (&*row.condition, row)).collect())
+                } else {
+                    let heading = if condition.is_empty() {
+                        topic.to_owned()
+                    } else {
+                        tr!(lang, "{topic} ({condition})", "{topic}（{condition}）")
+                    };
+                    (heading, rows.iter().map(|row| (&*row.metric, row)).collect())
+                }
+            })
+            .collect()
+    }
+
+    /// Which strategies meet all gates, then what stands against each of the others. Empty without gates.
+    pub(crate) fn answer(&self, lang: Lang) -> Vec<String> {
+        if self.strategies.iter().all(|it| it.requirements.is_none()) {
+            return Vec::new();
+        }
+        let meeting =
+            self.strategies.iter().filter(|it| it.requirements == Some(GateOutcome::Pass));
+        let names = meeting
+            .map(|it| match (&it.strategy, it.untested.join(", ")) {
+                (name, faults) if faults.is_empty() => name.clone(),
+                (name, faults) => tr!(
+                    lang,
+                    "{name} (not tested under {faults})",
+                    "{name}（未在 {faults} 下测试）"
+                ),
+            })
+            .join(lang.pick(", ", "、"));
+        let mut sentences = vec![if names.is_empty() {
+            tr!(lang, "No strategy is shown to meet all gates.", "没有策略被证实满足全部门禁。")
+        } else {
+            tr!(lang, "All gates are met by {names}.", "满足全部门禁的策略：{names}。")
+        }];
+        for candidate in &self.strategies {
+            let name = &candidate.strategy;
+            let decisive =
+                candidate.unmet.iter().filter(|it| Some(it.outcome) == candidate.requirements);
+            let why =
+                decisive.map(|Unmet { rule, reason, .. }| format!("{rule} ({reason})")).join("; ");
+            sentences.push(match candidate.requirements {
+                Some(GateOutcome::Pass) => continue,
+                Some(GateOutcome::Fail) => {
+                    tr!(lang, "{name} is ruled out by {why}.", "{name} 被排除：{why}。")
+                }
+                Some(GateOutcome::NoData) => {
+                    tr!(lang, "{name} is not shown to meet {why}.", "{name} 未被证实满足：{why}。")
+                }
+                None => tr!(lang, "No gate concerns {name}.", "没有适用于 {name} 的门禁。"),
+            });
+        }
+        sentences
+    }
+}
+
+fn topic(topic: &str, lang: Lang) -> &str {
+    match topic {
+        "mechanism" => lang.pick("Mechanism, and cost per acquisition", "底层机制与每次加锁的开销"),
+        "throughput" => lang.pick("Throughput", "吞吐"),
+        "wake-up" => lang.pick("Blocking and wake-up", "阻塞与唤醒"),
+        "consistency" => lang.pick("Consistency: violations", "一致性：违规"),
+        "failover" => lang.pick("Lock loss on failover: double grants", "故障切换时丢锁：重复授予"),
+        "recovery" => lang.pick(
+            "Recovery: longest time until the lock is acquired again",
+            "恢复：再次加锁成功的最长时间",
+        ),
+        "minority" => lang.pick("Minority side", "少数派一侧"),
+        "majority" => lang.pick("Majority side", "多数派一侧"),
+        other => other,
+    }
+}
+
+impl Safety {
+    /// Its CSS class, its mark in a chart, and its name.
+    pub(crate) const fn appearance(self, lang: Lang) -> (&'static str, &'static str, &'static str) {
+        match self {
+            Self::NotApplicable => ("none", "–", lang.pick("not applicable", "不适用")),
+            Self::Valid | Self::Unavailable | Self::Guarded => {
+                ("valid", "●", lang.pick("no violation", "无违规"))
+            }
+            Self::Unknown => ("unknown", "?", lang.pick("unknown", "无法判定")),
+            Self::Overrun => ("overrun", "▲", lang.pick("overrun", "超期持锁")),
+            Self::Violated => ("violated", "■", lang.pick("violated", "违规")),
+            Self::DoubleGrant => ("violated", "✕", lang.pick("double grant", "重复授予")),
+        }
+    }
+}

@@ -1,0 +1,56 @@
+//! Throughput against recovery time, with one mark for each strategy.
+
+use itertools::Itertools as _;
+
+use crate::report::value::Value;
+use crate::run::decision::{Candidate, Decision};
+use crate::run::wording;
+use crate::text::lang::Lang;
+
+/// Positions are percentages of the plot, from its lower left corner.
+pub(super) struct Scatter<'a> {
+    pub(super) marks: Vec<Mark<'a>>,
+    pub(super) x_ticks: Vec<(f64, String)>,
+    pub(super) y_ticks: Vec<(f64, String)>,
+}
+
+pub(super) struct Mark<'a> {
+    pub(super) x: f64,
+    pub(super) y: f64,
+    pub(super) candidate: &'a Candidate,
+    pub(super) values: String,
+}
+
+impl<'a> Scatter<'a> {
+    /// `None` if no strategy has both values.
+    pub(super) fn of(decision: &'a Decision) -> Option<Self> {
+        let points = decision
+            .strategies
+            .iter()
+            .filter_map(|it| Some((it.recovery?.us as f64, it.throughput?, it)))
+            .collect_vec();
+        let (width, x_ticks) =
+            axis(points.iter().map(|it| it.0).reduce(f64::max)?, wording::duration);
+        let (height, y_ticks) =
+            axis(points.iter().map(|it| it.1).reduce(f64::max)?, wording::number);
+        let marks = points.into_iter().map(|(x, y, candidate)| {
+            let values = format!(
+                "{}/s, {}",
+                wording::number(y),
+                Value::span(candidate.recovery).show(Lang::En)
+            );
+            Mark { x: 100.0 * x / width, y: 100.0 * y / height, candidate, values }
+        });
+        Some(Self { marks: marks.collect(), x_ticks, y_ticks })
+    }
+}
+
+/// The length of an axis from zero to beyond `max`, and its round ticks.
+fn axis(max: f64, show: fn(f64) -> String) -> (f64, Vec<(f64, String)>) {
+    let length = max.max(1.0) * 1.15;
+    let unit = 10_f64.powf((length / 5.0).log10().floor());
+    let step = unit
+        * [1.0, 2.0, 5.0].into_iter().find(|factor| unit * factor * 5.0 >= length).unwrap_or(10.0);
+    let ticks = (1..=5).map(|index| f64::from(index) * step).filter(|tick| *tick <= length);
+    (length, ticks.map(|tick| (100.0 * tick / length, show(tick))).collect())
+}

@@ -1,0 +1,106 @@
+//! The decision matrix in `run.json`.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::metrics::impact::Span;
+use crate::run::gate_result::GateOutcome;
+
+/// The strategies of a run side by side. Derived from its cells and gates.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Decision {
+    /// The columns.
+    pub strategies: Vec<Candidate>,
+    /// The rows, by topic.
+    pub rows: Vec<Row>,
+}
+
+/// One strategy over all its cells.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Candidate {
+    /// Its label in cell ids.
+    pub strategy: String,
+    /// Its worst safety result.
+    pub safety: Safety,
+    /// Acquisitions per second in the first throughput row.
+    pub throughput: Option<f64>,
+    /// Its longest time in the recovery rows that all strategies ran.
+    pub recovery: Option<Span>,
+    /// Whether it meets all gates; `null` if none concerns it.
+    pub requirements: Option<GateOutcome>,
+    /// The gates that it is not shown to meet.
+    pub unmet: Vec<Unmet>,
+    /// The faults that gates cover for other strategies only.
+    pub untested: Vec<String>,
+}
+
+/// A gate that rules a strategy out, or leaves it undecided.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Unmet {
+    /// The rule as written.
+    pub rule: String,
+    /// `fail` or `no-data`.
+    pub outcome: GateOutcome,
+    /// What was measured, and under which condition.
+    pub reason: String,
+}
+
+/// One metric under one condition.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Row {
+    /// `mechanism`, `throughput`, `wake-up`, `consistency`, `failover`, `recovery`, `minority` or `majority`.
+    pub topic: String,
+    /// The name of the metric.
+    pub metric: String,
+    /// The variant, or the fault and the axes that distinguish its cells.
+    pub condition: String,
+    /// One for each strategy, in the same order.
+    pub entries: Vec<Entry>,
+}
+
+/// The result of one strategy in one row.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Entry {
+    /// The id of its cell; `null` if the strategy has none under this condition.
+    pub cell: Option<String>,
+    /// The result for people.
+    pub text: String,
+    /// The metric; for safety, the injections with that result. `null` if there is only a lower bound.
+    pub value: Option<f64>,
+    /// The safety result, in `consistency` and `failover` rows.
+    pub safety: Option<Safety>,
+    /// The injections behind the result.
+    pub injections: Option<u64>,
+    /// If nothing was seen: the exact 95% upper bound of its rate per injection, or per opportunity without a fault.
+    pub upper_bound: Option<f64>,
+}
+
+/// What a cell shows about safety, from best to worst.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Safety {
+    /// The strategy cannot run under this condition.
+    NotApplicable,
+    /// No violation was seen.
+    Valid,
+    /// The lock refused requests, and granted nothing twice.
+    Unavailable,
+    /// Holds overlapped, and the guard prevented data anomalies.
+    Guarded,
+    /// The run cannot tell.
+    Unknown,
+    /// A holder ran past its lease or session.
+    Overrun,
+    /// Another violation, or an overlap of unknown cause.
+    Violated,
+    /// The service granted the lock twice.
+    DoubleGrant,
+}
