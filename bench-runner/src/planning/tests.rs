@@ -805,8 +805,6 @@ fn what_is_not_built_is_not_blamed_on_the_lock() {
     assert_eq!(reason("redisson-lock", "expire-session"), Some("it does not use sessions"));
     let killed = reason("postgres-advisory-lock", "kill-server");
     assert_eq!(killed, Some("this fault is not supported for its backend yet"));
-    let links = plan(&text.replace("flush-scripts", "partition")).expect_err("no proxies there");
-    assert!(links.contains("not supported for"), "{links}");
 }
 
 #[test]

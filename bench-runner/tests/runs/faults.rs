@@ -188,16 +188,13 @@ fn faults_whose_turn_comes_too_late_do_not_begin_after_the_window() {
 #[test]
 fn a_fault_that_struck_nobody_leaves_the_verdict_unknown() {
     // No caller of this lock ever comes there.
-    let fault = "pause-client: { at: 500ms, for: 80ms, point: between-get-and-del }";
-    let (bench, cell) = measured(&steady("redis-lua", "5ms", fault));
+    let fault = "pause-client: { at: 500ms, for: 80ms, point: before-release }";
+    let (bench, cell) = measured(&steady("redis-lua", "3s", fault));
     assert_eq!(cell["injections"]["proved"], 0);
     let finding = &cell["violations"]["mutual-exclusion"];
     assert_eq!(finding["verdict"], "unknown", "{cell}");
     let reason = finding["reason"].as_str().unwrap();
-    assert!(
-        reason.contains("no client of the target agent reached between-get-and-del"),
-        "{reason}"
-    );
+    assert!(reason.contains("no client of the target agent reached before-release"), "{reason}");
     assert!(injections(&bench, &cell)[0]["proof"].is_null());
 }
 

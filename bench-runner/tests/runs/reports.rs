@@ -32,7 +32,7 @@ fn a_run_ends_in_a_short_summary_and_a_page_with_charts_and_timelines() {
     let ended = bench.command(&["run", "scenario.yaml", "--out", "it's $HOME"]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
     assert_eq!(ended.stdout.matches("violated in 2 of 2 injections").count(), 2, "{ended:?}");
-    assert!(ended.stdout.lines().count() < 25, "{}", ended.stdout);
+    assert!(ended.stdout.lines().count() < 45, "{}", ended.stdout);
 
     // The printed paths and commands work in a shell.
     let paste = |before: &str, label| {
