@@ -1,7 +1,7 @@
 # Do I need an AP or a CP lock?
 # Five locks meet the same faults, and the run ends in a decision matrix (docs/choosing-a-lock.md). Replace the gates
 # with your requirements. These rule out some of the locks, so the run exits with 1.
-# Takes about nineteen minutes: lockbench run scenarios/ap-vs-cp-faults.yaml
+# Takes about seventeen minutes: lockbench run scenarios/ap-vs-cp-faults.yaml
 name: ap vs cp under faults
 seed: 42
 strategies:

@@ -1,11 +1,12 @@
 //! Tells a lock that was granted twice from a holder that ran past its lease or session.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use crate::analysis::checker::History;
 use crate::analysis::overlaps::{self, Overlap, within_leases};
 use crate::analysis::partition::is_split;
 use crate::history::event::Nanos;
+use crate::history::event::OpId;
 use crate::history::hold::Hold;
 use crate::history::injection::Injection;
 use crate::history::trial::TrialFacts;
@@ -19,8 +20,13 @@ enum Cause {
     Unknown,
 }
 
-/// An impact with only its overlaps.
-pub(super) fn count(facts: &TrialFacts, history: &History, findings: &[Finding]) -> Impact {
+/// An impact with only its overlaps. `learned` has the time at which each holder learned of a loss.
+pub(super) fn count(
+    facts: &TrialFacts,
+    history: &History,
+    findings: &[Finding],
+    learned: &HashMap<OpId, Nanos>,
+) -> Impact {
     let mut found: [(u64, BTreeSet<Nanos>); 3] = Default::default();
     let mut add = |cause: Cause, count: u64, at: Option<Nanos>| {
         let (sum, injections) = &mut found[cause as usize];
@@ -35,7 +41,7 @@ pub(super) fn count(facts: &TrialFacts, history: &History, findings: &[Finding])
         );
     };
     overlaps::each(history, &mut |overlap| {
-        add(cause(facts, history, overlap), 1, Some(overlap.at));
+        add(cause(facts, history, learned, overlap), 1, Some(overlap.at));
     });
     for it in findings.iter().filter(|it| it.kind == ViolationKind::PermitOverIssue) {
         add(Cause::DoubleGrant, it.within_lease, None);
@@ -56,6 +62,7 @@ pub(super) fn count(facts: &TrialFacts, history: &History, findings: &[Finding])
 fn cause(
     facts: &TrialFacts,
     history: &History,
+    learned: &HashMap<OpId, Nanos>,
     Overlap { earlier, later, .. }: Overlap<'_>,
 ) -> Cause {
     let both = [earlier, later];
@@ -70,13 +77,18 @@ fn cause(
         {
             Cause::DoubleGrant
         }
-        None if both.iter().any(|hold| could_not_renew(facts, hold, later.start)) => Cause::Overrun,
+        None if both
+            .iter()
+            .any(|hold| could_not_renew(facts, hold, learned.get(&hold.op), later.start)) =>
+        {
+            Cause::Overrun
+        }
         None => Cause::Unknown,
     }
 }
 
 /// Whether, before `at`, a fault ended the session of `hold`, or kept its client from renewing for a whole renewal interval.
-fn could_not_renew(facts: &TrialFacts, hold: &Hold, at: Nanos) -> bool {
+fn could_not_renew(facts: &TrialFacts, hold: &Hold, learned: Option<&Nanos>, at: Nanos) -> bool {
     let session = facts
         .agents
         .iter()
@@ -94,6 +106,10 @@ fn could_not_renew(facts: &TrialFacts, hold: &Hold, at: Nanos) -> bool {
         };
         let long =
             session.or(facts.renewed_lease_ns).is_some_and(|lease| to.min(at) - from >= lease / 3);
-        affected && (long || injection.fault == "expire-session")
+        // Nobody can renew during an election, so a client on the majority side may give up its session too.
+        let gave_up = session.is_some()
+            && injection.fault.ends_with("-leader")
+            && learned.is_some_and(|it| (from..at).contains(it));
+        gave_up || affected && (long || injection.fault == "expire-session")
     })
 }

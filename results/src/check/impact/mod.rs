@@ -58,7 +58,8 @@ pub(super) fn measure(
             ..Impact::default()
         })
     });
-    Some(each.reduce(Impact::merge)?.merge(causes::count(facts, history, findings)))
+    let learned = losses.iter().map(|loss| (loss.op, loss.learned)).collect();
+    Some(each.reduce(Impact::merge)?.merge(causes::count(facts, history, findings, &learned)))
 }
 
 fn side(history: &History, partition: Partition<'_>, minority: bool, losses: &[Loss]) -> Side {

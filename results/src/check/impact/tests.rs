@@ -15,6 +15,11 @@ const MS: Nanos = 1_000_000;
 
 /// The impact in a golden history, with sessions of 15 ms unless `edit` changes that.
 fn golden(name: &str, edit: impl Fn(&mut TrialFacts)) -> Impact {
+    notified(name, edit, None)
+}
+
+/// The same if the holder `learned` of its loss at another time.
+fn notified(name: &str, edit: impl Fn(&mut TrialFacts), learned: Option<Nanos>) -> Impact {
     let (directory, file) =
         (Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/histories"), format!("{name}.jsonl"));
     let text = std::fs::read_to_string(directory.join(&file)).unwrap();
@@ -33,6 +38,9 @@ fn golden(name: &str, edit: impl Fn(&mut TrialFacts)) -> Impact {
     let history =
         assemble(&directory, &facts, Aftermath::default(), &mut |it| losses.extend(Loss::of(it)))
             .unwrap();
+    for loss in &mut losses {
+        loss.learned = learned.unwrap_or(loss.learned);
+    }
     measure(&facts, &history, &[], &losses).unwrap()
 }
 
@@ -44,6 +52,9 @@ fn an_overlap_gets_a_cause_only_with_evidence() {
     let overrun = "isolated_holder_overruns";
     assert_eq!(causes(golden(overrun, |_| {})), [0, 1, 0]);
     assert_eq!(causes(golden(overrun, |it| it.injections[0].cut = None)), [0, 0, 1]);
+    let on_majority = |it: &mut TrialFacts| it.injections[0].cut.as_mut().unwrap().minority.clear();
+    assert_eq!(causes(golden(overrun, on_majority)), [0, 0, 1]);
+    assert_eq!(causes(notified(overrun, on_majority, Some(25 * MS))), [0, 1, 0]);
     for (lease, expected) in [(100, [1, 0, 0]), (15, [0, 0, 1])] {
         let renewed = |it: &mut TrialFacts| {
             it.agents[0].session_timeout = None;
