@@ -2,6 +2,7 @@
 
 target := $(or $(CARGO_TARGET_DIR),target)
 lockbench := $(target)/release/lockbench
+python := scripts/perf/*.py drivers/python
 
 .PHONY: help setup build dist bench test-fast test test-full check perf soak gate-quality
 
@@ -34,10 +35,11 @@ test-full: ## Also cross products, the selftest and long comparisons with Rediss
 check: ## Check formatting, lints, documentation and repository conventions
 	@scripts/setup tests
 	cargo fmt --all --check
-	$(target)/python-tools/bin/ruff check --no-cache scripts/perf/capacity.py
-	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null scripts/perf/capacity.py
+	$(target)/python-tools/bin/ruff check --no-cache $(python) bench-runner/tests/runs/drivers
+	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null $(python)
+	go vet -C drivers/go ./...
 	npm run --prefix results --silent check
-	shellcheck scripts/fetch-zookeeper scripts/dist scripts/test
+	shellcheck scripts/fetch-zookeeper scripts/dist scripts/test drivers/*/example/run drivers/python/run
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 	cargo clippy -p bench-runner --no-default-features --locked -- -D warnings
 	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked

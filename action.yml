@@ -8,7 +8,7 @@ inputs:
     description: More arguments of `lockbench run`, separated by spaces
     default: ""
   out:
-    description: Folder for the run and its reports (report.xml, report.md, report.prom)
+    description: Folder for the run and its reports (report.html, report.xml, report.md, report.prom)
     default: runs
   binary-url:
     description: Where to download the binary lockbench; built from the source of this action if left out
@@ -16,7 +16,13 @@ inputs:
   binary-sha256:
     description: SHA-256 of what is downloaded; needed with binary-url
     default: ""
+  artifact:
+    description: Name of the artifact with the reports; no upload if empty
+    default: lockbench-report-${{ github.job }}-${{ strategy.job-index }}
 outputs:
+  html:
+    description: The HTML report
+    value: ${{ inputs.out }}/report.html
   junit:
     description: The JUnit report
     value: ${{ inputs.out }}/report.xml
@@ -30,21 +36,59 @@ runs:
         URL: ${{ inputs.binary-url }}
         SHA256: ${{ inputs.binary-sha256 }}
       run: |
-        # A job in a container is root, and has no sudo.
-        sudo=$(command -v sudo || true)
-        command -v redis-server >/dev/null || { $sudo apt-get update && $sudo apt-get install --yes redis-server; }
         curl --fail --silent --show-error --location --output "$RUNNER_TEMP/lockbench" "$URL"
         echo "$SHA256  $RUNNER_TEMP/lockbench" | sha256sum --check --strict
         chmod +x "$RUNNER_TEMP/lockbench"
+    - name: Compute cache keys
+      id: keys
+      shell: bash
+      env:
+        SCENARIO: ${{ inputs.scenario }}
+      run: |
+        # hashFiles cannot see the action's directory.
+        sources=$(cd "$GITHUB_ACTION_PATH" && find . /etc/os-release \( -name .git -o -name target \) -prune -o -xtype f -print0 | sort -z | xargs -0 sha256sum | sha256sum)
+        scenario=$(sha256sum "$SCENARIO" || true)
+        echo "sources=$RUNNER_ARCH-${sources:0:16}" >>"$GITHUB_OUTPUT"
+        echo "scenario=${scenario:0:16}" >>"$GITHUB_OUTPUT"
         echo "LOCKBENCH=$RUNNER_TEMP/lockbench" >>"$GITHUB_ENV"
-    - name: Build lockbench
+    - name: Restore lockbench
+      id: binary
       if: inputs.binary-url == ''
+      uses: actions/cache/restore@v4
+      with:
+        path: ${{ runner.temp }}/lockbench
+        key: lockbench-${{ steps.keys.outputs.sources }}
+    - name: Build lockbench
+      id: build
+      if: inputs.binary-url == '' && steps.binary.outputs.cache-hit != 'true'
       shell: bash
       run: |
         cd "$GITHUB_ACTION_PATH" # the toolchain and the settings of cargo are ours, not those of the caller
-        scripts/setup
+        scripts/setup build
         cargo build --release --locked --bin lockbench --target-dir "$RUNNER_TEMP/lockbench-target"
-        echo "LOCKBENCH=$RUNNER_TEMP/lockbench-target/release/lockbench" >>"$GITHUB_ENV"
+        cp "$RUNNER_TEMP/lockbench-target/release/lockbench" "$LOCKBENCH"
+    # Saved now, because a failed gate would skip a save at the end of the job.
+    - name: Save lockbench
+      if: steps.build.outcome == 'success'
+      uses: actions/cache/save@v4
+      with:
+        path: ${{ runner.temp }}/lockbench
+        key: lockbench-${{ steps.keys.outputs.sources }}
+    - name: Install what the scenario needs
+      shell: bash
+      env:
+        SCENARIO: ${{ inputs.scenario }}
+      run: |
+        # An older binary lacks this format, and the run reports an invalid scenario.
+        { "$LOCKBENCH" plan "$SCENARIO" --format needs 2>/dev/null || echo redis; } | xargs --no-run-if-empty "$GITHUB_ACTION_PATH/scripts/setup"
+    - name: Cache drivers
+      uses: actions/cache@v4
+      with:
+        path: |
+          ~/.cache/lockbench/drivers
+          ~/.m2/repository
+        key: lockbench-drivers-${{ steps.keys.outputs.sources }}-${{ steps.keys.outputs.scenario }}
+        restore-keys: lockbench-drivers-${{ steps.keys.outputs.sources }}-
     - name: Measure and decide
       shell: bash
       env:
@@ -54,3 +98,11 @@ runs:
       run: |
         read -r -a arguments <<<"$ARGUMENTS"
         "$GITHUB_ACTION_PATH/scripts/gate.sh" "$SCENARIO" "${arguments[@]}"
+    - name: Keep the reports
+      if: always() && inputs.artifact != ''
+      uses: actions/upload-artifact@v4
+      with:
+        name: ${{ inputs.artifact }}
+        path: ${{ inputs.out }}/report.*
+        if-no-files-found: ignore
+        overwrite: true

@@ -10,7 +10,7 @@ scenario=${1:?usage: scripts/gate.sh SCENARIO [ARGUMENTS]}
 shift
 
 mkdir -p "$out"
-rm -f "$out"/report.{xml,md,prom}
+rm -f "$out"/report.{xml,md,prom,html}
 begun=$(mktemp)
 trap 'rm -f "$begun"' EXIT
 status=0
@@ -18,7 +18,7 @@ status=0
 run=$(readlink -f "$out/latest" || true)
 # Without a run of its own, a report would be about somebody else's.
 if [ "$run/run.json" -nt "$begun" ]; then
-  for report in junit:xml markdown:md openmetrics:prom; do
+  for report in junit:xml markdown:md prometheus:prom html:html; do
     "$lockbench" report "$run" --format "${report%:*}" >"$out/report.${report#*:}"
   done
   if [ -n "${GITHUB_STEP_SUMMARY:-}" ]; then

@@ -4,6 +4,7 @@ pub mod agent;
 mod backends;
 pub mod cli;
 mod compat;
+mod drivers;
 pub mod exit;
 pub mod failure;
 pub mod faults;

@@ -162,6 +162,8 @@ fn facts(histories: Vec<String>, keys: u32) -> TrialFacts {
         agents: vec![agent],
         servers: BTreeMap::new(),
         renewed_lease_ns: None,
+        driver: None,
+        driver_cpu_us: None,
         servers_seen: None,
         partial: None,
         injections: Vec::new(),

@@ -59,6 +59,7 @@ pub mod clock;
 mod compat;
 pub mod connecting;
 pub mod cryptography;
+pub mod driver;
 #[cfg(feature = "etcd")]
 pub mod etcd;
 mod keyed_lock;
@@ -68,6 +69,7 @@ pub mod options;
 #[cfg(feature = "postgres")]
 pub mod postgres;
 pub mod probe;
+pub mod program;
 pub mod redis;
 pub mod requests;
 pub mod retry;

@@ -286,6 +286,9 @@ pub enum LockError {
     /// The strategy does not support what was asked.
     #[error("{0}")]
     Unsupported(&'static str),
+    /// A driver crashed, hung or broke its protocol.
+    #[error("the driver {0}")]
+    Driver(String),
 }
 
 impl LockError {
@@ -295,7 +298,7 @@ impl LockError {
             Self::Unreachable { .. } | Self::Refused { .. } | Self::Unsupported(_) => {
                 Certainty::NotApplied
             }
-            Self::Lost { .. } | Self::Unexpected { .. } => Certainty::Unknown,
+            Self::Lost { .. } | Self::Driver(_) | Self::Unexpected { .. } => Certainty::Unknown,
             Self::NoQuorum { certainty, .. } => *certainty,
         }
     }
@@ -311,7 +314,7 @@ impl LockError {
     }
 
     /// A short name of the class, for counting: `unreachable`, `lost`, `refused`, `unexpected`, `no-quorum`,
-    /// `unsupported`.
+    /// `unsupported`, `driver`.
     pub const fn class(&self) -> &'static str {
         match self {
             Self::Unreachable { .. } => "unreachable",
@@ -320,6 +323,7 @@ impl LockError {
             Self::Unexpected { .. } => "unexpected",
             Self::NoQuorum { .. } => "no-quorum",
             Self::Unsupported(_) => "unsupported",
+            Self::Driver(_) => "driver",
         }
     }
 }

@@ -6,11 +6,13 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use percent_encoding::percent_decode_str;
 use serde_json::Value;
 
 use crate::calibration::Calibration;
 use crate::lock::{LeasePolicy, LockError, LockInstance, Modes};
 use crate::probe::{Point, Probe};
+use crate::program::Driver;
 
 /// A kind of server that a strategy needs.
 #[derive(
@@ -181,6 +183,27 @@ impl ServerAddress {
         self.rest().rsplit_once('@').map(|(credentials, _)| credentials)
     }
 
+    /// The user and the password as the server expects them; never for printing.
+    pub fn login(&self) -> (Option<String>, Option<String>) {
+        let both = self.credentials().unwrap_or_default();
+        let (user, password) = both.split_once(':').unwrap_or((both, ""));
+        let encoded = ["redis", "postgres"].iter().any(|it| self.scheme().starts_with(it));
+        let decode = |text: &str| {
+            if encoded {
+                percent_decode_str(text).decode_utf8_lossy().into_owned()
+            } else {
+                text.to_owned()
+            }
+        };
+        [user, password].map(|text| (!text.is_empty()).then(|| decode(text))).into()
+    }
+
+    /// Whether its servers speak TLS.
+    pub fn is_encrypted(&self) -> bool {
+        ["rediss", "zookeepers", "etcds"].contains(&self.scheme())
+            || self.url.contains("sslmode=require")
+    }
+
     /// Hosts and path, without credentials and options: `host:port,host:port/path`.
     pub fn servers(&self) -> &str {
         let rest = self.rest();
@@ -293,6 +316,11 @@ pub trait Strategy {
         false
     }
 
+    /// Its driver, if it runs in one. The socket of a running driver must then be in [`Endpoints::folder`].
+    fn driver(&self) -> Option<&Driver> {
+        None
+    }
+
     /// The fault points inside its own protocol.
     fn points(&self) -> &'static [Point] {
         &[]
@@ -323,6 +351,7 @@ pub struct OptionError {
 }
 
 /// An entry of the catalogue.
+#[derive(Clone)]
 pub struct Entry {
     /// Kebab-case, unique, the name of its file.
     pub name: &'static str,
@@ -349,4 +378,15 @@ pub struct Entry {
     pub schema: fn() -> Value,
     /// Makes it from its option block (`null` or an object); called when the plan is made.
     pub build: fn(&Value) -> Result<Box<dyn Strategy>, OptionError>,
+}
+
+impl Entry {
+    /// This entry with the claims that depend on the options of `strategy`.
+    #[must_use]
+    pub fn refined(&self, strategy: &dyn Strategy) -> Self {
+        let Some(&Driver { tokens, renews, no_leak, .. }) = strategy.driver() else {
+            return self.clone();
+        };
+        Self { claims: Claims { no_leak, tokens, ..self.claims }, renews, ..self.clone() }
+    }
 }

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use clock_shim::Shim;
+use nix::sys::signal::{Signal, killpg};
+use nix::unistd::Pid;
 use rand::Rng;
 use rand::seq::IteratorRandom;
 use strategies::clock::Moment;
@@ -53,6 +55,17 @@ impl Agents {
         directory: &Path,
         shim: Option<&Shim>,
     ) -> Result<Self> {
+        Self::spawn_in(program, assignments, directory, shim, &[]).await
+    }
+
+    /// The same, with each agent in the process group of its driver.
+    pub(crate) async fn spawn_in(
+        program: &Path,
+        assignments: &[Assignment],
+        directory: &Path,
+        shim: Option<&Shim>,
+        groups: &[i32],
+    ) -> Result<Self> {
         let (sender, news) = unbounded_channel();
         let mut readers = JoinSet::new();
         let mut all = Vec::with_capacity(assignments.len());
@@ -61,7 +74,12 @@ impl Agents {
                 .context("could not create the log of an agent")?;
             let clock = shim.map(|shim| WallClock::new(shim, &format!("agent-{number}")));
             let clock = clock.transpose().context("an agent has no adjustable clock")?;
-            let (mut agent, output) = AgentProcess::spawn(program, assignment, (log, clock))?;
+            let (mut agent, output) = AgentProcess::spawn(
+                program,
+                assignment,
+                (log, clock),
+                groups.get(number).copied(),
+            )?;
             readers.spawn(read(number, output, sender.clone()));
             // An agent that is gone already is noticed at the barrier.
             let _ = agent.tell(assignment).await;
@@ -73,6 +91,10 @@ impl Agents {
     /// Process ids of those that run.
     pub fn pids(&self) -> Vec<u32> {
         self.all.iter().filter_map(|agent| agent.child.id()).collect()
+    }
+
+    pub(crate) fn processes(&self) -> impl Iterator<Item = Process> {
+        self.all.iter().filter_map(AgentProcess::process)
     }
 
     /// Waits until all are ready; the error says in words who is not.
@@ -216,7 +238,13 @@ impl Agents {
     ///
     /// When the system does not tell.
     pub fn obituary(&mut self, number: usize) -> Result<Option<String>> {
-        Ok(self.all[number].child.try_wait()?.map(in_words))
+        let agent = &mut self.all[number];
+        let status = agent.child.try_wait()?;
+        // The driver dies second, so that no worker outlives it.
+        if let Some(group) = agent.group.take_if(|_| status.is_some()) {
+            killpg(Pid::from_raw(group), Signal::SIGKILL)?;
+        }
+        Ok(status.map(in_words))
     }
 
     /// Whether all have ended.

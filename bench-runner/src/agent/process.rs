@@ -35,6 +35,8 @@ pub(crate) struct AgentProcess {
     /// It is to be killed on purpose.
     pub(crate) doomed: bool,
     pub(crate) child: Child,
+    /// The process group of its driver, which it has joined.
+    pub(crate) group: Option<i32>,
     pub(crate) input: ChildStdin,
     pub(crate) ready: bool,
     pub(crate) progress: Progress,
@@ -64,9 +66,10 @@ impl AgentProcess {
         program: &Path,
         assignment: &Assignment,
         (log, clock): (File, Option<WallClock>),
+        group: Option<i32>,
     ) -> Result<(Self, ChildStdout)> {
         let mut command = Command::new(program);
-        command.arg("agent").process_group(0).kill_on_drop(true);
+        command.arg("agent").process_group(group.unwrap_or(0)).kill_on_drop(true);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log);
         command.envs(clock.iter().flat_map(WallClock::environment));
         tie(command.as_std_mut(), Signal::SIGKILL);
@@ -81,6 +84,7 @@ impl AgentProcess {
             histories: histories.map(|number| format!("history-{number}.lbh")).collect(),
             workers: assignment.instances.iter().map(workers).collect(),
             doomed: false,
+            group,
             child,
             input,
             ready: false,
@@ -124,7 +128,7 @@ impl AgentProcess {
     }
 
     pub(crate) fn process(&self) -> Option<Process> {
-        Process::now(self.child.id()?)
+        Some(Process::now(self.child.id()?)?.with_group(self.group))
     }
 
     pub(crate) const fn is_lost(&self) -> bool {

@@ -37,6 +37,8 @@ pub struct Counters {
     pub sync_us: Option<u64>,
     /// How often it told a client of a change that it had watched for; `None` if it does not tell.
     pub watches: Option<u64>,
+    /// Requests of clients; `None` if it does not tell them from those of its peers.
+    pub requests: Option<u64>,
 }
 
 impl Counters {
@@ -55,6 +57,7 @@ impl Counters {
             syncs: more(self.syncs, before.syncs),
             sync_us: more(self.sync_us, before.sync_us),
             watches: more(self.watches, before.watches),
+            requests: more(self.requests, before.requests),
             slowlog: None,
         }
     }
@@ -71,6 +74,7 @@ impl Readings {
     pub(crate) fn deduct(&mut self, mut counters: Counters, bytes: u64) -> Counters {
         let own = self.0.entry(counters.process).or_default();
         counters.commands = counters.commands.saturating_sub(own.0);
+        counters.requests = counters.requests.map(|all| all.saturating_sub(own.0));
         counters.bytes = counters.bytes.map(|all| all.saturating_sub(own.1));
         *own = (own.0 + 1, own.1 + bytes);
         counters

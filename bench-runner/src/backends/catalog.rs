@@ -32,6 +32,10 @@ pub(crate) fn supports(kind: BackendKind, capability: Capability) -> bool {
     provider(kind).is_some_and(|provider| provider.capabilities().contains(&capability))
 }
 
+pub(crate) fn under_test() -> impl Iterator<Item = BackendKind> {
+    PROVIDERS.iter().map(|provider| provider.kind()).filter(|kind| kind.under_test())
+}
+
 /// The backends with the usual scenario syntax.
 pub(crate) fn services() -> impl Iterator<Item = &'static Entry> {
     PROVIDERS.iter().filter_map(|provider| provider.service())

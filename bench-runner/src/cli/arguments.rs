@@ -1,6 +1,7 @@
 //! What can be typed after `lockbench`.
 
 mod capacity;
+mod driver;
 mod kind;
 
 use std::net::SocketAddr;
@@ -10,6 +11,7 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 
 pub use self::capacity::CapacityArgs;
+pub use self::driver::{DriverCommand, Language};
 pub use self::kind::Kind;
 use crate::cli::view;
 use crate::cli::which_violation::WhichViolation;
@@ -46,20 +48,29 @@ pub enum Command {
   lockbench run scenario.yaml --only 'redis-lua.*'
   lockbench run scenario.yaml --resume runs/flash-sale-1
   lockbench run nightly.yaml --metrics-address 127.0.0.1:9464")]
-    #[command(args = [view::lang(), view::details()])]
+    #[command(args = [view::lang(), view::details(), view::allow_exec()])]
     Run(RunArgs),
     /// Find the highest arrival rate that meets the SLO, its bottleneck, and what a target rate needs.
     #[command(after_help = "Examples:
   lockbench capacity scenarios/capacity.yaml
   lockbench capacity scenario.yaml --target 20000/s")]
-    #[command(args = [view::lang(), view::details()])]
+    #[command(args = [view::lang(), view::details(), view::allow_exec()])]
     Capacity(CapacityArgs),
     /// Validate a scenario and preview its cells, duration, disk usage and backends.
     #[command(after_help = "Examples:
   lockbench plan scenarios/quickstart.yaml
   lockbench plan scenario.yaml --acl
   lockbench plan scenario.yaml --format json | jq '.cells[].head.id'")]
+    #[command(arg = view::allow_exec().hide(true))]
     Plan(PlanArgs),
+    /// Create or check a driver for your own lock.
+    #[command(
+        subcommand,
+        after_help = "Examples:
+  lockbench driver new java my-lock
+  lockbench driver check my-lock"
+    )]
+    Driver(DriverCommand),
     /// List the available strategies, workloads, faults and other components.
     #[command(after_help = "Examples:
   lockbench list
@@ -199,6 +210,8 @@ pub enum PlanFormat {
     Text,
     /// JSON, as saved in plan.json.
     Json,
+    /// The servers and toolchains that must be installed, one per line.
+    Needs,
 }
 
 /// What `clean` takes.

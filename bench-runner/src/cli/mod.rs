@@ -24,10 +24,12 @@ use crate::{agent, supervisor};
 /// Does what `arguments` (the name of the program first) say.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
     let matches = Arguments::command().try_get_matches_from(arguments);
-    match matches.and_then(|it| Ok((Arguments::from_arg_matches(&it)?, view::chosen(&it)))) {
+    match matches.and_then(|it| {
+        Ok((Arguments::from_arg_matches(&it)?, view::chosen(&it), view::allows_exec(&it)))
+    }) {
         // A panic has told its story on standard error; what is left is its exit code.
-        Ok((arguments, view)) => {
-            catch_unwind(|| dispatch(arguments, view)).unwrap_or(Exit::Internal)
+        Ok((arguments, view, allow_exec)) => {
+            catch_unwind(|| dispatch(arguments, view, allow_exec)).unwrap_or(Exit::Internal)
         }
         Err(error) => {
             // Standard output or standard error is gone; nobody can be told.
@@ -40,14 +42,15 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
     }
 }
 
-fn dispatch(arguments: Arguments, view: View) -> Exit {
+fn dispatch(arguments: Arguments, view: View, allow_exec: bool) -> Exit {
     let quiet = arguments.quiet;
     let done = match arguments.command {
         Command::Run(mut args) => {
             args.quiet = quiet;
-            commands::run::run_with(&args, view)
+            commands::run::run_with(&args, view, allow_exec)
         }
-        Command::Capacity(args) => commands::capacity::run(args, quiet, view),
+        Command::Capacity(args) => commands::capacity::run(args, quiet, view, allow_exec),
+        Command::Driver(command) => commands::driver::run(command),
         Command::Plan(args) => commands::plan::run(&args),
         Command::List(args) => commands::list::run(&args),
         Command::Explain(args) => commands::explain::run(&args),

@@ -1,4 +1,4 @@
-//! `--lang` and `--details`. They are not fields of the argument structs, which programs construct.
+//! `--lang`, `--details` and `--allow-exec`. They are not fields of the argument structs, which programs construct.
 
 use clap::{Arg, ArgAction, ArgMatches};
 use results::report::model::View;
@@ -29,4 +29,14 @@ pub(super) fn chosen(matches: &ArgMatches) -> View {
         }
     }
     view
+}
+
+pub(super) fn allow_exec() -> Arg {
+    Arg::new("allow-exec").long("allow-exec").action(ArgAction::SetTrue).help("Let the scenario run its own code: `external` commands, and a server's `binary` or `config`")
+}
+
+pub(super) fn allows_exec(matches: &ArgMatches) -> bool {
+    matches
+        .subcommand()
+        .is_some_and(|(_, command)| matches!(command.try_get_one("allow-exec"), Ok(Some(true))))
 }

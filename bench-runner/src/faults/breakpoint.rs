@@ -50,7 +50,7 @@ impl Ambush {
 
     /// Whether the moment has come.
     pub fn has_come(&self) -> bool {
-        let still = |(_, process): (_, Process)| process.stands_still();
+        let still = |(_, process): (_, Process)| process.complete_stop();
         !self.stops() || self.victim.is_some_and(still)
     }
 

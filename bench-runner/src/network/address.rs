@@ -22,7 +22,7 @@ fn split(address: &ServerAddress) -> (&str, &str, &str) {
 pub(crate) fn host_and_port(address: &ServerAddress) -> Result<String> {
     let (_, host, _) = split(address);
     ensure!(
-        !host.is_empty() && !is_encrypted(address),
+        !host.is_empty() && !address.is_encrypted(),
         "{address} cannot be reached through a proxy"
     );
     if host.rsplit_once(':').is_some_and(|(_, port)| !port.ends_with(']')) {
@@ -40,11 +40,6 @@ pub(crate) fn host_and_port(address: &ServerAddress) -> Result<String> {
 pub(crate) fn port(address: &ServerAddress) -> Result<u16> {
     let port = host_and_port(address)?.rsplit(':').next().and_then(|port| port.parse().ok());
     port.with_context(|| format!("{address} has no port"))
-}
-
-pub(crate) fn is_encrypted(address: &ServerAddress) -> bool {
-    ["rediss", "zookeepers", "etcds"].contains(&address.scheme())
-        || split(address).2.contains("sslmode=require")
 }
 
 #[cfg(test)]

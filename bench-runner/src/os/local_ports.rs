@@ -23,9 +23,13 @@ pub(crate) fn select(port: u16, connections: &BTreeSet<(u16, u16)>) -> BTreeSet<
 
 /// The remote and the local port of each TCP connection of `process`.
 pub(crate) fn connections(process: Process) -> io::Result<BTreeSet<(u16, u16)>> {
+    let members = process
+        .members()
+        .into_iter()
+        .filter_map(|pid| procfs::process::Process::new(pid).ok()?.fd().ok());
     let process = procfs::process::Process::new(process.pid()).map_err(io::Error::other)?;
     // A file that was closed meanwhile is no connection.
-    let files = process.fd().map_err(io::Error::other)?.flatten();
+    let files = members.flatten().flatten();
     let sockets: BTreeSet<u64> = files
         .filter_map(
             |file| if let FDTarget::Socket(inode) = file.target { Some(inode) } else { None },

@@ -1,5 +1,6 @@
 //! Processes, signals, clocks and the terminal.
 
+pub(crate) mod cache;
 pub mod local_ports;
 pub mod process;
 pub mod signals;

@@ -15,13 +15,35 @@ use procfs::process::{Stat, all_processes};
 pub struct Process {
     pid: i32,
     started: u64,
+    /// The process group that it shares with its driver, and that signals then reach.
+    group: Option<i32>,
 }
 
 impl Process {
     /// The process that has the id `pid` now; `None` if there is none.
     pub fn now(pid: u32) -> Option<Self> {
         let pid = i32::try_from(pid).ok()?;
-        Some(Self { pid, started: stat(pid)?.starttime })
+        Some(Self { pid, started: stat(pid)?.starttime, group: None })
+    }
+
+    /// The same, standing for its whole process `group`.
+    pub(crate) const fn with_group(self, group: Option<i32>) -> Self {
+        Self { group, ..self }
+    }
+
+    /// The ids of the live processes that it stands for.
+    pub(crate) fn members(self) -> Vec<i32> {
+        let Some(group) = self.group else { return vec![self.pid] };
+        let all =
+            all_processes().into_iter().flatten().filter_map(|process| process.ok()?.stat().ok());
+        all.filter(|stat| stat.pgrp == group && stat.state != 'Z').map(|stat| stat.pid).collect()
+    }
+
+    /// Whether it is stopped. If it has stopped itself at a fault point, this stops the rest of its group.
+    pub(crate) fn complete_stop(self) -> bool {
+        self.with_group(None).stands_still()
+            && (self.group.is_none() || self.signal(Signal::SIGSTOP).is_ok())
+            && self.stands_still()
     }
 
     /// Its id, as long as it lives.
@@ -38,12 +60,13 @@ impl Process {
         if stat(self.pid).is_none_or(|stat| stat.starttime != self.started) {
             return Err(Errno::ESRCH.into());
         }
-        Ok(kill(Pid::from_raw(self.pid), signal)?)
+        Ok(kill(Pid::from_raw(self.group.map_or(self.pid, |group| -group)), signal)?)
     }
 
     /// Whether it stands still, as after SIGSTOP.
     pub fn stands_still(self) -> bool {
         stat(self.pid).is_some_and(|stat| stat.state == 'T' && stat.starttime == self.started)
+            && (self.group.is_none() || self.members().into_iter().all(every_thread_stopped))
     }
 }
 
@@ -94,9 +117,22 @@ fn cpu_us_of_gone_children(pid: u32) -> Option<u64> {
 fn children(parent: u32) -> Option<BTreeMap<Process, u64>> {
     let all = all_processes().ok()?.filter_map(|process| {
         let stat = process.ok()?.stat().ok().filter(|stat| stat.ppid == parent.cast_signed())?;
-        Some((Process { pid: stat.pid, started: stat.starttime }, cpu_us(stat.pid.unsigned_abs())?))
+        Some((
+            Process { pid: stat.pid, started: stat.starttime, group: None },
+            cpu_us(stat.pid.unsigned_abs())?,
+        ))
     });
     Some(all.collect())
+}
+
+fn every_thread_stopped(pid: i32) -> bool {
+    let threads = procfs::process::Process::new(pid)
+        .and_then(|process| process.tasks())
+        .into_iter()
+        .flatten();
+    threads
+        .filter_map(|thread| thread.ok()?.stat().ok())
+        .all(|stat| matches!(stat.state, 'T' | 'Z' | 'X'))
 }
 
 fn stat(pid: i32) -> Option<Stat> {

@@ -11,7 +11,7 @@ use crate::plan::redis::{ClusterBackend, Persistence, Promotion, ReplicatedBacke
 /// The nodes of a managed Redis Cluster: three masters, the fewest that can vote, with a replica each.
 pub const CLUSTER_NODES: usize = 6;
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 pub(crate) enum BackendSpec {
     /// Started and stopped by lockbench.
     Managed(Topology),
@@ -19,7 +19,7 @@ pub(crate) enum BackendSpec {
     External(Vec<External>),
 }
 
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub(crate) struct Topology {
     pub(crate) nodes: usize,
     pub(crate) sentinels: Option<usize>,
@@ -27,7 +27,7 @@ pub(crate) struct Topology {
     pub(crate) persistence: Option<Persistence>,
 }
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 pub(crate) struct External {
     pub(crate) address: ServerAddress,
     pub(crate) disposable: bool,

@@ -1,6 +1,7 @@
 //! The servers of a plan as `plan.json` saves them. Code reads them through `Backends::specs`.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use serde::Serialize;
 use strategies::strategy::{BackendKind, ServerAddress};
@@ -8,7 +9,7 @@ use strategies::strategy::{BackendKind, ServerAddress};
 use crate::plan::redis::{ClusterBackend, Persistence, ReplicatedBackend};
 
 /// Where the servers are.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Backends {
     /// The Redis under test; `None` if no cell needs it.
@@ -27,6 +28,17 @@ pub struct Backends {
     pub services: BTreeMap<BackendKind, ServiceBackend>,
     /// The witness.
     pub witness: RedisBackend,
+    /// The program and the configuration of managed Redis servers, where the scenario sets them.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub custom: BTreeMap<BackendKind, CustomServer>,
+}
+
+/// How a managed Redis differs from the default one. Both can run arbitrary code.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+pub struct CustomServer {
+    pub(crate) binary: Option<PathBuf>,
+    /// Directives with their values; a file is an `include`.
+    pub(crate) config: Vec<(String, String)>,
 }
 
 /// What results call a server: by its kind, and by its number from 1 where there are several.
@@ -38,6 +50,15 @@ pub fn server_name(kind: BackendKind, number: usize) -> String {
 }
 
 impl Backends {
+    /// Whether every backend that both have is the same in both.
+    pub(crate) fn agrees_with(&self, other: &Self) -> bool {
+        self.specs().all(|(kind, spec)| {
+            other
+                .spec(kind)
+                .is_none_or(|it| it == spec && self.custom.get(&kind) == other.custom.get(&kind))
+        })
+    }
+
     /// Adds the backends of `other` that are missing here.
     pub(crate) fn merge(&mut self, other: Self) {
         self.redis = self.redis.take().or(other.redis);
@@ -45,6 +66,9 @@ impl Backends {
         self.redis_cluster = self.redis_cluster.or(other.redis_cluster);
         if self.redis_quorum.is_empty() {
             self.redis_quorum = other.redis_quorum;
+        }
+        for (kind, custom) in other.custom {
+            self.custom.entry(kind).or_insert(custom);
         }
         for (kind, service) in other.services {
             self.services.entry(kind).or_insert(service);
@@ -74,7 +98,7 @@ impl Backends {
 }
 
 /// One Redis server: ours or somebody's.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RedisBackend {
     /// Started and stopped by us, on a free loopback port.
@@ -95,7 +119,7 @@ pub enum RedisBackend {
 }
 
 /// Servers of a kind that is no Redis: ours or somebody's.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ServiceBackend {
     /// Started and stopped by us, on free loopback ports.

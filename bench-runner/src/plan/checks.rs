@@ -22,7 +22,7 @@ pub(crate) const ISOLATE_LEADER: &str = "isolate-leader";
 
 /// Everything that is looked for in the histories of `cell`.
 pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
-    let (entry, workload) = (cell.entry, &*cell.workload);
+    let (entry, workload) = (&cell.entry.refined(&*cell.strategy), &*cell.workload);
     let (exclusion, permits) = match workload.demand() {
         Demand::Alone => (Check::MutualExclusion, false),
         Demand::ReadWrite => (Check::ReaderWriterOverlap, false),
@@ -55,8 +55,23 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
     if !permits {
         checks.extend(guarded(cell, entry, workload));
     }
+    let unchecked = unchecked(cell);
+    checks.retain(|check| !unchecked.contains(&kind(check)));
     checks.extend(workload.checks());
     checks
+}
+
+/// The checks that need more than the driver of `cell` reports.
+pub(crate) fn unchecked(cell: &ResolvedCell) -> Vec<ViolationKind> {
+    use ViolationKind as Kind;
+    let Some(driver) = cell.strategy.driver() else { return Vec::new() };
+    let mut kinds =
+        vec![Kind::GrantBornDead, Kind::LostWakeUp, Kind::FifoInversion, Kind::LossUnnoticed];
+    if !driver.verifies_release {
+        kinds.extend([Kind::NonOwnerRelease, Kind::FalseRelease]);
+    }
+    kinds.extend((!driver.no_leak).then_some(Kind::Leak));
+    kinds
 }
 
 /// The checks of whether clients and server agree on who holds the lock, and who is next.
@@ -69,6 +84,7 @@ fn hygiene(cell: &ResolvedCell, entry: &Entry, permits: bool) -> Vec<Check> {
     let handoff = Handoff {
         expiry_ns: nanos(cell.lock.lease.max(sleep.unwrap_or_default()) + WAKE_SLACK),
         rejects_only_if_held: !entry.claims.fifo
+            && strategy.driver().is_none()
             && !entry.needs.contains(&BackendKind::RedisQuorum),
         fifo_timeout_ns: in_order.then(|| nanos(cell.lock.patience)),
     };

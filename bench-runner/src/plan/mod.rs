@@ -6,6 +6,7 @@ pub(crate) mod checks;
 pub mod demand;
 pub mod load;
 pub(crate) mod neighbour;
+mod parts;
 pub mod redis;
 pub(crate) mod resolved;
 pub mod session_length;
@@ -20,7 +21,9 @@ use serde_json::Value;
 use strategies::lock::LeasePolicy;
 use strategies::strategy::BackendKind;
 
-pub use crate::plan::backends::{Backends, Ceiling, RedisBackend, ServiceBackend, server_name};
+pub use crate::plan::backends::{
+    Backends, Ceiling, CustomServer, RedisBackend, ServiceBackend, server_name,
+};
 pub use crate::plan::load::{Arrivals, Load};
 use crate::plan::neighbour::Neighbour;
 pub use crate::plan::redis::{ClusterBackend, Persistence, Promotion, ReplicatedBackend};
@@ -127,6 +130,9 @@ pub struct Cell {
     /// The measured window, if its variant has its own.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub measure: Option<Duration>,
+    /// Its servers, if its variant cannot use those of the plan.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub backends: Option<Backends>,
     /// The kinds that count as violations of this cell.
     pub counted: Vec<ViolationKind>,
     /// History bytes foreseen per trial.

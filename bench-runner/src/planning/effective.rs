@@ -7,6 +7,7 @@ use crate::planning::links::network_value;
 use crate::planning::loads::load_value;
 use crate::planning::matrix::cells::{clients_value, faults_value, lock_value};
 use crate::planning::matrix::pairs::Pair;
+use crate::scenario::syntax::secrets;
 use crate::scenario::syntax::values::Length;
 use crate::scenario::syntax::values::show;
 use crate::scenario::syntax::yaml::{Node, Shape};
@@ -69,9 +70,12 @@ pub fn varied(mut effective: Value, scenario: &Scenario) -> Value {
     effective
 }
 
-/// A tree as it was written, every value as its text.
+/// A tree as it was written, every value as its text, and addresses without their credentials.
 fn plain(node: &Node) -> Value {
     match &node.shape {
+        Shape::Scalar(scalar) if scalar.text.contains("://") => {
+            secrets::removed(&scalar.text).into()
+        }
         Shape::Scalar(scalar) => scalar.text.clone().into(),
         Shape::List(items) => items.iter().map(plain).collect(),
         Shape::Map(pairs) => {

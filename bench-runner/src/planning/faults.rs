@@ -192,7 +192,9 @@ pub fn nonsense(scenario: &Scenario, fault: &FaultAt, pair: &Pair) -> Option<&'s
         "it has no server under test"
     };
     fault.wanted.iter().find_map(|wanted| match wanted.entry.target {
-        Target::Clock if wanted.word(OF.name) == Some(CLIENT) => None,
+        Target::Clock if wanted.word(OF.name) == Some(CLIENT) => {
+            pair.strategy.driver().map(|_| "the clock of a driver cannot be set")
+        }
         Target::Link if wanted.word(LINK.name) == Some(REGISTER) => {
             (!pair.workload.register()).then_some("its workload has no protected resource")
         }
@@ -227,6 +229,7 @@ fn has_point(pair: &Pair, point: Point) -> bool {
 /// Whether the lock of `pair` has scripts that its server could forget.
 fn sends_scripts(pair: &Pair) -> bool {
     (pair.strategy_entry.commands)(&pair.strategy_options).contains(&"EVALSHA")
+        || (pair.strategy.driver().is_some() && pair.needs(BackendKind::Redis))
 }
 
 /// Everything that keeps `fault` from being injected as `wanted`, which stands at `place`.

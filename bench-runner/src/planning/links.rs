@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::faults::fault::Target;
-use crate::network::address::is_encrypted;
+
 use crate::plan::checks::ISOLATE_LEADER;
 use crate::plan::{Cell, Network, Plan, RedisBackend};
 use crate::planning::matrix::expansion::Matrix;
@@ -67,7 +67,7 @@ pub fn complaints(
     let backends = scenario.backends.resolve(|kind| matrix.needs.contains(&kind));
     let direct = backends.specs().filter_map(|(kind, spec)| {
 let (name, can) = (kind.name(), |capability| supports(kind, capability));
-if backends.services.contains_key(&kind) && spec.external().iter().any(|it| is_encrypted(&it.address)) {
+if backends.services.contains_key(&kind) && spec.external().iter().any(|it| it.address.is_encrypted()) {
  let problem = format!("backends.{name}: a TLS address cannot be reached through a proxy, which `network` and network faults need: the certificate would not match the host");
  return Some(Complaint::of_file(problem).remedy("remove them, or use an address without TLS")); }
 let has_peers = can(Capability::Election) || can(Capability::Replication);

@@ -17,10 +17,12 @@ const TRIALS_MIN: u32 = 5;
 pub fn settle(scenario: &Scenario, plan: &mut Plan, complaints: &mut Vec<Complaint>) {
     let mut place = None;
     let mut cells = 0;
+    let mut only_counts = true;
     for written in scenario.gates.iter().flatten() {
         let Ok(gate) = Gate::parse(&written.value) else { continue };
         let Some(base) = gate.base() else { continue };
         complaints.extend(unknown(base, scenario, written.place));
+        only_counts &= gate.compares_counts();
         cells = cells.max(candidates(&gate, base, plan));
         place.get_or_insert(written.place);
     }
@@ -34,7 +36,7 @@ pub fn settle(scenario: &Scenario, plan: &mut Plan, complaints: &mut Vec<Complai
     }
     let needed = u32::try_from(trials_needed(cells)).unwrap_or(u32::MAX).max(TRIALS_MIN);
     match scenario.trials {
-        Some(trials) if trials < needed => complaints.push(
+        Some(trials) if trials < needed && !only_counts => complaints.push(
             Complaint::at(
                 place,
                 format!(

@@ -8,6 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use itertools::Itertools as _;
 use results::capacity::Settings;
 use results::check::judgement::RESULT_FILE;
 use results::text::escape::shell;
@@ -50,7 +51,7 @@ pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
         if !is_cut_off(&folder) {
             continue;
         }
-        cleaned.locks += forget(&directory.journal().prefix, &job, &plan.backends)
+        cleaned.locks += forget(&directory.journal().prefix, &job, plan.backends_of(job.cell))
             .await
             .with_context(|| format!("{}, trial {}", job.cell.head.id, job.trial))?;
         cleaned.trials += 1;
@@ -109,12 +110,18 @@ pub fn hint(out: &Path) -> Option<String> {
     let run: PathBuf = fs::canonicalize(out.join("latest")).ok()?;
     let journal: Journal = read_json(&run.join(JOURNAL_FILE)).ok()?;
     let plan: Value = read_json(&run.join("plan.json")).ok()?;
-    let backends = plan.get("backends")?.as_object()?;
+    let all = plan["cells"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .chain([&plan])
+        .filter_map(|it| it["backends"].as_object());
+    let backends = all.flat_map(|it| it.values());
     let owned =
         |backend: &Value| Some(backend.get("address")?.get("address")?.as_str()?.to_owned());
-    let single = backends.values().filter_map(owned);
-    let nodes = backends.values().filter_map(Value::as_array).flatten().filter_map(owned);
-    let servers: Vec<String> = single.chain(nodes).collect();
+    let single = backends.clone().filter_map(owned);
+    let nodes = backends.filter_map(Value::as_array).flatten().filter_map(owned);
+    let servers: Vec<String> = single.chain(nodes).unique().collect();
     let trials = fs::read_dir(run.join("cells")).ok()?.flatten();
     let trials = trials.flat_map(|cell| fs::read_dir(cell.path()).into_iter().flatten().flatten());
     let cut_off = trials.filter(|trial| is_cut_off(&trial.path())).count();

@@ -10,7 +10,6 @@ use results::report::model::View;
 use serde_json::Value;
 use strategies::strategy::Role;
 
-use crate::backends::provider::Setup;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::os::signals::Signals;
@@ -19,16 +18,17 @@ use crate::plan::{Keep, Plan};
 use crate::run::capacity::plan::widest;
 use crate::run::cleanup;
 use crate::run::disk::{self, Reserve};
+use crate::run::drivers;
 use crate::run::environment::Environment;
 use crate::run::judging::{self, Ledger};
 use crate::run::limits;
 use crate::run::metrics_server::MetricsServer;
 use crate::run::output;
 use crate::run::source::{self, Batch};
+use crate::run::testbeds::Testbeds;
 use crate::run::warmup;
 use crate::store::run_directory::write_json;
 use crate::store::run_directory::{DEFAULT_OUT, RUN_FILE, RunDirectory, SCENARIO_FILE};
-use crate::testbed::Testbed;
 use crate::trial::progress::{Display, Loudness};
 use crate::trial::spec::TrialSpec;
 use crate::trial::{self, Stage, Taken};
@@ -73,16 +73,19 @@ pub(crate) async fn execute_with(
         terminal::note(&format!("warning: {words}\n"));
     }
     let reserve = Reserve::new(directory.path());
-    let mut testbed = testbed(&order, &directory, signals.clone()).await?;
+    let starting = async {
+        drivers::build(order.plan, &mut display).await?;
+        Testbeds::start(order.plan, &order.program, &directory).await
+    };
+    let (mut testbed, mut others) =
+        interruptible(signals.clone(), "anything was measured", starting).await?;
     let mut environment = Environment::of(&testbed).await?;
     let mut interrupt = signals.clone();
     tokio::select! {
-        warmed = warmup::warm(&mut testbed, order.plan, &mut display) => environment.server_warmup = warmed,
+        () = others.warm(&mut testbed, order.plan, &mut display, &mut environment) => {}
         _ = interrupt.stop() => {}
     }
-    environment
-        .warnings
-        .extend(environment.server_warmup.iter().filter_map(|(kind, it)| it.warning(*kind)));
+
     let mut ledger = Ledger::new(order.plan, directory.journal(), &environment)?;
     ledger.follow_search(directory.path())?;
     let run_file = directory.path().join(RUN_FILE);
@@ -101,11 +104,12 @@ pub(crate) async fn execute_with(
         neighbour: order.plan.neighbour,
         clock_step_back_ns: environment.clock_step_back_ns.unwrap_or(0),
     };
-    let stopped = measure(&mut stage, &order, &mut ledger).await.err();
+    let stopped = measure(&mut stage, &order, &mut ledger, &mut others).await.err();
     stage.display.end();
     let interrupted = stage.signals.exit();
     ledger.warn(stage.testbed.company().await);
     stage.testbed.end().await;
+    others.end().await;
     // The reason is part of the result, also where the disk is full.
     drop(reserve);
     ledger.warn(stopped.iter().map(Failure::to_string).collect());
@@ -141,24 +145,16 @@ fn open(order: &Order<'_>) -> Result<RunDirectory, Failure> {
     Ok(directory)
 }
 
-async fn testbed(
-    order: &Order<'_>,
-    directory: &RunDirectory,
+/// The result of `work`, unless the user interrupts first.
+async fn interruptible<T>(
     mut signals: Signals,
-) -> Result<Testbed, Failure> {
-    let logs = directory.path().join("logs");
-    std::fs::create_dir_all(&logs)
-        .with_context(|| format!("could not create {}", logs.display()))?;
-    let setup = Setup {
-        plan: order.plan,
-        program: &order.program,
-        logs: &logs,
-        prefix: &directory.journal().prefix,
-        connections: limits::most_connections(&widest(order.plan)),
-    };
+    before: &str,
+    work: impl Future<Output = Result<T, Failure>>,
+) -> Result<T, Failure> {
     tokio::select! {
-        testbed = Testbed::start(setup) => testbed,
-        exit = signals.stop() => Err(Failure { exit, error: anyhow!("interrupted before anything was measured") }),
+        biased;
+        done = Box::pin(work) => done,
+        exit = signals.stop() => Err(Failure { exit, error: anyhow!("interrupted before {before}") }),
     }
 }
 
@@ -167,6 +163,7 @@ async fn measure(
     stage: &mut Stage<'_>,
     order: &Order<'_>,
     ledger: &mut Ledger<'_>,
+    others: &mut Testbeds,
 ) -> Result<(), Failure> {
     for mut source in source::of_run(order.plan, stage.directory.path()) {
         while stage.signals.exit().is_none()
@@ -178,7 +175,7 @@ async fn measure(
                     stage.display.note(&reason);
                 }
             }
-            carry_out(stage, order, &trials, ledger).await.map_or(Ok(()), Err)?;
+            carry_out(stage, order, &trials, ledger, others).await.map_or(Ok(()), Err)?;
         }
     }
     Ok(())
@@ -190,6 +187,7 @@ async fn carry_out(
     order: &Order<'_>,
     jobs: &[TrialSpec],
     ledger: &mut Ledger<'_>,
+    others: &mut Testbeds,
 ) -> Option<Failure> {
     let mut before = Duration::ZERO;
     let mut stopped = None;
@@ -203,7 +201,15 @@ async fn carry_out(
         if stage.signals.exit().is_some() {
             break;
         }
+        let mut switch = |stage: &mut Stage<'_>, ledger: &mut Ledger<'_>| {
+            if let Some(own) = others.of(&job.cell) {
+                std::mem::swap(&mut stage.testbed, &mut own.testbed);
+                std::mem::swap(&mut ledger.processes, &mut own.processes);
+            }
+        };
+        switch(stage, ledger);
         stopped = one(stage, order, job, ledger).await.err();
+        switch(stage, ledger);
         if stopped.is_some() {
             break;
         }
@@ -227,7 +233,12 @@ async fn one(
         return Ok(());
     }
     ledger.warn(stage.testbed.company().await);
+    interruptible(stage.signals.clone(), "the drivers were ready", async {
+        Ok(drivers::prepare(stage, order.plan, &job.cell).await?)
+    })
+    .await?;
     let Taken { facts, hopeless, warnings } = trial::run_spec(stage, job).await?;
+    stage.testbed.drivers.check_in(&job.cell);
     if let Some(probe) = &job.probe {
         write_json(&folder.join(PROBE_FILE), probe)?;
     }

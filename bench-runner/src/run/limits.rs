@@ -78,7 +78,9 @@ pub fn open_files() -> Result<(u64, u64), Failure> {
 
 /// Refuses what the owner of a server has not allowed, where the scenario `source` says so.
 pub fn respect_ceilings(plan: &Plan, source: &Source) -> Result<(), Misuse> {
-    let Some((kind, complaint)) = excess(plan) else { return Ok(()) };
+    let Some((kind, complaint)) = plan.parts().iter().find_map(|(_, part)| excess(part)) else {
+        return Ok(());
+    };
     let place = place_of_terms(&source.text, kind.name());
     terminal::note(&source.render(&[Complaint { place, ..complaint }]));
     Err(Misuse(format!("{} exceeds a server's configured ceiling", source.file)))
@@ -129,7 +131,7 @@ fn uses(cell: &Cell, kind: BackendKind) -> bool {
 
 /// Whether `cell` stays within the ceilings of all external servers of `plan`.
 pub(crate) fn allows(plan: &Plan, cell: &ResolvedCell) -> bool {
-    let mut used = plan.backends.specs().filter(|(kind, _)| uses(cell, *kind));
+    let mut used = plan.backends_of(cell).specs().filter(|(kind, _)| uses(cell, *kind));
     used.all(|(kind, spec)| {
         spec.external()
             .iter()

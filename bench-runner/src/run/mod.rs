@@ -3,6 +3,7 @@
 pub(crate) mod capacity;
 pub mod cleanup;
 pub mod disk;
+mod drivers;
 pub mod environment;
 pub mod execute;
 pub(crate) mod filesystem;
@@ -14,6 +15,7 @@ pub mod metrics_server;
 pub(crate) mod output;
 pub mod rejudging;
 mod source;
+mod testbeds;
 pub mod transport;
 pub(crate) mod warmup;
 pub(crate) mod warmup_load;

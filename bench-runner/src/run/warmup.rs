@@ -8,8 +8,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use serde::Serialize;
+use strategies::catalog::STRATEGIES;
 use strategies::clock::Moment;
-use strategies::strategy::BackendKind;
+use strategies::strategy::{BackendKind, Entry, Strategy};
 use tokio::task::LocalSet;
 use tokio::time::timeout;
 
@@ -23,16 +24,16 @@ use crate::testbed::Testbed;
 use crate::trial::progress::Display;
 
 const NATIVE_ROUND: Duration = Duration::from_millis(200);
-const JVM_ROUND: Duration = Duration::from_secs(2);
+pub(super) const JVM_ROUND: Duration = Duration::from_secs(2);
 
 /// How long a round may take beyond its load, to connect and to close.
 const GRACE: Duration = Duration::from_secs(10);
 
 /// The compilers are idle when each JVM spends less than this share of a core on them, on average.
-const COMPILER_IDLE: f64 = 0.03;
+pub(super) const COMPILER_IDLE: f64 = 0.03;
 
 /// Consecutive rounds in which they must be idle.
-const IDLE_ROUNDS: usize = 3;
+pub(super) const IDLE_ROUNDS: usize = 3;
 
 /// The most clients of a round.
 const CLIENTS: Clients = Clients { agents: 1, instances: 4, workers: 8 };
@@ -111,7 +112,8 @@ async fn rounds(
         let (length, clients) = shape(kind, cell);
         let (length, compiled) = (length.min(left), compile_seconds(testbed, kind));
         let endpoints = testbed.endpoints(&[kind], Reach::Direct);
-        let round = warmup_load::round(&cell.strategy.name, endpoints, clients, length);
+        let strategy = native(cell, kind)?;
+        let round = warmup_load::round(&*strategy, "warmup", endpoints, clients, length);
         let acquisitions = timeout(length + GRACE, round).await.context("timed out")??;
         // What the controller does between trials must be compiled too.
         testbed.snapshot().await;
@@ -141,6 +143,15 @@ async fn rounds(
         }
     }
     Ok(())
+}
+
+/// The strategy of `cell` with its default options, or a native one on the same backend in place of a driver.
+fn native(cell: &Cell, kind: BackendKind) -> Result<Box<dyn Strategy>> {
+    let find = |fits: &dyn Fn(&Entry) -> bool| STRATEGIES.iter().find(|entry| fits(entry));
+    let entry = find(&|it| it.name == cell.strategy.name)
+        .or_else(|| find(&|it| it.needs == [kind]))
+        .unwrap_or(&STRATEGIES[0]);
+    Ok((entry.build)(&serde_json::Value::Null)?)
 }
 
 /// The length and the clients of a round. Native servers accept only as many connections as the plan needs.

@@ -3,12 +3,11 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
-use serde_json::Value;
+use anyhow::Result;
 use strategies::clock::Moment;
 use strategies::lock::{AcquireRequest, Acquisition, LeasePolicy, LockClient, Mode};
 use strategies::probe::Silent;
-use strategies::strategy::{Endpoints, InstanceSetup};
+use strategies::strategy::{Endpoints, InstanceSetup, Strategy};
 use tokio::task::JoinSet;
 
 use crate::plan::Clients;
@@ -17,15 +16,14 @@ const ACQUIRE_TIMEOUT: Duration = Duration::from_millis(200);
 const LEASE: LeasePolicy = LeasePolicy::Fixed(Duration::from_secs(10));
 
 /// Acquires and releases locks of `strategy` for `length`, over new connections, and returns the number of acquisitions.
-/// Half of the workers contend for shared keys. Must run in a `LocalSet`.
+/// Keys are numbered after `prefix`. Half of the workers contend for shared keys. Must run in a `LocalSet`.
 pub(crate) async fn round(
-    strategy: &str,
+    strategy: &dyn Strategy,
+    prefix: &str,
     endpoints: Endpoints,
     clients: Clients,
     length: Duration,
 ) -> Result<u64> {
-    let entry = strategies::catalog::roster::find(strategy).context("unknown strategy")?;
-    let strategy = (entry.build)(&Value::Null)?;
     let (mut instances, mut callers) = (Vec::new(), Vec::new());
     for number in 0..clients.instances {
         let setup = InstanceSetup {
@@ -36,11 +34,14 @@ pub(crate) async fn round(
         };
         let instance = strategy.open(&setup, Rc::new(Silent)).await?;
         for worker in 0..clients.workers {
-            let key = if worker % 2 == 0 {
-                format!("warmup:{number}:{worker}")
-            } else {
-                format!("warmup:{worker}")
-            };
+            let key = format!(
+                "{prefix}:{}",
+                if worker % 2 == 0 {
+                    number * clients.workers + worker
+                } else {
+                    worker % (2 * clients.instances)
+                }
+            );
             callers.push((instance.client(worker).await?, key));
         }
         instances.push(instance);

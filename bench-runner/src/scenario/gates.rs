@@ -1,6 +1,6 @@
 //! `gates`: rules, one per line, and blocks that set a run against a base.
 
-use results::comparison::FIGURES;
+use results::comparison::gated;
 
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
 use crate::scenario::syntax::fields::{Fields, Placed};
@@ -36,7 +36,7 @@ fn block(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Vec<Placed<Stri
     });
     let condition = condition.unwrap_or_default();
     let mut limits = vec![("violations".to_owned(), node.place)];
-    for figure in FIGURES {
+    for figure in gated() {
         let Some(node) = fields.take(figure.name) else { continue };
         let Some(limit) = scalar(figure.name, "a percentage such as -5%", node, complaints) else {
             continue;

@@ -28,7 +28,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use strategies::catalog::STRATEGIES;
 use workloads::caller::Caller;
 use workloads::catalog::WORKLOADS;
 use workloads::register::guard::Guard;
@@ -282,7 +281,7 @@ impl Scenario {
 
     fn fill_axes(&mut self, fields: &mut Fields<'_>, complaints: &mut Vec<Complaint>) {
         if let Some(node) = fields.take("strategies") {
-            let known: Vec<&str> = STRATEGIES.iter().map(|entry| entry.name).collect();
+            let known: Vec<&str> = strategies::catalog::all().map(|entry| entry.name).collect();
             self.strategies = axes::wanted("strategy", &known, node, complaints);
         }
         if let Some(node) = fields.take("workloads") {

@@ -123,7 +123,12 @@ fn named(base: &Node, node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Tree>
                 complaints.push(no_block(&pair.value, "a variant"));
                 continue;
             };
-            complaints.extend(changes.iter().filter_map(|change| fixed(&change.key, change.place)));
+            complaints.extend(
+                changes
+                    .iter()
+                    .filter(|change| change.key != "backends")
+                    .filter_map(|change| fixed(&change.key, change.place)),
+            );
             merge(&mut root, &pair.value);
         }
         trees.push(Tree { variant: Some(pair.key.clone()), swept: Vec::new(), root });
@@ -152,6 +157,12 @@ fn bad_name(pair: &Pair) -> Option<Complaint> {
 
 /// The complaint that `key` holds for the whole run, if it does. Keys that do not exist are found by who reads them.
 fn fixed(key: &str, place: Place) -> Option<Complaint> {
+    if key == "backends" {
+        return Some(
+            Complaint::at(place, "`backends` cannot be swept")
+                .remedy("write one variant for each server"),
+        );
+    }
     let known = crate::scenario::syntax::reference::keys().any(|known| known.path == key);
     (known && !FREE.contains(&key)).then(|| {
         let why = "cells measured differently are not comparable";
@@ -168,6 +179,11 @@ fn merge(node: &mut Node, changes: &Node) {
         *node = changes.clone();
         return;
     };
+    // Nothing that was said of one server, such as `disposable`, carries over to another.
+    let has = |pairs: &[Pair], key| pairs.iter().any(|pair| pair.key == key);
+    if has(over, "address") || (has(over, "managed") && has(pairs, "address")) {
+        pairs.clear();
+    }
     for change in over {
         match pairs.iter_mut().find(|pair| canonical(&pair.key) == canonical(&change.key)) {
             Some(pair) => merge(&mut pair.value, &change.value),

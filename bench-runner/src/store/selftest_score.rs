@@ -8,6 +8,7 @@ use anyhow::{Context, Result};
 use comfy_table::{ContentArrangement, Table, presets};
 use serde::{Deserialize, Serialize};
 
+use crate::os::cache;
 use crate::store::run_directory::write_json;
 
 /// Version of what `lockbench selftest --format json` prints.
@@ -136,11 +137,7 @@ pub fn load() -> Option<Score> {
 }
 
 fn path() -> Option<PathBuf> {
-    let set = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty());
-    let caches = set("XDG_CACHE_HOME")
-        .map(PathBuf::from)
-        .or_else(|| Some(PathBuf::from(set("HOME")?).join(".cache")))?;
-    Some(caches.join("lockbench").join(format!("selftest-{}.json", build().ok()?)))
+    Some(cache::directory()?.join(format!("selftest-{}.json", build().ok()?)))
 }
 
 /// What tells this build from others: its version, and a checksum over the program itself.

@@ -14,7 +14,7 @@ use results::history::aftermath::Leftover;
 use results::history::trial::ServerFacts;
 use strategies::strategy::{BackendKind, Endpoints};
 
-use crate::backends::backend::{Backend, Snapshot};
+use crate::backends::backend::{Backend, Counters, Snapshot};
 use crate::backends::capability::Capability;
 use crate::backends::catalog::provider;
 use crate::backends::catalog::supports;
@@ -26,6 +26,8 @@ use crate::backends::redis::replicated::RedisReplicated;
 use crate::backends::redis::server::RedisServer;
 use crate::backends::server_info::ServerInfo;
 use crate::backends::several;
+use crate::drivers::pool::Drivers;
+use crate::drivers::process::DriverProcess;
 use crate::failure::Failure;
 use crate::network::links::{Links, NetworkFacts, Reach};
 use crate::os::process::Process;
@@ -33,6 +35,9 @@ use crate::os::wall_clock::WallClock;
 use crate::plan::Network;
 use crate::plan::server_name;
 use crate::supervisor::client::SupervisorLink;
+
+/// The name of the active drivers in a snapshot.
+pub(crate) const DRIVERS: &str = "drivers";
 
 /// The servers of a run. [`Testbed::end`] stops them; if it is dropped instead, the supervisor does.
 #[derive(Debug)]
@@ -48,6 +53,7 @@ pub struct Testbed {
     pids: BTreeMap<String, u32>,
     /// Servers under test that a fault made stand still.
     still: Vec<Process>,
+    pub(crate) drivers: Drivers,
 }
 
 impl Testbed {
@@ -87,7 +93,9 @@ impl Testbed {
         }
         backends.sort_by_key(|backend| backend.kind() == BackendKind::Witness);
 
-        let testbed = Self { link, backends, links, shim, clocks, pids, still: Vec::new() };
+        let drivers = Drivers::new(setup.plan, link.folder(), setup.logs);
+        let testbed =
+            Self { link, backends, links, shim, clocks, pids, still: Vec::new(), drivers };
         testbed.check_witness()?;
         Ok(testbed)
     }
@@ -138,7 +146,10 @@ impl Testbed {
             Reach::Direct => None,
             Reach::ThroughLinks(agent) => Some(self.links.of_agent(agent)),
         };
-        let mut endpoints = Endpoints::default();
+        let driver =
+            self.drivers.active.get(if let Reach::ThroughLinks(agent) = reach { agent } else { 0 });
+        let mut endpoints =
+            Endpoints { folder: driver.map(DriverProcess::directory), ..Endpoints::default() };
         let used = |kind| needs.contains(&kind) || kind == BackendKind::Witness;
         let backends = self.backends().filter(|backend| used(backend.kind()));
         backends.for_each(|backend| backend.enter(&mut endpoints, links));
@@ -239,7 +250,11 @@ impl Testbed {
     pub async fn snapshot(&mut self) -> Snapshot {
         let all = self.still.is_empty();
         let asked = self.backends_mut().filter(|it| all || it.kind() == BackendKind::Witness);
-        several::counters(asked).await
+        let mut snapshot = several::counters(asked).await;
+        snapshot.extend(self.drivers.cpu_us().map(|us| {
+            (DRIVERS.to_owned(), Some(Counters { cpu_us: Some(us), ..Counters::default() }))
+        }));
+        snapshot
     }
 
     /// What servers did between two snapshots, by name: the witness, and those that a lock with these `needs` uses; for a
@@ -308,6 +323,7 @@ impl Testbed {
 
     /// Stops our servers and removes their folders.
     pub async fn end(self) {
+        drop(self.drivers);
         self.link.end().await;
     }
 

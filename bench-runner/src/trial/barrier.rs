@@ -22,7 +22,8 @@ pub async fn ready(
     let exit = tokio::select! {
         ready = agents.ready(READY_WITHIN) => {
             return ready.with_context(|| trial.to_owned()).map_err(|error| {
-                not_ready(&testbed.in_real_names(&format!("{error:#}")))
+                let log = testbed.drivers.active.first().map(|it| format!("; see {}", it.log.display()));
+                not_ready(&testbed.in_real_names(&format!("{error:#}{}", log.unwrap_or_default())))
             });
         }
         exit = signals.stop() => exit,

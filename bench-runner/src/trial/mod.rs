@@ -1,5 +1,6 @@
 //! One trial: servers emptied, register laid out, agents started together, measured, and everything saved.
 
+mod assignment;
 pub mod barrier;
 pub mod host_clocks;
 pub(crate) mod host_cpu;
@@ -27,25 +28,27 @@ use results::history::aftermath::Aftermath;
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};
 
-use strategies::strategy::{Endpoints, ServerAddress};
+use strategies::strategy::Endpoints;
 use workloads::register::{RegisterError, RegisterSetup};
 
 use crate::agent::pool::Agents;
 use crate::agent::process::AgentEnd;
-use crate::agent::protocol::Assignment;
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::backends::lock_objects::LockObjects;
+use crate::drivers::process::DriverProcess;
 use crate::failure::Failure;
 use crate::faults;
 use crate::faults::fault::Target;
 use crate::faults::nemesis::Nemesis;
 use crate::network::links::Reach;
 use crate::os::signals::Signals;
+use crate::plan::Lock;
 use crate::plan::checks::checks;
-use crate::plan::session_length::as_granted;
+use crate::plan::session_length::{as_granted, asked};
 use crate::store::run_directory::{RunDirectory, write_json};
-use crate::testbed::{Attempt, Testbed};
+use crate::testbed::{Attempt, DRIVERS, Testbed};
+use crate::trial::assignment::{Names, assignments};
 use crate::trial::barrier::ready;
 use crate::trial::monitor::{Timetable, View, Watched};
 use crate::trial::names::TrialNames;
@@ -54,7 +57,7 @@ use crate::trial::permit_count::Census;
 use crate::trial::progress::Display;
 use crate::trial::schedule::Job;
 use crate::trial::spec::TrialSpec;
-use crate::trial::timing::{drain, nanos, timetable};
+use crate::trial::timing::{nanos, timetable};
 
 /// How long what a lock left behind is looked at, to see it go: what has a time to live ends by itself, however long that is.
 const LONG_LOOK: Duration = Duration::from_secs(5);
@@ -81,15 +84,6 @@ pub struct Stage<'a> {
     pub neighbour: Option<Neighbour>,
     /// How far the monotonic clock steps back from one core to another, nanoseconds; 0 if nobody could measure it.
     pub clock_step_back_ns: u64,
-}
-
-/// Everything of a trial that has a name.
-struct Names {
-    folder: PathBuf,
-    lock_folder: PathBuf,
-    lock_prefix: String,
-    register: RegisterSetup,
-    keys: u32,
 }
 
 /// A trial that is saved and not judged yet.
@@ -125,10 +119,12 @@ pub(crate) async fn run_spec(stage: &mut Stage<'_>, job: &TrialSpec) -> Result<T
     })?;
     let visitor = visitor(stage, job);
     let quiet = neighbour::quiet(visitor.as_ref(), &mut stage.signals).await?;
-    let assignments = assignments(stage, job, &names);
+    let assignments = assignments(&stage.testbed, &stage.directory.journal().run, job, &names);
     let shim = stage.testbed.clocks_of_agents(&format!("clocks-{}-{}", job.tag, job.trial))?;
     let program = &stage.program;
-    let mut agents = Agents::spawn(program, &assignments, &names.folder, shim.as_ref()).await?;
+    let groups: Vec<_> = stage.testbed.drivers.active.iter().map(DriverProcess::group).collect();
+    let mut agents =
+        Agents::spawn_in(program, &assignments, &names.folder, shim.as_ref(), &groups).await?;
     ready(&id(job), &mut agents, (&stage.testbed, &mut stage.signals)).await?;
     let known = outline(stage, job, &names, timetable(job));
     partial::foresee(&names.folder, known, &assignments)?;
@@ -151,14 +147,20 @@ pub(crate) async fn run_spec(stage: &mut Stage<'_>, job: &TrialSpec) -> Result<T
         }
     }
     let ends = agents.finish().await;
+    let reported: Vec<_> = ends.iter().map(|end| end.facts.clone()).collect();
+    let driver = stage.testbed.drivers.inspect(&job.cell, &reported);
     if let Some(facts) = neighbour::facts(quiet, probe).await {
         write_json(&names.folder.join(NEIGHBOUR_FILE), &facts)?;
     }
     let aftermath = aftermath(stage, job, &names, objects).await;
     write_json(&names.folder.join(AFTERMATH_FILE), &aftermath)?;
     let hopeless = hopeless(stage, &watched, &ends).await;
-    let partial = partial::reasons(&watched, &ends, hopeless.as_deref());
-    let known = TrialFacts { partial, ..outline(stage, job, &names, timetable) };
+    let partial = partial::reasons(
+        &watched,
+        &ends,
+        hopeless.as_deref().or(driver.as_ref().and_then(|it| it.failure.as_deref())),
+    );
+    let known = TrialFacts { partial, driver, ..outline(stage, job, &names, timetable) };
     let facts = facts(stage, job, known, &watched, &ends).await?;
     write_json(&names.folder.join(TRIAL_FILE), &facts)?;
     let signals = stage.signals.clone();
@@ -227,54 +229,6 @@ fn visitor(stage: &Stage<'_>, job: &TrialSpec) -> Option<Visitor> {
     Some(Visitor { neighbour, server, key })
 }
 
-fn assignments(stage: &Stage<'_>, job: &TrialSpec, names: &Names) -> Vec<Assignment> {
-    let cell = &job.cell.saved;
-    let agents = cell.clients.agents.clamp(1, cell.clients.instances.max(1));
-    let revealed = |address: &ServerAddress| address.reveal().to_owned();
-    let one = |agent: u32| {
-        let endpoints = stage.testbed.endpoints(&cell.needs, reach(job, agent));
-        Assignment {
-            format: 1,
-            run: stage.directory.journal().run.clone(),
-            cell: cell.head.id.clone(),
-            trial: job.trial,
-            agent,
-            clients: cell.clients,
-            instances: (0..cell.clients.instances).filter(|i| i % agents == agent).collect(),
-            strategy: cell.strategy.name.clone(),
-            strategy_options: cell.strategy.options.clone(),
-            workload: cell.workload.name.clone(),
-            workload_options: cell.workload.options.clone(),
-            load: cell.load.clone(),
-            caller: cell.caller.clone(),
-            guard: cell.guard.clone(),
-            lock: cell.lock,
-            redis: endpoints.redis.as_ref().map(revealed),
-            redis_quorum: endpoints.redis_quorum.iter().map(revealed).collect(),
-            services: endpoints
-                .services
-                .iter()
-                .map(|(kind, address)| (*kind, address.reveal().to_owned()))
-                .collect(),
-            witness: endpoints.witness.as_ref().map(revealed),
-            folder: names.lock_folder.clone(),
-            lock_prefix: names.lock_prefix.clone(),
-            register_prefix: names.register.prefix.clone(),
-            seed: job.seed,
-            directory: names.folder.clone(),
-            warmup_ns: nanos(job.warmup),
-            measure_ns: nanos(job.measure),
-            drain_ns: nanos(drain(job)),
-        }
-    };
-    (0..agents).map(one).collect()
-}
-
-/// Controls have a fixed shape, in which a missing lock must show: no network lies before their servers.
-const fn reach(job: &TrialSpec, agent: u32) -> Reach {
-    if job.control { Reach::Direct } else { Reach::ThroughLinks(agent as usize) }
-}
-
 async fn aftermath(
     stage: &mut Stage<'_>,
     job: &TrialSpec,
@@ -321,8 +275,13 @@ async fn aftermath(
 /// What is known of a trial before it begins.
 fn outline(stage: &Stage<'_>, job: &TrialSpec, names: &Names, timetable: Timetable) -> TrialFacts {
     let sessions = job.cell.needs.iter().any(|kind| supports(*kind, Capability::Sessions));
+    let Lock { renewed, lease, .. } = job.cell.lock;
+    let lease = asked(&*job.cell.strategy).filter(|_| renewed).unwrap_or(lease);
     TrialFacts {
-        renewed_lease_ns: (job.cell.lock.renewed && !sessions).then(|| nanos(job.cell.lock.lease)),
+        renewed_lease_ns: ((renewed || job.cell.strategy.driver().is_some()) && !sessions)
+            .then(|| nanos(lease)),
+        driver: None,
+        driver_cpu_us: None,
         format: 1,
         run: stage.directory.journal().run.clone(),
         cell: job.cell.head.id.clone(),
@@ -363,7 +322,11 @@ async fn facts(
     if agents.iter().any(|agent| agent.session_timeout.is_some()) {
         known.checks = checks(&as_granted(&job.cell, &agents).resolve()?);
     }
+    let cpu = |look: &monitor::Look| look.counters.get(DRIVERS)?.as_ref()?.cpu_us;
     Ok(TrialFacts {
+        driver_cpu_us: cpu(after)
+            .zip(cpu(before))
+            .and_then(|(after, before)| after.checked_sub(before)),
         scheduled: ends.iter().map(|end| end.scheduled).sum(),
         agents,
         servers,

@@ -30,5 +30,15 @@ pub(crate) fn timetable(job: &TrialSpec) -> Timetable {
     let start = Moment::now() + HEAD_START;
     let window_start = start + job.warmup;
     let window_end = window_start + job.measure;
-    Timetable { start, window_start, window_end, deadline: window_end + drain(job) + GRACE }
+    let driver = job
+        .cell
+        .strategy
+        .driver()
+        .map_or(Duration::ZERO, |_| job.cell.lock.patience + 2 * strategies::program::GRACE);
+    Timetable {
+        start,
+        window_start,
+        window_end,
+        deadline: window_end + drain(job) + GRACE + driver,
+    }
 }

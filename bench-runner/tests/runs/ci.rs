@@ -41,7 +41,8 @@ fn the_exit_code_decides_and_every_report_is_written() {
         let report = |name: &str| fs::read_to_string(bench.folder.path().join(name)).unwrap();
         let junit = report("runs/report.xml");
         assert!(junit.contains(&format!("failures=\"{failures}\" errors=\"0\"")), "{junit}");
-        assert!(report("runs/report.prom").ends_with("# EOF\n"));
+        assert!(report("runs/report.prom").contains("# TYPE lockbench_run_info gauge\n"));
+        assert!(report("runs/report.html").contains("</html>"));
         assert_eq!(report("summary"), report("runs/report.md"));
     }
 }

@@ -187,7 +187,7 @@ fn faults_whose_turn_comes_too_late_do_not_begin_after_the_window() {
 
 #[test]
 fn a_fault_that_struck_nobody_leaves_the_verdict_unknown() {
-    // No caller of this lock ever comes there.
+    // The first release comes after the trial.
     let fault = "pause-client: { at: 500ms, for: 80ms, point: before-release }";
     let (bench, cell) = measured(&steady("redis-lua", "3s", fault));
     assert_eq!(cell["injections"]["proved"], 0);

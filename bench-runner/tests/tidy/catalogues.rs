@@ -1,7 +1,6 @@
 //! The catalogues: names, files and pages agree, and the two sides do not know each other.
 
 use bench_runner::faults::FAULTS;
-use strategies::catalog::STRATEGIES;
 use workloads::catalog::WORKLOADS;
 
 use super::tree::{code, expect_none, files, lines_with_word, sources};
@@ -14,8 +13,8 @@ struct Listed {
 }
 
 fn strategy_entries() -> Vec<Listed> {
-    let listed = |e: &&strategies::strategy::Entry| (e.name, e.summary, e.page);
-    STRATEGIES.iter().map(listed).map(Listed::from).collect()
+    let listed = |e: &strategies::strategy::Entry| (e.name, e.summary, e.page);
+    strategies::catalog::all().map(listed).map(Listed::from).collect()
 }
 
 fn workload_entries() -> Vec<Listed> {

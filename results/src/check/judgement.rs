@@ -130,7 +130,7 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
     }
     let mut service = ServiceTally::new(&facts);
     let mut losses = Vec::new();
-    let history = assemble(directory, &facts, aftermath, &mut |operation| {
+    let mut history = assemble(directory, &facts, aftermath, &mut |operation| {
         contradictions += u64::from(is_contradiction(operation));
         figures.operation(operation);
         losses.extend(Loss::of(operation));
@@ -138,6 +138,10 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
             service.count(operation);
         }
     })?;
+    if let Some(failure) = facts.driver.as_ref().and_then(|it| it.failure.clone()) {
+        // Workers outlive a failed driver, so neither their holds nor their writes prove anything.
+        history = History { truncated: Some(failure), cut: true, ..History::default() };
+    }
     let mut findings = all_findings(&facts.checks, &history);
     // What decides the verdict comes first, and so do the numbers of its violations.
     findings.sort_by_key(|finding| !facts.counted.contains(&finding.kind));

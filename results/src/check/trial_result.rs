@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::history::injection::Injections;
 use crate::history::request_errors::RequestErrors;
 use crate::history::session_timeout::SessionTimeout;
+use crate::history::trial::DriverFacts;
 use crate::history::trial::SlowCommand;
 use crate::history::verdict::{Finding, Violation};
 use crate::history::wake_ups::WakeUps;
@@ -148,6 +149,15 @@ pub struct TrialFigures {
     /// Whether its locks had leases, fixed or renewed.
     #[serde(default)]
     pub leased: Option<bool>,
+    /// The driver, if the lock ran in one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub driver: Option<DriverFacts>,
+    /// CPU time of the drivers, microseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub driver_cpu_us: Option<u64>,
+    /// Requests that the servers counted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub server_requests: Option<u64>,
     /// What the workload did to its register, besides selling.
     #[serde(flatten)]
     pub business: Business,

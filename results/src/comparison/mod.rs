@@ -18,7 +18,9 @@ use crate::run::{CellResult, RunResult};
 use crate::text::quantity::quantity;
 
 pub use apart::APART;
-pub use column::{Better, Change, FIGURES, Figure, LEVEL, Outcome, Trials, column, trials_needed};
+pub use column::{
+    Better, Change, FIGURES, Figure, LEVEL, Outcome, Trials, column, gated, trials_needed,
+};
 pub use likeness::differences;
 
 /// One side of a comparison.

@@ -35,7 +35,7 @@ pub fn explained_as(metric: &str) -> Option<&str> {
     Metric::named(metric).map(|_| name)
 }
 
-const SINGLE: [(&str, &str, &str); 13] = [
+const SINGLE: [(&str, &str, &str); 14] = [
     ("violations", "violations of all kinds that count for the cell", "violations == 0"),
     ("KIND", "violations of one kind, such as mutual-exclusion or oversell", "oversell == 0"),
     (
@@ -70,6 +70,11 @@ const SINGLE: [(&str, &str, &str); 13] = [
         "capacity >= 5000/s",
     ),
     ("goodput", meanings::GOODPUT, "goodput >= 95%"),
+    (
+        "cost.round-trips",
+        "requests to all lock servers per acquisition",
+        "cost.round-trips +5% versus baseline baselines/main",
+    ),
     ("cost.commands", meanings::COMMANDS, "cost.commands <= 5"),
     (
         "error-share",

@@ -86,6 +86,11 @@ impl Gate {
         matches!(&self.meaning, Meaning::Versus(Versus { subject: Subject::Figure { .. }, .. }))
     }
 
+    /// Whether it sets a count against a base, which one uncontended trial can decide.
+    pub const fn compares_counts(&self) -> bool {
+        matches!(&self.meaning, Meaning::Versus(Versus { subject: Subject::Figure { figure, .. }, .. }) if figure.is_count())
+    }
+
     /// The same rule against the saved run `baseline`, if it is one against a saved run.
     pub fn against(&self, baseline: &str) -> Option<Self> {
         let Meaning::Versus(versus) = &self.meaning else { return None };

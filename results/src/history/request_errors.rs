@@ -27,6 +27,11 @@ pub(crate) struct RequestError {
 }
 
 impl RequestErrors {
+    /// A reason for which `request` failed, if it did.
+    pub fn reason(&self, request: &str) -> Option<&str> {
+        Some(&self.0.iter().find(|it| it.request == request)?.reason)
+    }
+
     /// Counts `count` failures.
     pub fn add(&mut self, request: &str, reason: &str, count: u64) {
         let same = |error: &&mut RequestError| error.request == request && error.reason == reason;

@@ -59,9 +59,15 @@ pub struct TrialFacts {
     /// What the host did meanwhile.
     #[serde(default)]
     pub host: HostFacts,
-    /// The length of a lease that is renewed in the background and is not a session.
+    /// The length of a lease whose end is not recorded, because it is renewed or a driver holds it; not of a session.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub renewed_lease_ns: Option<Nanos>,
+    /// The driver, if the lock ran in one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub driver: Option<DriverFacts>,
+    /// The CPU time of the drivers while the servers were observed, in microseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub driver_cpu_us: Option<u64>,
 }
 
 /// One thing to look for.
@@ -214,6 +220,9 @@ pub struct ServerFacts {
     /// How often it told a client of a change that it had watched for.
     #[serde(default)]
     pub watches: Option<u64>,
+    /// Requests of clients; a script or a pipeline is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requests: Option<u64>,
     /// Entries of its slow log during the trial: microseconds and the command, arguments shortened.
     pub slowlog: Option<Vec<SlowCommand>>,
 }
@@ -226,4 +235,21 @@ pub struct SlowCommand {
     pub micros: u64,
     /// The command, shortened.
     pub command: String,
+}
+
+/// The driver of a cell.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct DriverFacts {
+    /// The library, as the driver names it.
+    pub library: String,
+    /// The version that was loaded.
+    pub version: String,
+    /// The median time of a call that does nothing, in microseconds.
+    pub call_us: u64,
+    /// Whether its JVM was warm; `null` without a JVM.
+    pub warm: Option<bool>,
+    /// The checks that it cannot support.
+    pub unchecked: Vec<ViolationKind>,
+    /// How it crashed, hung or broke the protocol, and where its log is.
+    pub failure: Option<String>,
 }

@@ -3,6 +3,7 @@
 use itertools::Itertools;
 use serde_json::Value;
 
+use crate::history::trial::DriverFacts;
 use crate::history::verdict::Verdict;
 use crate::run::{ControlResult, RunResult, wording};
 use crate::text::lang::{Lang, tr};
@@ -42,6 +43,21 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
     facts.extend(run.calibrations.iter().map(|(name, it)| {
         (lang.pick("Upstream library", "原版客户端库"), format!("{name}: {it}"))
     }));
+    let drivers = run
+        .cells
+        .iter()
+        .filter_map(|cell| cell.driver.as_ref())
+        .unique_by(|it| (&it.library, &it.version));
+    facts.extend(drivers.map(|DriverFacts { library, version, call_us, .. }| {
+        (
+            lang.pick("Driver", "驱动"),
+            tr!(
+                lang,
+                "{library} {version}; an empty call takes {call_us} µs",
+                "{library} {version}；空调用耗时 {call_us} µs"
+            ),
+        )
+    }));
     facts.extend(controls(run, lang).into_iter().map(|it| (lang.pick("Control", "对照"), it)));
     facts.push((lang.pick("Selftest", "自检"), selftest(&saved["selftest"], lang)));
     facts.retain(|(_, value)| !value.is_empty());
@@ -52,6 +68,11 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
 fn server(name: &str, facts: &Value) -> String {
     let text = |field: &str| facts.get(field).and_then(Value::as_str);
     let version = text("version").unwrap_or("unknown version");
+    let version = if text("product") == Some("valkey") {
+        format!("(Valkey) {version}")
+    } else {
+        version.to_owned()
+    };
     match text("persistence").filter(|_| name != "witness") {
         Some("none") => format!("{name} {version} without persistence"),
         Some(persistence) => format!("{name} {version} with persistence {persistence}"),

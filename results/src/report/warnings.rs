@@ -38,6 +38,11 @@ pub(super) fn caveats(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
         (saturated.generator == Some(true), "load generator saturated", "施压端已饱和"),
         (saturated.witness == Some(true), "resource store saturated", "资源存储已饱和"),
         (saturation::host(cell.host_cpu_percent), "host CPU saturated", "主机 CPU 已饱和"),
+        (
+            cell.driver.as_ref().is_some_and(|it| it.warm == Some(false)),
+            "driver JVM not fully warm",
+            "驱动 JVM 未充分预热",
+        ),
         (noted("partial"), "partial trials", "部分轮次不完整"),
         (noted("not steady"), "throughput not steady", "吞吐不稳定"),
         (
@@ -70,6 +75,16 @@ pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec
     }));
     all.extend(run.warnings.iter().cloned().chain(run.unexercised()));
     all.extend(run.left_out.iter().map(crate::run::LeftOut::words));
+    let drivers = run.cells.iter().filter_map(|cell| cell.driver.as_ref()).map(|it| {
+        let (library, version, kinds) =
+            (&it.library, &it.version, it.unchecked.iter().map(|kind| kind.name()).join(", "));
+        tr!(
+            lang,
+            "{library} {version} ran in a driver; not checked: {kinds}",
+            "{library} {version} 在驱动中运行；未校验：{kinds}"
+        )
+    });
+    all.extend(drivers.unique());
     if !run.calibrations.is_empty() {
         let names = lang.list(&run.calibrations.keys().map(String::as_str).collect_vec());
         all.push(tr!(

@@ -34,6 +34,8 @@ pub enum Metric {
     DoubleGrants,
     /// The longest time without an acquisition under a server fault.
     Outage,
+    /// Requests to the lock servers per acquisition.
+    RoundTrips,
 }
 
 /// A latency that a gate can ask about; those kept by outcome are those of granted operations.
@@ -144,6 +146,7 @@ impl Metric {
             "violations" => return Some(Self::Violations),
             "double-grants" => return Some(Self::DoubleGrants),
             "outage" => return Some(Self::Outage),
+            "cost.round-trips" => return Some(Self::RoundTrips),
             "damage" => return Some(Self::Damage),
             "throughput" => return Some(Self::Throughput),
             "capacity" => return Some(Self::Capacity),
@@ -180,6 +183,7 @@ impl Metric {
             "throughput",
             "goodput",
             "cost.commands",
+            "cost.round-trips",
             "error-share",
             "capacity",
             "double-grants",
@@ -206,7 +210,7 @@ impl Metric {
             Self::Capacity | Self::Throughput => Unit::Rate,
             Self::Goodput | Self::ErrorShare => Unit::Share,
             Self::Outage | Self::Latency(..) => Unit::Micros,
-            Self::CostCommands => Unit::Number,
+            Self::RoundTrips | Self::CostCommands => Unit::Number,
         }
     }
 
@@ -227,6 +231,7 @@ impl Metric {
     pub fn measure(self, cell: &CellResult) -> Option<f64> {
         match self {
             Self::Capacity => None,
+            Self::RoundTrips => cell.round_trips_per_grant,
             Self::DoubleGrants => Some(cell.causes()?.double_grants.count as f64),
             Self::Outage => Some(cell.impact?.outage?.us as f64),
             Self::Violations => cell.violation_count().map(|count| count as f64),

@@ -10,6 +10,7 @@ pub mod control_result;
 pub mod decision;
 pub mod file;
 pub mod finding_summary;
+mod findings;
 pub(crate) mod gate_result;
 pub mod left_out;
 pub(crate) mod meanings;
@@ -27,13 +28,14 @@ use serde_json::Value;
 use crate::history::injection::Injections;
 use crate::history::request_errors::RequestErrors;
 use crate::history::session_timeout::SessionTimeout;
+use crate::history::trial::DriverFacts;
 use crate::history::trial::SlowCommand;
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::availability::Availability;
 use crate::metrics::impact::Impact;
 use crate::run::cell::CellHead;
-use crate::run::finding_summary::{FindingSummary, Place};
+use crate::run::finding_summary::FindingSummary;
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::stats::rate::Rate;
 use crate::text::escape::shell;
@@ -226,6 +228,9 @@ pub struct CellResult {
     /// Whether its locks had leases, fixed or renewed, rather than a session or a connection.
     #[serde(default)]
     pub leased: Option<bool>,
+    /// The driver, if the lock ran in one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub driver: Option<DriverFacts>,
     /// All commands of the lock servers, per second that one client spent in acquire.
     #[serde(default)]
     pub commands_per_waiting_second: Option<f64>,
@@ -327,6 +332,7 @@ impl CellResult {
             availability: None,
             impact: None,
             leased: None,
+            driver: None,
             commands_per_waiting_second: None,
             loss_notice_us: None,
             saturated: None,
@@ -343,58 +349,5 @@ impl CellResult {
             failed_releases: None,
             notes: Vec::new(),
         }
-    }
-
-    /// Where the first violation of a counted kind is; `None` if there is none, or an older version judged.
-    pub fn first_violation(&self) -> Option<Place> {
-        let places = |kind: &ViolationKind| self.finding(*kind)?.places.first().copied();
-        let mut kinds = self.counted.clone();
-        kinds.sort_unstable();
-        kinds.iter().find_map(places)
-    }
-
-    /// What was found of `kind`; `None` if nobody looked.
-    pub fn finding(&self, kind: ViolationKind) -> Option<&FindingSummary> {
-        self.violations.get(&kind)?.as_ref()
-    }
-
-    /// The finding about overlapping holds.
-    pub(crate) fn overlaps(&self) -> Option<&FindingSummary> {
-        ViolationKind::ALL
-            .into_iter()
-            .filter(|kind| kind.is_overlap())
-            .find_map(|kind| self.finding(kind))
-    }
-
-    /// Its impact, with the overlaps of trials that have none attributed by their leases alone.
-    pub(crate) fn causes(&self) -> Option<Impact> {
-        let (all, mut impact) = (self.overlaps()?, self.impact.unwrap_or_default());
-        impact.double_grants.count = impact.double_grants.count.max(all.within_lease);
-        impact.overruns.count = impact.overruns.count.max(all.past_lease);
-        let rest = all
-            .count
-            .saturating_sub(impact.double_grants.count)
-            .saturating_sub(impact.overruns.count);
-        impact.unattributed.count = impact.unattributed.count.max(rest);
-        Some(impact)
-    }
-
-    /// Violations of the counted kinds together; `None` if none of them was looked for.
-    pub fn violation_count(&self) -> Option<u64> {
-        let counts: Vec<u64> =
-            self.counted.iter().filter_map(|kind| Some(self.finding(*kind)?.count)).collect();
-        (!counts.is_empty())
-            .then(|| counts.iter().fold(0_u64, |sum, count| sum.saturating_add(*count)))
-    }
-
-    /// The chances that stand beside the number of violations: those of the kind that was breached most often; without a
-    /// breach those of an overlap where it is counted, otherwise the fewest of any counted kind.
-    pub fn exposures(&self) -> Option<u64> {
-        let findings = || self.counted.iter().filter_map(|kind| self.finding(*kind));
-        let worst = findings().filter(|finding| finding.count > 0).max_by_key(|f| f.count);
-        let overlap = self.counted.iter().find(|kind| kind.is_overlap());
-        let overlaps = overlap.and_then(|kind| self.finding(*kind));
-        let known = worst.or(overlaps).map(|finding| finding.exposures);
-        known.or_else(|| findings().map(|finding| finding.exposures).min())
     }
 }

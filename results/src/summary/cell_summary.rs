@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::check::judgement::Judgement;
 use crate::check::trial_result::TrialFigures;
-use crate::comparison::FIGURES;
+use crate::comparison::gated;
 use crate::history::event::Outcome;
 use crate::history::injection::Injections;
 use crate::history::session_timeout::SessionTimeout;
@@ -73,7 +73,7 @@ impl<'a> CellSummary<'a> {
             cores,
             trials: Vec::new(),
             latencies: LatencySet::default(),
-            per_trial: FIGURES.iter().map(|figure| (figure.name.to_owned(), Vec::new())).collect(),
+            per_trial: gated().map(|figure| (figure.name.to_owned(), Vec::new())).collect(),
             per_trial_bounds: BTreeSet::new(),
         }
     }
@@ -88,7 +88,7 @@ impl<'a> CellSummary<'a> {
             std::slice::from_ref(&trial),
             &latencies,
         );
-        for figure in &FIGURES {
+        for figure in gated() {
             self.per_trial
                 .entry(figure.name.to_owned())
                 .or_default()
@@ -178,6 +178,10 @@ fn measure(cell: &mut CellResult, figures: &[&TrialFigures]) {
     cell.activity = figures.first().and_then(|f| f.activity.clone());
     cell.violated_injections = total(figures, |f| f.violated_injections);
     cell.impact = figures.iter().filter_map(|f| f.impact).reduce(Impact::merge);
+    cell.driver = figures
+        .iter()
+        .filter_map(|f| f.driver.clone())
+        .max_by_key(|it| (it.failure.is_some(), it.warm == Some(false)));
     cell.leased = figures.iter().find_map(|f| f.leased);
     let waiting = total(figures, |f| f.waiting_ns).filter(|ns| *ns > 0);
     cell.commands_per_waiting_second = total(figures, |f| f.commands)
@@ -255,7 +259,9 @@ fn cost(figures: &[&TrialFigures]) -> Cost {
     Cost {
         commands_per_grant: per_grant(|f| f.commands),
         bytes_per_grant: per_grant(|f| f.bytes),
-        agent_cpu_us_per_grant: per(own, |f| f.agent_cpu_us),
+        agent_cpu_us_per_grant: per(own, |f| {
+            f.agent_cpu_us?.checked_add(if f.driver.is_some() { f.driver_cpu_us? } else { 0 })
+        }),
         server_cpu_us_per_grant: per_grant(|f| f.server_cpu_us),
         syncs_per_grant: per_grant(|f| f.syncs),
         sync_us_per_grant: per_grant(|f| f.sync_us),
@@ -265,6 +271,10 @@ fn cost(figures: &[&TrialFigures]) -> Cost {
 
 /// Redis and PostgreSQL clients count their requests. What ZooKeeper and etcd count as commands are requests.
 fn round_trips(figures: &[&TrialFigures]) -> Option<f64> {
+    if figures.iter().any(|f| f.driver.is_some()) {
+        let acquisitions = total(figures, |f| f.locks_seen).filter(|sum| *sum > 0)?;
+        return Some(total(figures, |f| f.server_requests)? as f64 / acquisitions as f64);
+    }
     let acquisitions = total(figures, |f| Some(f.requests?.1)).filter(|sum| *sum > 0)?;
     match total(figures, |f| Some(f.requests?.0))? {
         0 => cost(figures).commands_per_grant,

@@ -18,6 +18,9 @@ impl TrialFigures {
             costs.reduce(|sum, cost| Some(sum?.saturating_add(cost?))).flatten()
         };
         self.commands = sum(|server| server.commands);
+        self.server_requests = sum(|server| server.requests);
+        self.driver.clone_from(&facts.driver);
+        self.driver_cpu_us = facts.driver_cpu_us;
         self.bytes = sum(|server| server.bytes);
         self.server_cpu_us = sum(|server| server.cpu_us);
         self.syncs = sum(|server| server.syncs);

@@ -24,6 +24,8 @@ pub(crate) fn of(histories: &[&str], workers: u32) -> TrialFacts {
         agents: vec![agent(0, histories)],
         servers: BTreeMap::new(),
         renewed_lease_ns: None,
+        driver: None,
+        driver_cpu_us: None,
         servers_seen: None,
         partial: None,
         injections: Vec::new(),

@@ -6,9 +6,14 @@ mod control_none;
 mod control_witness;
 #[cfg(feature = "etcd")]
 mod etcd_mutex;
+mod external;
+mod go_redsync;
+mod java_curator;
+mod java_redisson;
 mod no_lock;
 #[cfg(feature = "postgres")]
 mod postgres_advisory_lock;
+mod python_redis;
 mod redis_lua;
 mod redis_lua_fenced;
 mod redis_lua_wait;
@@ -37,7 +42,16 @@ mod zookeeper_semaphore;
 
 use crate::strategy::Entry;
 
-/// The catalogue.
+/// The strategies that run in a driver.
+pub static DRIVERS: &[&Entry] = &[
+    &java_redisson::ENTRY,
+    &java_curator::ENTRY,
+    &go_redsync::ENTRY,
+    &python_redis::ENTRY,
+    &external::ENTRY,
+];
+
+/// The strategies that run in this process.
 pub static STRATEGIES: &[&Entry] = &[
     &redis_setnx_expire::ENTRY,
     &redis_set_nx::ENTRY,
@@ -78,7 +92,12 @@ pub static STRATEGIES: &[&Entry] = &[
 pub const OPTIONAL: [(&str, &str); 2] =
     [("etcd-mutex", "etcd"), ("postgres-advisory-lock", "postgres")];
 
+/// Every strategy that a scenario may name.
+pub fn all() -> impl Iterator<Item = &'static Entry> {
+    STRATEGIES.iter().chain(DRIVERS).copied()
+}
+
 /// The entry of that name.
 pub fn find(name: &str) -> Option<&'static Entry> {
-    STRATEGIES.iter().copied().find(|entry| entry.name == name)
+    all().find(|entry| entry.name == name)
 }

@@ -1,4 +1,4 @@
-//! Ours beside the originals: the real Redisson on a Java virtual machine (`peers/java`).
+//! Ours beside the originals: the real Redisson on a Java virtual machine (`drivers/java`).
 //!
 //! Needs Java 17 and Maven; without them these tests fail and say what to install.
 

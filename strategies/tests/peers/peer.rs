@@ -36,7 +36,8 @@ impl Peer {
         test_servers::reserve_jvm_slot();
         let mut child = Command::new("setpriv")
             .args(["--pdeathsig", "KILL", "java", "-Xmx256m", "-XX:TieredStopAtLevel=1"])
-            .args(["-cp", &class_path("java"), "lockbench.peer.Peer", addresses])
+            .arg("-Dorg.slf4j.simpleLogger.defaultLogLevel=off")
+            .args(["-cp", &class_path("java"), "lockbench.Peer", addresses])
             .arg(watchdog.to_string())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

@@ -72,6 +72,8 @@ fn facts(outcomes: &Outcomes) -> TrialFacts {
         }],
         servers: BTreeMap::new(),
         renewed_lease_ns: None,
+        driver: None,
+        driver_cpu_us: None,
         servers_seen: None,
         partial: None,
         injections: Vec::new(),

@@ -1,7 +1,7 @@
 //! One application instance: its connections, its workers, its history, on one thread.
 
 use std::cell::Cell;
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::Hasher;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,20 +9,14 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow};
 use results::history::event::OpId;
 use results::history::session_timeout::SessionTimeout;
-use results::history::writer::HistoryWriter;
-use results::history::{Header, Origin};
 use strategies::clock::Moment;
 use strategies::connecting::together;
 use strategies::lock::LockInstance;
-use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-use workloads::caller::Caller;
 use workloads::keys::KeyPicker;
 use workloads::op::Op;
 use workloads::perform::cancelled;
-use workloads::register::guard::Guard;
-use workloads::register::{Register, RegisterSetup};
 use workloads::session::Session;
 use workloads::session::listener::Listener;
 use workloads::session::recorder::{Gauge, Recorder, Tally};
@@ -34,6 +28,7 @@ use workloads::workload::Workload;
 
 use crate::agent::driver::comebacks::Comebacks;
 use crate::agent::driver::pacer::pace;
+use crate::agent::driver::parts::{register, setup, terms, workload, writer};
 use crate::agent::driver::queue::{CAPACITY, Due, Queue};
 use crate::agent::driver::schedule::Schedule;
 use crate::agent::driver::schedule::thinking::Thinking;
@@ -77,6 +72,7 @@ pub struct Instance {
     recorder: Rc<Recorder>,
     timer: Rc<Timer>,
     session_timeout: Option<SessionTimeout>,
+    close_timeout: Duration,
 }
 
 impl Instance {
@@ -106,7 +102,19 @@ impl Instance {
         let workers = first(assignment, number)..first(assignment, number + 1);
         let clients = together(workers, |worker| lock.client(worker)).await?.into_iter();
         let sessions = clients.map(|client| Session::new(client, around.clone())).collect();
-        Ok(Self { number, history, lock, sessions, workload, recorder, timer, session_timeout })
+        // A driver has its own limits.
+        let close_timeout = strategy.driver().map_or(CLOSE, |_| Duration::MAX);
+        Ok(Self {
+            number,
+            history,
+            lock,
+            sessions,
+            workload,
+            recorder,
+            timer,
+            session_timeout,
+            close_timeout,
+        })
     }
 
     /// The timeout of its sessions, for a lock that lives by them.
@@ -161,7 +169,7 @@ impl Instance {
             scheduled = scheduled.map(|_: u64| counted);
         }
         // The lock's own leases end what a hung connection leaves behind.
-        if let Ok(Err(error)) = tokio::time::timeout(CLOSE, lock.close()).await {
+        if let Ok(Err(error)) = tokio::time::timeout(self.close_timeout, lock.close()).await {
             recorder.error(error.class());
             recorder.request_failed("close", &error);
         }
@@ -323,70 +331,4 @@ async fn control(shift: Rc<Shift>, drained: Moment, mut wish: watch::Receiver<Wi
 /// Number of the first worker of an instance.
 const fn first(assignment: &Assignment, instance: u32) -> u32 {
     instance * assignment.clients.workers
-}
-
-fn writer(assignment: &Assignment, instance: u32, name: &str) -> Result<HistoryWriter> {
-    let header = Header::of_this_process(&Origin {
-        run: &assignment.run,
-        cell: &assignment.cell,
-        trial: assignment.trial,
-        agent: assignment.agent,
-        instance,
-        strategy: &assignment.strategy,
-    })?;
-    Ok(HistoryWriter::create(&assignment.directory.join(name), &header)?)
-}
-
-fn workload(assignment: &Assignment) -> Result<Box<dyn Workload>> {
-    let entry = workloads::catalog::find(&assignment.workload)
-        .ok_or_else(|| anyhow!("unknown workload `{}`", assignment.workload))?;
-    Ok((entry.build)(&assignment.workload_options)?)
-}
-
-fn terms(assignment: &Assignment) -> Result<Terms> {
-    let caller = Caller::ALL.into_iter().find(|caller| caller.name() == assignment.caller);
-    let guard = Guard::ALL.into_iter().find(|guard| guard.name() == assignment.guard);
-    let lock = assignment.lock;
-    Ok(Terms {
-        caller: caller.ok_or_else(|| anyhow!("unknown caller `{}`", assignment.caller))?,
-        guard: guard.ok_or_else(|| anyhow!("unknown guard `{}`", assignment.guard))?,
-        patience: lock.patience,
-        lease: lock.policy(),
-        readers: false,
-        locks: assignment.lock_prefix.as_str().into(),
-    })
-}
-
-async fn register(assignment: &Assignment, workload: &dyn Workload) -> Result<Option<Register>> {
-    if !workload.register() {
-        return Ok(None);
-    }
-    let witness = assignment.witness.as_deref().with_context(|| {
-        format!("{} needs a witness, but none is configured", assignment.workload)
-    })?;
-    let prefix = assignment.register_prefix.clone();
-    let setup = RegisterSetup { witness: ServerAddress::new(witness), prefix };
-    Ok(Some(Register::connect(&setup).await?))
-}
-
-fn setup(assignment: &Assignment, instance: u32) -> InstanceSetup {
-    let mut hasher = DefaultHasher::new();
-    (&assignment.run, &assignment.cell, assignment.trial, instance).hash(&mut hasher);
-    let unique = hasher.finish();
-    InstanceSetup {
-        endpoints: Endpoints {
-            redis: assignment.redis.as_deref().map(ServerAddress::new),
-            redis_quorum: assignment.redis_quorum.iter().map(ServerAddress::new).collect(),
-            witness: assignment.witness.as_deref().map(ServerAddress::new),
-            folder: Some(assignment.folder.clone()),
-            services: assignment
-                .services
-                .iter()
-                .map(|(kind, address)| (*kind, ServerAddress::new(address)))
-                .collect(),
-        },
-        identity: format!("{unique:016x}-{:x}-{instance}", std::process::id()).into(),
-        workers: assignment.clients.workers,
-        seed: assignment.seed ^ unique,
-    }
 }

@@ -4,6 +4,7 @@
 pub mod comebacks;
 pub mod instance;
 pub mod pacer;
+mod parts;
 pub mod queue;
 pub mod schedule;
 pub mod worker;

@@ -154,6 +154,7 @@ impl EtcdMember {
         Some(Counters {
             process: pid,
             commands: count("grpc_server_msg_received_total")?,
+            requests: count("grpc_server_msg_received_total"),
             bytes: received.zip(sent).map(|(received, sent)| received + sent),
             cpu_us: cpu_us(pid),
             syncs: count("etcd_disk_wal_fsync_duration_seconds_count"),

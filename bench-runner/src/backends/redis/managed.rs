@@ -19,7 +19,7 @@ use crate::backends::server_info::Info;
 use crate::failure::Failure;
 use crate::network::redis_connection::{ask, connect};
 use crate::os::wall_clock::WallClock;
-use crate::plan::{Persistence, Promotion};
+use crate::plan::{CustomServer, Persistence, Promotion};
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::ServerCommand;
 
@@ -79,14 +79,35 @@ fn free_port_of_node() -> io::Result<u16> {
 
 /// Starts a server on a free loopback port and waits until it answers.
 pub async fn start(link: &mut SupervisorLink, order: Order<'_>) -> Result<ManagedRedis, Failure> {
-    let program = find()?;
+    start_custom(link, order, &CustomServer::default()).await
+}
+
+pub(super) async fn start_custom(
+    link: &mut SupervisorLink,
+    order: Order<'_>,
+    custom: &CustomServer,
+) -> Result<ManagedRedis, Failure> {
+    let program = match &custom.binary {
+        None => find()?,
+        Some(binary) => {
+            server_setup::program::find(&[&binary.to_string_lossy()]).ok_or_else(|| {
+                Failure::environment(anyhow!(
+                    "{}: the `binary` {} is not an executable; give its path, or a name on PATH",
+                    order.name,
+                    binary.display()
+                ))
+            })?
+        }
+    };
     for attempt in 1..=ATTEMPTS {
         let port = if order.cluster.is_some() { free_port_of_node() } else { free_port() };
         let port = port.map_err(Failure::environment)?;
+        let folder = format!("{}-{attempt}", order.name);
+        let own = link.folder().join(&folder);
         let command = ServerCommand {
-            folder: format!("{}-{attempt}", order.name),
+            folder,
             program: program.clone(),
-            arguments: arguments(order, port),
+            arguments: [arguments(order, port), configured(custom, port, &own)?].concat(),
             environment: environment(order.clock),
             log: order.log.to_owned(),
         };
@@ -165,6 +186,33 @@ fn arguments(order: Order<'_>, port: u16) -> Vec<String> {
         options.extend(node_settings(promotion));
     }
     server_setup::redis::arguments(port, &options)
+}
+
+/// The scenario's directives, and then those that keep the server private whatever a production file says.
+fn configured(custom: &CustomServer, port: u16, directory: &Path) -> io::Result<Vec<String>> {
+    let mut words = Vec::new();
+    for (name, value) in &custom.config {
+        words.push(format!("--{name}"));
+        // The server has another working directory.
+        if name == "include" {
+            words.push(std::path::absolute(value)?.display().to_string());
+        } else {
+            words.extend(value.split(' ').map(str::to_owned));
+        }
+    }
+    if !words.is_empty() {
+        let fixed = format!(
+            "--port,{port},--bind,127.0.0.1,--daemonize,no,--supervised,no,--replicaof,no,one"
+        );
+        words.extend(["--dir".to_owned(), directory.display().to_string()]);
+        words.extend(fixed.split(',').map(str::to_owned));
+        words.extend(
+            ["logfile", "pidfile", "unixsocket", "requirepass", "aclfile"]
+                .iter()
+                .flat_map(|name| [format!("--{name}"), String::new()]),
+        );
+    }
+    Ok(words)
 }
 
 /// What makes a server a node of a Cluster.

@@ -74,7 +74,8 @@ impl Setup<'_> {
                     clock,
                     cluster,
                 };
-                let managed = managed_redis::start(link, order).await?;
+                let custom = self.plan.backends.custom.get(&kind).cloned().unwrap_or_default();
+                let managed = managed_redis::start_custom(link, order, &custom).await?;
                 (managed.address.clone(), Some(managed))
             }
             Origin::External(address) => (address.clone(), None),

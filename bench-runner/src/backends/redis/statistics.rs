@@ -17,6 +17,9 @@ pub(crate) fn counters(info: &Info) -> Option<Counters> {
         commands: info.count("total_commands_processed")?,
         bytes: bytes.map(|(input, output)| input + output),
         cpu_us: cpu.map(|(system, user)| system + user),
+        requests: info
+            .count("total_reads_processed")
+            .filter(|_| info.count("connected_slaves") == Some(0)),
         ..Counters::default()
     })
 }

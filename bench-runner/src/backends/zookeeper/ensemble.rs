@@ -180,6 +180,7 @@ impl ZooKeeperServer {
         Some(Counters {
             process: pid,
             commands: figure(&answer, "packets_received")?,
+            requests: figure(&answer, "packets_received"),
             bytes: None,
             cpu_us: cpu_us(pid),
             syncs: figure(&answer, "cnt_fsynctime"),

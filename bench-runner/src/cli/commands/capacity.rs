@@ -17,7 +17,12 @@ use crate::store::saved_run::SavedRun;
 const PROBE_US: f64 = 1.5e6;
 const PAUSE_US: f64 = 1e6;
 
-pub(crate) fn run(args: CapacityArgs, quiet: bool, view: View) -> anyhow::Result<Exit> {
+pub(crate) fn run(
+    args: CapacityArgs,
+    quiet: bool,
+    view: View,
+    allow_exec: bool,
+) -> anyhow::Result<Exit> {
     let CapacityArgs { scenario, out, resume, only, target, pause, probe, server_warmup } = args;
     let (mut plan, source) = read(&scenario)?;
     let slo = plan.slo_response.ok_or_else(|| {
@@ -52,5 +57,5 @@ pub(crate) fn run(args: CapacityArgs, quiet: bool, view: View) -> anyhow::Result
     if let Some(pattern) = asked_for(&args) {
         select(&mut plan, &pattern).map_err(Misuse)?;
     }
-    start(plan, &source, &args, view)
+    start(plan, &source, &args, view, allow_exec)
 }

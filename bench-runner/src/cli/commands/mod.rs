@@ -5,6 +5,7 @@ pub mod clean;
 pub mod compare;
 pub mod completions;
 pub mod doctor;
+pub(crate) mod driver;
 pub mod explain;
 pub mod gate;
 pub mod history;

@@ -3,8 +3,10 @@
 use bytesize::ByteSize;
 use comfy_table::{ContentArrangement, Table, presets};
 use results::text::quantity::quantity;
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::time::Duration;
+use strategies::program::{Library, Program};
 
 use crate::backends::catalog;
 use crate::backends::redis::permissions::WELCOME;
@@ -27,11 +29,12 @@ pub fn run(args: &PlanArgs) -> anyhow::Result<Exit> {
     let (plan, source) = read(&args.scenario)?;
     Gates::read(plan.gates.iter().map(String::as_str))?.must_have_baselines()?;
     if args.acl {
-        return acl(&plan);
+        return plan.parts().iter().try_fold(Exit::Pass, |_, (_, part)| acl(part));
     }
     respect_ceilings(&plan, &source)?;
     let text = match args.format {
         PlanFormat::Text => text(&plan),
+        PlanFormat::Needs => needs(&plan).into_iter().flat_map(|name| [name, "\n"]).collect(),
         PlanFormat::Json => format!("{}\n", serde_json::to_string_pretty(&plan)?),
     };
     print(&text)?;
@@ -103,14 +106,24 @@ fn text(plan: &Plan) -> String {
             "about {longest} if every comparison with a base needs a re-run to confirm a regression"
         ));
     }
-    for (kind, spec) in plan.backends.specs() {
-        if let BackendSpec::Managed(topology) = spec {
-            line(format!("{}: {topology}", kind.name()));
-        }
-        for server in spec.external() {
-            line(format!("{}: {server}", kind.name()));
+    for (prefix, part) in plan.parts() {
+        for (kind, spec) in part.backends.specs() {
+            let name = format!("{prefix}{}", kind.name());
+            if let BackendSpec::Managed(topology) = spec {
+                line(format!("{name}: {topology}"));
+            }
+            for server in spec.external() {
+                line(format!("{name}: {server}"));
+            }
         }
     }
+    if plan.resolved().any(|cell| cell.strategy.driver().is_some()) {
+        line(format!(
+            "plus the first build of each driver, and up to {} to warm up each one that is a JVM",
+            whole_seconds(plan.server_warmup)
+        ));
+    }
+    plan.executes().into_iter().for_each(|what| line(format!("needs --allow-exec: {what}")));
     for words in loads(plan) {
         line(words);
     }
@@ -125,6 +138,22 @@ fn text(plan: &Plan) -> String {
         writeln!(text, "{}", line.trim()).expect("a string takes every write");
     }
     text
+}
+
+/// In the words that `scripts/setup` takes.
+fn needs(plan: &Plan) -> BTreeSet<&'static str> {
+    let mut names = BTreeSet::new();
+    for (_, part) in plan.parts() {
+        let managed = part.backends.specs().filter(|(_, spec)| spec.external().is_empty());
+        names.extend(managed.map(|(kind, _)| catalog::find(kind).map_or("redis", |_| kind.name())));
+    }
+    names.extend(plan.resolved().filter_map(|cell| match cell.strategy.driver()?.program {
+        Program::Library(Library::Redisson | Library::Curator, _) => Some("maven"),
+        Program::Library(Library::Redsync, _) => Some("go"),
+        Program::Library(Library::RedisPy, _) => Some("python"),
+        Program::Command(..) => None,
+    }));
+    names
 }
 
 fn whole_seconds(duration: Duration) -> String {

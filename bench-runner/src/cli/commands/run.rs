@@ -24,10 +24,10 @@ use crate::trial::schedule;
 
 /// Runs a scenario.
 pub fn run(args: &RunArgs) -> anyhow::Result<Exit> {
-    run_with(args, View::default())
+    run_with(args, View::default(), false)
 }
 
-pub(crate) fn run_with(args: &RunArgs, view: View) -> anyhow::Result<Exit> {
+pub(crate) fn run_with(args: &RunArgs, view: View, allow_exec: bool) -> anyhow::Result<Exit> {
     let (mut plan, source) = read(&args.scenario)?;
     if let Some(trial) = args.trial {
         must_have(&plan, trial)?;
@@ -38,7 +38,7 @@ pub(crate) fn run_with(args: &RunArgs, view: View) -> anyhow::Result<Exit> {
     if let Some(trial) = args.trial {
         schedule::keep_one(&mut plan, trial);
     }
-    start(plan, &source, args, view)
+    start(plan, &source, args, view, allow_exec)
 }
 
 /// Checks baselines and ceilings, and runs `plan`.
@@ -47,7 +47,15 @@ pub(super) fn start(
     source: &Source,
     args: &RunArgs,
     view: View,
+    allow_exec: bool,
 ) -> anyhow::Result<Exit> {
+    if let Some(what) = plan.executes().filter(|_| !allow_exec) {
+        return Err(Misuse(format!(
+            "{}: {what}; pass --allow-exec if you trust this scenario",
+            source.file
+        ))
+        .into());
+    }
     Gates::read(plan.gates.iter().map(String::as_str))?.must_have_baselines()?;
     respect_ceilings(&plan, source)?;
     plan.server_warmup = args.server_warmup.map_or(plan.server_warmup, Into::into);

@@ -281,6 +281,7 @@ fn plan(seed: u64, cells: Vec<Cell>) -> Plan {
             redis_cluster: None,
             redis_quorum: vec![managed.clone(); NODES],
             services: BTreeMap::new(),
+            custom: BTreeMap::new(),
             witness: managed,
         },
         gates: Vec::new(),

@@ -5,7 +5,6 @@ use results::history::verdict::ViolationKind;
 use results::report::columns::column_words;
 use results::report::reporters::REPORTERS;
 use serde_json::Value;
-use strategies::catalog::STRATEGIES;
 use strategies::lock::Modes;
 use strategies::probe::Point;
 use strategies::strategy::{self, Role};
@@ -113,7 +112,7 @@ fn is_word(name: &str) -> bool {
 /// The words of one kind.
 pub fn of(kind: Kind) -> Vec<Word> {
     match kind {
-        Kind::Strategies => STRATEGIES.iter().map(|entry| of_strategy(entry)).collect(),
+        Kind::Strategies => strategies::catalog::all().map(of_strategy).collect(),
         Kind::Workloads => WORKLOADS
             .iter()
             .map(|entry| Word {

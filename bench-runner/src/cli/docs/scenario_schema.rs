@@ -1,11 +1,11 @@
 //! JSON Schema (draft-07) of scenarios, for editors: made from the reference table and from the catalogues.
 
 use serde_json::{Map, Value, json};
-use strategies::catalog::STRATEGIES;
 use strategies::probe::Point;
 use strategies::strategy::BackendKind;
 use workloads::catalog::WORKLOADS;
 
+use crate::backends::catalog;
 use crate::cli::arguments::Kind;
 use crate::cli::docs::glossary::of;
 use crate::faults::FAULTS;
@@ -55,9 +55,9 @@ pub fn schema() -> Value {
 /// The schema of one item of an axis: a name, or a name with its option block.
 fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
     let blocks: Vec<(String, Option<Value>)> = match axis {
-        "strategies" => {
-            STRATEGIES.iter().map(|entry| (entry.name.to_owned(), Some((entry.schema)()))).collect()
-        }
+        "strategies" => strategies::catalog::all()
+            .map(|entry| (entry.name.to_owned(), Some((entry.schema)())))
+            .collect(),
         "workloads" => {
             WORKLOADS.iter().map(|entry| (entry.name.to_owned(), Some((entry.schema)()))).collect()
         }
@@ -84,7 +84,10 @@ fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
         let Some(block) = block else { continue };
         let mut block = embed(name, block.clone(), lock, definitions);
         if axis == "strategies" {
-            block["properties"][homes::KEY] = json!({ "enum": HOMES.map(BackendKind::name) });
+            let homes =
+                catalog::under_test().filter(|kind| name == "external" || HOMES.contains(kind));
+            block["properties"][homes::KEY] =
+                json!({ "enum": homes.map(BackendKind::name).collect::<Vec<_>>() });
         }
         forms.push(json!({
             "type": "object",

@@ -50,7 +50,7 @@ impl Fault for PauseClient {
     }
 
     async fn proof(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
-        let stopped = self.victim.filter(|(_, process)| process.stands_still());
+        let stopped = self.victim.filter(|(_, process)| process.complete_stop());
         Ok(stopped.map(|(number, _)| format!("agent {number} was paused")))
     }
 

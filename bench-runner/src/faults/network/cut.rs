@@ -91,10 +91,9 @@ pub(super) fn check_no_bypass(scene: &mut Scene<'_>) -> Result<()> {
     for (_, address) in scene.testbed.node(&scene.plan.servers[0])?.0.nodes() {
         from_agents.insert(port(&address)?);
     }
-    let check = |who: &str, pid: u32, forbidden: &BTreeSet<u16>| {
+    let check = |who: &str, process: Option<Process>, forbidden: &BTreeSet<u16>| {
         // A process that has exited has no connections.
-        let connections =
-            Process::now(pid).and_then(|process| local_ports::connections(process).ok());
+        let connections = process.and_then(|process| local_ports::connections(process).ok());
         for (port, _) in connections.into_iter().flatten() {
             ensure!(
                 port == 0 || !forbidden.contains(&port),
@@ -103,10 +102,8 @@ pub(super) fn check_no_bypass(scene: &mut Scene<'_>) -> Result<()> {
         }
         Ok(())
     };
-    scene.agents.pids().into_iter().try_for_each(|pid| check("an agent", pid, &from_agents))?;
-    scene
-        .plan
-        .servers
-        .iter()
-        .try_for_each(|name| check(name, scene.testbed.pid_of(name)?, &between_servers))
+    scene.agents.processes().try_for_each(|it| check("an agent", Some(it), &from_agents))?;
+    scene.plan.servers.iter().try_for_each(|name| {
+        check(name, Process::now(scene.testbed.pid_of(name)?), &between_servers)
+    })
 }

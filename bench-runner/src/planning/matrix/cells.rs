@@ -96,6 +96,7 @@ pub fn cell(
         counted: Vec::new(),
         network: None,
         measure: None,
+        backends: None,
         history_bytes: history_bytes(point),
     };
     cell.counted = counted(&cell);

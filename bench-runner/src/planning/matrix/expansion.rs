@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use results::gate::rule::Field;
 use serde_json::json;
 use strategies::strategy::BackendKind;
+use workloads::caller::Caller;
 
 use crate::plan::load::Load;
 use crate::plan::{Cell, Chosen, Fault};
@@ -128,13 +129,25 @@ fn points(
 fn misfit(scenario: &Scenario, pair: &Pair, (point, fault): (&Point, &FaultAt)) -> Option<Misfit> {
     let terms = (point.caller, point.guard);
     let workload = pair.workload.as_ref();
-    nonsense(pair.strategy_entry, workload, terms, pair.lock, scenario.clients)
-        .or_else(|| endless(pair.strategy.as_ref(), workload))
-        .or_else(|| modeless(pair.strategy.as_ref(), workload))
-        .or_else(|| {
-            let reason = faults::nonsense(scenario, fault, pair)?;
-            Some(Misfit::of(Field::Fault, reason))
-        })
+    if pair.strategy.driver().is_some() && point.caller != Caller::Naive {
+        return Some(Misfit::of(
+            Field::Caller,
+            "a driver reports neither the end nor the loss of a lease",
+        ));
+    }
+    nonsense(
+        &pair.strategy_entry.refined(&*pair.strategy),
+        workload,
+        terms,
+        pair.lock,
+        scenario.clients,
+    )
+    .or_else(|| endless(pair.strategy.as_ref(), workload))
+    .or_else(|| modeless(pair.strategy.as_ref(), workload))
+    .or_else(|| {
+        let reason = faults::nonsense(scenario, fault, pair)?;
+        Some(Misfit::of(Field::Fault, reason))
+    })
 }
 
 fn make(

@@ -4,6 +4,7 @@ use strategies::redis::client::slot::slot_of;
 use strategies::strategy::{BackendKind, Entry, Strategy};
 
 use crate::scenario::axes::Wanted;
+use crate::scenario::backends::homes::HOMES;
 use crate::scenario::syntax::diagnostic::Complaint;
 
 /// The kinds of servers that the lock of `wanted` lives on: those of its entry, unless it says another that is as good.
@@ -15,7 +16,7 @@ pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Complai
     let Some(home) = &wanted.home else { return Ok(entry.needs.to_vec()) };
     let in_cluster = home.value == BackendKind::RedisCluster;
     let as_good = match entry.needs {
-        [BackendKind::Redis] => true,
+        [BackendKind::Redis] => HOMES.contains(&home.value) || entry.name == "external",
         // The masters of a Cluster have replicas too.
         [BackendKind::RedisReplicated] if in_cluster => true,
         needs => needs == [home.value],

@@ -32,7 +32,14 @@ pub fn merged(plans: Vec<(&Version, Plan)>) -> Option<Plan> {
     Some(whole)
 }
 
-fn add(whole: &mut Plan, plan: Plan) {
+fn add(whole: &mut Plan, mut plan: Plan) {
+    if whole.backends.agrees_with(&plan.backends) {
+        whole.backends.merge(plan.backends);
+    } else {
+        for cell in &mut plan.cells {
+            cell.backends = Some(plan.backends.clone());
+        }
+    }
     whole.cells.extend(plan.cells);
     for control in plan.controls {
         if whole.controls.iter().all(|known| known.cell.head.id != control.cell.head.id) {
@@ -40,7 +47,6 @@ fn add(whole: &mut Plan, plan: Plan) {
         }
     }
     whole.warnings.extend(plan.warnings);
-    whole.backends.merge(plan.backends);
 }
 
 /// Says in a cell which version it is of.

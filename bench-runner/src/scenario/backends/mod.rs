@@ -2,6 +2,7 @@
 
 pub mod addresses;
 pub mod cluster;
+mod custom;
 pub mod homes;
 pub mod redis;
 pub mod replicated;
@@ -13,7 +14,7 @@ use strategies::strategy::BackendKind;
 
 use crate::backends::catalog::{self, OPTIONAL};
 use crate::plan::Backends;
-use crate::plan::{ClusterBackend, RedisBackend, ReplicatedBackend, ServiceBackend};
+use crate::plan::{ClusterBackend, CustomServer, RedisBackend, ReplicatedBackend, ServiceBackend};
 use crate::scenario::backends::addresses::Environment;
 use crate::scenario::backends::redis::{quorum, same_server};
 use crate::scenario::backends::services::backend;
@@ -36,6 +37,8 @@ pub struct WantedBackends {
     pub services: BTreeMap<BackendKind, Placed<ServiceBackend>>,
     /// The witness.
     pub witness: Option<Placed<RedisBackend>>,
+    /// The programs and configurations of managed Redis servers.
+    pub custom: BTreeMap<BackendKind, CustomServer>,
 }
 
 /// Reads the value of one backend.
@@ -47,10 +50,13 @@ pub fn read_backends(
     environment: Environment<'_>,
     complaints: &mut Vec<Complaint>,
 ) -> WantedBackends {
-    let Some(mut fields) = Fields::open(node, "backends", complaints) else {
+    let mut node = node.clone();
+    let custom = custom::extract(&mut node, environment, complaints);
+    let Some(mut fields) = Fields::open(&node, "backends", complaints) else {
         return WantedBackends::default();
     };
     let wanted = WantedBackends {
+        custom,
         redis: one(&mut fields, "redis", redis::backend, environment, complaints),
         redis_replicated: one(
             &mut fields,
@@ -130,6 +136,12 @@ impl WantedBackends {
             },
             services: services
                 .map(|it| (it.kind, services::wanted_or_managed(&self.services, it)))
+                .collect(),
+            custom: self
+                .custom
+                .clone()
+                .into_iter()
+                .filter(|(kind, _)| needs(*kind) || !kind.under_test())
                 .collect(),
             witness: or(self.witness.as_ref(), redis::MANAGED),
         }

@@ -120,7 +120,7 @@ static KEYS: &[Key] = &[
         "variants",
         Form::Variants,
         "none",
-        "axis: named sets of overrides, interleaved in one run: `variants: { now: {}, try-once: { lock: { acquire-timeout: 0ms } } }`. Mappings are merged by key and lists are replaced. Variants may change strategies, workloads, load, callers, guards, faults, clients, lock, network and measure",
+        "axis: named sets of overrides, interleaved in one run: `variants: { now: {}, try-once: { lock: { acquire-timeout: 0ms } } }`. Mappings are merged by key and lists are replaced. Variants may change strategies, workloads, load, callers, guards, faults, clients, lock, network, measure and backends",
     ),
     key(
         "sweep",
@@ -264,7 +264,7 @@ static KEYS: &[Key] = &[
         "backends",
         Form::Block,
         "",
-        "the servers to use; if omitted, lockbench starts and stops managed servers",
+        "the servers to use; if omitted, lockbench starts and stops managed servers. With `--allow-exec`, every managed Redis also takes `binary` (a path, or a name on PATH) and `config` (a mapping of directives, or the path of a file)",
     ),
     key(
         "backends.redis",

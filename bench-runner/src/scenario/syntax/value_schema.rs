@@ -77,7 +77,7 @@ fn scheduled(keys: &Value, required: &[&str]) -> Value {
 pub fn backend() -> Value {
     json!({ "anyOf": [
         { "const": "managed" },
-        managed(&json!({ "persistence": persistence() })),
+        managed(&json!({ "persistence": persistence(), "binary": { "type": "string" }, "config": { "type": ["string", "object"] } })),
         url(),
         address()
     ] })
@@ -90,7 +90,7 @@ pub fn replicated() -> Value {
         managed(&json!({
             "replicas": { "type": "integer", "minimum": 1, "maximum": 4 },
             "sentinels": { "enum": [0, 3] },
-            "persistence": persistence()
+            "persistence": persistence(), "binary": { "type": "string" }, "config": { "type": ["string", "object"] }
         }))
     ] })
 }
@@ -101,7 +101,7 @@ pub fn cluster() -> Value {
         { "const": "managed" },
         managed(&json!({
             "promotion": { "enum": ["automatic", "operator"] },
-            "persistence": persistence()
+            "persistence": persistence(), "binary": { "type": "string" }, "config": { "type": ["string", "object"] }
         }))
     ] })
 }
@@ -111,7 +111,7 @@ pub fn quorum() -> Value {
     let nodes = json!({ "type": "integer", "minimum": 3, "maximum": 9 });
     json!({ "anyOf": [
         { "const": "managed" },
-        managed(&json!({ "nodes": nodes, "persistence": persistence() })),
+        managed(&json!({ "nodes": nodes, "persistence": persistence(), "binary": { "type": "string" }, "config": { "type": ["string", "object"] } })),
         {
             "type": "array",
             "items": { "anyOf": [url(), address()] },

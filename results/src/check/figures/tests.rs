@@ -34,6 +34,8 @@ fn facts() -> TrialFacts {
         agents: Vec::new(),
         servers: BTreeMap::new(),
         renewed_lease_ns: None,
+        driver: None,
+        driver_cpu_us: None,
         servers_seen: None,
         partial: None,
         injections: Vec::new(),

@@ -41,6 +41,8 @@ fn facts(finished: u64) -> TrialFacts {
         }],
         servers: BTreeMap::new(),
         renewed_lease_ns: None,
+        driver: None,
+        driver_cpu_us: None,
         servers_seen: None,
         partial: None,
         injections: Vec::new(),

@@ -32,6 +32,13 @@ pub struct Figure {
     pub better: Better,
 }
 
+impl Figure {
+    /// Whether it counts messages instead of measuring time.
+    pub(crate) const fn is_count(&self) -> bool {
+        matches!(self.metric, Metric::CostCommands | Metric::RoundTrips)
+    }
+}
+
 /// What is compared of every cell.
 pub const FIGURES: [Figure; 7] = [
     Figure { name: "throughput", metric: Metric::Throughput, better: Better::More },
@@ -42,6 +49,15 @@ pub const FIGURES: [Figure; 7] = [
     latency("hand-over.p50", Latency::HandOver, Percentile::P50),
     Figure { name: "cost.commands", metric: Metric::CostCommands, better: Better::Less },
 ];
+
+/// What a gate can set against a base: [`FIGURES`], and a metric that runs of 0.1.0 lack.
+pub fn gated() -> impl Iterator<Item = &'static Figure> {
+    FIGURES.iter().chain([&Figure {
+        name: "cost.round-trips",
+        metric: Metric::RoundTrips,
+        better: Better::Less,
+    }])
+}
 
 const fn latency(name: &'static str, latency: Latency, point: Percentile) -> Figure {
     Figure { name, metric: Metric::Latency(latency, point), better: Better::Less }

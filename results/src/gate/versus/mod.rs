@@ -4,8 +4,9 @@
 //! A figure breaks such a rule only if it is worse than the allowance (*effect*), if the change is shown by the test that
 //! comparisons use (*significance*), and if both are so once more in trials that were carried out afterwards because of
 //! it (*confirmation*). One violation more than the base breaks it at once. Against a saved run a figure can pass, but not
-//! fail: what is worse than at another time may be the machine, and that is no data.
+//! fail: what is worse than at another time may be the machine, and that is no data. Uncontended counts are the exception.
 
+mod counts;
 mod sides;
 mod syntax;
 
@@ -29,6 +30,9 @@ impl Versus {
             .pairs
             .iter()
             .zip(&first)
+            .filter(|(pair, _)| {
+                sides.incomparable.is_none() && counts::decide(figure, allowance, pair).is_err()
+            })
             .filter(|(_, change)| regressed(figure.better, allowance, change));
         let same_run = matches!(self.base, Base::Variant(_));
         regressed
@@ -76,7 +80,16 @@ impl Versus {
                 .collect(),
             Subject::Figure { figure, allowance } => {
                 let answers = answers(figure, allowance, sides).into_iter();
-                answers.map(|answer| answer.map(|answer| self.weighed(answer))).collect()
+                let answers = answers.zip(&sides.pairs).map(|(answer, pair)| {
+                    match (counts::decide(figure, allowance, pair), &sides.incomparable) {
+                        (Ok(counted), _) => Some(counted).filter(|it| it.0 != GateOutcome::Pass),
+                        (Err(why), Some(differences)) => {
+                            Some((GateOutcome::NoData, format!("{why}, and {differences}")))
+                        }
+                        (Err(_), None) => answer.map(|answer| self.weighed(answer)),
+                    }
+                });
+                answers.collect()
             }
         };
         let pairs = sides.pairs.iter().zip(answers).filter_map(|(pair, answer)| {

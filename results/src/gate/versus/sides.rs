@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::syntax::{Base, Versus};
+use super::syntax::{Base, Subject, Versus};
 use crate::comparison::{Paired, Trials, differences, doubt, of, paired};
 use crate::run::{CellResult, RunResult};
 
@@ -30,6 +30,8 @@ pub(super) struct Sides<'r> {
     planned: usize,
     /// Whether the base is measured again together with the candidate.
     together: bool,
+    /// How a baseline differs, if only counts can be compared with it.
+    pub(super) incomparable: Option<String>,
 }
 
 impl<'r> Sides<'r> {
@@ -49,6 +51,7 @@ impl<'r> Sides<'r> {
             pairs.extend(both.into_iter().map(|(base, candidate)| Pair { base, candidate }));
             unpaired.extend(one);
         };
+        let mut incomparable = None;
         match &rule.base {
             Base::Variant(base) => {
                 for candidate in others(run, base) {
@@ -57,6 +60,12 @@ impl<'r> Sides<'r> {
             }
             Base::Baseline(name) => {
                 let base = baseline(name, run, baselines)?;
+                match (comparable(base, run), rule.subject) {
+                    (Err(why), Subject::Figure { figure, .. }) if figure.is_count() => {
+                        incomparable = Some(why);
+                    }
+                    (other, _) => other?,
+                }
                 let mut base = of(base, None);
                 if let Some(left_out) = &run.left_out {
                     base.retain(|cell| !left_out.cells.contains(&cell.head.id));
@@ -67,7 +76,7 @@ impl<'r> Sides<'r> {
         pairs.retain(|pair| rule.matches(&pair.candidate.head));
         unpaired.retain(|(cell, _)| rule.matches(&cell.head));
         let together = matches!(rule.base, Base::Variant(_));
-        Ok(Self { pairs, unpaired, planned, together })
+        Ok(Self { pairs, unpaired, planned, together, incomparable })
     }
 
     /// The trials in which a regression may be seen first.
@@ -104,7 +113,7 @@ fn others<'r>(run: &'r RunResult, base: &str) -> Vec<&'r str> {
     names
 }
 
-/// The saved run `name`, if `run` can be compared with it.
+/// The saved run `name`, if it is another, trusted run.
 fn baseline<'r>(
     name: &str,
     run: &RunResult,
@@ -121,9 +130,13 @@ fn baseline<'r>(
         ));
     }
     doubted("base", base)?;
+    Ok(base)
+}
+
+fn comparable(base: &RunResult, run: &RunResult) -> Result<(), String> {
     let found = differences(base, run);
     if found.is_empty() {
-        return Ok(base);
+        return Ok(());
     }
     let more = match found.len().saturating_sub(DIFFERENCES_SHOWN) {
         0 => String::new(),

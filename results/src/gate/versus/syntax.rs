@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use crate::comparison::{Better, FIGURES, Figure};
+use crate::comparison::{Better, Figure, gated};
 use crate::gate::rule::{Condition, GateError, Reader, did_you_mean, error};
 use crate::run::cell::CellHead;
 use crate::text::nearest::nearest;
@@ -68,7 +68,7 @@ pub fn is_meant(text: &str) -> bool {
 pub fn parse(text: &str) -> Result<Versus, GateError> {
     let mut reader = Reader::open(text)?;
     let (offset, name) = reader.expect_word("the metric to compare")?;
-    let subject = match FIGURES.iter().find(|figure| figure.name == name) {
+    let subject = match gated().find(|figure| figure.name == name) {
         Some(figure) => Subject::Figure { figure, allowance: allowance(figure, &mut reader)? },
         None if name == "violations" => Subject::Violations,
         None => return Err(unknown(offset, name)),
@@ -87,7 +87,7 @@ pub fn parse(text: &str) -> Result<Versus, GateError> {
 }
 
 fn unknown(offset: usize, name: &str) -> GateError {
-    let names: Vec<&str> = FIGURES.iter().map(|figure| figure.name).chain(["violations"]).collect();
+    let names: Vec<&str> = gated().map(|figure| figure.name).chain(["violations"]).collect();
     let remedy = nearest(name, &names)
         .map_or_else(|| format!("expected one of: {}", names.join(", ")), did_you_mean);
     error(offset, format!("`{name}` cannot be compared with a base"), Some(remedy))

@@ -7,6 +7,7 @@ mod json;
 mod junit;
 mod markdown;
 mod openmetrics;
+mod prometheus;
 mod text;
 
 /// Every reporter, the default first.
@@ -17,6 +18,7 @@ pub const REPORTERS: &[Entry] = &[
     json::ENTRY,
     junit::ENTRY,
     openmetrics::ENTRY,
+    prometheus::ENTRY,
     crate::report::html::ENTRY,
 ];
 

@@ -14,7 +14,7 @@ use crate::stats::percentiles::Percentile;
 /// The entry in the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "openmetrics",
-    summary: "figures, violations and gates in the text format of Prometheus",
+    summary: "metrics, violations and gates in the OpenMetrics text format",
     extension: "prom",
     reporter: &OpenMetrics,
 };

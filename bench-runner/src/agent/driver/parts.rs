@@ -1,0 +1,84 @@
+//! The parts of an instance, from its assignment.
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use anyhow::{Context, Result, anyhow};
+use results::history::writer::HistoryWriter;
+use results::history::{Header, Origin};
+use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
+use workloads::caller::Caller;
+use workloads::register::guard::Guard;
+use workloads::register::{Register, RegisterSetup};
+use workloads::surroundings::Terms;
+use workloads::workload::Workload;
+
+use crate::agent::protocol::Assignment;
+
+pub(super) fn writer(assignment: &Assignment, instance: u32, name: &str) -> Result<HistoryWriter> {
+    let header = Header::of_this_process(&Origin {
+        run: &assignment.run,
+        cell: &assignment.cell,
+        trial: assignment.trial,
+        agent: assignment.agent,
+        instance,
+        strategy: &assignment.strategy,
+    })?;
+    Ok(HistoryWriter::create(&assignment.directory.join(name), &header)?)
+}
+
+pub(super) fn workload(assignment: &Assignment) -> Result<Box<dyn Workload>> {
+    let entry = workloads::catalog::find(&assignment.workload)
+        .ok_or_else(|| anyhow!("unknown workload `{}`", assignment.workload))?;
+    Ok((entry.build)(&assignment.workload_options)?)
+}
+
+pub(super) fn terms(assignment: &Assignment) -> Result<Terms> {
+    let caller = Caller::ALL.into_iter().find(|caller| caller.name() == assignment.caller);
+    let guard = Guard::ALL.into_iter().find(|guard| guard.name() == assignment.guard);
+    let lock = assignment.lock;
+    Ok(Terms {
+        caller: caller.ok_or_else(|| anyhow!("unknown caller `{}`", assignment.caller))?,
+        guard: guard.ok_or_else(|| anyhow!("unknown guard `{}`", assignment.guard))?,
+        patience: lock.patience,
+        lease: lock.policy(),
+        readers: false,
+        locks: assignment.lock_prefix.as_str().into(),
+    })
+}
+
+pub(super) async fn register(
+    assignment: &Assignment,
+    workload: &dyn Workload,
+) -> Result<Option<Register>> {
+    if !workload.register() {
+        return Ok(None);
+    }
+    let witness = assignment.witness.as_deref().with_context(|| {
+        format!("{} needs a witness, but none is configured", assignment.workload)
+    })?;
+    let prefix = assignment.register_prefix.clone();
+    let setup = RegisterSetup { witness: ServerAddress::new(witness), prefix };
+    Ok(Some(Register::connect(&setup).await?))
+}
+
+pub(super) fn setup(assignment: &Assignment, instance: u32) -> InstanceSetup {
+    let mut hasher = DefaultHasher::new();
+    (&assignment.run, &assignment.cell, assignment.trial, instance).hash(&mut hasher);
+    let unique = hasher.finish();
+    InstanceSetup {
+        endpoints: Endpoints {
+            redis: assignment.redis.as_deref().map(ServerAddress::new),
+            redis_quorum: assignment.redis_quorum.iter().map(ServerAddress::new).collect(),
+            witness: assignment.witness.as_deref().map(ServerAddress::new),
+            folder: Some(assignment.folder.clone()),
+            services: assignment
+                .services
+                .iter()
+                .map(|(kind, address)| (*kind, ServerAddress::new(address)))
+                .collect(),
+        },
+        identity: format!("{unique:016x}-{:x}-{instance}", std::process::id()).into(),
+        workers: assignment.clients.workers,
+        seed: assignment.seed ^ unique,
+    }
+}

@@ -1,0 +1,117 @@
+//! `lockbench driver new` and `lockbench driver check`.
+
+use std::path::Path;
+
+use anyhow::{Context as _, Result};
+use itertools::Itertools as _;
+use results::text::escape::shell;
+use serde_json::json;
+use tokio::runtime::Builder;
+
+use crate::backends::capability::Capability;
+use crate::backends::catalog::supports;
+use crate::backends::provider::Setup;
+use crate::cli::arguments::{DriverCommand, Language};
+use crate::drivers::conformance::{self, CHECKS, Check};
+use crate::drivers::sources;
+use crate::exit::Exit;
+use crate::failure::Misuse;
+use crate::network::links::Reach;
+use crate::os::terminal::print;
+use crate::plan::Plan;
+use crate::scenario::Scenario;
+use crate::scenario::syntax::diagnostic::printable;
+use crate::testbed::Testbed;
+
+pub(crate) fn run(command: DriverCommand) -> Result<Exit> {
+    match command {
+        DriverCommand::New { language, directory } => new(language, &directory),
+        DriverCommand::Check { backend, command } => check(&backend, command),
+    }
+}
+
+fn new(language: Language, directory: &Path) -> Result<Exit> {
+    let files = match language {
+        Language::Java => sources::JAVA_EXAMPLE,
+        Language::Go => sources::GO_EXAMPLE,
+        Language::Python => sources::PYTHON_EXAMPLE,
+    };
+    if let Some(path) =
+        files.iter().map(|(name, _)| directory.join(name)).find(|path| path.exists())
+    {
+        return Err(
+            Misuse(format!("{} already exists; choose another directory", path.display())).into()
+        );
+    }
+    sources::write(files, directory)?;
+    let (main, place) = (directory.join(files[0].0), shell(directory.display()));
+    print(&format!(
+        "Put your acquire and release into {}. Then:\n  lockbench driver check {place}\n  cd {place} && lockbench run scenario.yaml --allow-exec\n",
+        main.display()
+    ))?;
+    Ok(Exit::Pass)
+}
+
+fn check(backend: &str, mut command: Vec<String>) -> Result<Exit> {
+    if let [directory] = &mut command[..]
+        && Path::new(directory).is_dir()
+    {
+        directory.push_str("/run");
+    }
+    let strategy =
+        json!({ "external": { "command": command, "backend": backend, "lease": "10s" } });
+    let text = json!({ "name": "driver check", "strategies": [strategy], "workloads": ["lock-only"], "clients": { "instances": 1 } });
+    let plan = Plan::from_scenario(&Scenario::parse("driver check", &text.to_string(), &|_| None));
+    let plan = plan.map_err(|errors| Misuse(errors.iter().map(|it| &it.message).join("; ")))?;
+    let logs = tempfile::Builder::new()
+        .prefix("driver-check-")
+        .tempdir()
+        .context("could not create a directory for logs")?;
+    let setup = Setup {
+        plan: &plan,
+        program: &std::env::current_exe()?,
+        logs: logs.path(),
+        prefix: "lockbench",
+        connections: 100,
+    };
+    let passed = Builder::new_current_thread().enable_all().build()?.block_on(async {
+        let mut testbed = Testbed::start(setup).await.map_err(|failure| failure.error)?;
+        let passed = exercise(&mut testbed, &plan).await;
+        testbed.end().await;
+        passed
+    })?;
+    if passed {
+        return Ok(Exit::Pass);
+    }
+    print(&format!("log: {}/driver-1.log\n", logs.keep().display()))?;
+    Ok(Exit::Gate)
+}
+
+async fn exercise(testbed: &mut Testbed, plan: &Plan) -> Result<bool> {
+    let cell = plan.cells[0].resolve().map_err(|failure| failure.error)?;
+    let mut passed = report("it starts and answers hello", testbed.drivers.check_out(&cell).await)?;
+    if !passed {
+        return Ok(false);
+    }
+    let endpoints = testbed.endpoints(&cell.needs, Reach::Direct);
+    for (check, name) in CHECKS {
+        if check == Check::Expiry && supports(cell.needs[0], Capability::Sessions) {
+            print(&format!("skip  {name}: this backend has sessions\n"))?;
+        } else {
+            passed &= report(name, check.run(&*cell.strategy, &endpoints).await)?;
+        }
+    }
+    Ok(report(
+        "it exits when standard input ends",
+        conformance::exits(&mut testbed.drivers.active[0]).await,
+    )? && passed)
+}
+
+fn report(name: &str, result: Result<()>) -> std::io::Result<bool> {
+    match result {
+        Ok(()) => print(&format!("pass  {name}\n")).map(|()| true),
+        Err(error) => {
+            print(&format!("FAIL  {name}: {}\n", printable(&format!("{error:#}")))).map(|()| false)
+        }
+    }
+}

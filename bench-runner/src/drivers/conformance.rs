@@ -1,0 +1,164 @@
+//! The checks of `lockbench driver check`. Each opens two new clients in the same driver.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use strategies::clock::Moment;
+use strategies::lock::{
+    AcquireRequest, Acquisition, Lease, LeasePolicy, LockClient, Mode, Release,
+};
+use strategies::probe::Silent;
+use strategies::program::GRACE;
+use strategies::strategy::{Endpoints, InstanceSetup, Strategy};
+use tokio::time::{sleep, timeout};
+
+use crate::drivers::process::DriverProcess;
+
+const LONG: Duration = Duration::from_secs(30);
+const SHORT: Duration = Duration::from_millis(500);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Check {
+    Exclusion,
+    Timeout,
+    Handoff,
+    Expiry,
+}
+
+pub(crate) const CHECKS: [(Check, &str); 4] = [
+    (Check::Exclusion, "a held key is denied to others, and other keys are not"),
+    (Check::Timeout, "acquire waits for its timeout, and no longer"),
+    (Check::Handoff, "a waiter acquires the key after its release"),
+    (Check::Expiry, "a lease expires, and a late release leaves the next holder alone"),
+];
+
+struct Worker {
+    client: Box<dyn LockClient>,
+    key: Rc<str>,
+}
+
+impl Worker {
+    async fn acquire(&mut self, patience: Duration, lease: Duration) -> Result<Option<Lease>> {
+        let request = AcquireRequest {
+            key: Rc::clone(&self.key),
+            mode: Mode::Exclusive,
+            patience,
+            lease: LeasePolicy::Fixed(lease),
+        };
+        Ok(match self.client.acquire(&request).await? {
+            Acquisition::Granted(lease) => Some(lease),
+            Acquisition::Denied => None,
+        })
+    }
+
+    async fn release(&mut self, lease: Lease) -> Result<()> {
+        ensure!(
+            self.client.release(lease).await? != Release::NotHeld,
+            "the release of a held lock answered not-held"
+        );
+        Ok(())
+    }
+}
+
+impl Check {
+    pub(crate) async fn run(self, strategy: &dyn Strategy, endpoints: &Endpoints) -> Result<()> {
+        let open = async |name: &str| {
+            let setup = InstanceSetup {
+                endpoints: endpoints.clone(),
+                identity: format!("{self:?}-{name}").into(),
+                workers: 2,
+                seed: 0,
+            };
+            strategy.open(&setup, Rc::new(Silent)).await
+        };
+        let checking = async {
+            let (one, other) = (open("a").await?, open("b").await?);
+            let clients = [one.client(0).await?, one.client(1).await?, other.client(2).await?];
+            self.exercise(
+                clients.map(|client| Worker { client, key: format!("lockbench:{self:?}").into() }),
+            )
+            .await?;
+            one.close().await?;
+            Ok(other.close().await?)
+        };
+        timeout(2 * GRACE, checking).await.context("the driver hung")?
+    }
+
+    async fn exercise(self, [mut holder, mut sibling, mut rival]: [Worker; 3]) -> Result<()> {
+        let held = holder
+            .acquire(Duration::ZERO, if self == Self::Expiry { SHORT } else { LONG })
+            .await?
+            .context("a free key was denied")?;
+        match self {
+            Self::Exclusion => {
+                ensure!(
+                    rival.acquire(Duration::ZERO, LONG).await?.is_none(),
+                    "another client acquired a held key"
+                );
+                ensure!(
+                    sibling.acquire(Duration::ZERO, LONG).await?.is_none(),
+                    "another worker of the same client acquired a held key"
+                );
+                rival.key = "lockbench:other".into();
+                let other =
+                    rival.acquire(Duration::ZERO, LONG).await?.context("another key was denied")?;
+                rival.release(other).await?;
+                holder.release(held).await
+            }
+            Self::Timeout => {
+                let called = Moment::now();
+                ensure!(
+                    rival.acquire(SHORT, LONG).await?.is_none(),
+                    "a waiter acquired a held key"
+                );
+                let waited = Moment::now().since(called);
+                ensure!(
+                    (SHORT / 2..SHORT * 10).contains(&waited),
+                    "a timeout of {SHORT:?} took {waited:?}"
+                );
+                holder.release(held).await
+            }
+            Self::Handoff => {
+                let releasing = async {
+                    sleep(SHORT).await;
+                    holder.release(held).await
+                };
+                let (next, ()) = tokio::try_join!(rival.acquire(GRACE, LONG), releasing)?;
+                rival
+                    .release(
+                        next.context(
+                            "the waiter timed out; serve each connection on its own thread",
+                        )?,
+                    )
+                    .await
+            }
+            Self::Expiry => {
+                let next = rival
+                    .acquire(GRACE, LONG)
+                    .await?
+                    .context("the lease did not expire; use lease_ms")?;
+                let late = holder.client.release(held).await?;
+                ensure!(
+                    sibling.acquire(Duration::ZERO, LONG).await?.is_none(),
+                    "the late release removed another client's lock; check the owner"
+                );
+                ensure!(late != Release::Removed, "the late release answered removed");
+                rival.release(next).await
+            }
+        }
+    }
+}
+
+pub(crate) async fn exits(process: &mut DriverProcess) -> Result<()> {
+    if let Some(how) = process.ended() {
+        bail!("the driver {how} earlier");
+    }
+    process.close_input();
+    let exited = async {
+        while process.ended().is_none() {
+            sleep(Duration::from_millis(10)).await;
+        }
+    };
+    timeout(GRACE, exited).await.context("it kept running")
+}

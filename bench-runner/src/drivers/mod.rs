@@ -1,0 +1,7 @@
+//! Builds, starts and checks the processes in which real client libraries run.
+
+pub(crate) mod build;
+pub(crate) mod conformance;
+pub(crate) mod pool;
+pub(crate) mod process;
+pub(crate) mod sources;

@@ -1,0 +1,141 @@
+//! The drivers of a run. Each serves one agent at a time, and stays warm between trials.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::Result;
+use results::history::trial::AgentFacts;
+use results::history::trial::DriverFacts;
+use strategies::program::Program;
+
+use crate::drivers::build;
+use crate::drivers::process::DriverProcess;
+use crate::plan::Plan;
+use crate::plan::checks::unchecked;
+use crate::plan::resolved::ResolvedCell;
+
+const START_TIMEOUT: Duration = Duration::from_mins(1);
+
+pub(crate) struct Drivers {
+    sockets: PathBuf,
+    logs: PathBuf,
+    secrets: Vec<String>,
+    started: usize,
+    idle: BTreeMap<String, Vec<DriverProcess>>,
+    /// Those of the current trial, by agent.
+    pub(crate) active: Vec<DriverProcess>,
+}
+
+impl std::fmt::Debug for Drivers {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.active.fmt(f)
+    }
+}
+
+/// Whether `cell` kills drivers. Warming a new JVM for each of its trials would take longer than the trials.
+pub(crate) fn is_lethal(cell: &ResolvedCell) -> bool {
+    cell.faults.iter().any(|fault| fault.name == "kill-client")
+}
+
+/// Cells with the same key run the same code.
+fn key(cell: &ResolvedCell) -> String {
+    format!(
+        "{:?}",
+        (cell.strategy.driver(), &cell.strategy.options()["kind"], &cell.needs, is_lethal(cell))
+    )
+}
+
+impl Drivers {
+    pub(crate) fn new(plan: &Plan, sockets: &Path, logs: &Path) -> Self {
+        let secrets = plan
+            .backends
+            .specs()
+            .flat_map(|(_, spec)| spec.external().to_vec())
+            .filter_map(|it| it.address.login().1)
+            .collect();
+        Self {
+            sockets: sockets.to_owned(),
+            logs: logs.to_owned(),
+            secrets,
+            started: 0,
+            idle: BTreeMap::new(),
+            active: Vec::new(),
+        }
+    }
+
+    /// Makes a driver active for each agent of `cell`, if it needs any.
+    pub(crate) async fn check_out(&mut self, cell: &ResolvedCell) -> Result<()> {
+        self.active.clear();
+        let Some(driver) = cell.strategy.driver() else { return Ok(()) };
+        for _ in 0..cell.clients.agents {
+            if let Some(process) =
+                self.idle.get_mut(&key(cell)).and_then(Vec::pop).filter(|it| it.ended().is_none())
+            {
+                self.active.push(process);
+                continue;
+            }
+            self.started += 1;
+            let name = format!("driver-{}", self.started);
+            let directory = self.sockets.join(&name);
+            std::fs::create_dir(&directory)?;
+            let command = build::command(&driver.program, drop).await?;
+            let mut process = DriverProcess::spawn(
+                &command,
+                &directory,
+                self.logs.join(name + ".log"),
+                self.secrets.clone(),
+            )?;
+            process
+                .greet(if let Program::Command(_, limit) = driver.program {
+                    limit
+                } else {
+                    START_TIMEOUT
+                })
+                .await?;
+            self.active.push(process);
+        }
+        Ok(())
+    }
+
+    /// The CPU time of the active drivers so far.
+    pub(crate) fn cpu_us(&self) -> Option<u64> {
+        self.active.first().and(self.active.iter().map(DriverProcess::cpu_us).sum())
+    }
+
+    /// What is known of the active drivers once their `agents` have ended. Stops those that may still hold or renew a lock.
+    pub(crate) fn inspect(
+        &mut self,
+        cell: &ResolvedCell,
+        agents: &[AgentFacts],
+    ) -> Option<DriverFacts> {
+        let facts = DriverFacts {
+            warm: self.active.iter().map(|it| it.facts.warm).min()?,
+            failure: self.active.iter().zip(agents).find_map(|(process, agent)| {
+                Some(format!("{}; see {}", failure(process, agent)?, process.log.display()))
+            }),
+            unchecked: unchecked(cell),
+            ..self.active.first()?.facts.clone()
+        };
+        let mut closed = agents
+            .iter()
+            .map(|agent| !agent.gone() && agent.request_errors.reason("close").is_none());
+        self.active.retain(|_| closed.next() == Some(true) && facts.failure.is_none());
+        Some(facts)
+    }
+
+    /// Keeps the active drivers for later trials.
+    pub(crate) fn check_in(&mut self, cell: &ResolvedCell) {
+        self.idle.entry(key(cell)).or_default().append(&mut self.active);
+    }
+}
+
+fn failure(process: &DriverProcess, agent: &AgentFacts) -> Option<String> {
+    let crashed =
+        process.ended().filter(|how| agent.obituary.is_none() || !how.ends_with("SIGKILL"));
+    let reported = agent
+        .errors
+        .contains_key("driver")
+        .then(|| agent.request_errors.reason("close").unwrap_or("the driver failed").to_owned());
+    crashed.map(|how| format!("the driver {how}")).or(reported)
+}

@@ -1,0 +1,156 @@
+//! One running driver, in a process group of its own.
+
+use std::fs::File;
+use std::io::{self, BufRead as _, BufReader, PipeReader, Read as _, Write as _};
+use std::os::fd::AsRawFd as _;
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use nix::sys::signal::{Signal, killpg};
+use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};
+use nix::unistd::{Pid, getpgid};
+use results::history::trial::DriverFacts;
+use server_setup::tether::tie;
+use strategies::clock::Moment;
+use strategies::driver::channel::{Channel, SOCKET};
+use strategies::program::GRACE;
+use tokio::time::{sleep, timeout};
+
+use crate::os::process::cpu_us;
+
+const LOG_MAX: u64 = 16 << 20;
+
+/// Dropping it kills the group.
+#[derive(Debug)]
+pub(crate) struct DriverProcess {
+    /// Not reaped until the drop, so that the id of the group cannot be reused.
+    child: Child,
+    directory: File,
+    pub(crate) log: PathBuf,
+    /// The process that listens; a wrapper script may be its parent.
+    pub(crate) pid: u32,
+    pub(crate) facts: DriverFacts,
+}
+
+impl DriverProcess {
+    /// Starts `command` with its socket in `directory`. Its output goes to `log`, without `secrets`.
+    pub(crate) fn spawn(
+        command: &[String],
+        directory: &Path,
+        log: PathBuf,
+        secrets: Vec<String>,
+    ) -> Result<Self> {
+        let (directory, (output, input)) = (File::open(directory)?, io::pipe()?);
+        let file = File::options().create(true).append(true).open(&log)?;
+        std::thread::spawn(move || copy_log(output, file, &secrets));
+        let mut process = Command::new(&command[0]);
+        process
+            .args(&command[1..])
+            .env("LOCKBENCH_SOCKET", short_path(&directory).join(SOCKET))
+            .env("PYTHONUNBUFFERED", "1");
+        process.stdin(Stdio::piped()).stdout(input.try_clone()?).stderr(input).process_group(0);
+        tie(&mut process, Signal::SIGKILL);
+        let child = process.spawn().with_context(|| {
+            format!("could not start the driver `{}`; check its path and permissions", command[0])
+        })?;
+        Ok(Self { pid: child.id(), child, directory, log, facts: DriverFacts::default() })
+    }
+
+    /// Waits until it listens, and asks what it has loaded.
+    pub(crate) async fn greet(&mut self, within: Duration) -> Result<()> {
+        let greeted = self.handshake(Moment::now() + within).await;
+        greeted.map_err(|error| anyhow!("{error:#}; see {}", self.log.display()))
+    }
+
+    async fn handshake(&mut self, deadline: Moment) -> Result<()> {
+        let mut channel = loop {
+            if let Ok(channel) = Channel::connect(&self.directory()).await {
+                break channel;
+            }
+            let ended = self.ended();
+            // The log catches up meanwhile.
+            sleep(Duration::from_millis(20)).await;
+            if let Some(how) = ended {
+                bail!("the driver {how} before it listened on $LOCKBENCH_SOCKET");
+            }
+            ensure!(
+                Moment::now() < deadline,
+                "the driver did not listen on $LOCKBENCH_SOCKET within its start-timeout"
+            );
+        };
+        let pid = channel
+            .pid()
+            .filter(|pid| getpgid(Some(Pid::from_raw(*pid))) == Ok(Pid::from_raw(self.group())));
+        self.pid = pid.context("the driver left its process group, so faults cannot reach it; do not start it through a daemon or setsid")?.unsigned_abs();
+        let mut times = [Duration::ZERO; 101];
+        for time in &mut times {
+            let sent = Moment::now();
+            (self.facts.library, self.facts.version) = timeout(GRACE, channel.hello())
+                .await
+                .context("the driver did not answer hello")??;
+            *time = Moment::now().since(sent);
+        }
+        times.sort_unstable();
+        self.facts.call_us = times[times.len() / 2].as_micros().try_into()?;
+        Ok(())
+    }
+
+    /// The directory of its socket.
+    pub(crate) fn directory(&self) -> PathBuf {
+        short_path(&self.directory)
+    }
+
+    pub(crate) fn group(&self) -> i32 {
+        self.child.id().cast_signed()
+    }
+
+    pub(super) fn close_input(&mut self) {
+        self.child.stdin = None;
+    }
+
+    /// How it ended, if it has.
+    pub(crate) fn ended(&self) -> Option<String> {
+        match waitid(
+            Id::Pid(Pid::from_raw(self.group())),
+            WaitPidFlag::WEXITED | WaitPidFlag::WNOHANG | WaitPidFlag::WNOWAIT,
+        )
+        .ok()?
+        {
+            WaitStatus::Exited(_, code) => Some(format!("exited with code {code}")),
+            WaitStatus::Signaled(_, signal, _) => Some(format!("was killed by {signal}")),
+            _ => None,
+        }
+    }
+
+    pub(super) fn cpu_us(&self) -> Option<u64> {
+        cpu_us(self.pid)
+    }
+}
+
+impl Drop for DriverProcess {
+    fn drop(&mut self) {
+        // Both fail only if it is already gone.
+        let _ = killpg(Pid::from_raw(self.group()), Signal::SIGKILL);
+        let _ = self.child.wait();
+    }
+}
+
+/// A path to `directory` that fits a socket address, however long TMPDIR is.
+fn short_path(directory: &File) -> PathBuf {
+    format!("/proc/{}/fd/{}", std::process::id(), directory.as_raw_fd()).into()
+}
+
+fn copy_log(output: PipeReader, mut log: File, secrets: &[String]) -> io::Result<()> {
+    let mut output = BufReader::new(output);
+    for line in output.by_ref().take(LOG_MAX).split(b'\n') {
+        let line = String::from_utf8_lossy(&line?).into_owned();
+        writeln!(log, "{}", secrets.iter().fold(line, |line, secret| line.replace(secret, "***")))?;
+    }
+    if !output.fill_buf()?.is_empty() {
+        writeln!(log, "lockbench: the log was cut after {LOG_MAX} bytes")?;
+    }
+    io::copy(&mut output, &mut io::sink()).map(drop)
+}

@@ -1,0 +1,62 @@
+//! The files of `drivers/`, embedded in the binary.
+
+use std::fs::{self, OpenOptions};
+use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::Path;
+
+use anyhow::{Context as _, Result};
+use strategies::program::Library;
+
+/// Paths in a project, with their contents.
+pub(crate) type Files = &'static [(&'static str, &'static str)];
+
+/// Files of one language, each under its own path or under the one after `as`.
+macro_rules! files {
+    ($language:literal: $($source:literal $(as $target:literal)?),+) => {
+        const { &[$(([$($target,)? $source][0], include_str!(concat!("../../../drivers/", $language, "/", $source)))),+] }
+    };
+}
+
+pub(crate) const JAVA_EXAMPLE: Files = files!("java":
+    "example/MyLock.java" as "src/main/java/lockbench/MyLock.java", "Driver.java" as "src/main/java/lockbench/Driver.java",
+    "example/pom.xml" as "pom.xml", "example/run" as "run", "../scenario.yaml" as "scenario.yaml");
+pub(crate) const GO_EXAMPLE: Files = files!("go":
+    "example/main.go" as "main.go", "driver/driver.go", "driver/redis.go", "go.mod", "go.sum",
+    "example/run" as "run", "../scenario.yaml" as "scenario.yaml");
+pub(crate) const PYTHON_EXAMPLE: Files = files!("python":
+    "my_lock.py", "driver.py", "requirements.txt", "run", "../scenario.yaml" as "scenario.yaml");
+
+pub(super) const fn of(library: Library) -> Files {
+    match library {
+        Library::Redisson => {
+            files!("java": "pom.xml", "Driver.java", "redisson/RedissonDriver.java", "redisson/Lock.java")
+        }
+        Library::Curator => {
+            files!("java": "pom.xml", "Driver.java", "curator/CuratorDriver.java", "curator/Permits.java")
+        }
+        Library::Redsync => {
+            files!("go": "go.mod", "go.sum", "driver/driver.go", "driver/redis.go", "redsync/main.go")
+        }
+        Library::RedisPy => files!("python": "driver.py", "redis_py.py"),
+    }
+}
+
+/// Writes `files` into `directory`, and overwrites nothing.
+pub(crate) fn write(files: Files, directory: &Path) -> Result<()> {
+    for (name, text) in files {
+        let path = directory.join(name);
+        let mode = if text.starts_with("#!") { 0o755 } else { 0o644 };
+        fs::create_dir_all(path.parent().unwrap_or(directory))
+            .and_then(|()| {
+                OpenOptions::new()
+                    .write(true)
+                    .create_new(true)
+                    .mode(mode)
+                    .open(&path)?
+                    .write_all(text.as_bytes())
+            })
+            .with_context(|| format!("could not write {}", path.display()))?;
+    }
+    Ok(())
+}

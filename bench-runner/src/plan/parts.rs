@@ -1,0 +1,54 @@
+//! A plan whose variants run on different servers, as one plan for each set of servers.
+
+use strategies::program::Program;
+
+use crate::plan::{Backends, Cell, Plan};
+
+impl Plan {
+    pub(crate) fn backends_of<'a>(&'a self, cell: &'a Cell) -> &'a Backends {
+        cell.backends.as_ref().unwrap_or(&self.backends)
+    }
+
+    /// Each part with the prefix of its server names: none for the first, which has the controls, and `VARIANT/` for the others.
+    pub(crate) fn parts(&self) -> Vec<(String, Self)> {
+        let empty = Self { cells: Vec::new(), ..self.clone() };
+        let mut parts = vec![(String::new(), empty.clone())];
+        for cell in &self.cells {
+            let backends = self.backends_of(cell);
+            if let Some((_, part)) = parts.iter_mut().find(|(_, part)| part.backends == *backends) {
+                part.cells.push(cell.clone());
+            } else {
+                let prefix = format!("{}/", cell.head.variant.as_deref().unwrap_or_default());
+                parts.push((
+                    prefix,
+                    Self {
+                        cells: vec![cell.clone()],
+                        controls: Vec::new(),
+                        backends: backends.clone(),
+                        ..empty.clone()
+                    },
+                ));
+            }
+        }
+        parts
+    }
+
+    /// The first thing in it that runs code of the scenario's choosing.
+    pub(crate) fn executes(&self) -> Option<String> {
+        let command = self.resolved().find_map(|cell| match &cell.strategy.driver()?.program {
+            Program::Command(words, _) => {
+                Some(format!("`external` runs the command {:?}", words[0]))
+            }
+            Program::Library(..) => None,
+        });
+        let mut all = self.cells.iter().map(|cell| self.backends_of(cell)).chain([&self.backends]);
+        command.or_else(|| {
+            all.find_map(|it| {
+                Some(format!(
+                    "backends.{} has a `binary` or `config`, which can run any code",
+                    it.custom.keys().next()?.name()
+                ))
+            })
+        })
+    }
+}

@@ -1,0 +1,120 @@
+//! Gets the drivers of a run ready: built before anything starts, and warm before their first trial.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, anyhow};
+use futures_util::future::try_join_all;
+use strategies::clock::Moment;
+use strategies::strategy::{BackendKind, Endpoints};
+use tokio::task::LocalSet;
+use tokio::time::timeout;
+
+use crate::backends::lock_objects::LockObjects;
+use crate::drivers::build;
+use crate::drivers::pool::is_lethal;
+use crate::drivers::process::DriverProcess;
+use crate::network::links::Reach;
+use crate::plan::resolved::ResolvedCell;
+use crate::plan::{Clients, Plan};
+use crate::run::warmup::{COMPILER_IDLE, IDLE_ROUNDS, JVM_ROUND};
+use crate::run::{jit, warmup_load};
+use crate::trial::Stage;
+use crate::trial::progress::Display;
+
+const CLIENTS: Clients = Clients { agents: 1, instances: 1, workers: 8 };
+const ROUND_TIMEOUT: Duration = Duration::from_mins(1);
+
+pub(super) async fn build(plan: &Plan, display: &mut Display) -> Result<()> {
+    for driver in plan.resolved().filter_map(|cell| cell.strategy.driver().cloned()) {
+        build::command(&driver.program, |status| display.status(status)).await?;
+    }
+    Ok(())
+}
+
+/// Makes the drivers of `cell` active, and warms those that are new JVMs.
+pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, cell: &ResolvedCell) -> Result<()> {
+    stage.testbed.drivers.check_out(cell).await?;
+    let mut cold = false;
+    for process in stage
+        .testbed
+        .drivers
+        .active
+        .iter_mut()
+        .filter(|it| it.facts.warm.is_none() && jit::compile_time(it.pid).is_some())
+    {
+        (process.facts.warm, cold) = (Some(false), true);
+    }
+    let Some(endpoints) = target(stage, plan, cell).filter(|_| cold && !is_lethal(cell)) else {
+        return Ok(());
+    };
+    let (began, mut idle) = (Moment::now(), 0);
+    while idle < IDLE_ROUNDS && Moment::now().since(began) < plan.server_warmup {
+        stage.display.status(format!(
+            "warming up the JVMs of {} | {}s of at most {}s",
+            cell.head.strategy,
+            Moment::now().since(began).as_secs(),
+            plan.server_warmup.as_secs()
+        ));
+        let prefix = format!("{}:warmup-{}", stage.directory.journal().prefix, Moment::now().0);
+        let rounds = stage
+            .testbed
+            .drivers
+            .active
+            .iter()
+            .map(|process| round(process, cell, &endpoints, &prefix));
+        let compiling = LocalSet::new().run_until(try_join_all(rounds)).await;
+        let objects = LockObjects {
+            prefix: &prefix,
+            keys: CLIENTS.workers,
+            of: &|key| cell.strategy.objects(key),
+            kept: &|_| Vec::new(),
+        };
+        stage.testbed.delete(&cell.needs, objects).await;
+        idle = if compiling?.contains(&true) { 0 } else { idle + 1 };
+    }
+    for process in &mut stage.testbed.drivers.active {
+        process.facts.warm = Some(idle >= IDLE_ROUNDS);
+        process.greet(ROUND_TIMEOUT).await?;
+    }
+    Ok(())
+}
+
+/// The servers for the warm-up. Its load has no limit, so a managed witness stands in for a Redis with a ceiling.
+fn target(stage: &Stage<'_>, plan: &Plan, cell: &ResolvedCell) -> Option<Endpoints> {
+    let mut specs = cell.needs.iter().filter_map(|kind| plan.backends_of(cell).spec(*kind));
+    if specs.all(|spec| spec.external().iter().all(|it| it.ceiling.is_none())) {
+        return Some(stage.testbed.endpoints(&cell.needs, Reach::Direct));
+    }
+    let witness = Some(stage.testbed.witness())
+        .filter(|it| it.info.managed && cell.needs == [BackendKind::Redis])?;
+    Some(Endpoints { redis: Some(witness.address.clone()), ..Endpoints::default() })
+}
+
+/// Loads one JVM for a round, and returns whether it is still compiling.
+async fn round(
+    process: &DriverProcess,
+    cell: &ResolvedCell,
+    endpoints: &Endpoints,
+    prefix: &str,
+) -> Result<bool> {
+    let endpoints = Endpoints { folder: Some(process.directory()), ..endpoints.clone() };
+    let (before, began) = (jit::compile_time(process.pid), Moment::now());
+    let done = timeout(
+        ROUND_TIMEOUT,
+        warmup_load::round(&*cell.strategy, prefix, endpoints, CLIENTS, JVM_ROUND),
+    )
+    .await
+    .context("the driver hung")
+    .flatten();
+    done.map_err(|error| {
+        anyhow!(
+            "{} failed while warming up: {error:#}; see {}",
+            cell.head.strategy,
+            process.log.display()
+        )
+    })?;
+    let compiled = jit::compile_time(process.pid)
+        .zip(before)
+        .and_then(|(now, before)| now.checked_sub(before));
+    Ok(compiled.is_none_or(|time| time >= Moment::now().since(began).mul_f64(COMPILER_IDLE)))
+}

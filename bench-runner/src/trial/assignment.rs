@@ -1,0 +1,74 @@
+//! What each agent of a trial is told.
+
+use std::path::PathBuf;
+
+use strategies::strategy::ServerAddress;
+use workloads::register::RegisterSetup;
+
+use crate::agent::protocol::Assignment;
+use crate::network::links::Reach;
+use crate::testbed::Testbed;
+use crate::trial::spec::TrialSpec;
+use crate::trial::timing::{drain, nanos};
+
+pub(super) fn assignments(
+    testbed: &Testbed,
+    run: &str,
+    job: &TrialSpec,
+    names: &Names,
+) -> Vec<Assignment> {
+    let cell = &job.cell.saved;
+    let agents = cell.clients.agents.clamp(1, cell.clients.instances.max(1));
+    let revealed = |address: &ServerAddress| address.reveal().to_owned();
+    let one = |agent: u32| {
+        let endpoints = testbed.endpoints(&cell.needs, reach(job, agent));
+        Assignment {
+            format: 1,
+            run: run.to_owned(),
+            cell: cell.head.id.clone(),
+            trial: job.trial,
+            agent,
+            clients: cell.clients,
+            instances: (0..cell.clients.instances).filter(|i| i % agents == agent).collect(),
+            strategy: cell.strategy.name.clone(),
+            strategy_options: cell.strategy.options.clone(),
+            workload: cell.workload.name.clone(),
+            workload_options: cell.workload.options.clone(),
+            load: cell.load.clone(),
+            caller: cell.caller.clone(),
+            guard: cell.guard.clone(),
+            lock: cell.lock,
+            redis: endpoints.redis.as_ref().map(revealed),
+            redis_quorum: endpoints.redis_quorum.iter().map(revealed).collect(),
+            services: endpoints
+                .services
+                .iter()
+                .map(|(kind, address)| (*kind, address.reveal().to_owned()))
+                .collect(),
+            witness: endpoints.witness.as_ref().map(revealed),
+            folder: endpoints.folder.unwrap_or_else(|| names.lock_folder.clone()),
+            lock_prefix: names.lock_prefix.clone(),
+            register_prefix: names.register.prefix.clone(),
+            seed: job.seed,
+            directory: names.folder.clone(),
+            warmup_ns: nanos(job.warmup),
+            measure_ns: nanos(job.measure),
+            drain_ns: nanos(drain(job)),
+        }
+    };
+    (0..agents).map(one).collect()
+}
+
+/// Controls have a fixed shape, in which a missing lock must show: no network lies before their servers.
+const fn reach(job: &TrialSpec, agent: u32) -> Reach {
+    if job.control { Reach::Direct } else { Reach::ThroughLinks(agent as usize) }
+}
+
+/// Everything of a trial that has a name.
+pub(super) struct Names {
+    pub(super) folder: PathBuf,
+    pub(super) lock_folder: PathBuf,
+    pub(super) lock_prefix: String,
+    pub(super) register: RegisterSetup,
+    pub(super) keys: u32,
+}

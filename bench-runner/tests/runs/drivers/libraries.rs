@@ -1,0 +1,150 @@
+//! The embedded drivers.
+
+use std::fs;
+
+use test_servers::RedisServer;
+
+use super::{cached, cells, exits};
+use crate::support::faulted::{count, overlapped, proved};
+use crate::support::single::{assert_reported, scenario};
+use crate::support::{Bench, files, lockbench};
+
+const ONE_AGENT: &str = "clients: { agents: 1, instances: 2, workers: 2 }";
+const PATIENT: &str = "lock: { lease: 20s, acquire-timeout: 10s }";
+
+#[test]
+fn each_library_excludes_and_reports_its_loaded_version() {
+    let bench = cached(&scenario(&[
+        "strategies: [java-redisson, java-curator, go-redsync, python-redis: { version: 5.2.1 }]",
+        "backends: { zookeeper: { managed: { nodes: 1 } } }",
+        "measure: 3s",
+        ONE_AGENT,
+        PATIENT,
+    ]));
+    assert_eq!(
+        exits(&bench, 0, "plan scenario.yaml --format needs").stdout,
+        "go\nmaven\npython\nredis\nzookeeper\n"
+    );
+    let cells = cells(&bench, 0);
+    assert_eq!(
+        cells.iter().map(|it| &it["driver"]["version"]).collect::<Vec<_>>(),
+        ["4.8.0", "5.9.0", "4.18.1", "5.2.1"]
+    );
+    for cell in cells {
+        assert_eq!(cell["verdict"], "valid", "{cell}");
+        assert!(cell["violations"]["lost-wake-up"].is_null(), "{cell}");
+    }
+    assert_reported(&bench, "text", "not checked: ");
+}
+
+#[test]
+fn redisson_3_45_1_loses_a_reentered_lock_and_3_46_0_does_not() {
+    let cells = cells(&cached(include_str!("../../../../scenarios/redisson-upgrade.yaml")), 0);
+    assert!(count(&cells[0], "mutual-exclusion") > 0, "{}", cells[0]);
+    assert_eq!(
+        [&cells[0]["driver"]["version"], &cells[1]["driver"]["version"], &cells[1]["verdict"]],
+        ["3.45.1", "3.46.0", "valid"]
+    );
+}
+
+#[test]
+fn a_pause_and_a_kill_stop_renewal() {
+    let cells = cells(
+        &cached(&scenario(&[
+            "strategies: [go-redsync]",
+            "workloads: [lock-only: { keys: 1, hold: 50ms }]",
+            "clients: { agents: 2, instances: 2, workers: 1 }",
+            "lock: { lease: { renewed: 2s }, acquire-timeout: 10s }",
+            "measure: 6s",
+            "gates: []",
+            "faults: [pause-client: { point: before-release, at: 0ms, for: 4s }, kill-client: { point: after-grant, at: 0ms }]",
+        ])),
+        0,
+    );
+    assert!(overlapped(&cells[0]), "{}", cells[0]);
+    assert_eq!(
+        (proved(&cells[1]), cells[1]["verdict"].as_str()),
+        ((1, 1), Some("valid")),
+        "{}",
+        cells[1]
+    );
+}
+
+#[test]
+fn every_kind_topology_and_oldest_version_works() {
+    let variants = "variants:
+  locks:
+    strategies: [java-redisson: { kind: fair }, java-redisson: { version: 3.19.0 }, go-redsync: { version: 4.12.1 }]
+  sentinel:
+    strategies: [java-redisson: { backend: redis-replicated }, python-redis: { backend: redis-replicated }]
+  cluster:
+    strategies: [java-redisson: { backend: redis-cluster }, python-redis: { backend: redis-cluster }]
+  fenced: { strategies: [java-redisson: { kind: fenced }], workloads: [seckill], guards: [fence] }
+  readers:
+    strategies: [java-redisson: { kind: read-write }, java-curator: { kind: read-write }]
+    workloads: [read-mostly]
+  permits:
+    strategies: [java-redisson: { kind: semaphore }, java-curator: { kind: semaphore }]
+    workloads: [concurrency-limit: { limit: 2 }]";
+    let cells = cells(
+        &cached(&scenario(&[
+            variants,
+            "backends: { redis-replicated: { managed: { sentinels: 3 } } }",
+            "measure: 3s",
+            ONE_AGENT,
+            PATIENT,
+        ])),
+        0,
+    );
+    assert_eq!(cells.iter().map(|it| &it["verdict"]).collect::<Vec<_>>(), ["valid"; 12]);
+}
+
+#[test]
+fn a_redisson_configuration_keeps_its_settings_but_not_its_server() {
+    let (configured, target) = (
+        RedisServer::start(&[]),
+        RedisServer::start(&["--user", "team", "on", ">hunter2", "~*", "&*", "+@all"]),
+    );
+    let backends =
+        format!("backends: {{ redis: {{ address: '{}' }} }}", target.url_as("team:hunter2"));
+    let bench = cached(&scenario(&[
+        "strategies: [java-redisson: { config: team.yaml }]",
+        &backends,
+        "measure: 3s",
+        ONE_AGENT,
+        PATIENT,
+    ]));
+    let config = format!(
+        "singleServerConfig: {{ address: '{}', password: hunter3, clientName: team-app }}",
+        configured.url()
+    );
+    fs::write(bench.folder.path().join("team.yaml"), config).unwrap();
+    target.ask::<()>(&["CONFIG", "SET", "slowlog-log-slower-than", "0", "slowlog-max-len", "1000"]);
+    assert_eq!(cells(&bench, 0)[0]["verdict"], "valid");
+    assert!(
+        format!("{:?}", target.ask::<redis::Value>(&["SLOWLOG", "GET", "1000"]))
+            .contains("team-app")
+    );
+    assert_eq!((configured.calls_of("auth"), target.keys().len()), (0, 0));
+    for file in files(&bench.latest()) {
+        assert!(
+            !String::from_utf8_lossy(&fs::read(&file).unwrap()).contains("hunter"),
+            "{}",
+            file.display()
+        );
+    }
+}
+
+#[test]
+fn a_bad_version_or_a_missing_toolchain_names_its_remedy() {
+    for version in ["'[3.0.0,)'", "../1.2.3", "'1.2.3 -X'", "latest"] {
+        let bench = Bench::new(&scenario(&[&format!(
+            "strategies: [java-redisson: {{ version: {version} }}]"
+        )]));
+        assert!(exits(&bench, 2, "plan scenario.yaml").stderr.contains("write one exact release"));
+    }
+    let bench = Bench::new(&scenario(&["strategies: [python-redis: { version: 0.99.99 }]"]));
+    let ended = bench.start(lockbench().env("PATH", bench.folder.path()), &[]).ends();
+    assert!(ended.code == Some(3) && ended.stderr.contains("install Python"), "{ended:?}");
+    assert!(exits(&bench, 3, "run scenario.yaml").stderr.contains("this version was not found"));
+}

@@ -1,0 +1,55 @@
+//! Locks in other processes: real libraries, users' own drivers, and drivers that fail.
+
+mod failures;
+mod libraries;
+mod own;
+
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+
+use serde_json::Value;
+
+use crate::support::{Bench, Ended, single};
+
+/// A bench that shares built drivers with the other tests.
+fn cached(scenario: &str) -> Bench {
+    let cache = Path::new(env!("CARGO_TARGET_TMPDIR")).join("driver-cache");
+    fs::create_dir_all(&cache).unwrap();
+    if scenario.contains("java") {
+        test_servers::reserve_jvm_slot();
+    }
+    let bench = Bench::new(scenario);
+    std::os::unix::fs::symlink(cache, bench.folder.path().join("cache")).unwrap();
+    bench
+}
+
+/// Runs a command that may build a driver, and asserts its exit code.
+fn exits(bench: &Bench, code: i32, command: &str) -> Ended {
+    let ended =
+        bench.command(&command.split(' ').collect::<Vec<_>>()).ends_within(Duration::from_mins(10));
+    assert_eq!(ended.code, Some(code), "{}{}", ended.stdout, ended.stderr);
+    ended
+}
+
+/// Runs the scenario, and returns its applicable cells.
+fn cells(bench: &Bench, code: i32) -> Vec<Value> {
+    exits(bench, code, "run scenario.yaml --allow-exec");
+    bench.run_json()["cells"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|cell| cell["applicable"] == true)
+        .cloned()
+        .collect()
+}
+
+fn write(bench: &Bench, lines: &[&str]) {
+    fs::write(bench.folder.path().join("scenario.yaml"), single::scenario(lines)).unwrap();
+}
+
+fn edit(file: &Path, old: &str, new: &str) {
+    let text = fs::read_to_string(file).unwrap();
+    assert!(text.contains(old), "{text}");
+    fs::write(file, text.replace(old, new)).unwrap();
+}

@@ -1,0 +1,83 @@
+//! The projects of `lockbench driver new`, and gates on changes to them.
+
+use std::fs;
+
+use super::{cached, cells, edit, exits, write};
+use crate::support::Bench;
+use crate::support::faulted::count;
+
+fn project(language: &str) -> Bench {
+    let bench = cached(language);
+    assert!(
+        exits(&bench, 2, &format!("driver new {language} ."))
+            .stderr
+            .contains("scenario.yaml already exists")
+    );
+    fs::remove_file(bench.folder.path().join("scenario.yaml")).unwrap();
+    exits(&bench, 0, &format!("driver new {language} ."));
+    assert_eq!(exits(&bench, 0, "driver check .").stdout.matches("pass  ").count(), 6);
+    bench
+}
+
+#[test]
+fn every_example_passes_its_own_gates() {
+    for language in ["java", "go", "python"] {
+        assert_eq!(cells(&project(language), 0).len(), 3);
+    }
+}
+
+#[test]
+fn a_release_without_an_owner_check_fails() {
+    let bench = project("python");
+    assert!(exits(&bench, 2, "run scenario.yaml").stderr.contains("--allow-exec"));
+    edit(&bench.folder.path().join("my_lock.py"), "eval(RELEASE, 1, key, owner)", "delete(key)");
+    assert!(exits(&bench, 1, "driver check .").stdout.contains("removed another client's lock"));
+    exits(&bench, 1, "run scenario.yaml --allow-exec --only *paused");
+    assert!(count(&bench.run_json()["cells"][0], "non-owner-release") > 0);
+}
+
+#[test]
+fn an_extra_round_trip_fails_against_a_baseline_from_another_machine() {
+    let bench = project("python");
+    let scenario = |workload, gates| {
+        write(
+            &bench,
+            &[
+                "strategies: [external: { command: [./run] }]",
+                "clients: { instances: 1, workers: 2 }",
+                "warmup: 500ms",
+                "measure: 3s",
+                workload,
+                gates,
+            ],
+        );
+    };
+    let own = "workloads: [lock-only: { pick: own, hold: 1ms }]";
+    scenario(own, "gates: []");
+    cells(&bench, 0);
+    let (mut base, folder) = (bench.run_json(), bench.folder.path());
+    *base.pointer_mut("/environment/cpu_model").unwrap() = "another processor".into();
+    fs::create_dir(folder.join("base")).unwrap();
+    fs::write(folder.join("base/run.json"), base.to_string()).unwrap();
+    let outcomes = |code| {
+        cells(&bench, code);
+        bench.run_json()["gates"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|it| it["outcome"].clone())
+            .collect::<Vec<_>>()
+    };
+    let gates = "gates: [cost.round-trips +10% versus baseline base, cost.commands +10% versus baseline base]";
+    scenario(own, gates);
+    assert_eq!(outcomes(0), ["pass"; 2]);
+    edit(
+        &folder.join("my_lock.py"),
+        "        deadline = ",
+        "        self.redis.exists(key)\n        deadline = ",
+    );
+    assert_eq!(outcomes(1), ["fail"; 2]);
+    scenario("workloads: [lock-only: { keys: 1, hold: 1ms }]", gates);
+    assert_eq!(outcomes(1), ["no-data"; 2]);
+    assert!(bench.run_json()["gates"].to_string().contains("another processor"));
+}

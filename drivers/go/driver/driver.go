@@ -1,0 +1,129 @@
+// Package driver serves the lockbench driver protocol, with one goroutine for each connection.
+package driver
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"os"
+	"sync"
+)
+
+// Server is one endpoint of the backend.
+type Server struct {
+	Host, Username, Password string
+	Port, Database           int
+	TLS                      bool
+}
+
+// Open asks for a new client.
+type Open struct {
+	Topology, Path string
+	Servers        []Server
+	Workers        int
+	SessionMs      int64 `json:"session_ms"`
+	Options        map[string]any
+}
+
+// Acquire asks for a lock.
+type Acquire struct {
+	Key, Mode string
+	Permits   int
+	TimeoutMs int64 `json:"timeout_ms"`
+	LeaseMs   int64 `json:"lease_ms"`
+	Renew     bool
+}
+
+// Held is an acquired lock. Release returns "removed", "not-held" or "unverified". Token is its fencing token, or 0.
+type Held struct {
+	Release func() (string, error)
+	Token   uint64
+}
+
+// Client is one instance of a library, shared by its workers.
+type Client interface {
+	// Acquire returns nil if the lock was not acquired within the timeout.
+	Acquire(Acquire) (*Held, error)
+	Close() error
+}
+
+// Driver names a library and opens its clients.
+type Driver struct {
+	Library, Version string
+	Open             func(Open) (Client, error)
+	clients          sync.Map
+}
+
+type request struct {
+	Op, Client string
+	ID         uint64
+	Open       Open
+	Acquire    Acquire
+}
+
+type reply map[string]any
+
+// Serve runs until standard input ends.
+func (d *Driver) Serve() {
+	listener, err := net.Listen("unix", os.Getenv("LOCKBENCH_SOCKET"))
+	if err != nil {
+		log.Fatal(err)
+	}
+	go func() {
+		for {
+			connection, err := listener.Accept()
+			if err != nil {
+				log.Fatal(err)
+			}
+			go d.converse(connection)
+		}
+	}()
+	_, _ = io.Copy(io.Discard, os.Stdin)
+}
+
+func (d *Driver) converse(connection net.Conn) {
+	defer connection.Close()
+	in, out, held := json.NewDecoder(connection), json.NewEncoder(connection), map[uint64]*Held{}
+	for {
+		var next request
+		if in.Decode(&next) != nil {
+			return
+		}
+		answer, err := d.answer(next, held)
+		if err != nil {
+			answer = reply{"result": "error", "message": err.Error()}
+		}
+		if out.Encode(answer) != nil {
+			return
+		}
+	}
+}
+
+func (d *Driver) answer(r request, held map[uint64]*Held) (reply, error) {
+	switch r.Op {
+	case "hello":
+		return reply{"result": "hello", "protocol": 1, "library": d.Library, "version": d.Version}, nil
+	case "open":
+		client, err := d.Open(r.Open)
+		d.clients.Store(r.Client, client)
+		return reply{"result": "opened"}, err
+	case "acquire":
+		client, _ := d.clients.Load(r.Client)
+		lock, err := client.(Client).Acquire(r.Acquire)
+		if lock == nil {
+			return reply{"result": "denied"}, err
+		}
+		held[r.ID] = lock
+		return reply{"result": "granted", "token": lock.Token}, err
+	case "release":
+		defer delete(held, r.ID)
+		result, err := held[r.ID].Release()
+		return reply{"result": result}, err
+	case "close":
+		client, _ := d.clients.LoadAndDelete(r.Client)
+		return reply{"result": "closed"}, client.(Client).Close()
+	}
+	return nil, fmt.Errorf("unknown op %q", r.Op)
+}

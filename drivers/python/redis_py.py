@@ -1,0 +1,43 @@
+"""The driver of python-redis."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import redis
+from driver import Acquire, Held, Open, Released, redis_arguments, serve
+
+
+def connect(request: Open) -> Any:
+    hosts = [(server["host"], server["port"]) for server in request["servers"]]
+    if request["topology"] == "redis-sentinel":
+        sentinel: Any = redis.Sentinel
+        return sentinel(hosts).master_for(request["path"])
+    if request["topology"] == "redis-cluster":
+        return redis.RedisCluster(*hosts[0])
+    if request["topology"] == "redis-replicated":
+        raise ValueError("redis-py finds a master only through Sentinel: set sentinels: 3")
+    return redis.Redis(**redis_arguments(request["servers"][0]))
+
+
+class RedisPy:
+    def __init__(self, request: Open) -> None:
+        self.redis = connect(request)
+
+    def acquire(self, request: Acquire) -> Held | None:
+        lock = self.redis.lock(request["key"], timeout=request["lease_ms"] / 1000)
+
+        def release() -> Released:
+            try:
+                lock.release()
+            except redis.exceptions.LockNotOwnedError:
+                return "not-held"
+            return "removed"
+
+        return Held(release) if lock.acquire(blocking_timeout=request["timeout_ms"] / 1000) else None
+
+    def close(self) -> None:
+        self.redis.close()
+
+
+serve("redis-py", redis.__version__, RedisPy)

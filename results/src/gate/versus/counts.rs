@@ -1,0 +1,56 @@
+//! Round trips and commands per uncontended acquisition. They do not depend on the machine, so one measurement decides.
+
+use crate::comparison::Figure;
+use crate::gate::versus::sides::Pair;
+
+use crate::run::{CellResult, GateOutcome};
+
+/// The error, in percent, of counting over a window whose edges cut operations, with keep-alives in between.
+const RESOLUTION: f64 = 2.0;
+/// The acquisitions that each worker needs in each trial for that resolution.
+const PER_WORKER: f64 = 100.0 / RESOLUTION;
+
+/// The outcome for `pair` with its reason, or why its counts may depend on the machine.
+pub(super) fn decide(
+    figure: &Figure,
+    allowance: f64,
+    pair: &Pair<'_>,
+) -> Result<(GateOutcome, String), &'static str> {
+    if !figure.is_count() {
+        return Err("it is not a count");
+    }
+    if pair.base.head.options["workload"] != pair.candidate.head.options["workload"] {
+        return Err("the workloads differ");
+    }
+    let (base, candidate) = (count(figure, pair.base)?, count(figure, pair.candidate)?);
+    let worse = candidate > base * (1.0 + allowance.max(RESOLUTION) / 100.0);
+    Ok((
+        if worse { GateOutcome::Fail } else { GateOutcome::Pass },
+        format!("uncontended {} {base:.2} -> {candidate:.2}", figure.name),
+    ))
+}
+
+fn count(figure: &Figure, cell: &CellResult) -> Result<f64, &'static str> {
+    let unmeasured = "a side did not measure it";
+    let (outcomes, handoffs) = cell.outcomes.zip(cell.hand_overs).ok_or(unmeasured)?;
+    if cell.head.fault != "none"
+        || [
+            handoffs.to_waiter,
+            handoffs.barged,
+            handoffs.overlapped,
+            outcomes.denied,
+            outcomes.error,
+            outcomes.unknown,
+        ] != [0; 6]
+    {
+        return Err("a side had contention, faults or errors; use `pick: own`");
+    }
+    let workers: f64 = ["instances", "workers"]
+        .iter()
+        .map(|key| cell.head.options["clients"][key].as_f64().unwrap_or(1.0))
+        .product();
+    if (outcomes.granted as f64) < PER_WORKER * workers * f64::from(cell.trials) {
+        return Err("a side had under 50 acquisitions per worker and trial; measure longer");
+    }
+    figure.metric.measure(cell).ok_or(unmeasured)
+}

@@ -1,0 +1,116 @@
+//! `external`: your own lock, in any language.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::driver::strategy::{CLAIMS, DriverStrategy};
+use crate::lock::Modes;
+use crate::options;
+use crate::program::{Driver, Program};
+use crate::strategy::{BackendKind, Claims, Entry, OptionError, Role, Strategy};
+use crate::units::Period;
+
+pub(super) const ENTRY: Entry = Entry {
+    name: "external",
+    summary: "your own lock, in any language",
+    page: PAGE,
+    role: Role::Lock,
+    claims: Claims { no_leak: false, ..CLAIMS },
+    renews: false,
+    needs: &[BackendKind::Redis],
+    commands: |_| &[],
+    one_process: false,
+    calibration: None,
+    schema: options::schema::<Options>,
+    build,
+};
+
+const PAGE: &str = "\
+Runs `command` as a [driver](drivers.md), so it needs `--allow-exec`. `lockbench driver new` writes one to start from.
+`backend` may name any backend. The options declare what the lock can do, so that planning runs nothing.
+";
+
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
+struct Options {
+    /// The program and its arguments, run without a shell in the current directory. Required.
+    command: Vec<String>,
+    /// What it offers besides exclusive locks: `lock` (nothing), `read-write` or `semaphore`. Default: `lock`.
+    kind: Kind,
+    /// Whether acquisitions carry fencing tokens. Default: false.
+    tokens: bool,
+    /// Whether it supports renewed leases. Default: false.
+    renews: bool,
+    /// Whether a release reports if it found the lock. Default: true.
+    verifies_release: bool,
+    /// The server objects of a lock named `KEY`, which are deleted after a trial. Default: `[KEY]`.
+    objects: Vec<String>,
+    /// Passed to the driver, and saved with the results: no secrets. Default: none.
+    #[serde(rename = "options")]
+    settings: serde_json::Map<String, Value>,
+    /// Passed to the driver, for a session or a watchdog. Default: the scenario's lease.
+    session_timeout: Period,
+    /// How long the command may take to listen. Default: 2m.
+    start_timeout: Period,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            command: Vec::new(),
+            kind: Kind::Lock,
+            tokens: false,
+            renews: false,
+            verifies_release: true,
+            objects: vec!["KEY".to_owned()],
+            settings: serde_json::Map::new(),
+            session_timeout: Period::millis(30_000),
+            start_timeout: Period::millis(120_000),
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+enum Kind {
+    Lock,
+    ReadWrite,
+    Semaphore,
+}
+
+fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
+    let options: Options = options::read(block)?;
+    let invalid = |path: &str, message: &str| {
+        Err(OptionError { path: path.to_owned(), message: message.to_owned() })
+    };
+    if options.command.is_empty() {
+        return invalid("command", "a command is required, as in command: [./my-lock/run]");
+    }
+    if options.objects.iter().any(|name| !name.contains("KEY")) {
+        return invalid(
+            "objects",
+            "each name must contain KEY, so that only objects of this run are deleted",
+        );
+    }
+    let filled = options::filled(&options);
+    let Options { command, tokens, renews, verifies_release, objects, .. } = options;
+    let driver = Driver {
+        program: Program::Command(command, options.start_timeout.0),
+        tokens,
+        renews,
+        verifies_release,
+        no_leak: false,
+    };
+    let modes = match options.kind {
+        Kind::Lock => Modes::EXCLUSIVE,
+        Kind::ReadWrite => Modes::READ_WRITE,
+        Kind::Semaphore => Modes::PERMITS,
+    };
+    Ok(Box::new(DriverStrategy {
+        modes,
+        objects,
+        session: Some(("session-timeout", options.session_timeout.0)),
+        ..DriverStrategy::new(driver, &super::redis_lua::ENTRY, filled)?
+    }))
+}

@@ -1,0 +1,50 @@
+//! `go-redsync`: the redsync library itself, Go's RedLock.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::driver::strategy::{CLAIMS, DriverStrategy};
+use crate::driver::version::library;
+use crate::options;
+use crate::program::{Driver, Library};
+use crate::strategy::{BackendKind, Entry, OptionError, Role, Strategy};
+
+pub(super) const ENTRY: Entry = Entry {
+    name: "go-redsync",
+    summary: "the redsync library itself, Go's RedLock",
+    page: PAGE,
+    role: Role::Lock,
+    claims: CLAIMS,
+    renews: true,
+    needs: &[BackendKind::RedisQuorum],
+    commands: |_| &["SET", "EVAL", "EVALSHA", "GET", "DEL", "PEXPIRE"],
+    one_process: false,
+    calibration: None,
+    schema: options::schema::<Options>,
+    build,
+};
+
+const PAGE: &str = "\
+Runs redsync 4.12 or later over go-redis in a [driver](drivers.md), which Go builds on first use. It retries after redsync's
+default 50 to 250 ms until the acquire timeout. A renewed lease calls `Extend` every third of its length.
+";
+
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
+struct Options {
+    /// The release to build against. Default: 4.18.1.
+    version: String,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self { version: "4.18.1".to_owned() }
+    }
+}
+
+fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
+    let options: Options = options::read(block)?;
+    let driver = Driver::of(library(Library::Redsync, &options.version)?);
+    Ok(Box::new(DriverStrategy::new(driver, &super::redlock::ENTRY, options::filled(&options))?))
+}

@@ -1,0 +1,92 @@
+//! One connection to a driver, with one request in flight.
+
+use std::path::Path;
+
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::UnixStream;
+
+use crate::driver::protocol::{Reply, Request, VERSION};
+use crate::lock::LockError;
+
+/// The name of a driver's socket in its directory.
+pub const SOCKET: &str = "driver.sock";
+
+/// The longest reply, in bytes.
+const REPLY_MAX: u64 = 64 << 10;
+
+/// A connection to a driver.
+#[derive(Debug)]
+pub struct Channel {
+    stream: BufReader<UnixStream>,
+    line: Vec<u8>,
+    pending: bool,
+}
+
+impl Channel {
+    /// Connects to the driver that listens in `directory`.
+    ///
+    /// # Errors
+    ///
+    /// If none does.
+    pub async fn connect(directory: &Path) -> Result<Self, LockError> {
+        let stream = UnixStream::connect(directory.join(SOCKET))
+            .await
+            .map_err(|error| LockError::Driver(format!("accepts no connection: {error}")))?;
+        Ok(Self { stream: BufReader::new(stream), line: Vec::new(), pending: false })
+    }
+
+    /// The id of the process that listens.
+    pub fn pid(&self) -> Option<i32> {
+        self.stream.get_ref().peer_cred().ok()?.pid()
+    }
+
+    /// The name of the library, and the version that is loaded.
+    ///
+    /// # Errors
+    ///
+    /// If the driver does not speak this protocol.
+    pub async fn hello(&mut self) -> Result<(String, String), LockError> {
+        match self.call(&Request::Hello).await? {
+            Reply::Hello { protocol: VERSION, library, version } => Ok((library, version)),
+            other => Err(LockError::Driver(format!(
+                "answered hello with {other:?}, expected protocol {VERSION}"
+            ))),
+        }
+    }
+
+    /// Whether a call was cancelled before its reply.
+    pub(super) const fn is_pending(&self) -> bool {
+        self.pending
+    }
+
+    pub(super) async fn call(&mut self, request: &Request<'_>) -> Result<Reply, LockError> {
+        self.line.clear();
+        serde_json::to_writer(&mut self.line, request)
+            .map_err(|_| LockError::Unsupported("the request is not valid JSON"))?;
+        self.line.push(b'\n');
+        self.stream.write_all(&self.line).await.map_err(|_| disconnected())?;
+        self.line.clear();
+        self.pending = true;
+        self.reply().await
+    }
+
+    /// Loses nothing when it is cancelled.
+    pub(super) async fn reply(&mut self) -> Result<Reply, LockError> {
+        let read = (&mut self.stream).take(REPLY_MAX).read_until(b'\n', &mut self.line).await;
+        self.pending = false;
+        if !matches!(read, Ok(1..)) {
+            return Err(disconnected());
+        }
+        if !self.line.ends_with(b"\n") || !self.stream.buffer().is_empty() {
+            return Err(LockError::Driver(format!(
+                "did not reply with one line of at most {REPLY_MAX} bytes"
+            )));
+        }
+        serde_json::from_slice(&self.line)
+            .map_err(|error| LockError::Driver(format!("sent an invalid reply: {error}")))
+    }
+}
+
+fn disconnected() -> LockError {
+    LockError::Driver("closed its connection".to_owned())
+}

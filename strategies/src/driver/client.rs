@@ -1,0 +1,227 @@
+//! The instances and workers of a lock in a driver. Only this side reads the clock.
+
+use std::cell::{OnceCell, RefCell};
+use std::collections::HashMap;
+use std::path::PathBuf;
+use std::rc::Rc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures_util::future::try_join_all;
+use tokio::sync::Mutex;
+use tokio::time::{sleep, timeout};
+
+use crate::clock::Moment;
+use crate::driver::channel::Channel;
+use crate::driver::protocol::{Open, Reply, Request};
+use crate::lock::{
+    AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
+    LockInstance, Release,
+};
+use crate::program::GRACE;
+use crate::strategy::InstanceSetup;
+
+/// A nested acquire that takes longer has waited for the lock.
+const REENTRY_MAX: Duration = Duration::from_millis(50);
+
+struct Shared {
+    identity: Rc<str>,
+    secrets: Vec<String>,
+    /// Whether every acquisition must have a fencing token.
+    tokens: bool,
+    /// The first failure of the driver itself. Nothing is sent after it.
+    failure: OnceCell<LockError>,
+}
+
+impl Shared {
+    /// The error for a reply that is no result of `op`.
+    fn error(&self, op: &str, reply: Result<Reply, LockError>) -> LockError {
+        let safe = |text: &str| {
+            let text = self
+                .secrets
+                .iter()
+                .fold(text.to_owned(), |text, secret| text.replace(secret, "***"));
+            // Later lines may quote a configuration file.
+            text.lines().next().unwrap_or_default().chars().take(300).collect()
+        };
+        let how = match reply {
+            Ok(Reply::Error { message }) => {
+                return LockError::Unexpected {
+                    server: "the library".to_owned(),
+                    answer: safe(&message),
+                };
+            }
+            Ok(other) => format!("answered {op} with {other:?}"),
+            Err(LockError::Driver(how)) => how,
+            Err(other) => return other,
+        };
+        self.failure.get_or_init(|| LockError::Driver(safe(&how))).clone()
+    }
+}
+
+pub(super) struct Instance {
+    shared: Rc<Shared>,
+    directory: PathBuf,
+    control: Channel,
+    session: Option<Duration>,
+    workers: RefCell<Vec<Rc<Mutex<Worker>>>>,
+}
+
+impl Instance {
+    pub(super) async fn open(
+        setup: &InstanceSetup,
+        open: Open,
+        tokens: bool,
+    ) -> Result<Self, LockError> {
+        let directory =
+            setup.endpoints.folder.clone().ok_or(LockError::Unsupported("no driver is running"))?;
+        let secrets = open.servers.iter().filter_map(|server| server.password.clone()).collect();
+        let shared = Rc::new(Shared {
+            identity: Rc::clone(&setup.identity),
+            secrets,
+            tokens,
+            failure: OnceCell::new(),
+        });
+        let mut control = Channel::connect(&directory).await?;
+        match control.call(&Request::Open { client: &shared.identity, open: &open }).await {
+            Ok(Reply::Opened { session_ms }) => {
+                let session = session_ms.filter(|ms| *ms > 0).map(Duration::from_millis);
+                Ok(Self { shared, directory, control, session, workers: RefCell::default() })
+            }
+            other => Err(shared.error("open", other)),
+        }
+    }
+}
+
+#[async_trait(?Send)]
+impl LockInstance for Instance {
+    async fn client(&self, _worker: u32) -> Result<Box<dyn LockClient>, LockError> {
+        let channel = Channel::connect(&self.directory).await?;
+        let worker = Worker {
+            shared: Rc::clone(&self.shared),
+            channel,
+            id: 0,
+            due: Moment::now(),
+            held: HashMap::new(),
+        };
+        let worker = Rc::new(Mutex::new(worker));
+        self.workers.borrow_mut().push(Rc::clone(&worker));
+        Ok(Box::new(Client(worker)))
+    }
+
+    fn session_timeout(&self) -> Option<Duration> {
+        self.session
+    }
+
+    /// Waits for the calls that were cancelled, because only their replies show that the driver has not hung.
+    async fn close(mut self: Box<Self>) -> Result<(), LockError> {
+        let hung =
+            |what| LockError::Driver(format!("hung: {what} was {} s overdue", GRACE.as_secs()));
+        try_join_all(self.workers.take().iter().map(async |worker| {
+            let mut worker = worker.lock().await;
+            timeout(worker.due.since(Moment::now()) + GRACE, worker.settle())
+                .await
+                .map_err(|_| hung("a reply"))?
+        }))
+        .await?;
+        let request = Request::Close { client: &self.shared.identity };
+        match timeout(GRACE, self.control.call(&request)).await.map_err(|_| hung("close"))? {
+            Ok(Reply::Closed) => Ok(()),
+            other => Err(self.shared.error("close", other)),
+        }
+    }
+}
+
+struct Worker {
+    shared: Rc<Shared>,
+    channel: Channel,
+    /// The id and the deadline of its latest acquire.
+    id: u64,
+    due: Moment,
+    /// For each key, the id and the call time of its holds, outermost first.
+    held: HashMap<Rc<str>, Vec<(u64, Moment)>>,
+}
+
+impl Worker {
+    /// Makes the connection ready for a call: reads the reply to a cancelled one, and releases a late acquisition.
+    async fn settle(&mut self) -> Result<(), LockError> {
+        if let Some(failure) = self.shared.failure.get() {
+            // A closed-loop worker would otherwise spin.
+            sleep(Duration::from_millis(50)).await;
+            return Err(failure.clone());
+        }
+        if !self.channel.is_pending() {
+            return Ok(());
+        }
+        let reply = match self.channel.reply().await {
+            Ok(Reply::Granted { .. }) => self.channel.call(&Request::Release { id: self.id }).await,
+            other => other,
+        };
+        reply.map(drop).map_err(|error| self.shared.error("a cancelled call", Err(error)))
+    }
+
+    async fn release(&mut self, id: u64) -> Result<Release, LockError> {
+        self.settle().await?;
+        match self.channel.call(&Request::Release { id }).await {
+            Ok(Reply::Removed) => Ok(Release::Removed),
+            Ok(Reply::NotHeld) => Ok(Release::NotHeld),
+            Ok(Reply::Unverified) => Ok(Release::Unverified),
+            other => Err(self.shared.error("release", other)),
+        }
+    }
+
+    async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
+        self.settle().await?;
+        let called = Moment::now();
+        (self.id, self.due) = (self.id + 1, called + request.patience);
+        let message = Request::Acquire {
+            client: &self.shared.identity,
+            id: self.id,
+            acquire: request.into(),
+        };
+        let token = match self.channel.call(&message).await {
+            Ok(Reply::Granted { .. }) if !self.shared.tokens => None,
+            Ok(Reply::Granted { token: token @ Some(1..) }) => token,
+            Ok(Reply::Denied) => return Ok(Acquisition::Denied),
+            other => return Err(self.shared.error("acquire", other)),
+        };
+        let holds = self.held.entry(Rc::clone(&request.key)).or_default();
+        // Without a known lease end, a worker that waited out its own lease would seem to have held the lock throughout.
+        if let (Some((_, outer)), LeasePolicy::Fixed(lease)) = (holds.first(), request.lease)
+            && !request.patience.is_zero()
+            && Moment::now() >= (*outer + lease).max(called + REENTRY_MAX.min(lease / 4))
+        {
+            return self.release(self.id).await.map(|_| Acquisition::Denied);
+        }
+        holds.push((self.id, called));
+        // A library does not say when its winning request was sent, so the end of the lease is unknown.
+        let mut lease =
+            Lease::endless(Rc::clone(&request.key), Rc::clone(&self.shared.identity), called);
+        lease.token = token;
+        Ok(Acquisition::Granted(lease))
+    }
+}
+
+struct Client(Rc<Mutex<Worker>>);
+
+#[async_trait(?Send)]
+impl LockClient for Client {
+    async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
+        self.0.lock().await.acquire(request).await
+    }
+
+    async fn extend(&mut self, _: &mut Lease, _: Duration) -> Result<Extension, LockError> {
+        Err(LockError::Unsupported("a driver renews its leases itself"))
+    }
+
+    async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
+        let mut worker = self.0.lock().await;
+        let mut holds = worker.held.remove(&lease.key).unwrap_or_default();
+        let (id, _) =
+            holds.pop().ok_or(LockError::Unsupported("this worker does not hold the lock"))?;
+        if !holds.is_empty() {
+            worker.held.insert(lease.key, holds);
+        }
+        worker.release(id).await
+    }
+}

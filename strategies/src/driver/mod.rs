@@ -1,0 +1,7 @@
+//! Locks that run in another process, a *driver*, behind the protocol of `docs/drivers.md`.
+
+pub mod channel;
+mod client;
+pub(crate) mod protocol;
+pub(crate) mod strategy;
+pub(crate) mod version;

@@ -1,0 +1,113 @@
+//! A strategy whose lock runs in a driver.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use serde_json::Value;
+
+use crate::driver::client::Instance;
+use crate::driver::protocol::Open;
+use crate::lock::{LeasePolicy, LockError, LockInstance, Modes};
+use crate::probe::Probe;
+use crate::program::Driver;
+use crate::strategy::{Claims, Entry, InstanceSetup, OptionError, Strategy};
+
+/// A driver shows neither its queue nor its wake-ups.
+pub(crate) const CLAIMS: Claims = Claims {
+    mutual_exclusion: true,
+    no_leak: true,
+    fifo: false,
+    no_starvation: false,
+    wake_up: false,
+    tokens: false,
+};
+
+pub(crate) struct DriverStrategy {
+    pub(crate) driver: Driver,
+    /// The native strategy that uses the same server objects.
+    pub(crate) twin: Box<dyn Strategy>,
+    pub(crate) modes: Modes,
+    /// Replaces the twin's objects; `KEY` stands for the name of the lock.
+    pub(crate) objects: Vec<String>,
+    /// The option that configures the library with the scenario's lease, and its value.
+    pub(crate) session: Option<(&'static str, Duration)>,
+    /// Connections that the library opens however few workers there are.
+    pub(crate) idle_connections: u32,
+    pub(crate) options: Value,
+}
+
+impl DriverStrategy {
+    pub(crate) fn new(driver: Driver, twin: &Entry, options: Value) -> Result<Self, OptionError> {
+        let twin = (twin.build)(&Value::Null)?;
+        Ok(Self {
+            driver,
+            modes: twin.modes(),
+            twin,
+            objects: Vec::new(),
+            session: None,
+            idle_connections: 0,
+            options,
+        })
+    }
+}
+
+#[async_trait(?Send)]
+impl Strategy for DriverStrategy {
+    async fn open(
+        &self,
+        setup: &InstanceSetup,
+        _: Rc<dyn Probe>,
+    ) -> Result<Box<dyn LockInstance>, LockError> {
+        let options = self.options.get("options").unwrap_or(&self.options).clone();
+        let open = Open::new(setup, self.session.unwrap_or_default().1, options)?;
+        Ok(Box::new(Instance::open(setup, open, self.driver.tokens).await?))
+    }
+
+    fn driver(&self) -> Option<&Driver> {
+        Some(&self.driver)
+    }
+
+    fn options(&self) -> Value {
+        self.options.clone()
+    }
+
+    fn modes(&self) -> Modes {
+        self.modes
+    }
+
+    fn objects(&self, key: &str) -> Vec<String> {
+        if self.objects.is_empty() {
+            return self.twin.objects(key);
+        }
+        self.objects.iter().map(|name| name.replace("KEY", key)).collect()
+    }
+
+    fn keeps(&self, key: &str) -> Vec<String> {
+        self.twin.keeps(key)
+    }
+
+    fn passing(&self, key: &str) -> Vec<String> {
+        self.twin.passing(key)
+    }
+
+    fn channels(&self, key: &str) -> Vec<String> {
+        self.twin.channels(key)
+    }
+
+    fn session_option(&self) -> Option<&'static str> {
+        Some(self.session?.0)
+    }
+
+    fn connections_aside(&self) -> u32 {
+        self.idle_connections
+    }
+
+    fn lapses(&self) -> bool {
+        self.twin.lapses()
+    }
+
+    fn wake_bound(&self, _: LeasePolicy) -> Option<Duration> {
+        None
+    }
+}

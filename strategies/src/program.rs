@@ -1,0 +1,51 @@
+//! What a strategy that runs in a driver tells the runner.
+
+use std::time::Duration;
+
+/// A driver has hung if, when its client closes, a reply is overdue by this long.
+pub const GRACE: Duration = Duration::from_secs(10);
+
+/// How a driver is obtained.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Program {
+    /// An embedded driver, built against this validated version of its library.
+    Library(Library, String),
+    /// A command with its arguments, and how long it may take to start.
+    Command(Vec<String>, Duration),
+}
+
+/// A library with an embedded driver.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Library {
+    /// Redisson, for Java.
+    Redisson,
+    /// Apache Curator, for Java.
+    Curator,
+    /// redsync, for Go.
+    Redsync,
+    /// redis-py, for Python.
+    RedisPy,
+}
+
+/// A driver, and what its lock does with the chosen options.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "independent properties")]
+pub struct Driver {
+    /// How it is obtained.
+    pub program: Program,
+    /// Whether acquisitions carry fencing tokens.
+    pub tokens: bool,
+    /// Whether it can keep a lock alive.
+    pub renews: bool,
+    /// Whether a release reports if it found the lock.
+    pub verifies_release: bool,
+    /// Whether its server objects are known, and must expire.
+    pub no_leak: bool,
+}
+
+impl Driver {
+    pub(crate) const fn of(program: Program) -> Self {
+        Self { program, tokens: false, renews: true, verifies_release: true, no_leak: true }
+    }
+}
