@@ -7,7 +7,7 @@ use procfs::process::FDTarget;
 
 use crate::os::process::Process;
 
-/// The local ports of all TCP connections (IPv4) that `process` has open to servers at `port`.
+/// The local ports of all TCP connections  that `process` has open to servers at `port`.
 ///
 /// # Errors
 ///
@@ -36,6 +36,8 @@ pub(crate) fn connections(process: Process) -> io::Result<BTreeSet<(u16, u16)>> 
         )
         .collect();
     let mut table = process.tcp().map_err(io::Error::other)?;
+    // A JVM uses IPv6 sockets for IPv4 too.
+    table.extend(process.tcp6().unwrap_or_default());
     table.retain(|entry| sockets.contains(&entry.inode));
     Ok(table
         .iter()

@@ -148,3 +148,19 @@ fn a_bad_version_or_a_missing_toolchain_names_its_remedy() {
     assert!(ended.code == Some(3) && ended.stderr.contains("install Python"), "{ended:?}");
     assert!(exits(&bench, 3, "run scenario.yaml").stderr.contains("this version was not found"));
 }
+
+#[test]
+fn the_session_of_a_jvm_can_be_expired() {
+    let cells = cells(
+        &cached(&scenario(&[
+            "strategies: [java-curator]",
+            "backends: { zookeeper: { managed: { nodes: 1 } } }",
+            "faults: [expire-session: { at: 0ms }]",
+            "measure: 4s",
+            "gates: []",
+            PATIENT,
+        ])),
+        0,
+    );
+    assert_eq!(proved(&cells[0]).0, 1, "{}", cells[0]);
+}

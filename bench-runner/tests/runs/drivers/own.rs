@@ -58,6 +58,7 @@ fn an_extra_round_trip_fails_against_a_baseline_from_another_machine() {
     let (mut base, folder) = (bench.run_json(), bench.folder.path());
     *base.pointer_mut("/environment/cpu_model").unwrap() = "another processor".into();
     fs::create_dir(folder.join("base")).unwrap();
+    fs::copy(bench.latest().join("plan.json"), folder.join("base/plan.json")).unwrap();
     fs::write(folder.join("base/run.json"), base.to_string()).unwrap();
     let outcomes = |code| {
         cells(&bench, code);
