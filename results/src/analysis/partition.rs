@@ -92,9 +92,12 @@ fn withheld(holds: &[Hold], waits: &[Wait], from: Nanos, to: Nanos) -> bool {
         .iter()
         .map(|wait| (wait.from, wait.to))
         .chain(after.iter().map(|hold| (hold.wait_start(), hold.start)));
+    // A release that is unconfirmed until the crash shows that the lock waits for replication. Earlier acquires are then blocked too.
+    let blocked = free + SLACK < to && last.release_return().is_none_or(|at| at >= to);
+    let since = if blocked { from } else { free.max(from) };
     !orphaned
         && pending.any(|(called, returned)| {
-            (free.max(from)..to.saturating_sub(SLACK)).contains(&called) && returned > free + SLACK
+            (since..to.saturating_sub(SLACK)).contains(&called) && returned > free + SLACK
         })
 }
 

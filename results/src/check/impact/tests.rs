@@ -116,5 +116,8 @@ fn only_a_reachable_server_that_grants_nothing_refuses() {
     assert!(!refused(&degraded, &history(&[5], 20, 1500, 0)), "the key may not have been free");
     assert!(!refused(&degraded, &history(&[5, 500], 20, 30, failed)), "it granted a lock");
     assert!(!refused(&degraded, &history(&[10], 990, 1010, failed)), "the crash failed it");
+    let mut blocked = history(&[5], 20, 1500, 0);
+    blocked.holds[0] = Hold::begun(OpId::new(0, 0), 0, 5 * MS).given_back(400 * MS);
+    assert!(refused(&degraded, &blocked), "the release and an earlier acquire both blocked");
     assert!(!refused(&crash, &history(&[5], 20, 30, failed)));
 }
