@@ -39,7 +39,8 @@
         <version>3.14.0</version>
         <configuration>
           <compilerArgs>
-            <arg>-Xlint:all,-classfile,-path,-processing</arg>
+            <!-- Older Redisson versions lack the replacements of deprecated methods. -->
+            <arg>-Xlint:all,-classfile,-deprecation,-path,-processing</arg>
           </compilerArgs>
           <includes>
             <include>Driver.java</include>

@@ -37,9 +37,10 @@ fn every_entry_is_named_like_its_file_and_has_a_page() {
         .filter(|name| name != "mod.rs" && name != "roster.rs")
         .map(|name| name.strip_suffix(".rs").unwrap().replace('_', "-"))
         .collect();
-    let names: BTreeSet<String> = STRATEGIES.iter().map(|entry| entry.name.to_owned()).collect();
+    let names: BTreeSet<String> =
+        strategies::catalog::all().map(|entry| entry.name.to_owned()).collect();
     assert_eq!(names, files);
-    assert_eq!(names.len(), STRATEGIES.len(), "a name is used twice");
+    assert_eq!(names.len(), strategies::catalog::all().count(), "a name is used twice");
     for entry in STRATEGIES {
         assert!(!entry.summary.is_empty() && !entry.summary.contains('\n'), "{}", entry.name);
         for part in ["**On the wire.**", "**Limitations.**"] {
