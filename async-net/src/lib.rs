@@ -7,26 +7,71 @@
 
 use std::io::{IoSlice, Result};
 use std::pin::Pin;
+use std::sync::{Mutex, PoisonError};
 use std::task::{Context, Poll, ready};
 
 use futures_io::{AsyncRead, AsyncWrite};
 use tokio::io::{AsyncRead as _, AsyncWrite as _, ReadBuf};
-use tokio::net::ToSocketAddrs;
+
+/// The most bytes of one reply, from any server.
+pub const REPLY_MAX: usize = 16 << 20;
+
+/// Checks the size of a reply so far.
+///
+/// # Errors
+///
+/// If it exceeds [`REPLY_MAX`].
+pub fn check_reply_size(bytes: usize) -> Result<()> {
+    if bytes > REPLY_MAX {
+        return Err(std::io::Error::new(
+            std::io::ErrorKind::InvalidData,
+            format!("a reply exceeds the limit of {} MiB", REPLY_MAX >> 20),
+        ));
+    }
+    Ok(())
+}
+
+/// Names with their real hosts and ports. Their own ports count down from 65535.
+static ALIASES: Mutex<Vec<(String, String, u16)>> = Mutex::new(Vec::new());
+
+/// An address with the host `name` that leads to `host` and `port`. The client verifies certificates only against the host it dials.
+pub fn alias(name: &str, host: &str, port: u16) -> String {
+    let (mut all, new) = (
+        ALIASES.lock().unwrap_or_else(PoisonError::into_inner),
+        (name.to_owned(), host.to_owned(), port),
+    );
+    let index = all.iter().position(|it| *it == new).unwrap_or_else(|| {
+        all.push(new);
+        all.len() - 1
+    });
+    format!("{name}:{}", usize::from(u16::MAX) - index)
+}
 
 /// A connection over TCP.
 #[derive(Debug)]
-pub struct TcpStream(tokio::net::TcpStream);
+pub struct TcpStream(
+    tokio::net::TcpStream,
+    /// Bytes read since the last write.
+    usize,
+);
 
 impl TcpStream {
-    /// Connects to the first of `addresses` that accepts. Must be called within a tokio runtime.
+    /// Connects to a host and port, or to an [`alias`]. Must be called within a tokio runtime.
     ///
     /// # Errors
     ///
     /// What the system said of the last address.
-    pub async fn connect(addresses: impl ToSocketAddrs) -> Result<Self> {
+    pub async fn connect((host, port): (&str, u16)) -> Result<Self> {
+        let aliased = ALIASES
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .get(usize::from(u16::MAX - port))
+            .filter(|it| it.0 == host)
+            .cloned();
+        let addresses = aliased.map_or_else(|| (host.to_owned(), port), |it| (it.1, it.2));
         let stream = tokio::net::TcpStream::connect(addresses).await?;
         stream.set_nodelay(true)?;
-        Ok(Self(stream))
+        Ok(Self(stream, 0))
     }
 }
 
@@ -38,6 +83,8 @@ impl AsyncRead for TcpStream {
     ) -> Poll<Result<usize>> {
         let mut read = ReadBuf::new(buffer);
         ready!(Pin::new(&mut self.0).poll_read(cx, &mut read))?;
+        self.1 += read.filled().len();
+        check_reply_size(self.1)?;
         Poll::Ready(Ok(read.filled().len()))
     }
 }
@@ -48,6 +95,7 @@ impl AsyncWrite for TcpStream {
         cx: &mut Context<'_>,
         buffer: &[u8],
     ) -> Poll<Result<usize>> {
+        self.1 = 0;
         Pin::new(&mut self.0).poll_write(cx, buffer)
     }
 
@@ -56,6 +104,7 @@ impl AsyncWrite for TcpStream {
         cx: &mut Context<'_>,
         buffers: &[IoSlice<'_>],
     ) -> Poll<Result<usize>> {
+        self.1 = 0;
         Pin::new(&mut self.0).poll_write_vectored(cx, buffers)
     }
 

@@ -23,7 +23,7 @@ pub use crate::backends::zookeeper::{
     preflight as zookeeper_preflight,
 };
 pub use crate::backends::{backend, lock_objects, own_server, server_info, service, several};
-pub use crate::cli::docs::{generated_docs, glossary, option_lines, scenario_schema};
+pub use crate::cli::docs::{generated_docs, glossary, option_lines};
 pub use crate::cli::{arguments, commands, usage, violations, which_violation};
 pub use crate::faults::network::{echo, link_fault};
 pub use crate::faults::redis::replication_links;
@@ -36,6 +36,7 @@ pub use crate::run::{
     cleanup as leftovers, disk, environment, execute, gates, judging, limits, metrics_server,
     rejudging, transport,
 };
+pub use crate::scenario::schema as scenario_schema;
 pub use crate::scenario::syntax::{
     diagnostic as complaint, reference, secrets, value_schema, yaml,
 };

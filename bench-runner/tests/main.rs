@@ -15,3 +15,4 @@ mod runs;
 mod selftest;
 mod support;
 mod tidy;
+mod typing;

@@ -10,8 +10,10 @@
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io;
+use std::os::fd::AsRawFd;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 #[cfg(shim)]
 const LIBRARY: Option<&[u8]> = Some(include_bytes!(concat!(env!("OUT_DIR"), "/clock_shim.so")));
@@ -30,7 +32,7 @@ pub const fn is_supported() -> bool {
 #[derive(Debug, Clone)]
 pub struct Shim {
     folder: PathBuf,
-    library: PathBuf,
+    library: Arc<File>,
 }
 
 impl Shim {
@@ -38,8 +40,7 @@ impl Shim {
     ///
     /// # Errors
     ///
-    /// `Unsupported` on other systems than Linux on x86-64 and ARM64, or if the path cannot stand in `LD_PRELOAD`, where blanks
-    /// and colons part names; else what the file system says.
+    /// `Unsupported` on other systems than Linux on x86-64 and ARM64; else what the file system says.
     pub fn unpack(folder: &Path) -> io::Result<Self> {
         let bytes = LIBRARY.ok_or_else(|| {
             io::Error::new(
@@ -48,12 +49,9 @@ impl Shim {
             )
         })?;
         let library = folder.join("clock_shim.so");
-        if library.to_string_lossy().contains([' ', ':', '\t', '\n']) {
-            let problem = format!("{} cannot stand in LD_PRELOAD", library.display());
-            return Err(io::Error::new(io::ErrorKind::Unsupported, problem));
-        }
+
         fs::write(&library, bytes)?;
-        Ok(Self { folder: folder.to_owned(), library })
+        Ok(Self { folder: folder.to_owned(), library: Arc::new(File::open(library)?) })
     }
 
     /// A new clock called `name`, which shows the true time.
@@ -64,7 +62,7 @@ impl Shim {
     pub fn clock(&self, name: &str) -> io::Result<Clock> {
         let path = self.folder.join(format!("{name}.clock"));
         let file = File::options().write(true).create_new(true).mode(0o600).open(&path)?;
-        let clock = Clock { file, path, library: self.library.clone() };
+        let clock = Clock { file, path, library: Arc::clone(&self.library) };
         clock.set(0)?;
         Ok(clock)
     }
@@ -75,14 +73,18 @@ impl Shim {
 pub struct Clock {
     file: File,
     path: PathBuf,
-    library: PathBuf,
+    library: Arc<File>,
 }
 
 impl Clock {
     /// What a process is to have in its environment, so that this is its clock.
     pub fn environment(&self) -> [(&'static str, OsString); 2] {
         [
-            ("LD_PRELOAD", self.library.clone().into_os_string()),
+            // Its own path may contain spaces or colons, which separate names here.
+            (
+                "LD_PRELOAD",
+                format!("/proc/{}/fd/{}", std::process::id(), self.library.as_raw_fd()).into(),
+            ),
             (VARIABLE, self.path.clone().into_os_string()),
         ]
     }

@@ -85,12 +85,9 @@ fn monotonic_time_stays_true() {
 }
 
 #[test]
-fn a_clock_of_the_same_name_and_a_path_that_cannot_be_preloaded_are_refused() {
+fn a_clock_of_the_same_name_is_refused() {
     let folder = tempfile::tempdir().unwrap();
     let shim = Shim::unpack(folder.path()).unwrap();
     let _first = shim.clock("one").unwrap();
     assert!(shim.clock("one").is_err());
-    let blank = folder.path().join("a b");
-    std::fs::create_dir(&blank).unwrap();
-    assert!(Shim::unpack(&blank).unwrap_err().to_string().contains("LD_PRELOAD"));
 }

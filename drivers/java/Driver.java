@@ -26,7 +26,8 @@ import java.util.concurrent.ConcurrentHashMap;
 final class Driver {
     record Server(String host, int port, String username, String password, int database, boolean tls) {}
 
-    record Open(String topology, List<Server> servers, String path, int workers, int sessionMs, JsonObject options) {}
+    record Open(String topology, List<Server> servers, String path, String sentinelUsername, String sentinelPassword,
+            int workers, int sessionMs, JsonObject options) {}
 
     record Acquire(String key, String mode, int permits, long timeoutMs, long leaseMs, boolean renew) {}
 

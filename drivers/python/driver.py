@@ -26,6 +26,8 @@ class Open(TypedDict):
     topology: str
     servers: list[Server]
     path: str
+    sentinel_username: str | None
+    sentinel_password: str | None
     workers: int
     session_ms: int
     options: dict[str, Any]

@@ -10,14 +10,17 @@ from driver import Acquire, Held, Open, Released, redis_arguments, serve
 
 def connect(request: Open) -> Any:
     hosts = [(server["host"], server["port"]) for server in request["servers"]]
+    first = request["servers"][0]
+    login: dict[str, Any] = {"username": first["username"], "password": first["password"], "ssl": first["tls"]}
     if request["topology"] == "redis-sentinel":
         sentinel: Any = redis.Sentinel
-        return sentinel(hosts).master_for(request["path"])
+        own = {**login, "username": request["sentinel_username"], "password": request["sentinel_password"]}
+        return sentinel(hosts, sentinel_kwargs=own).master_for(request["path"], **login)
     if request["topology"] == "redis-cluster":
-        return redis.RedisCluster(*hosts[0])
+        return redis.RedisCluster(*hosts[0], **login)
     if request["topology"] == "redis-replicated":
         raise ValueError("redis-py finds a master only through Sentinel: set sentinels: 3")
-    return redis.Redis(**redis_arguments(request["servers"][0]))
+    return redis.Redis(**redis_arguments(first))
 
 
 class RedisPy:

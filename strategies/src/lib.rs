@@ -65,6 +65,7 @@ pub mod etcd;
 mod keyed_lock;
 pub mod lock;
 pub mod mutants;
+pub mod net;
 pub mod options;
 #[cfg(feature = "postgres")]
 pub mod postgres;

@@ -6,11 +6,11 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use percent_encoding::percent_decode_str;
 use serde_json::Value;
 
 use crate::calibration::Calibration;
 use crate::lock::{LeasePolicy, LockError, LockInstance, Modes};
+pub use crate::net::address::{CLUSTER, REPLICATED, RedisAddress, SENTINEL, ServerAddress};
 use crate::probe::{Point, Probe};
 use crate::program::Driver;
 
@@ -125,115 +125,6 @@ impl Endpoints {
     pub fn service(&self, kind: BackendKind) -> Result<&ServerAddress, LockError> {
         let missing = LockError::Unsupported("no address is configured for the required servers");
         self.services.get(&kind).ok_or(missing)
-    }
-}
-
-/// How the address of a master begins that is found by asking all its servers for their role.
-pub const REPLICATED: &str = "redis-replicated://";
-
-/// How the address of a master begins that is found by asking sentinels; its name stands behind them.
-pub const SENTINEL: &str = "redis-sentinel://";
-
-/// How the address of a Redis Cluster begins, of which some servers are named.
-pub const CLUSTER: &str = "redis-cluster://";
-
-/// The URL of a server, or of several that serve together: `zookeeper://user:password@host:port,host:port/path`.
-///
-/// `Debug` and `Display` show it without user, password and options.
-#[derive(Clone, PartialEq, Eq)]
-pub struct ServerAddress {
-    url: String,
-}
-
-#[doc(hidden)]
-pub type RedisAddress = ServerAddress;
-
-impl ServerAddress {
-    /// An address from a URL that may name several hosts.
-    pub fn new(url: impl Into<String>) -> Self {
-        Self { url: url.into() }
-    }
-
-    /// The URL with its credentials: for connecting and for handing to our own processes, never for printing.
-    pub fn reveal(&self) -> &str {
-        &self.url
-    }
-
-    /// Whether it is that of a Cluster.
-    pub fn is_cluster(&self) -> bool {
-        self.url.starts_with(CLUSTER)
-    }
-
-    /// Whether it is that of masters that may have replicas.
-    pub(crate) fn is_replicated(&self) -> bool {
-        [REPLICATED, SENTINEL, CLUSTER].iter().any(|scheme| self.url.starts_with(scheme))
-    }
-
-    /// What stands before `://`.
-    pub fn scheme(&self) -> &str {
-        self.url.split_once("://").map_or("", |(scheme, _)| scheme)
-    }
-
-    fn rest(&self) -> &str {
-        self.url.split_once("://").map_or(&self.url, |(_, rest)| rest)
-    }
-
-    /// `user:password`, for connecting, never for printing.
-    pub fn credentials(&self) -> Option<&str> {
-        self.rest().rsplit_once('@').map(|(credentials, _)| credentials)
-    }
-
-    /// The user and the password as the server expects them; never for printing.
-    pub fn login(&self) -> (Option<String>, Option<String>) {
-        let both = self.credentials().unwrap_or_default();
-        let (user, password) = both.split_once(':').unwrap_or((both, ""));
-        let encoded = ["redis", "postgres"].iter().any(|it| self.scheme().starts_with(it));
-        let decode = |text: &str| {
-            if encoded {
-                percent_decode_str(text).decode_utf8_lossy().into_owned()
-            } else {
-                text.to_owned()
-            }
-        };
-        [user, password].map(|text| (!text.is_empty()).then(|| decode(text))).into()
-    }
-
-    /// Whether its servers speak TLS.
-    pub fn is_encrypted(&self) -> bool {
-        ["rediss", "zookeepers", "etcds"].contains(&self.scheme())
-            || self.url.contains("sslmode=require")
-    }
-
-    /// Hosts and path, without credentials and options: `host:port,host:port/path`.
-    pub fn servers(&self) -> &str {
-        let rest = self.rest();
-        // Credentials go first: a password may hold any sign.
-        let servers = rest.rsplit_once('@').map_or(rest, |(_, servers)| servers);
-        servers.split('?').next().unwrap_or_default()
-    }
-
-    /// Each server as it is written: `host:port`, or `host`.
-    pub fn hosts(&self) -> impl Iterator<Item = &str> {
-        self.servers().split('/').next().unwrap_or_default().split(',')
-    }
-}
-
-impl std::fmt::Display for ServerAddress {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self.scheme() {
-            "" => f.write_str("(not a URL)"),
-            // Only Redis URLs have a fragment; elsewhere `#` may be part of the path.
-            scheme if scheme.starts_with("redis") => {
-                write!(f, "{scheme}://{}", self.servers().split('#').next().unwrap_or_default())
-            }
-            scheme => write!(f, "{scheme}://{}", self.servers()),
-        }
-    }
-}
-
-impl std::fmt::Debug for ServerAddress {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{self}")
     }
 }
 

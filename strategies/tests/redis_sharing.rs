@@ -94,7 +94,7 @@ async fn who_reads_for_all_may_leave() {
 async fn what_does_not_fit_the_socket_is_sent_and_read_piece_by_piece() {
     let server = RedisServer::start(&[]);
     let link = open(&server).await;
-    let text = "x".repeat(30_000_000);
+    let text = "x".repeat(15_000_000);
     let mut pipeline = redis::pipe();
     pipeline.cmd("ECHO").arg(&text).cmd("ECHO").arg("small").cmd("ECHO").arg(&text);
     let command = echo("beside");

@@ -6,6 +6,7 @@
 
 mod clustered_redis;
 mod cpu;
+mod daemon;
 mod etcd_cluster;
 mod folder;
 mod jvm;
@@ -19,6 +20,7 @@ mod zookeeper_server;
 
 pub use clustered_redis::ClusteredRedis;
 pub use cpu::cpu_us;
+pub use daemon::Daemon;
 pub use etcd_cluster::EtcdCluster;
 pub use jvm::reserve_jvm_slot;
 pub use postgres_server::PostgresServer;

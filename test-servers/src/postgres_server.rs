@@ -42,6 +42,25 @@ impl PostgresServer {
         })
     }
 
+    /// One that requires TLS and a client certificate, with the files of this folder.
+    pub fn behind_tls(certificates: &Path) -> Self {
+        Self::with(|folder| {
+            run(&mut program("initdb", folder), &postgres::LAYOUT);
+            let data = folder.join("data");
+            for name in ["ca.crt", "server.crt", "server.key"] {
+                std::fs::copy(certificates.join(name), data.join(name)).unwrap();
+                own(&data.join(name));
+            }
+            std::fs::write(data.join("postgresql.auto.conf"), "ssl=on\nssl_ca_file='ca.crt'\n")
+                .unwrap();
+            std::fs::write(
+                data.join("pg_hba.conf"),
+                "hostssl all all all trust clientcert=verify-ca\n",
+            )
+            .unwrap();
+        })
+    }
+
     /// One that copies `primary` and takes no writes of its own.
     pub fn standby_of(primary: &Self) -> Self {
         Self::with(|folder| {

@@ -55,6 +55,11 @@ impl ZooKeeperEnsemble {
 
     /// One server that also speaks TLS, at the second address, with `server.crt` and `server.key` of this folder.
     pub fn behind_tls(certificates: &Path) -> (Self, String) {
+        Self::with_tls(certificates, "none")
+    }
+
+    /// The same with this `ssl.clientAuth`.
+    pub fn with_tls(certificates: &Path, client_auth: &str) -> (Self, String) {
         let [certificate, key] =
             ["server.crt", "server.key"].map(|name| fs::read(certificates.join(name)).unwrap());
         // It wants both in one file.
@@ -64,7 +69,9 @@ impl ZooKeeperEnsemble {
         let lines = format!(
             "secureClientPort={port}\nsecureClientPortAddress=127.0.0.1\n\
              serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n\
-             ssl.keyStore.location={file}\nssl.keyStore.type=PEM\nssl.clientAuth=none\n"
+             ssl.keyStore.location={file}\nssl.keyStore.type=PEM\nssl.clientAuth={client_auth}\n\
+             ssl.trustStore.location={}/ca.crt\nssl.trustStore.type=PEM\nssl.hostnameVerification=false\n",
+            certificates.display()
         );
         let started = Self::with(1, &Config { tick: STOCK, lines, ..Config::default() });
         (started, format!("127.0.0.1:{port}"))

@@ -101,6 +101,11 @@ pub trait Backend: Debug {
     /// What a reader should know about other users of somebody's servers; asked while none of our agents runs.
     async fn company(&mut self) -> Vec<String>;
 
+    /// The failovers of external servers that were noticed since the last call.
+    fn take_failovers(&mut self) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Empties servers of ours; somebody's lose nothing.
     async fn refresh(&mut self) -> Result<()>;
 

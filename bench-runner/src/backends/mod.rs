@@ -6,6 +6,7 @@ pub(crate) mod catalog;
 #[cfg(feature = "etcd")]
 pub(crate) mod etcd;
 pub mod lock_objects;
+pub(crate) mod login;
 pub mod own_server;
 #[cfg(feature = "postgres")]
 pub(crate) mod postgres;

@@ -9,6 +9,7 @@ use strategies::strategy::{BackendKind, ServerAddress};
 use crate::backends::backend::Backend;
 use crate::backends::capability::Capability;
 use crate::backends::lock_objects::LockObjects;
+use crate::backends::login::either;
 use crate::backends::service::{Entry, Order};
 use crate::failure::Failure;
 use crate::network::peers::PeerLinks;
@@ -97,11 +98,11 @@ impl Provider for ServiceProvider {
     ) -> Result<Box<dyn Backend>, Failure> {
         let Setup { connections, logs, prefix, .. } = cx.setup;
         if let Some(server) = spec.external().first() {
-            return self
-                .entry
-                .service
-                .look_at(&server.address, &format!("{prefix}:preflight"))
-                .await;
+            let probe = format!("{prefix}:preflight");
+            return either(&server.address, async |it| {
+                self.entry.service.look_at(it, &probe).await
+            })
+            .await;
         }
         let order = Order { link: cx.supervisor, servers: spec.size(), connections, logs };
         let started =

@@ -145,8 +145,18 @@ Runs are read in the order given. `lockbench list gates` lists the metrics.")]
   lockbench selftest --format json | jq .caught")]
     Selftest(SelftestArgs),
     /// Check this machine for prerequisites and suggest fixes.
-    #[command(after_help = "Example:
-  lockbench doctor")]
+    #[command(
+        after_help = "Example:
+  lockbench doctor
+  lockbench doctor scenario.yaml",
+        name = "doctor"
+    )]
+    Diagnose {
+        /// Check the servers of this scenario instead, without sending load.
+        scenario: Option<PathBuf>,
+    },
+    /// `Diagnose` without a scenario.
+    #[command(skip)]
     Doctor,
     /// Generates load; started by `lockbench run`.
     #[command(hide = true)]
@@ -165,7 +175,7 @@ Runs are read in the order given. `lockbench list gates` lists the metrics.")]
 /// What `run` takes.
 #[derive(Debug, Clone, Args)]
 pub struct RunArgs {
-    /// The scenario file.
+    /// The scenario file, or - for standard input.
     pub scenario: PathBuf,
     /// Output directory for runs (default: `runs`).
     #[arg(long, value_name = "DIR")]
@@ -193,7 +203,7 @@ pub struct RunArgs {
 /// What `plan` takes.
 #[derive(Debug, Clone, Args)]
 pub struct PlanArgs {
-    /// The scenario file.
+    /// The scenario file, or - for standard input.
     pub scenario: PathBuf,
     /// Output format.
     #[arg(long, value_enum, default_value_t = PlanFormat::Text)]

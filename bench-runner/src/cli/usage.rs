@@ -6,6 +6,7 @@ pub use crate::failure::Misuse;
 use crate::os::terminal;
 use crate::plan::Plan;
 use crate::scenario::Scenario;
+use crate::scenario::syntax::characters::root_causes;
 use crate::scenario::syntax::diagnostic::{Complaint, Source};
 
 /// The plan of the scenario in the file `path`; complaints go to standard error.
@@ -23,7 +24,7 @@ pub fn read(path: &Path) -> anyhow::Result<(Plan, Source)> {
     let scenario =
         Scenario::open(path, &environment).map_err(|error| Misuse(format!("{error:#}")))?;
     let plan = Plan::from_scenario(&scenario).map_err(|complaints: Vec<Complaint>| {
-        terminal::note(&scenario.source.render(&complaints));
+        terminal::note(&scenario.source.render(&root_causes(&scenario.source, complaints)));
         Misuse(format!("{} is not a valid scenario", path.display()))
     })?;
     Ok((plan, scenario.source))

@@ -52,7 +52,7 @@ impl Drivers {
             .backends
             .specs()
             .flat_map(|(_, spec)| spec.external().to_vec())
-            .filter_map(|it| it.address.login().1)
+            .flat_map(|it| it.address.secrets())
             .collect();
         Self {
             sockets: sockets.to_owned(),

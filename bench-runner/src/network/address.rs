@@ -28,12 +28,7 @@ pub(crate) fn host_and_port(address: &ServerAddress) -> Result<String> {
     if host.rsplit_once(':').is_some_and(|(_, port)| !port.ends_with(']')) {
         return Ok(host.to_owned());
     }
-    let port = match address.scheme() {
-        "zookeeper" => 2181,
-        "etcd" => 2379,
-        "postgres" | "postgresql" => 5432,
-        _ => 6379,
-    };
+    let port = address.default_port();
     Ok(format!("{host}:{port}"))
 }
 

@@ -4,10 +4,9 @@ use std::fmt;
 use std::time::Duration;
 
 use redis::aio::MultiplexedConnection;
-use redis::{AsyncConnectionConfig, Client, Cmd, FromRedisValue, RedisError, RedisResult};
-use strategies::cryptography;
+use redis::{Cmd, FromRedisValue, RedisError, RedisResult};
+use strategies::redis::client::dial;
 use strategies::strategy::ServerAddress;
-use tokio::time::timeout;
 
 /// The longest time to wait for a connection, and for each answer on it.
 pub const PATIENCE: Duration = Duration::from_secs(5);
@@ -33,18 +32,9 @@ impl fmt::Display for ConnectError {
 
 /// Connects, signs in, and gives up after [`PATIENCE`].
 pub async fn connect(address: &ServerAddress) -> Result<MultiplexedConnection, ConnectError> {
-    cryptography::choose();
-    let client = Client::open(address.reveal()).map_err(ConnectError::Refused)?;
-    let config = AsyncConnectionConfig::new()
-        .set_connection_timeout(Some(PATIENCE))
-        .set_response_timeout(Some(PATIENCE));
-    let connecting = Box::pin(client.get_multiplexed_async_connection_with_config(&config));
-    match timeout(PATIENCE, connecting).await {
-        Ok(Ok(connection)) => Ok(connection),
-        Ok(Err(error)) if error.is_timeout() => Err(ConnectError::Silent),
-        Ok(Err(error)) => Err(ConnectError::Refused(error)),
-        Err(_) => Err(ConnectError::Silent),
-    }
+    dial::connect(address, PATIENCE).await.map_err(|error| {
+        if error.is_timeout() { ConnectError::Silent } else { ConnectError::Refused(error) }
+    })
 }
 
 /// Sends one command.

@@ -59,7 +59,7 @@ impl Backends {
         let kinds = [Redis, RedisQuorum, Witness, RedisReplicated, RedisCluster];
         kinds
             .into_iter()
-            .chain(self.services.keys().copied())
+            .chain(self.services.keys().copied().filter(move |it| !kinds.contains(it)))
             .filter_map(|kind| Some((kind, self.spec(kind)?)))
     }
 
@@ -67,12 +67,12 @@ impl Backends {
         let base = Topology::default();
         let redis = |nodes, persistence| Topology { nodes, persistence: Some(persistence), ..base };
         let topology = match (kind, self.redis_servers(kind)) {
-            (BackendKind::RedisReplicated, _) => {
+            (BackendKind::RedisReplicated, _) if !self.services.contains_key(&kind) => {
                 let ReplicatedBackend::Managed { replicas, sentinels, persistence } =
                     self.redis_replicated?;
                 Topology { sentinels: Some(sentinels), ..redis(replicas + 1, persistence) }
             }
-            (BackendKind::RedisCluster, _) => {
+            (BackendKind::RedisCluster, _) if !self.services.contains_key(&kind) => {
                 let ClusterBackend::Managed { promotion, persistence } = self.redis_cluster?;
                 Topology { promotion: Some(promotion), ..redis(CLUSTER_NODES, persistence) }
             }

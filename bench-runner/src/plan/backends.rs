@@ -23,7 +23,7 @@ pub struct Backends {
     /// The independent Redis servers under test; empty if no cell needs them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub redis_quorum: Vec<RedisBackend>,
-    /// Servers of other kinds under test, as far as cells need them.
+    /// Servers of other kinds under test, and external Sentinel deployments and Clusters, as far as cells need them.
     #[serde(flatten)]
     pub services: BTreeMap<BackendKind, ServiceBackend>,
     /// The witness.
@@ -62,8 +62,12 @@ impl Backends {
     /// Adds the backends of `other` that are missing here.
     pub(crate) fn merge(&mut self, other: Self) {
         self.redis = self.redis.take().or(other.redis);
-        self.redis_replicated = self.redis_replicated.or(other.redis_replicated);
-        self.redis_cluster = self.redis_cluster.or(other.redis_cluster);
+        if self.spec(BackendKind::RedisReplicated).is_none() {
+            self.redis_replicated = other.redis_replicated;
+        }
+        if self.spec(BackendKind::RedisCluster).is_none() {
+            self.redis_cluster = other.redis_cluster;
+        }
         if self.redis_quorum.is_empty() {
             self.redis_quorum = other.redis_quorum;
         }
@@ -71,7 +75,9 @@ impl Backends {
             self.custom.entry(kind).or_insert(custom);
         }
         for (kind, service) in other.services {
-            self.services.entry(kind).or_insert(service);
+            if self.spec(kind).is_none() {
+                self.services.insert(kind, service);
+            }
         }
     }
 

@@ -201,6 +201,9 @@ pub enum Setting {
 }
 
 impl Fault {
+    /// The most injections of one fault in a trial.
+    pub(crate) const INJECTIONS_MAX: usize = 10_000;
+
     /// Whether the servers under test are of this `kind`, one whose servers are numbered.
     pub fn is_on(&self, kind: BackendKind) -> bool {
         self.servers.iter().any(|server| server.starts_with(kind.name()))
@@ -233,7 +236,10 @@ impl Fault {
         let times = std::iter::successors(Some(self.at), |before| {
             before.checked_add(every).filter(|_| !every.is_zero())
         });
-        times.take_while(|at| at.saturating_add(self.lasts) < window).collect()
+        times
+            .take_while(|at| at.saturating_add(self.lasts) < window)
+            .take(Self::INJECTIONS_MAX + 1)
+            .collect()
     }
 }
 

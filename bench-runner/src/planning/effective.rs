@@ -73,14 +73,23 @@ pub fn varied(mut effective: Value, scenario: &Scenario) -> Value {
 /// A tree as it was written, every value as its text, and addresses without their credentials.
 fn plain(node: &Node) -> Value {
     match &node.shape {
-        Shape::Scalar(scalar) if scalar.text.contains("://") => {
+        Shape::Scalar(scalar)
+            if scalar.text.contains("://") || scalar.text.contains(['@', '?']) =>
+        {
             secrets::removed(&scalar.text).into()
         }
         Shape::Scalar(scalar) => scalar.text.clone().into(),
         Shape::List(items) => items.iter().map(plain).collect(),
         Shape::Map(pairs) => {
-            let map: Map<String, Value> =
-                pairs.iter().map(|pair| (pair.key.clone(), plain(&pair.value))).collect();
+            let map: Map<String, Value> = pairs
+                .iter()
+                .map(|pair| {
+                    (
+                        pair.key.clone(),
+                        if pair.key == "password" { "***".into() } else { plain(&pair.value) },
+                    )
+                })
+                .collect();
             map.into()
         }
     }

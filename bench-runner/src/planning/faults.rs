@@ -243,6 +243,15 @@ fn complaints(
     let name = wanted.entry.name;
     let times = fault.due(scenario.measure).len();
     let mut found = Vec::new();
+    if times > Fault::INJECTIONS_MAX {
+        return vec![about(
+            format!(
+                "{name} would exceed the limit of {} injections per trial",
+                Fault::INJECTIONS_MAX
+            ),
+            "increase `every`, or shorten `measure` and raise `repeat`".to_owned(),
+        )];
+    }
     if times == 0 {
         let needed = show(fault.at + fault.lasts);
         found.push(about(
@@ -284,7 +293,9 @@ fn no_target(
     let name = entry.name;
     let agents = scenario.clients.agents;
     let with = |capability| backend_with(scenario, pair, capability);
-    let external = with(Capability::Processes).filter(|(_, spec)| !spec.external().is_empty());
+    let external = with(Capability::Processes)
+        .or_else(|| with(Capability::Replication))
+        .filter(|(_, spec)| !spec.external().is_empty());
     let protected = with(Capability::Standalone)
         .is_some_and(|(_, spec)| spec.external().iter().any(|server| !server.disposable));
     let no_sentinels = matches!(with(Capability::Sentinels), Some((_, BackendSpec::Managed(it))) if it.sentinels == Some(0));
@@ -309,7 +320,7 @@ Target::Client if entry.lasts.is_none() && times >= agents as usize => Some((
                 format!("set backends: {{ {}: managed }}, or omit it", external?.0.name()),
             ))
         }
-        Target::Data | Target::Scripts if protected => Some((
+        Target::Replicas | Target::Sentinels | Target::Slots if external.is_some() && with(Capability::Replication).is_some() => Some((format!("{name} needs a managed server"), "remove the fault, and trigger the failover yourself during the run".to_owned())), Target::Data | Target::Scripts if protected => Some((
             format!("{name} would destroy data on a server that is not marked disposable"),
             "set disposable: true next to its address if all its data may be lost".to_owned(),
         )),

@@ -70,6 +70,9 @@ let (name, can) = (kind.name(), |capability| supports(kind, capability));
 if backends.services.contains_key(&kind) && spec.external().iter().any(|it| it.address.is_encrypted()) {
  let problem = format!("backends.{name}: a TLS address cannot be reached through a proxy, which `network` and network faults need: the certificate would not match the host");
  return Some(Complaint::of_file(problem).remedy("remove them, or use an address without TLS")); }
+if spec.external().iter().any(|it| can(Capability::Redirects) || it.address.socket().is_some()) {
+let problem = format!("backends.{name}: a Unix socket, or an external Sentinel or Cluster, cannot be reached through a proxy, which `network` and network faults need");
+return Some(Complaint::of_file(problem).remedy("remove them, or use a managed backend")); }
 let has_peers = can(Capability::Election) || can(Capability::Replication);
 (distant && has_peers && !(can(Capability::PeerProxy) && spec.external().is_empty())).then(|| {
  Complaint::of_file(format!("network.peer-rtt: the links between the servers of backends.{name} cannot be proxied")).remedy("remove it, or use a managed zookeeper, etcd or redis-replicated") }) });

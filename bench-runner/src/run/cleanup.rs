@@ -18,6 +18,7 @@ use workloads::workload::RegisterSetup;
 
 use crate::backends::catalog;
 use crate::backends::lock_objects::LockObjects;
+use crate::backends::login::either;
 use crate::plan::backend_spec::External;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Backends, Plan};
@@ -79,23 +80,34 @@ async fn forget(prefix: &str, job: &Job<'_>, backends: &Backends) -> Result<u64>
         of: &of,
         kept: &|_| Vec::new(),
     };
-    let mut locks = 0;
+    let mut locks = Vec::new();
     for (kind, spec) in backends.specs() {
         // A managed server is gone, with all its keys.
         for External { address, .. } in spec.external() {
             if let Some(provider) =
                 catalog::provider(kind).filter(|_| job.cell.needs.contains(&kind))
             {
-                locks +=
-                    provider.clean(address, objects).await.with_context(|| unusable(address))?;
+                // A node that is down must not keep the others from being cleaned.
+                locks.push(
+                    either(address, async |it| provider.clean(it, objects).await)
+                        .await
+                        .with_context(|| unusable(address)),
+                );
             }
             if kind == BackendKind::Witness && workload.register() {
-                let prefix = names.register_prefix.clone();
-                workload.clear(&RegisterSetup { witness: address.clone(), prefix }).await?;
+                either(address, async |it| {
+                    workload
+                        .clear(&RegisterSetup {
+                            witness: it.clone(),
+                            prefix: names.register_prefix.clone(),
+                        })
+                        .await
+                })
+                .await?;
             }
         }
     }
-    Ok(locks)
+    locks.into_iter().sum()
 }
 
 /// The scenario that a run keeps has no passwords.

@@ -243,6 +243,13 @@ async fn one(
         write_json(&folder.join(PROBE_FILE), probe)?;
     }
     ledger.warn(warnings);
+    ledger.warn_first(
+        stage
+            .testbed
+            .take_failovers()
+            .iter()
+            .map(|it| format!("{it}, during or just before {}", job.label())),
+    );
     ledger.warn(Vec::from_iter(warmup::cold_again(&stage.testbed, &ledger.processes, &job.cell)));
     let judgement = judging::judge_aside(&folder).await?;
     if !job.control && job.cell.entry.role != Role::NoLock {

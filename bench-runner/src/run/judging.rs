@@ -41,7 +41,30 @@ pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<Judgement>>
     if !folder.join(RESULT_FILE).exists() {
         return Ok(None);
     }
-    let judgement = judgement::load(folder)?;
+    let judgement = match judgement::load(folder) {
+        Err(error) if !matches!(error, judgement::JudgeError::Format { .. }) => {
+            let recorded = fs::read_dir(folder)?
+                .flatten()
+                .any(|it| it.file_name().to_string_lossy().starts_with("history-"));
+            let remedy = if recorded {
+                "rebuilding it from the history"
+            } else {
+                "repeating the trial, whose history was not kept"
+            };
+            crate::os::terminal::note(&format!(
+                "warning: the result in {} is damaged; {remedy}\n",
+                folder.display()
+            ));
+            if !recorded {
+                fs::remove_file(folder.join(RESULT_FILE))?;
+                return Ok(None);
+            }
+            judge(folder).context(
+                "a damaged result could not be rebuilt; remove the trial's directory to repeat it",
+            )?
+        }
+        loaded => loaded?,
+    };
     let proves = cell.is_some_and(|cell| violations(&judgement, cell) > 0);
     Ok((proves || judgement.result.partial.is_none()).then_some(judgement))
 }
@@ -137,6 +160,11 @@ impl<'a> Ledger<'a> {
                 self.warnings.push(warning);
             }
         }
+    }
+
+    /// Warnings that precede the others, because a summary shows only the first few.
+    pub(crate) fn warn_first(&mut self, warnings: impl Iterator<Item = String>) {
+        self.warnings.splice(..0, warnings);
     }
 
     /// One more trial, the result of which is saved in `folder`.

@@ -51,22 +51,33 @@ pub fn raise_open_files(plan: &Plan) -> Result<(), Failure> {
         .unwrap_or_default();
     // Behind proxies the supervisor holds both ends of every connection to both servers.
     let both_ends = if plan.networks().is_empty() { 1 } else { 4 };
-    raise(busiest_agent.max(both_ends * most_connections(plan)) + FILES_ASIDE)
+    let least = busiest_agent.max(both_ends * most_connections(plan)) + FILES_ASIDE;
+    let nodes = plan
+        .parts()
+        .iter()
+        .map(|(_, part)| part.backends.redis_quorum.len() as u64)
+        .max()
+        .unwrap_or(0);
+    let quorum = if both_ends > 1 { 2 * (nodes + 1) * most_connections(plan) } else { 0 };
+    raise(least.max(quorum + FILES_ASIDE))
 }
 
 fn raise(needed: u64) -> Result<(), Failure> {
     let (soft, hard) = open_files()?;
-    if needed <= soft {
-        return Ok(());
-    }
+
     if needed > hard {
         return Err(Failure::environment(anyhow!(
             "this run needs {needed} open files per process, but the hard limit is {hard}; raise it (`ulimit -Hn {needed}` as root, or LimitNOFILE=), or use fewer workers or shared connections"
         )));
     }
-    setrlimit(Resource::RLIMIT_NOFILE, needed, hard).map_err(|error| {
-        Failure::environment(anyhow!("cannot raise the limit of open files to {needed}: {error}"))
-    })
+    // Clients may connect to every node of a topology, whose size is not always known yet.
+    setrlimit(Resource::RLIMIT_NOFILE, soft.max(needed.saturating_mul(32)).min(hard), hard).map_err(
+        |error| {
+            Failure::environment(anyhow!(
+                "cannot raise the limit of open files to {needed}: {error}"
+            ))
+        },
+    )
 }
 
 /// Soft and hard limit of open files.

@@ -119,7 +119,11 @@ pub(super) fn unknown(what: &str, item: &Item<'_>, known: &[&str]) -> Complaint 
             format!("`{}` is deliberately broken and only for `lockbench selftest`", item.name),
         );
     }
-    Complaint::at(item.place, format!("unknown {what} `{}`", item.name)).suggest(item.name, known)
+    // The name of a product suggests its usual lock.
+    let usual = ["mutex", "lock", "lua", "advisory-lock"]
+        .map(|it| format!("{}-{it}", item.name.to_lowercase()));
+    let meant = usual.iter().map(String::as_str).find(|it| known.contains(it)).unwrap_or(item.name);
+    Complaint::at(item.place, format!("unknown {what} `{}`", item.name)).suggest(meant, known)
 }
 
 /// The items of an axis: `- name` or `- name: {options}`. A single name may stand without a list.

@@ -9,7 +9,9 @@ pub mod gates;
 pub mod loads;
 pub mod neighbours;
 pub mod network;
+mod normalise;
 pub mod options;
+pub mod schema;
 mod slo;
 pub(crate) mod syntax;
 pub mod versions;
@@ -141,31 +143,26 @@ impl Scenario {
     pub fn open(path: &Path, environment: Environment<'_>) -> anyhow::Result<Self> {
         let file = path.display().to_string();
         let mut bytes = Vec::new();
-        let handle = std::fs::File::open(path)
-            .with_context(|| format!("could not open the scenario {file}"))?;
+        let handle: Box<dyn std::io::Read> = if file == "-" {
+            Box::new(std::io::stdin())
+        } else {
+            Box::new(
+                std::fs::File::open(path)
+                    .with_context(|| format!("could not open the scenario {file}"))?,
+            )
+        };
         // One byte more than is allowed tells a long file from a longest one, and /dev/zero from both.
         let limit = yaml::MAX_BYTES as u64 + 1;
         handle
             .take(limit)
             .read_to_end(&mut bytes)
             .with_context(|| format!("could not read the scenario {file}"))?;
-        Ok(match String::from_utf8(bytes) {
+        Ok(match syntax::characters::decode(&bytes) {
             Ok(text) => Self::parse(&file, &text, environment),
-            Err(error) => {
-                let start = error.utf8_error().valid_up_to();
-                let text = String::from_utf8_lossy(error.as_bytes()).into_owned();
-                let place = Place { start, end: start + 1 };
-                let complaint = if text.len() > yaml::MAX_BYTES {
-                    yaml::read(&text, &mut Vec::new()).err()
-                } else {
-                    None
-                };
-                let complaint = complaint.unwrap_or_else(|| {
-                    Complaint::at(place, "this is not UTF-8 text")
-                        .remedy("save the file as UTF-8; is it the right file?")
-                });
-                Self { complaints: vec![complaint], ..Self::empty(&file, &text) }
-            }
+            Err(complaint) => Self {
+                complaints: vec![complaint],
+                ..Self::empty(&file, &String::from_utf8_lossy(&bytes))
+            },
         })
     }
 
@@ -179,7 +176,10 @@ impl Scenario {
                 Complaint::of_file("the file contains no scenario")
                     .remedy("`lockbench init` creates a starter scenario"),
             ),
-            Ok(root) => scenario.read(&root, environment, &mut complaints),
+            Ok(mut root) => {
+                normalise::scenario(&mut root, &mut complaints);
+                scenario.read(&root, environment, &mut complaints);
+            }
             Err(complaint) => complaints.push(complaint),
         }
         scenario.complaints = complaints;

@@ -181,7 +181,14 @@ fn merge(node: &mut Node, changes: &Node) {
     };
     // Nothing that was said of one server, such as `disposable`, carries over to another.
     let has = |pairs: &[Pair], key| pairs.iter().any(|pair| pair.key == key);
-    if has(over, "address") || (has(over, "managed") && has(pairs, "address")) {
+    let external = |pairs: &[Pair]| {
+        has(pairs, "address")
+            || has(pairs, "master")
+            || pairs
+                .iter()
+                .any(|it| it.key == "sentinels" && matches!(it.value.shape, Shape::List(_)))
+    };
+    if external(over) || (has(over, "managed") && external(pairs)) {
         pairs.clear();
     }
     for change in over {

@@ -209,6 +209,10 @@ impl Testbed {
         warnings
     }
 
+    pub(crate) fn take_failovers(&mut self) -> Vec<String> {
+        self.backends_mut().flat_map(Backend::take_failovers).collect()
+    }
+
     /// Empties our servers before a trial, sets their clocks right, and puts `network` before them, so that none begins
     /// with what another left.
     pub async fn refresh(&mut self, network: Option<Network>) -> Result<(), Failure> {

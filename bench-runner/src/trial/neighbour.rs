@@ -5,9 +5,9 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
-use redis::{Client, Connection};
 use results::check::neighbour::NeighbourFacts;
 use strategies::clock::Moment;
+use strategies::redis::client::link::{RedisLink, Transport};
 use strategies::strategy::ServerAddress;
 use tokio::sync::oneshot;
 
@@ -52,10 +52,14 @@ impl Visitor {
     pub fn probe(&self, (from, until): (Moment, Moment)) -> Result<Probe> {
         let ((stop, stopped), (send, samples)) = (mpsc::channel(), oneshot::channel());
         let key = self.key.clone();
-        let url = self.server.reveal().to_owned();
+        let server = self.server.clone();
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let period = Duration::from_secs_f64(1.0 / self.neighbour.rate);
         let work = move || {
-            let mut line = Line { url, key, connection: None };
+            let link = RedisLink::unopened(
+                &server,
+                Transport { response_timeout: PATIENCE, connect_timeout: PATIENCE, nodelay: true },
+            );
             let mut samples = Samples::default();
             let mut answered = from;
             for due in (0..).map(|count| from + period * count).take_while(|due| *due < until) {
@@ -66,7 +70,9 @@ impl Visitor {
                 }
                 // Late behind an answer, it has been waiting since it was due; late on its own, that is our doing.
                 let begun = if answered > due { due } else { Moment::now() };
-                let done = line.get();
+                let done = link.as_ref().map_err(Clone::clone).and_then(|link| {
+                    runtime.block_on(link.query::<()>(redis::cmd("GET").arg(&key)))
+                });
                 answered = Moment::now();
                 match done {
                     Ok(()) => samples.nanos.push(answered.0.saturating_sub(begun.0)),
@@ -133,30 +139,4 @@ pub async fn facts(quiet: Option<Samples>, probe: Option<Probe>) -> Option<Neigh
         loaded_ns: loaded.nanos,
         failed: quiet.failed + loaded.failed,
     })
-}
-
-/// One connection, opened again when it breaks.
-struct Line {
-    url: String,
-    key: String,
-    connection: Option<Connection>,
-}
-
-impl Line {
-    fn get(&mut self) -> redis::RedisResult<()> {
-        let mut connection = match self.connection.take() {
-            Some(connection) => connection,
-            None => open(&self.url)?,
-        };
-        redis::cmd("GET").arg(&self.key).query::<redis::Value>(&mut connection)?;
-        self.connection = Some(connection);
-        Ok(())
-    }
-}
-
-fn open(url: &str) -> redis::RedisResult<Connection> {
-    let connection = Client::open(url)?.get_connection_with_timeout(PATIENCE)?;
-    connection.set_read_timeout(Some(PATIENCE))?;
-    connection.set_write_timeout(Some(PATIENCE))?;
-    Ok(connection)
 }

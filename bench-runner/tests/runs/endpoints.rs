@@ -126,11 +126,11 @@ fn a_server_of_another_kind_is_recognised() {
         let _ = stream.write_all(b"HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n");
     });
     refused(&http, &["does not speak the Redis protocol"]);
-    let garbage = listener(|mut stream| {
+    let alert = listener(|mut stream| {
         let _ = stream.write_all(b"\x15\x03\x01\x00\x02\x02\x46 hello\r\n");
         swallow(stream);
     });
-    refused(&garbage, &["does not speak the Redis protocol"]);
+    refused(&alert, &["expects TLS"]);
     let hangs_up = listener(drop);
     refused(&hangs_up, &["does not speak the Redis protocol"]);
 }

@@ -154,7 +154,7 @@ fn users_are_told_what_they_lack_and_what_is_printed_is_enough() {
 fn addresses_and_numbers_that_make_no_sense_are_complained_of() {
     for (backend, words) in [
         ("{ managed: { nodes: 2 } }", "nodes"),
-        ("\"redis://127.0.0.1:1\"", "not a etcd:// or etcds:// URL"),
+        ("\"redis://127.0.0.1:1\"", "must start with etcd://"),
         ("\"etcd://etcd.example.com:2379\"", "has no ceiling"),
         ("\"etcd://127.0.0.1:99999\"", "127.0.0.1:99999 has no port from 1 to 65535"),
     ] {

@@ -7,6 +7,7 @@ mod ci;
 mod clock_faults;
 mod cluster;
 mod compare;
+mod connections;
 mod crowd;
 mod drivers;
 mod endpoints;

@@ -18,14 +18,17 @@ fn openssl(folder: &Path, arguments: &[&str]) {
 }
 
 /// A folder with an authority of its own (`ca.crt`) and a server at 127.0.0.1 that it vouches for (`server.crt`).
-fn certificates() -> TempDir {
+pub(super) fn certificates() -> TempDir {
     let folder = tempfile::tempdir().unwrap();
     let here = folder.path();
     let request = |words: &[&str]| openssl(here, &[&["req"], &NEW_KEY[..], words].concat());
     request(&["-x509", "-keyout", "ca.key", "-out", "ca.crt", "-days", "2", "-subj", "/CN=a test"]);
     request(&["-keyout", "server.key", "-out", "server.csr", "-subj", "/CN=a server"]);
-    fs::write(here.join("server.ext"), "subjectAltName=IP:127.0.0.1\nbasicConstraints=CA:FALSE\n")
-        .unwrap();
+    fs::write(
+        here.join("server.ext"),
+        "subjectAltName=IP:127.0.0.1,DNS:locks.test\nbasicConstraints=CA:FALSE\n",
+    )
+    .unwrap();
     let sign = "x509 -req -in server.csr -CA ca.crt -CAkey ca.key -CAcreateserial -days 2 -extfile server.ext -out server.crt";
     openssl(here, &sign.split(' ').collect::<Vec<_>>());
     folder
@@ -134,7 +137,7 @@ fn an_ensemble_behind_tls_is_measured_if_this_host_trusts_its_certificate() {
     assert_eq!(ensemble.children("/lab"), [""; 0]);
     let (_bench, ended) = run(others.path(), &at("zookeepers"));
     assert_eq!(ended.code, Some(3), "{ended:?}");
-    assert!(ended.stderr.contains("this host trusts the certificate"), "{ended:?}");
+    assert!(ended.stderr.contains("certificate is not trusted"), "{ended:?}");
     let (_bench, ended) = run(own.path(), &at("zookeeper"));
     assert_eq!(ended.code, Some(3), "{ended:?}");
     assert!(ended.stderr.contains("zookeepers://"), "{ended:?}");

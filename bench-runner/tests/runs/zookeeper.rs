@@ -200,7 +200,7 @@ fn an_ensemble_that_does_not_tell_what_it_is_is_used_and_what_is_lost_is_named()
 fn addresses_and_numbers_that_make_no_sense_are_complained_of() {
     for (backend, words) in [
         ("{ managed: { nodes: 2 } }", "nodes"),
-        ("\"redis://127.0.0.1:1\"", "not a zookeeper:// or zookeepers:// URL"),
+        ("\"redis://127.0.0.1:1\"", "must start with zookeeper://"),
         ("\"zookeeper://zk.example.com:2181\"", "has no ceiling"),
         ("\"zookeeper://127.0.0.1:99999\"", "127.0.0.1:99999 has no port from 1 to 65535"),
         ("{ managed: {}, disposable: true }", "does not apply to a managed server"),

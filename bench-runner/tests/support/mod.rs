@@ -72,7 +72,7 @@ impl Bench {
         self.spawn(lockbench().args(arguments))
     }
 
-    fn spawn(&self, command: &mut Command) -> Running {
+    pub(crate) fn spawn(&self, command: &mut Command) -> Running {
         let errors = fs::File::create(self.folder.path().join("stderr")).unwrap();
         let output = fs::File::create(self.folder.path().join("stdout")).unwrap();
         let child = command

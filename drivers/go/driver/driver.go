@@ -25,6 +25,9 @@ type Open struct {
 	Workers        int
 	SessionMs      int64 `json:"session_ms"`
 	Options        map[string]any
+
+	SentinelUsername string `json:"sentinel_username"`
+	SentinelPassword string `json:"sentinel_password"`
 }
 
 // Acquire asks for a lock.

@@ -25,8 +25,8 @@ class RedissonDriver implements Driver.Client {
         for (Object section : List.of(config, useEndpoints(config, open))) {
             set(section, "setUsername", login.username());
             set(section, "setPassword", login.password());
-            set(section, "setSentinelUsername", null);
-            set(section, "setSentinelPassword", null);
+            set(section, "setSentinelUsername", open.sentinelUsername());
+            set(section, "setSentinelPassword", open.sentinelPassword());
         }
         redisson = Redisson.create(config);
     }

@@ -153,10 +153,22 @@ struct Shared {
 impl Shared {
     async fn open_session(&self) -> Result<PostgresSession, LockError> {
         let patience = self.options.response_timeout.0;
-        let opening = PostgresSession::open(&self.address, patience);
+        let opening = async {
+            let session = PostgresSession::open(&self.address, patience).await?;
+            if matches!(self.options.level, Level::Session) {
+                session.prepared().await?;
+            }
+            Ok::<_, tokio_postgres::Error>(session)
+        };
         let server = self.address.to_string();
         let reason = match timeout(patience, opening).await {
             Ok(Ok(session)) => return Ok(session),
+            Ok(Err(error))
+                if error.code() == Some(&tokio_postgres::error::SqlState::DUPLICATE_PSTATEMENT) =>
+            {
+                "sessions are shared, as by a transaction-mode pooler; use `level: transaction`"
+                    .to_owned()
+            }
             Ok(Err(error)) => words(&error),
             Err(_) => format!("timed out after {} ms", patience.as_millis()),
         };

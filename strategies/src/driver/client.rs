@@ -75,7 +75,12 @@ impl Instance {
     ) -> Result<Self, LockError> {
         let directory =
             setup.endpoints.folder.clone().ok_or(LockError::Unsupported("no driver is running"))?;
-        let secrets = open.servers.iter().filter_map(|server| server.password.clone()).collect();
+        let secrets = open
+            .servers
+            .iter()
+            .filter_map(|server| server.password.clone())
+            .chain(open.sentinel_password.clone())
+            .collect();
         let shared = Rc::new(Shared {
             identity: Rc::clone(&setup.identity),
             secrets,

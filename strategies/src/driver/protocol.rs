@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::lock::{AcquireRequest, LeasePolicy, LockError, Mode};
+use crate::net::address::{SENTINEL_LOGIN, split_host};
+use crate::net::tls;
 use crate::strategy::{InstanceSetup, ServerAddress};
 
 pub(super) const VERSION: u32 = 1;
@@ -72,6 +74,8 @@ pub(super) struct Open {
     topology: &'static str,
     pub(super) servers: Vec<Server>,
     path: String,
+    sentinel_username: Option<String>,
+    pub(super) sentinel_password: Option<String>,
     workers: u32,
     session_ms: u128,
     options: Value,
@@ -101,28 +105,33 @@ impl Open {
             .chain(endpoints.services.values())
             .collect();
         let first = addresses.first().ok_or(LockError::Unsupported("no address is configured"))?;
+        if addresses.iter().any(|it| {
+            it.socket().is_some() || tls::OPTIONS.iter().any(|(_, name)| it.option(name).is_some())
+        }) {
+            return Err(LockError::Unsupported(
+                "a driver takes neither a Unix socket nor `tls` settings; use a TCP address and the library's own trust store",
+            ));
+        }
         let topologies = [
-            ("redis-sentinel", 26379),
-            ("redis-replicated", 6379),
-            ("redis-cluster", 6379),
-            ("zookeeper", 2181),
-            ("etcd", 2379),
-            ("postgres", 5432),
+            "redis-sentinel",
+            "redis-replicated",
+            "redis-cluster",
+            "zookeeper",
+            "etcd",
+            "postgres",
         ];
         let plain = if addresses.len() > 1 { "redis-quorum" } else { "redis" };
-        let (topology, port) = topologies
-            .into_iter()
-            .find(|(name, _)| first.scheme().starts_with(name))
-            .unwrap_or((plain, 6379));
+        let topology =
+            topologies.into_iter().find(|name| first.scheme().starts_with(name)).unwrap_or(plain);
         Ok(Self {
             topology,
             servers: addresses
                 .iter()
-                .flat_map(|address| {
-                    address.hosts().map(move |host| Server::new(address, host, port))
-                })
+                .flat_map(|address| address.hosts().map(move |host| Server::new(address, host)))
                 .collect(),
-            path: first.servers().split_once('/').unwrap_or_default().1.to_owned(),
+            path: first.path().to_owned(),
+            sentinel_username: first.option(SENTINEL_LOGIN[0]),
+            sentinel_password: first.option(SENTINEL_LOGIN[1]),
             workers: setup.workers,
             session_ms: millis(session),
             options,
@@ -131,17 +140,14 @@ impl Open {
 }
 
 impl Server {
-    fn new(address: &ServerAddress, host: &str, default_port: u16) -> Self {
-        let (host, port) = host
-            .rsplit_once(':')
-            .and_then(|(host, port)| Some((host, port.parse().ok()?)))
-            .unwrap_or((host, default_port));
+    fn new(address: &ServerAddress, host: &str) -> Self {
+        let (host, port) = split_host(host);
         let (username, password) = address.login();
         let database =
             address.reveal().into_connection_info().map_or(0, |info| info.redis_settings().db());
         Self {
-            host: host.trim_matches(['[', ']']).to_owned(),
-            port,
+            host: host.to_owned(),
+            port: port.unwrap_or_else(|| address.default_port()),
             username,
             password,
             database,

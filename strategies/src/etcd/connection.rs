@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use etcd_client::{Client, ConnectOptions, Error, TlsOptions};
+use etcd_client::{Certificate, Client, ConnectOptions, Error, Identity, TlsOptions};
 use tokio::time::{sleep, timeout};
 
 use crate::clock::Moment;
 use crate::etcd::errors::never_left;
+use crate::net::tls;
 use crate::strategy::ServerAddress;
 
 /// What the address of a cluster begins with that speaks TLS.
@@ -28,13 +29,24 @@ pub fn members(address: &ServerAddress) -> Vec<String> {
     address.hosts().map(with_port).collect()
 }
 
-/// How the cluster at `address` is connected to; certificates are checked against those that this host trusts.
+/// How the cluster at `address` is connected to.
 ///
 /// `patience`: how long a connection may take.
 pub fn options(address: &ServerAddress, patience: Duration) -> ConnectOptions {
     let mut options = ConnectOptions::new().with_connect_timeout(patience);
     if address.scheme() == ENCRYPTED {
-        options = options.with_tls(TlsOptions::new().with_native_roots());
+        crate::cryptography::choose();
+        let mut settings = match tls::pem(address, tls::CA) {
+            Some(ca) => TlsOptions::new().ca_certificate(Certificate::from_pem(ca)),
+            None => TlsOptions::new().with_native_roots(),
+        };
+        if let Some((cert, key)) = tls::pem(address, tls::CERT).zip(tls::pem(address, tls::KEY)) {
+            settings = settings.identity(Identity::from_pem(cert, key));
+        }
+        if let Some(name) = address.option(tls::NAME) {
+            settings = settings.domain_name(name);
+        }
+        options = options.with_tls(settings);
     }
     options
 }
@@ -47,7 +59,7 @@ pub fn options(address: &ServerAddress, patience: Duration) -> ConnectOptions {
 pub async fn connect(address: &ServerAddress, patience: Duration) -> Result<Client, Error> {
     let mut options = options(address, patience);
     if let Some((user, password)) = address.credentials().and_then(|both| both.split_once(':')) {
-        options = options.with_user(user, password);
+        options = options.with_user(user, password).with_auto_token_refresh(true);
     }
     Client::connect(members(address), Some(options)).await
 }

@@ -48,3 +48,16 @@ pub fn words(error: &Error) -> String {
         error => error.to_string(),
     }
 }
+
+/// Whether the server's `message` rejects credentials or a token. etcd 3.4 denies a watch permission once its token has expired.
+pub fn is_auth_failure(message: &str) -> bool {
+    [
+        "invalid auth token",
+        "revision of auth store is old",
+        "permission denied",
+        "user name is empty",
+        "authentication failed",
+    ]
+    .iter()
+    .any(|it| message.contains(it))
+}

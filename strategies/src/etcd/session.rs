@@ -15,6 +15,7 @@ use tokio::time::{sleep, timeout};
 use crate::clock::Moment;
 use crate::etcd::connection::answer;
 use crate::etcd::errors::explain;
+use crate::etcd::errors::words;
 use crate::etcd::lease_id;
 use crate::lock::{LockError, LossNotice};
 use crate::probe::{Probe, Request};
@@ -73,10 +74,10 @@ impl EtcdSession {
             attendants: RefCell::default(),
         };
         let (loss, ttl, lease) = (session.loss.clone(), session.ttl, session.lease);
-        let server = server.to_owned();
+        let (server, client) = (server.to_owned(), client.clone());
         session.attendants.borrow_mut().spawn_local(async move {
             let report = |error: &Error| probe.failed(Request::Renewal, &explain(&server, error));
-            keep_alive(leases, lease, ttl, report).await;
+            keep_alive(client, lease, ttl, report).await;
             let reason = "the session expired or was not confirmed within its TTL".to_owned();
             probe.failed(Request::Renewal, &LockError::Lost { server, reason });
             loss.give();
@@ -171,7 +172,13 @@ fn whole_seconds(ttl: Duration) -> i64 {
 }
 
 /// Gives signs of life, three in each `ttl`, until the server says that the lease is gone, or has said nothing for `ttl`.
-async fn keep_alive(mut leases: LeaseClient, lease: i64, ttl: Duration, report: impl Fn(&Error)) {
+async fn keep_alive(client: Client, lease: i64, ttl: Duration, report: impl Fn(&Error)) {
+    let mut leases = client.lease_client();
+    // A stream keeps the token that it was opened with.
+    let refreshed = async |error: &Error, limit| {
+        words(error).contains("invalid auth token")
+            && matches!(timeout(limit, client.refresh_token()).await, Ok(Ok(())))
+    };
     let mut last_answer = Moment::now();
     let left = |last_answer| ttl.saturating_sub(Moment::now().since(last_answer));
     while !left(last_answer).is_zero() {
@@ -181,11 +188,13 @@ async fn keep_alive(mut leases: LeaseClient, lease: i64, ttl: Duration, report: 
                 match converse(stream, ttl, &mut last_answer).await {
                     Ok(Ending::Gone) => return,
                     Ok(Ending::Broken) => {}
+                    Err(error) if refreshed(&error, left(last_answer)).await => continue,
                     Err(error) => report(&error),
                 }
             }
             // The answer to the first sign of life was that there is no such lease.
             Ok(Err(Error::LeaseKeepAliveError(_))) => return,
+            Ok(Err(error)) if refreshed(&error, left(last_answer)).await => continue,
             Ok(Err(error)) => report(&error),
             Err(_) => {}
         }

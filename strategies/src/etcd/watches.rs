@@ -1,5 +1,6 @@
 //! The one stream over which an instance is told that keys are gone, whoever waits for them.
 
+use crate::etcd::errors::is_auth_failure;
 use std::cell::Cell;
 use std::collections::HashMap;
 use std::time::Duration;
@@ -52,7 +53,7 @@ impl EtcdWatches {
     pub(crate) fn new(client: &Client) -> Self {
         let (orders, to_do) = unbounded_channel();
         let mut attendant = JoinSet::new();
-        attendant.spawn_local(attend(client.watch_client(), to_do));
+        attendant.spawn_local(attend(client.clone(), to_do));
         Self { orders, next: Cell::new(1), _attendant: attendant }
     }
 
@@ -66,7 +67,7 @@ impl EtcdWatches {
     }
 }
 
-async fn attend(mut client: WatchClient, mut orders: UnboundedReceiver<Order>) {
+async fn attend(client: Client, mut orders: UnboundedReceiver<Order>) {
     let mut waiting: HashMap<i64, Wait> = HashMap::new();
     loop {
         while waiting.is_empty() {
@@ -76,14 +77,19 @@ async fn attend(mut client: WatchClient, mut orders: UnboundedReceiver<Order>) {
                 None => return,
             }
         }
-        if let Some(stream) = open(&mut client, &waiting).await {
-            serve(stream, &mut orders, &mut waiting).await;
-        }
+        let expired = match open(&mut client.watch_client(), &waiting).await {
+            Some(stream) => serve(stream, &mut orders, &mut waiting).await,
+            None => false,
+        };
         if orders.is_closed() {
             return;
         }
         waiting.retain(|_, wait| !wait.gone.is_closed());
-        sleep(PAUSE).await;
+        if !expired
+            || !matches!(tokio::time::timeout(20 * PAUSE, client.refresh_token()).await, Ok(Ok(())))
+        {
+            sleep(PAUSE).await;
+        }
     }
 }
 
@@ -102,12 +108,12 @@ fn options(id: i64, wait: &Wait) -> WatchOptions {
     WatchOptions::new().with_watch_id(id).with_start_revision(wait.from)
 }
 
-/// Passes orders and events on until the stream breaks, or nobody gives orders any more.
+/// Passes orders and events on until the stream breaks, or nobody gives orders any more. Returns whether its token has expired.
 async fn serve(
     mut stream: WatchStream,
     orders: &mut UnboundedReceiver<Order>,
     waiting: &mut HashMap<i64, Wait>,
-) {
+) -> bool {
     loop {
         let sent = tokio::select! {
             order = orders.recv() => match order {
@@ -120,18 +126,19 @@ async fn serve(
                     waiting.remove(&id);
                     stream.cancel(id).await
                 }
-                None => return,
+                None => return false,
             },
             answer = stream.message() => match answer {
+                Ok(Some(answer)) if is_auth_failure(answer.cancel_reason()) => return true,
                 Ok(Some(answer)) => {
                     tell(&answer, waiting);
                     Ok(())
                 }
-                Ok(None) | Err(_) => return,
+                Ok(None) | Err(_) => return false,
             },
         };
         if sent.is_err() {
-            return;
+            return false;
         }
     }
 }

@@ -4,17 +4,19 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use tokio_postgres::config::SslMode;
-use tokio_postgres::{Client, Config, Error, NoTls};
+use tokio_postgres::tls::MakeTlsConnect;
+use tokio_postgres::{Client, Config, Error};
 use tokio_postgres_rustls::MakeRustlsConnect;
 
 use crate::cryptography;
+use crate::net::stream::{Stream, server_name};
+use crate::net::tls;
 use crate::strategy::ServerAddress;
 
 /// What carries a connection: it must be polled for the client to work, and ends with it.
 pub type Carrier = Pin<Box<dyn Future<Output = Result<(), Error>> + Send>>;
 
-/// Connects to the server at `address`; over TLS with `?sslmode=require`, checking its certificate against those that this
-/// host trusts.
+/// Connects to the server at `address`, over TLS if its `sslmode` is `require` or stricter.
 ///
 /// `patience`: how long connecting may take.
 ///
@@ -25,21 +27,53 @@ pub async fn connect(
     address: &ServerAddress,
     patience: Duration,
 ) -> Result<(Client, Carrier), Error> {
-    let mut config: Config = address.reveal().parse()?;
+    let mut config = config(address)?;
     config.connect_timeout(patience).application_name("lockbench");
-    if config.get_ssl_mode() != SslMode::Require {
-        config.ssl_mode(SslMode::Disable);
-        let (client, connection) = config.connect(NoTls).await?;
+    let mut tls = encrypted(address);
+    // Only our own stream limits replies. The client dials if there are options for that, and to word a failure.
+    let dialling = ["host", "port", "keepalives", "tcp_", "target_session"];
+    if config.get_hosts().len() == 1
+        && !address.options().any(|(name, _)| dialling.iter().any(|it| name.starts_with(it)))
+        && let Some(tls) =
+            MakeTlsConnect::<Stream>::make_tls_connect(&mut tls, &server_name(address))
+                .into_iter()
+                .next()
+        && let Ok(Ok(stream)) = tokio::time::timeout(patience, Stream::plain(address, true)).await
+    {
+        let (client, connection) = Box::pin(config.connect_raw(stream, tls)).await?;
         return Ok((client, Box::pin(connection)));
     }
-    let (client, connection) = config.connect(encrypted()).await?;
+    let (client, connection) = Box::pin(config.connect(tls)).await?;
     Ok((client, Box::pin(connection)))
 }
 
-fn encrypted() -> MakeRustlsConnect {
+/// The client's settings, without the TLS options that it does not know.
+///
+/// # Errors
+///
+/// If an option is unknown or invalid.
+pub fn config(address: &ServerAddress) -> Result<Config, Error> {
+    let mut bare =
+        tls::OPTIONS.iter().fold(address.clone(), |it, (_, option)| it.with_option(option, None));
+    if address.is_encrypted() || address.option("sslmode").is_some_and(|it| it == "allow") {
+        bare = bare.with_option("sslmode", None);
+    }
+    let mut config: Config = bare.reveal().parse()?;
+    config.ssl_mode(if address.is_encrypted() && address.socket().is_none() {
+        SslMode::Require
+    } else {
+        SslMode::Disable
+    });
+    Ok(config)
+}
+
+/// Trusts no certificate if TLS is off, or if its files have become unreadable.
+fn encrypted(address: &ServerAddress) -> MakeRustlsConnect {
     cryptography::choose();
-    let mut trusted = rustls::RootCertStore::empty();
-    trusted.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    let config = rustls::ClientConfig::builder().with_root_certificates(trusted);
-    MakeRustlsConnect::new(config.with_no_client_auth())
+    let config = address.is_encrypted().then(|| tls::config(address).ok()).flatten();
+    MakeRustlsConnect::new(config.unwrap_or_else(|| {
+        rustls::ClientConfig::builder()
+            .with_root_certificates(rustls::RootCertStore::empty())
+            .with_no_client_auth()
+    }))
 }

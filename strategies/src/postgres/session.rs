@@ -14,9 +14,7 @@ use crate::strategy::ServerAddress;
 /// A session. Dropping it frees what is held in it, as soon as the server notices.
 pub(crate) struct PostgresSession {
     client: Client,
-    lock: Statement,
-    try_lock: Statement,
-    unlock: Statement,
+    statements: tokio::sync::OnceCell<Statements>,
     loss: LossNotice,
     /// How long the server lets us wait for a lock, as it was told last.
     limit: Cell<Option<Duration>>,
@@ -27,6 +25,12 @@ pub(crate) struct PostgresSession {
     _carrier: JoinSet<()>,
 }
 
+pub(crate) struct Statements {
+    lock: Statement,
+    try_lock: Statement,
+    unlock: Statement,
+}
+
 impl Drop for PostgresSession {
     fn drop(&mut self) {
         self.loss.give();
@@ -34,7 +38,7 @@ impl Drop for PostgresSession {
 }
 
 impl PostgresSession {
-    /// Connects, and teaches the server the statements.
+    /// Connects.
     pub(crate) async fn open(address: &ServerAddress, patience: Duration) -> Result<Self, Error> {
         let (client, connection) = connect(address, patience).await?;
         let (loss, mut carrier) = (LossNotice::default(), JoinSet::new());
@@ -45,9 +49,7 @@ impl PostgresSession {
             notice.give();
         });
         Ok(Self {
-            lock: client.prepare("SELECT pg_advisory_lock($1)").await?,
-            try_lock: client.prepare("SELECT pg_try_advisory_lock($1)").await?,
-            unlock: client.prepare("SELECT pg_advisory_unlock($1)").await?,
+            statements: tokio::sync::OnceCell::new(),
             client,
             loss,
             limit: Cell::new(None),
@@ -55,6 +57,19 @@ impl PostgresSession {
             in_transaction: Cell::new(0),
             _carrier: carrier,
         })
+    }
+
+    /// The statements of session-level locks, which a transaction-mode pooler cannot keep.
+    pub(crate) async fn prepared(&self) -> Result<&Statements, Error> {
+        self.statements
+            .get_or_try_init(async || {
+                Ok(Statements {
+                    lock: self.client.prepare("SELECT pg_advisory_lock($1)").await?,
+                    try_lock: self.client.prepare("SELECT pg_try_advisory_lock($1)").await?,
+                    unlock: self.client.prepare("SELECT pg_advisory_unlock($1)").await?,
+                })
+            })
+            .await
     }
 
     /// The client, for one more request.
@@ -85,14 +100,18 @@ impl PostgresSession {
 
     async fn request(&self, key: i64, patience: Duration) -> Result<bool, Error> {
         if patience.is_zero() {
-            return Ok(self.counted().query_one(&self.try_lock, &[&key]).await?.get(0));
+            return Ok(self
+                .counted()
+                .query_one(&self.prepared().await?.try_lock, &[&key])
+                .await?
+                .get(0));
         }
         // The server is told when that changes.
         if self.limit.get() != Some(patience) {
             self.counted().batch_execute(&format!("SET {}", lock_timeout(patience))).await?;
             self.limit.set(Some(patience));
         }
-        self.counted().query_one(&self.lock, &[&key]).await.map(|_| true)
+        self.counted().query_one(&self.prepared().await?.lock, &[&key]).await.map(|_| true)
     }
 
     /// Gives lock `key` back; whether it was held. A failure ends the session, which is the only other way to free it.
@@ -101,7 +120,7 @@ impl PostgresSession {
         if let Some(index) = index {
             self.held.borrow_mut().remove(index);
         }
-        let reply = self.counted().query_one(&self.unlock, &[&key]).await;
+        let reply = self.counted().query_one(&self.prepared().await?.unlock, &[&key]).await;
         Ok(reply.inspect_err(|_| self.loss.give())?.get(0))
     }
 

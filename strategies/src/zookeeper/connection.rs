@@ -8,6 +8,8 @@ use rustls::pki_types::CertificateDer;
 use zookeeper_client::{Client, Connector, Error, TlsOptions};
 
 use crate::cryptography;
+use crate::net::address::split_host;
+use crate::net::tls;
 use crate::strategy::ServerAddress;
 
 /// What the address of an ensemble begins with that speaks TLS.
@@ -18,8 +20,7 @@ pub fn is_encrypted(address: &ServerAddress) -> bool {
     address.scheme() == ENCRYPTED
 }
 
-/// Opens a session with the ensemble at `address`, as its user if it names one; certificates are checked against those that
-/// this host trusts.
+/// Opens a session with the ensemble at `address`, as its user if it names one.
 ///
 /// `connector`: what is asked of the session.
 ///
@@ -35,9 +36,24 @@ pub async fn connect(address: &ServerAddress, mut connector: Connector) -> Resul
         return Box::pin(connector.connect(address.servers())).await;
     }
     cryptography::choose();
-    let trusted = in_text(&rustls_native_certs::load_native_certs().certs);
-    let connector = connector.with_tls(TlsOptions::new().with_pem_ca(&trusted)?);
-    Box::pin(connector.secure_connect(address.servers())).await
+    let trusted = tls::pem(address, tls::CA)
+        .unwrap_or_else(|| in_text(&rustls_native_certs::load_native_certs().certs));
+    let mut settings = TlsOptions::new().with_pem_ca(&trusted)?;
+    if let Some((cert, key)) = tls::pem(address, tls::CERT).zip(tls::pem(address, tls::KEY)) {
+        settings = settings.with_pem_identity(&cert, &key)?;
+    }
+    let mut servers = address.servers().to_owned();
+    if let Some(name) = address.option(tls::NAME) {
+        let alias = |(host, port): (_, Option<_>)| {
+            async_net::alias(&name, host, port.unwrap_or_else(|| address.default_port()))
+        };
+        servers = format!(
+            "{}/{}",
+            address.hosts().map(split_host).map(alias).collect::<Vec<_>>().join(","),
+            address.path()
+        );
+    }
+    Box::pin(connector.with_tls(settings).secure_connect(&servers)).await
 }
 
 /// Certificates in the one form that the client takes.

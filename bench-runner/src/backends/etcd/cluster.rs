@@ -11,7 +11,9 @@ use etcd_client::{
 };
 use results::history::aftermath::Leftover;
 use strategies::clock::Moment;
+use strategies::etcd::connection::connect;
 use strategies::etcd::connection::{answer, members, options};
+use strategies::etcd::errors::is_auth_failure;
 use strategies::etcd::errors::words;
 use strategies::etcd::lease_id;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
@@ -76,14 +78,21 @@ fn in_words<T>(answer: Option<Result<T, Error>>) -> Result<T> {
     answer.ok_or_else(silent)?.map_err(|error| anyhow!(words(&error)))
 }
 
-/// What member `place` (from 0) of those in `address` says about itself; anybody may ask for that.
+/// What member `place` (from 0) of those in `address` says about itself. etcd 3.6 wants credentials for that.
 pub async fn status(address: &ServerAddress, place: usize) -> Result<StatusResponse> {
     let url = members(address).swap_remove(place);
     let asking = async {
         let mut client = Client::connect([url], Some(options(address, PATIENCE))).await?;
-        client.status().await
+        match client.status().await {
+            Err(error) if is_auth_failure(&words(&error)) && address.credentials().is_some() => {
+                let member =
+                    address.at(address.scheme(), address.hosts().nth(place).unwrap_or_default());
+                connect(&member, PATIENCE).await?.status().await
+            }
+            reply => reply,
+        }
     };
-    in_words(timeout(PATIENCE, asking).await.ok())
+    in_words(timeout(PATIENCE, Box::pin(asking)).await.ok())
 }
 
 /// `leader` or `follower`; `None` for a member that knows no leader.
@@ -258,7 +267,10 @@ impl Backend for EtcdCluster {
     async fn silent(&mut self) -> Vec<String> {
         let mut silent = Vec::new();
         for member in &self.members {
-            if status(&self.address, member.place).await.is_err() {
+            if status(&self.address, member.place)
+                .await
+                .is_err_and(|it| !is_auth_failure(&it.to_string()))
+            {
                 silent.push(member.name.clone());
             }
         }

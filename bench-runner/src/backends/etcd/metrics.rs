@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
+use strategies::net::stream::{REPLY_MAX, check_reply_size};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -21,7 +22,7 @@ pub async fn fetch(address: &str, path: &str) -> Result<String> {
         let request = format!("GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n");
         stream.write_all(request.as_bytes()).await?;
         let mut answer = Vec::new();
-        stream.read_to_end(&mut answer).await?;
+        check_reply_size(stream.take(REPLY_MAX as u64 + 1).read_to_end(&mut answer).await?)?;
         let answer = String::from_utf8_lossy(&answer);
         let (_, page) = answer.split_once("\r\n\r\n").context("the response is not HTTP")?;
         anyhow::Ok(page.to_owned())

@@ -3,6 +3,8 @@
 use anyhow::{Error, Result, anyhow};
 use etcd_client::Client;
 use strategies::etcd::connection::{connect, members};
+use strategies::etcd::errors::is_auth_failure;
+use strategies::net::diagnosis;
 use strategies::strategy::ServerAddress;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -57,7 +59,8 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, F
     let Some(first) = found.first_mut() else { return Err(refusals.remove(0)) };
     first.info.warnings.push(SYNCS.to_owned());
     first.info.warnings.extend(refusals.iter().map(|why| format!("could not check {why}")));
-    let leaderless = found.iter().all(|member| member.info.role.is_none());
+    let leaderless =
+        found.iter().all(|member| member.info.role.is_none() && member.info.version.is_some());
     if leaderless || found.len() <= refusals.len() {
         let what = "no quorum: too few members respond; start more members";
         return Err(refuse(&address, what));
@@ -87,14 +90,20 @@ async fn look_at(address: &ServerAddress, place: usize) -> Result<EtcdMember, Fa
         Err(_) => return Err(fail(SILENT)),
     }
     let status = match status(address, place).await {
-        Ok(status) => status,
-        Err(error) if error.to_string().starts_with("no answer") => return Err(fail(SILENT)),
-        Err(_) => return Err(fail(NO_ETCD)),
+        Ok(status) => Some(status),
+        // Some versions answer only root. Wrong credentials are reported by the write that follows.
+        Err(error) if is_auth_failure(&error.to_string()) => None,
+        Err(error) => {
+            let tls = diagnosis::probe(&address.at(address.scheme(), &host)).await;
+            return Err(fail(tls.as_deref().unwrap_or_else(|| {
+                if error.to_string().starts_with("no answer") { SILENT } else { NO_ETCD }
+            })));
+        }
     };
     let info = ServerInfo {
         product: Some("etcd".to_owned()),
-        version: Some(status.version().to_owned()),
-        role: role(&status),
+        version: status.as_ref().map(|it| it.version().to_owned()),
+        role: status.as_ref().and_then(role),
         ..ServerInfo::default()
     };
     Ok(EtcdMember { name, place, address: host, process: None, info })

@@ -17,7 +17,8 @@ const ABOUT: &str = "SELECT pg_is_in_recovery(), current_setting('server_version
     current_setting('fsync'), current_setting('synchronous_commit')";
 
 /// Takes and frees a lock of ours.
-const TRY_OUT: &str = "SELECT pg_try_advisory_lock(hashtextextended($1, 0)), pg_advisory_unlock(hashtextextended($1, 0))";
+const TRY_OUT: &str =
+    "SELECT pg_try_advisory_lock(hashtext($1), 0), pg_advisory_unlock(hashtext($1), 0)";
 
 /// Looks at the server of ours that `started` is.
 pub async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failure> {
@@ -40,7 +41,10 @@ pub async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failur
 /// Looks at somebody's server at `address`; a lock called `probe` is taken there and freed again.
 pub async fn check(address: &ServerAddress, probe: &str) -> Result<PostgresServer, Failure> {
     let mut server = look_at(address).await?;
-    let tried = server.connection.ask(TRY_OUT, &[&probe]).await;
+    let tried = server
+        .connection
+        .ask(&TRY_OUT.replace("$1", &format!("'{}'", probe.replace(['\'', '\\'], ""))), &[])
+        .await;
     tried.map_err(|error| {
         refuse(address, &format!("could not acquire and release a lock: {error:#}"))
     })?;
@@ -93,6 +97,9 @@ fn refuse(address: &ServerAddress, what: &str) -> Failure {
 fn no_connection(error: &Error) -> String {
     let Some(said) = error.as_db_error() else { return no_answer(error) };
     let (code, words) = (said.code(), said.message());
+    if words.contains("client certificate") {
+        return format!("{words}; set tls: {{ cert: FILE, key: FILE }}");
+    }
     let known = [
         (SqlState::INVALID_PASSWORD, "wrong user or password; correct them in the address"),
         (
@@ -119,12 +126,15 @@ fn no_answer(error: &Error) -> String {
     let cause = std::error::Error::source(error);
     let words = cause.map(ToString::to_string).unwrap_or_default();
     let io = cause.and_then(|cause| cause.downcast_ref::<std::io::Error>());
+    if let Some(cause) = io.and_then(strategies::net::diagnosis::explain) {
+        return cause;
+    }
     match io.map(std::io::Error::kind) {
         Some(std::io::ErrorKind::ConnectionRefused) => {
             "connection refused; start the server, or correct its address".to_owned()
         }
         Some(std::io::ErrorKind::TimedOut) => SILENT.to_owned(),
-        _ if words == "password missing" => {
+        _ if words.contains("does not support TLS") => "the server does not offer TLS; enable it there, or remove `sslmode` and `tls`".to_owned(), _ if words.contains("exceeds the limit") => format!("{words}; check that this is a PostgreSQL server"), _ if words == "password missing" => {
             "password required; add it to the address: postgres://user:${PASSWORD}@host:5432/database".to_owned()
         }
         _ if error.to_string().contains("error connecting") => {

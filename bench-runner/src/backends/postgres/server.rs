@@ -50,6 +50,11 @@ const STATEMENTS: &str = "SELECT coalesce(sum(calls), 0)::bigint FROM pg_stat_st
 const SYNCS: &str = "SELECT wal_sync, CASE WHEN current_setting('track_wal_io_timing')::boolean
     THEN (wal_sync_time * 1000)::bigint END FROM pg_stat_wal";
 
+/// The same since PostgreSQL 18.
+const SYNCS_18: &str =
+    "SELECT sum(fsyncs)::bigint, CASE WHEN current_setting('track_wal_io_timing')::boolean
+    THEN (sum(fsync_time) * 1000)::bigint END FROM pg_stat_io WHERE object = 'wal'";
+
 /// A connection that is open for as long as this lives.
 #[derive(Debug)]
 pub struct PostgresConnection {
@@ -69,7 +74,15 @@ impl PostgresConnection {
 
     /// The rows that answer `query`.
     pub async fn ask(&self, query: &str, values: &[&(dyn ToSql + Sync)]) -> Result<Vec<Row>> {
-        match timeout(PATIENCE, self.client.query(query, values)).await {
+        // A query with values is prepared, which fails behind a transaction-mode pooler: those are for managed servers.
+        let asking = async {
+            if values.is_empty() {
+                self.client.query_typed(query, &[]).await
+            } else {
+                self.client.query(query, values).await
+            }
+        };
+        match timeout(PATIENCE, asking).await {
             Ok(answer) => answer.map_err(Into::into),
             Err(_) => Err(anyhow!("no answer within {} s", PATIENCE.as_secs())),
         }
@@ -103,7 +116,14 @@ impl PostgresServer {
 
     /// How often its log was put on the disk, and how many microseconds that took, as far as it tells.
     async fn syncs(&mut self) -> (Option<u64>, Option<u64>) {
-        let rows = self.ask(SYNCS, &[]).await.unwrap_or_default();
+        let major =
+            self.info.version.as_ref().and_then(|it| {
+                it.split(|it: char| !it.is_ascii_digit()).next()?.parse::<u32>().ok()
+            });
+        let rows = self
+            .ask(if major >= Some(18) { SYNCS_18 } else { SYNCS }, &[])
+            .await
+            .unwrap_or_default();
         let figure = |place| rows.first()?.get::<_, Option<i64>>(place).map(i64::unsigned_abs);
         (figure(0), figure(1))
     }
@@ -161,7 +181,7 @@ impl Backend for PostgresServer {
     async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
         let held = self.held(objects).await?;
         for session in held.values() {
-            self.ask("SELECT pg_terminate_backend($1)", &[session]).await?;
+            self.ask(&format!("SELECT pg_terminate_backend({session})"), &[]).await?;
         }
         Ok(held.len() as u64)
     }

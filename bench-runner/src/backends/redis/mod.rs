@@ -3,6 +3,7 @@
 mod admin;
 pub mod channels;
 pub mod cluster;
+mod external;
 pub mod managed;
 pub mod memory;
 pub mod permissions;

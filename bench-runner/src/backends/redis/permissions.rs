@@ -33,7 +33,13 @@ impl Permissions {
         let faults =
             plan.resolved().flat_map(|cell| cell.saved.faults).flat_map(|fault| fault.commands);
         let faults = faults.copied().filter(|_| kind == BackendKind::Redis);
-        let mut permissions = Self::new(plan, lock_commands(plan, kind).chain(faults));
+        let routing: &[&str] = match kind {
+            BackendKind::RedisReplicated => &["ROLE", "INFO", "WAIT"],
+            BackendKind::RedisCluster => &["ROLE", "INFO", "WAIT", "CLUSTER|SLOTS", "ASKING"],
+            _ => &[],
+        };
+        let mut permissions =
+            Self::new(plan, lock_commands(plan, kind).chain(faults).chain(routing.iter().copied()));
         let all = format!("{}:*", pattern(&plan.prefix));
         for lock in locks_on(plan, kind) {
             // A name below the prefix is one of them; what else a lock needs is named after its key.

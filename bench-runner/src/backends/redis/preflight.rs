@@ -2,9 +2,13 @@
 //!
 //! Whatever is wrong ends the run here, with the server named, the cause and the remedy, before any load.
 
+mod samples;
+
 use anyhow::anyhow;
 use redis::aio::MultiplexedConnection;
-use redis::{Client, ErrorKind, RedisError, ServerErrorKind, Value};
+use redis::{ErrorKind, RedisError, ServerErrorKind, Value};
+use strategies::net::address::mask;
+use strategies::net::diagnosis;
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::server_info::{Info, ServerInfo};
@@ -44,9 +48,7 @@ pub struct Candidate<'a> {
 pub async fn check(
     candidate: Candidate<'_>,
 ) -> Result<(MultiplexedConnection, ServerInfo), Failure> {
-    let mut connection = connect(candidate.address)
-        .await
-        .map_err(|error| candidate.refuse(&candidate.no_connection(&error)))?;
+    let mut connection = candidate.connect().await?;
     let (info, save) = candidate.info(&mut connection).await?;
     if let Some(info) = &info {
         candidate.look_at(info)?;
@@ -79,7 +81,7 @@ pub async fn check(
 }
 
 impl Candidate<'_> {
-    fn refuse(&self, what: &str) -> Failure {
+    pub(super) fn refuse(&self, what: &str) -> Failure {
         Failure::environment(anyhow!("{} at {}: {what}", self.name, self.address))
     }
 
@@ -100,7 +102,7 @@ impl Candidate<'_> {
             ErrorKind::InvalidClientConfig => {
                 "invalid address; use redis://host:port or rediss://host:port".to_owned()
             }
-            ErrorKind::Io if !error.is_connection_dropped() => format!(
+            ErrorKind::Io if !error.is_connection_dropped() && !error.is_timeout() => format!(
                 "cannot connect: {}; correct its address",
                 self.without_secrets(&error.to_string())
             ),
@@ -109,7 +111,12 @@ impl Candidate<'_> {
     }
 
     /// An error answer in words: cause and remedy.
-    fn answer(&self, error: &RedisError) -> String {
+    pub(super) fn answer(&self, error: &RedisError) -> String {
+        let login = matches!(error.code(), Some("NOAUTH" | "WRONGPASS"))
+            || error.kind() == ErrorKind::AuthenticationFailed;
+        if login && self.name.starts_with(BackendKind::RedisReplicated.name()) {
+            return "the master rejected the login; set its `username` and `password` beside `master` (credentials in `sentinels` are for the sentinels only)".to_owned();
+        }
         match error.code() {
             Some("NOAUTH") => "password required (NOAUTH); add it to the address: redis://user:${PASSWORD}@host:port".to_owned(),
             Some("WRONGPASS") => "wrong user or password (WRONGPASS); correct them in the address".to_owned(),
@@ -117,7 +124,7 @@ impl Candidate<'_> {
             Some("READONLY") => REPLICA.to_owned(),
             Some("MASTERDOWN") => "the server is a replica whose master is down (MASTERDOWN); use the address of a running master".to_owned(),
             Some("LOADING") => "the server is still loading its data (LOADING); retry when it is ready".to_owned(),
-            Some("CLUSTERDOWN" | "MOVED" | "ASK" | "CROSSSLOT") => CLUSTER.to_owned(),
+            Some("CLUSTERDOWN") if self.name.starts_with(BackendKind::RedisCluster.name()) => "the Cluster is down (CLUSTERDOWN); retry when every slot is served".to_owned(), Some("CLUSTERDOWN" | "MOVED" | "ASK" | "CROSSSLOT") => CLUSTER.to_owned(),
             Some("DENIED") => "the server is in protected mode and accepts only local clients (DENIED); set a password on it".to_owned(),
             Some(code @ ("OOM" | "MISCONF" | "NOREPLICAS")) => format!("writes are rejected ({code}): {}; repair the server first", self.details(error)),
             _ => self.unusual(error),
@@ -125,6 +132,9 @@ impl Candidate<'_> {
     }
 
     fn unusual(&self, error: &RedisError) -> String {
+        if is_oversized(error) {
+            return format!("{error}; check that this is a Redis server");
+        }
         if error.is_timeout() {
             return self.no_connection(&ConnectError::Silent);
         }
@@ -145,15 +155,43 @@ impl Candidate<'_> {
 
     /// What a server says may echo what we sent.
     fn without_secrets(&self, text: &str) -> String {
-        let Ok(client) = Client::open(self.address.reveal()) else {
-            return "(not shown)".to_owned();
-        };
-        let settings = client.get_connection_info().redis_settings();
-        [settings.password(), settings.username()]
+        self.address
+            .secrets()
             .into_iter()
-            .flatten()
-            .filter(|secret| !secret.is_empty())
-            .fold(text.to_owned(), |text, secret| text.replace(secret, "***"))
+            .chain(self.address.login().0)
+            .fold(text.to_owned(), |text, secret| mask(&text, &secret, "***"))
+    }
+
+    /// Connects, and checks that a Redis server or proxy answers.
+    pub(super) async fn connect(&self) -> Result<MultiplexedConnection, Failure> {
+        let error = match connect(self.address).await {
+            Ok(mut connection) => match ask::<Value>(&mut connection, &["PING"]).await {
+                Err(error) if error.code().is_none_or(|it| it == "DENIED") => {
+                    ConnectError::Refused(error)
+                }
+                _ => return Ok(connection),
+            },
+            Err(error) => error,
+        };
+        let answered = matches!(&error, ConnectError::Refused(it) if it.code().is_some() || it.kind() == ErrorKind::AuthenticationFailed);
+        let tls = if answered { None } else { diagnosis::probe(self.address).await };
+        Err(self.refuse(&tls.unwrap_or_else(|| self.no_connection(&error))))
+    }
+
+    /// Sends a command; `None` if the server does not know it. Some proxies disconnect instead of saying so.
+    async fn try_out<T: redis::FromRedisValue>(
+        &self,
+        connection: &mut MultiplexedConnection,
+        words: &[&str],
+    ) -> Result<Option<Result<T, RedisError>>, Failure> {
+        Ok(match ask(connection, words).await {
+            Err(error) if error.is_connection_dropped() && !is_oversized(&error) => {
+                *connection = self.connect().await?;
+                None
+            }
+            Err(error) if is_unknown(&error) => None,
+            reply => Some(reply),
+        })
     }
 
     /// INFO and the save points, each only where it is allowed.
@@ -161,13 +199,17 @@ impl Candidate<'_> {
         &self,
         connection: &mut MultiplexedConnection,
     ) -> Result<(Option<Info>, Option<String>), Failure> {
-        let info = match ask::<String>(connection, &["INFO"]).await {
-            Ok(text) => Some(Info::parse(&text)),
-            Err(error) if is_withheld(&error) => None,
-            Err(error) => return Err(self.refuse(&self.answer(&error))),
+        let info = match self.try_out::<String>(connection, &["INFO"]).await? {
+            Some(Err(error)) if !matches!(error.code(), Some("NOPERM" | "ERR")) => {
+                return Err(self.refuse(&self.answer(&error)));
+            }
+            reply => reply.and_then(Result::ok).map(|text| Info::parse(&text)),
         };
         // Not allowed on many servers: then it is not known whether the server saves.
-        let save = ask::<Vec<String>>(connection, &["CONFIG", "GET", "save"]).await.ok();
+        let save = self
+            .try_out::<Vec<String>>(connection, &["CONFIG", "GET", "save"])
+            .await?
+            .and_then(Result::ok);
         Ok((info, save.and_then(|pair| pair.into_iter().nth(1))))
     }
 
@@ -179,15 +221,15 @@ impl Candidate<'_> {
         if info.text("role") == Some("slave") {
             return Err(self.refuse(REPLICA));
         }
-        // Those of ours are asked before they are together.
+
         let ours = self.name.starts_with(BackendKind::RedisCluster.name());
         if info.flag("cluster_enabled") && !ours {
             let of_quorum = self.name.starts_with(BackendKind::RedisQuorum.name());
             return Err(self.refuse(if of_quorum { ONE_CLUSTER } else { CLUSTER }));
         }
-        if info.text("redis_mode") == Some("sentinel") {
+        if info.text("redis_mode").or_else(|| info.text("server_mode")) == Some("sentinel") {
             return Err(self.refuse(
-                "the server is a sentinel and holds no data; use the address of a master",
+                "the server is a sentinel and holds no data; use the address of a master, or backends.redis-replicated: { sentinels: [URL], master: NAME }",
             ));
         }
         let version = info.text("redis_version").unwrap_or_default();
@@ -209,26 +251,35 @@ impl Candidate<'_> {
             if missing.contains(&REMOVE) || unknown.contains(&REMOVE) || keys {
                 break;
             }
-            let words = sample(command, self.probe_key);
-            let Err(error) = ask::<Value>(connection, &words).await else { continue };
+            let words = samples::sample(command, self.probe_key);
+            let Some(reply) = self.try_out::<Value>(connection, &words).await? else {
+                // EVAL loads scripts too.
+                unknown.extend(
+                    Some(command)
+                        .filter(|it| *it != "SCRIPT|LOAD" || !self.commands.contains(&"EVAL")),
+                );
+                continue;
+            };
+            let Err(error) = reply else { continue };
+            let details = error.detail().unwrap_or_default();
             match error.code() {
-                Some("NOPERM") if self.details(&error).contains("key") => keys = true,
+                Some("NOPERM") if details.contains("to access") && !details.contains("channel") => {
+                    keys = true;
+                }
                 // The command is allowed: it is the channel of this probe that is nobody's.
-                Some("NOPERM") if self.details(&error).contains("channel") => {}
+                Some("NOPERM") if details.contains("channel") => {}
                 Some("NOPERM") => missing.push(command),
                 // An unknown script, a wrong type: the command was understood and allowed.
                 Some("NOSCRIPT" | "WRONGTYPE") => {}
-                Some("ERR") if is_misuse(&self.details(&error)) => {}
-                Some("ERR") if self.details(&error).contains("unknown command") => {
-                    unknown.push(command);
-                }
+                Some("ERR") if is_misuse(details) => {}
+
                 _ => return Err(self.refuse(&self.answer(&error))),
             }
         }
         let _ = ask::<Value>(connection, &[REMOVE, self.probe_key]).await;
         if !unknown.is_empty() {
             return Err(self.refuse(&format!(
-                "the server does not support {}, which this run needs: the server is too old, or the command is disabled",
+                "the server does not support {}, which this run needs: the server is too old, or the command is disabled or not forwarded by a proxy",
                 unknown.join(", ")
             )));
         }
@@ -251,14 +302,21 @@ impl Candidate<'_> {
 const REPLICA: &str =
     "the server is a read-only replica (READONLY, role slave); use the address of its master";
 
-const CLUSTER: &str = "the server runs in cluster mode (cluster-enabled yes), where a lock must keep all its keys in one slot, using a hash tag such as {order-7}, and locate that slot's master. Remove the address and set `backend: redis-cluster` on the strategy to start a managed cluster, or use a standalone server";
+const CLUSTER: &str = "the server runs in cluster mode (cluster-enabled yes), where a lock must keep all its keys in one slot, using a hash tag such as {order-7}, and locate that slot's master. Move the address to backends.redis-cluster and set `backend: redis-cluster` on the strategy, or use a standalone server";
 
 const ONE_CLUSTER: &str = "the server is a Redis Cluster node, where each key belongs to one master: a quorum lock needs independent servers";
 
-/// Whether a command is denied, or was renamed or taken away as managed clouds do.
-fn is_withheld(error: &RedisError) -> bool {
-    error.code() == Some("NOPERM")
-        || error.detail().is_some_and(|detail| detail.contains("unknown command"))
+/// Whether a command was renamed, disabled, or is not forwarded by a proxy.
+fn is_unknown(error: &RedisError) -> bool {
+    let text = error.to_string().to_lowercase();
+    error.code() == Some("ERR")
+        && ["unknown command", "unsupported", "not support", "not allowed", "disabled"]
+            .iter()
+            .any(|it| text.contains(it))
+}
+
+fn is_oversized(error: &RedisError) -> bool {
+    error.to_string().contains("exceeds the limit")
 }
 
 /// Whether a command was allowed, and then not carried out because of what stood behind it.
@@ -268,39 +326,16 @@ fn is_misuse(details: &str) -> bool {
         .any(|words| details.contains(words))
 }
 
-/// A harmless use of `command` on `key`.
-fn sample<'a>(command: &'static str, key: &'a str) -> Vec<&'a str> {
-    match command {
-        // Whoever subscribes can do nothing else on that connection: without a channel, which tells whether it is known.
-        "PING" | "TIME" | "DBSIZE" | "SUBSCRIBE" | "PSUBSCRIBE" => vec![command],
-        // Allowed or not, but with an option that nobody knows nothing is deleted.
-        "FLUSHALL" => vec![command, "probe"],
-        "SCRIPT|FLUSH" => vec!["SCRIPT", "FLUSH", "probe"],
-        "SCRIPT|LOAD" => vec!["SCRIPT", "LOAD", "return 1"],
-        "COMMAND|INFO" => vec!["COMMAND", "INFO", "GET"],
-        "SET" => vec!["SET", key, "probe", "PX", "1000"],
-        "EVAL" => vec!["EVAL", "return 1", "1", key],
-        "EVALSHA" => vec!["EVALSHA", "0000000000000000000000000000000000000000", "1", key],
-        "EXPIRE" | "PEXPIRE" | "INCRBY" | "DECRBY" => vec![command, key, "1"],
-        "LRANGE" | "LREM" | "LTRIM" | "ZCOUNT" | "ZRANGE" | "ZRANGEBYSCORE"
-        | "ZREMRANGEBYSCORE" => {
-            vec![command, key, "0", "0"]
-        }
-        "HSET" | "HSETNX" => vec![command, key, "field", "probe"],
-        "HINCRBY" => vec![command, key, "field", "1"],
-        "LINDEX" => vec![command, key, "0"],
-        "ZADD" | "ZINCRBY" => vec![command, key, "1", "probe"],
-        "SETNX" | "RPUSH" | "LPUSH" | "SADD" | "SREM" | "SISMEMBER" | "HGET" | "HEXISTS"
-        | "HDEL" | "HMGET" | "ZREM" | "ZSCORE" | "PUBLISH" | "DELIFEQ" => {
-            vec![command, key, "probe"]
-        }
-        single_key => vec![single_key, key],
-    }
-}
-
 fn version_of(text: &str) -> Option<(u64, u64, u64)> {
     let mut parts = text.split('.').map(str::parse);
     Some((parts.next()?.ok()?, parts.next()?.ok()?, parts.next()?.ok()?))
+}
+
+/// Whether a preflight failed because nothing answered.
+pub(super) fn is_unreachable(failure: &Failure) -> bool {
+    [": connection refused", ": no answer within", ": cannot connect"]
+        .iter()
+        .any(|it| failure.to_string().contains(it))
 }
 
 #[cfg(test)]

@@ -1,8 +1,7 @@
 //! The providers of the Redis topologies and of the witness.
 
-use anyhow::{Context, anyhow};
+use anyhow::Context;
 use async_trait::async_trait;
-use redis::IntoConnectionInfo;
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
@@ -11,14 +10,17 @@ use crate::backends::capability::Capability::{
     ReplicationProxy, Sentinels, Slots, Standalone, Voting,
 };
 use crate::backends::lock_objects::LockObjects;
+use crate::backends::login::either;
 use crate::backends::provider::{Provider, Provision};
+use crate::backends::redis::external::ExternalTopology;
 use crate::backends::redis::permissions::Permissions;
+use crate::backends::redis::preflight::{Candidate, is_unreachable};
 use crate::backends::redis::quorum::RedisQuorum;
 use crate::backends::redis::replicated_setup::{start_cluster, start_with};
 use crate::backends::redis::server::RedisServer;
 use crate::backends::redis::startup::{Needs, Origin};
+use crate::backends::server_info::ServerInfo;
 use crate::failure::Failure;
-use crate::network::redis_connection::{ask, connect};
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::{Persistence, Plan, server_name};
 
@@ -31,32 +33,59 @@ pub(crate) enum Redis {
 }
 
 impl Redis {
-    /// Opens the independent servers of `spec`, in order.
-    async fn servers(
+    /// Opens the independent server of `spec` with this `index`.
+    async fn server(
         &self,
         spec: &BackendSpec,
-        cx: Provision<'_>,
-    ) -> Result<Vec<RedisServer>, Failure> {
-        let mut servers = Vec::new();
-        for index in 0..spec.size() {
-            let origin = match spec {
-                BackendSpec::Managed(it) => {
-                    Origin::Managed(it.persistence.unwrap_or(Persistence::None))
-                }
-                BackendSpec::External(all) => Origin::External(&all[index].address),
-            };
-            let name = server_name(self.kind(), index + 1);
+        index: usize,
+        cx: &mut Provision<'_>,
+    ) -> Result<RedisServer, Failure> {
+        let name = server_name(self.kind(), index + 1);
+        let mut open = async |origin: Origin<'_>| {
             let needs = match self {
                 Self::Witness => Needs::of_witness(cx.setup.plan),
                 _ => Needs::of_locks(cx.setup.plan, self.kind(), name.clone()),
             };
-            let (mut server, process) =
-                cx.setup.server(cx.supervisor, origin, needs, cx.clocks.get(&name)).await?;
-            cx.pids.extend(process.as_ref().map(|process| (name, process.pid)));
-            server.process = process;
-            servers.push(server);
+            cx.setup.server(cx.supervisor, origin, needs, cx.clocks.get(&name)).await
+        };
+        let (mut server, process) = match spec {
+            BackendSpec::Managed(it) => {
+                open(Origin::Managed(it.persistence.unwrap_or(Persistence::None))).await?
+            }
+            BackendSpec::External(all) => {
+                either(&all[index].address, async |it| open(Origin::External(it)).await).await?
+            }
+        };
+        cx.pids.extend(process.as_ref().map(|process| (name, process.pid)));
+        server.process = process;
+        Ok(server)
+    }
+
+    /// A minority of external nodes may be unreachable. One that rejects the run is an error.
+    async fn quorum(
+        &self,
+        spec: &BackendSpec,
+        cx: &mut Provision<'_>,
+    ) -> Result<RedisQuorum, Failure> {
+        let (mut up, mut down, mut warnings) = (Vec::new(), Vec::new(), Vec::new());
+        for index in 0..spec.size() {
+            match (self.server(spec, index, cx).await, spec.external().get(index)) {
+                (Err(failure), Some(node)) if is_unreachable(&failure) => {
+                    down.push((index, node.address.clone()));
+                    if 2 * down.len() > spec.size() {
+                        return Err(Failure::environment(
+                            failure.error.context("a majority of the quorum is down"),
+                        ));
+                    }
+                    warnings.push(format!("the quorum runs with a node down, which is neither checked nor cleaned: {failure}"));
+                }
+                (opened, _) => up.push(opened?),
+            }
         }
-        Ok(servers)
+        up[0].info.warnings.splice(..0, warnings);
+        let mut quorum = RedisQuorum::new(up)?;
+        quorum.down = down;
+        Ok(quorum)
     }
 }
 
@@ -94,14 +123,18 @@ impl Provider for Redis {
     async fn open(
         &self,
         spec: &BackendSpec,
-        cx: Provision<'_>,
+        mut cx: Provision<'_>,
     ) -> Result<Box<dyn Backend>, Failure> {
+        if let (Self::Replicated | Self::Cluster, [server]) = (self, spec.external()) {
+            let open = async |it: &ServerAddress| {
+                ExternalTopology::open(self.kind(), it, server.ceiling.is_some(), &mut cx).await
+            };
+            return Ok(Box::new(either(&server.address, open).await?));
+        }
         let unplanned = "the plan has no such server";
         Ok(match self {
-            Self::Standalone | Self::Witness => {
-                Box::new(self.servers(spec, cx).await?.pop().context(unplanned)?)
-            }
-            Self::Quorum => Box::new(RedisQuorum::new(self.servers(spec, cx).await?)?),
+            Self::Standalone | Self::Witness => Box::new(self.server(spec, 0, &mut cx).await?),
+            Self::Quorum => Box::new(self.quorum(spec, &mut cx).await?),
             Self::Replicated => {
                 Box::new(start_with(&cx.setup, cx.supervisor, cx.peers).await?.context(unplanned)?)
             }
@@ -116,30 +149,40 @@ impl Provider for Redis {
         address: &ServerAddress,
         objects: LockObjects<'_>,
     ) -> anyhow::Result<u64> {
-        // The client's own messages may repeat credentials.
-        let mut connection = connect(address).await.map_err(|_| anyhow!("could not connect"))?;
-        let mut deleted = 0;
-        for batch in objects.batches() {
-            let mut command = vec!["DEL"];
-            command.extend(batch.iter().map(String::as_str));
-            let reply = ask::<u64>(&mut connection, &command).await;
-            deleted += reply.map_err(|error| anyhow!("{}", error.code().unwrap_or("no reply")))?;
+        if matches!(self, Self::Replicated | Self::Cluster) {
+            return ExternalTopology::new(self.kind(), address).delete(objects).await;
         }
-        Ok(deleted)
+        let name = self.kind().name();
+        let connection = Candidate { name, address, probe_key: "", commands: &[] }
+            .connect()
+            .await
+            .map_err(|it| it.error)?;
+        RedisServer::new(
+            (self.kind(), name.to_owned()),
+            address.clone(),
+            ServerInfo::default(),
+            connection,
+        )
+        .delete(objects)
+        .await
     }
 
     fn access_rules(&self, plan: &Plan, address: Option<&ServerAddress>) -> Option<String> {
         let permissions = match self {
-            Self::Standalone | Self::Quorum => Permissions::on_locks(plan, self.kind()),
             Self::Witness => Permissions::on_witness(plan),
-            Self::Replicated | Self::Cluster => return None,
+            _ => Permissions::on_locks(plan, self.kind()),
         };
-        let info = address.and_then(|address| address.reveal().into_connection_info().ok());
-        let user = info.as_ref().and_then(|info| info.redis_settings().username());
-        Some(
-            permissions
-                .acl(user.filter(|user| !user.is_empty()).unwrap_or("lockbench"))
-                .to_string(),
-        )
+        let user = |name: Option<String>| name.unwrap_or_else(|| "lockbench".to_owned());
+        let acl = permissions.acl(&user(address.and_then(|it| it.login().0))).to_string();
+        Some(match self {
+            Self::Replicated => format!(
+                "# on the master and every replica\n{acl}\n# on every sentinel with authentication: ACL SETUSER {} reset on >PASSWORD -@all +sentinel|get-master-addr-by-name",
+                user(address?.sentinels().next()?.login().0)
+            ),
+            Self::Cluster => {
+                address.map(|_| format!("# on every node, including replicas\n{acl}"))?
+            }
+            _ => acl,
+        })
     }
 }

@@ -23,6 +23,8 @@ use crate::network::links::AgentLinks;
 #[derive(Debug)]
 pub struct RedisQuorum {
     nodes: Vec<RedisServer>,
+    /// The unreachable nodes with their positions. Clients still count them.
+    pub(super) down: Vec<(usize, ServerAddress)>,
 }
 
 impl RedisQuorum {
@@ -42,7 +44,7 @@ impl RedisQuorum {
                 )));
             }
         }
-        Ok(Self { nodes })
+        Ok(Self { nodes, down: Vec::new() })
     }
 }
 
@@ -59,6 +61,9 @@ impl Backend for RedisQuorum {
     fn enter(&self, endpoints: &mut Endpoints, links: Option<AgentLinks<'_>>) {
         let seen = self.nodes.iter().map(|node| node.as_seen_through(links));
         endpoints.redis_quorum = seen.collect();
+        for (index, address) in &self.down {
+            endpoints.redis_quorum.insert(*index, address.clone());
+        }
     }
 
     async fn company(&mut self) -> Vec<String> {

@@ -23,25 +23,39 @@ pub struct Needs {
     name: String,
     commands: Vec<&'static str>,
     cluster: Option<Promotion>,
+    /// Makes the key of the preflight fall into a slot of this server.
+    pub(super) probe_suffix: String,
 }
 
 impl Needs {
     /// A server on which locks live.
     pub fn of_locks(plan: &Plan, kind: BackendKind, name: String) -> Self {
-        Self { kind, name, commands: Permissions::on_locks(plan, kind).commands, cluster: None }
+        Self {
+            kind,
+            name,
+            commands: Permissions::on_locks(plan, kind).commands,
+            cluster: None,
+            probe_suffix: String::new(),
+        }
     }
 
     /// A node of a Cluster that is not there yet: no command with a key can be tried on it.
     pub const fn of_node(name: String, promotion: Promotion) -> Self {
         let kind = BackendKind::RedisCluster;
-        Self { kind, name, commands: Vec::new(), cluster: Some(promotion) }
+        Self {
+            kind,
+            name,
+            commands: Vec::new(),
+            cluster: Some(promotion),
+            probe_suffix: String::new(),
+        }
     }
 
     /// The witness.
     pub fn of_witness(plan: &Plan) -> Self {
         let commands = Permissions::on_witness(plan).commands;
         let (kind, name) = (BackendKind::Witness, "witness".to_owned());
-        Self { kind, name, commands, cluster: None }
+        Self { kind, name, commands, cluster: None, probe_suffix: String::new() }
     }
 }
 
@@ -61,7 +75,7 @@ impl Setup<'_> {
         needs: Needs,
         clock: Option<&WallClock>,
     ) -> Result<(RedisServer, Option<ManagedRedis>), Failure> {
-        let Needs { kind, name, commands, cluster } = needs;
+        let Needs { kind, name, commands, cluster, probe_suffix } = needs;
         let began = Moment::now();
         let (address, managed) = match origin {
             Origin::Managed(persistence) => {
@@ -81,7 +95,7 @@ impl Setup<'_> {
             Origin::External(address) => (address.clone(), None),
         };
         let ready_ms = managed.as_ref().and_then(|_| millis_since(began));
-        let probe_key = format!("{}:preflight", self.prefix);
+        let probe_key = format!("{}:preflight{probe_suffix}", self.prefix);
         let candidate = Candidate {
             name: &name,
             address: &address,
@@ -106,7 +120,7 @@ impl Setup<'_> {
     }
 }
 
-fn on_loopback(shown: &str) -> bool {
+pub(super) fn on_loopback(shown: &str) -> bool {
     let host = shown.split_once("://").map_or(shown, |(_, rest)| rest);
-    ["127.", "localhost", "[::1]"].iter().any(|local| host.starts_with(local))
+    ["/", "127.", "localhost", "[::1]"].iter().any(|local| host.starts_with(local))
 }

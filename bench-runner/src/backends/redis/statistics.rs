@@ -32,9 +32,11 @@ pub(crate) fn slow_command(entry: Vec<Value>) -> Option<SlowCommand> {
     Some(SlowCommand { micros, command })
 }
 
-/// Whether a line of CLIENT LIST is neither us nor a replica.
+/// Whether a line of CLIENT LIST is neither us, a replica nor a sentinel.
 pub(super) fn is_other(client: &str, me: u64) -> bool {
     let field = |name: &str| client.split(' ').find_map(|field| field.strip_prefix(name));
     let replica = field("flags=").is_some_and(|flags| flags.contains(['S', 'M']));
-    !replica && field("id=").and_then(|id| id.parse().ok()) != Some(me)
+    !replica
+        && !field("name=").is_some_and(|name| name.starts_with("sentinel-"))
+        && field("id=").and_then(|id| id.parse().ok()) != Some(me)
 }

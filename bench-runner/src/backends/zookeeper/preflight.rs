@@ -1,6 +1,7 @@
 //! Looks at a ZooKeeper ensemble before anything is measured on it: can we reach it, may we use it, is it one?
 
 use anyhow::{Error, anyhow};
+use strategies::net::diagnosis;
 use strategies::strategy::ServerAddress;
 use strategies::zookeeper::connection::is_encrypted;
 use zookeeper_client::{Acls, Client, CreateMode, Error as ZooKeeperError};
@@ -58,6 +59,12 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsem
     first.info.warnings.push(SYNCS.to_owned());
     first.info.warnings.extend(refusals.iter().map(|why| format!("could not check {why}")));
     let connected = connect(&address).await;
+    if connected.is_err()
+        && is_encrypted(&address)
+        && let Some(cause) = diagnosis::probe(&address.at(address.scheme(), &first.address)).await
+    {
+        return Err(refuse(&address, &cause));
+    }
     let client = connected.map_err(|error| refuse(&address, &no_session(&address, &error)))?;
     try_out(&client, probe).await.map_err(|error| refuse(&address, &no_node(&error)))?;
     Ok(ZooKeeperEnsemble::new(address, servers, client))
@@ -89,6 +96,11 @@ async fn look_at(
     } else {
         ask(&address, "srvr").await.map(|answer| Srvr::read(&answer))
     };
+    if !matches!(said, Ok(Ok(_)))
+        && let Some(cause) = diagnosis::probe(&ensemble.at(ensemble.scheme(), host)).await
+    {
+        return Err(fail(&cause));
+    }
     let said = said.map_err(|error| fail(&unreachable(&error)))?.map_err(|_| fail(NO_ZOOKEEPER))?;
     let mut info = ServerInfo { product: Some("zookeeper".to_owned()), ..ServerInfo::default() };
     match &said {
@@ -139,7 +151,7 @@ fn no_session(address: &ServerAddress, error: &Error) -> String {
             "the chroot path in the address does not exist; create it".to_owned()
         }
         _ if is_encrypted(address) => format!(
-            "{error:#}; check that the port uses TLS, this host trusts the certificate (or SSL_CERT_FILE names its CA), and the ensemble has a quorum"
+            "{error:#}; check that the ensemble has a quorum, and whether it requires a client certificate in `tls`"
         ),
         _ => format!("{error:#}; check that the ensemble has a quorum"),
     }

@@ -1,5 +1,7 @@
 //! `lockbench doctor`: what this machine has and lacks, and how to get it.
 
+pub(crate) mod servers;
+
 use std::path::Path;
 use std::process::Command;
 use std::thread;

@@ -1,8 +1,8 @@
 //! `lockbench schema`.
 
-use crate::cli::docs::scenario_schema::schema;
 use crate::exit::Exit;
 use crate::os::terminal::print;
+use crate::scenario::schema::schema;
 
 /// Prints the JSON Schema of scenarios.
 pub fn run() -> anyhow::Result<Exit> {

@@ -3,4 +3,3 @@
 pub mod generated_docs;
 pub mod glossary;
 pub mod option_lines;
-pub mod scenario_schema;

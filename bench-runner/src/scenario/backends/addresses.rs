@@ -51,6 +51,7 @@ pub fn written<'n>(
     let mut fields = Fields::open(node, "a backend", complaints)?;
     let address = fields.take("address");
     let managed = fields.take("managed");
+    let access = ["username", "password", "tls"].map(|key| fields.take(key));
     let disposable =
         fields.take("disposable").map(|node| (node, flag("disposable", node, complaints)));
     let ceiling = fields.take("ceiling").map(|node| (node, ceiling(node, complaints)));
@@ -73,7 +74,7 @@ pub fn written<'n>(
         (None, Some(node)) => {
             let only_by_address =
                 disposable.map(|(node, _)| node).or(ceiling.map(|(node, _)| node));
-            if let Some(node) = only_by_address {
+            for node in access.into_iter().flatten().chain(only_by_address) {
                 complaints
                     .push(Complaint::at(node.place, "this key does not apply to a managed server"));
             }

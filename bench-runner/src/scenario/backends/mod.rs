@@ -3,10 +3,12 @@
 pub mod addresses;
 pub mod cluster;
 mod custom;
+mod external;
 pub mod homes;
 pub mod redis;
 pub mod replicated;
 pub mod services;
+mod url;
 
 use std::collections::BTreeMap;
 
@@ -33,7 +35,7 @@ pub struct WantedBackends {
     pub redis_cluster: Option<Placed<ClusterBackend>>,
     /// The nodes of the quorum; empty if the scenario does not name it.
     pub redis_quorum: Vec<Placed<RedisBackend>>,
-    /// Servers of other kinds under test.
+    /// Servers of other kinds under test, and external Sentinel deployments and Clusters.
     pub services: BTreeMap<BackendKind, Placed<ServiceBackend>>,
     /// The witness.
     pub witness: Option<Placed<RedisBackend>>,
@@ -52,10 +54,21 @@ pub fn read_backends(
 ) -> WantedBackends {
     let mut node = node.clone();
     let custom = custom::extract(&mut node, environment, complaints);
+    let topologies = [BackendKind::RedisReplicated, BackendKind::RedisCluster].map(|kind| {
+        node.get(kind.name()).filter(|it| external::is_external(it))?;
+        let pair = node.remove(kind.name())?;
+        Some((
+            kind,
+            Placed {
+                value: external::topology(kind, pair.value, environment, complaints)?,
+                place: pair.place,
+            },
+        ))
+    });
     let Some(mut fields) = Fields::open(&node, "backends", complaints) else {
         return WantedBackends::default();
     };
-    let wanted = WantedBackends {
+    let mut wanted = WantedBackends {
         custom,
         redis: one(&mut fields, "redis", redis::backend, environment, complaints),
         redis_replicated: one(
@@ -80,6 +93,7 @@ pub fn read_backends(
         witness: one(&mut fields, "witness", redis::backend, environment, complaints),
     };
     fields.finish(complaints);
+    wanted.services.extend(topologies.into_iter().flatten());
     wanted.complain_of_twins(complaints);
     wanted
 }
@@ -122,12 +136,14 @@ impl WantedBackends {
         fn or<T: Clone>(given: Option<&Placed<T>>, default: T) -> T {
             given.map_or(default, |given| given.value.clone())
         }
+        let managed = |kind| needs(kind) && !self.services.contains_key(&kind);
+        let named = self.services.iter().filter(|(kind, _)| needs(**kind));
         let services = catalog::services().filter(|entry| needs(entry.kind));
         Backends {
             redis: needs(BackendKind::Redis).then(|| or(self.redis.as_ref(), redis::MANAGED)),
-            redis_replicated: needs(BackendKind::RedisReplicated)
+            redis_replicated: managed(BackendKind::RedisReplicated)
                 .then(|| or(self.redis_replicated.as_ref(), replicated::MANAGED)),
-            redis_cluster: needs(BackendKind::RedisCluster)
+            redis_cluster: managed(BackendKind::RedisCluster)
                 .then(|| or(self.redis_cluster.as_ref(), cluster::MANAGED)),
             redis_quorum: match self.redis_quorum.as_slice() {
                 _ if !needs(BackendKind::RedisQuorum) => Vec::new(),
@@ -136,6 +152,7 @@ impl WantedBackends {
             },
             services: services
                 .map(|it| (it.kind, services::wanted_or_managed(&self.services, it)))
+                .chain(named.map(|(kind, it)| (*kind, it.value.clone())))
                 .collect(),
             custom: self
                 .custom

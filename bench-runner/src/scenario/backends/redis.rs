@@ -1,13 +1,13 @@
 //! Where Redis servers are: one, or the nodes of a quorum.
 
 use redis::IntoConnectionInfo;
-use strategies::strategy::ServerAddress;
 
 use crate::plan::{Persistence, RedisBackend};
-use crate::scenario::backends::addresses::{Environment, Terms, Written, expand, written};
+use crate::scenario::backends::addresses::{Environment, Terms, Written, written};
+use crate::scenario::backends::external::Reader;
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
 use crate::scenario::syntax::fields::{Fields, Placed};
-use crate::scenario::syntax::values::{choice, count, is_loopback, scalar};
+use crate::scenario::syntax::values::{choice, count};
 use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// What a backend is if the scenario says nothing.
@@ -26,9 +26,12 @@ const QUORUM_FORM: &str = "write managed: { nodes: 5 }, or a list of addresses: 
 /// Whether both are the same server, as far as their addresses tell.
 pub fn same_server(one: &RedisBackend, other: &RedisBackend) -> bool {
     let server = |backend: &RedisBackend| match backend {
-        RedisBackend::Address { address, .. } => {
-            address.reveal().into_connection_info().ok().map(|info| info.addr().to_string())
-        }
+        RedisBackend::Address { address, .. } => address
+            .with_login("", "")
+            .reveal()
+            .into_connection_info()
+            .ok()
+            .map(|info| info.addr().to_string()),
         RedisBackend::Managed { .. } => None,
     };
     matches!((server(one), server(other)), (Some(one), Some(other)) if one == other)
@@ -48,7 +51,7 @@ pub fn backend(
     }
     match written(node, FORM, complaints)? {
         Written::Managed(node) => managed(node, complaints),
-        Written::Address(node, terms) => by_address(node, terms, environment, complaints),
+        Written::Address(_, terms) => by_address(node, terms, environment, complaints),
     }
 }
 
@@ -164,41 +167,8 @@ fn by_address(
     environment: Environment<'_>,
     complaints: &mut Vec<Complaint>,
 ) -> Option<RedisBackend> {
-    let (address, loopback) = address(node, environment, complaints)?;
-    if let Some(complaint) = terms.complaint(&address.to_string(), loopback, node.place) {
-        complaints.push(complaint);
-        return None;
-    }
+    let form = "write redis://user:password@host:6379, rediss:// for TLS, or unix:///path";
+    let address = Reader { product: "redis", form, environment, complaints }.read(node, terms)?;
     let Terms { disposable, ceiling } = terms;
     Some(RedisBackend::Address { address, disposable, ceiling })
-}
-
-/// An address and whether it is on loopback.
-fn address(
-    node: &Node,
-    environment: Environment<'_>,
-    complaints: &mut Vec<Complaint>,
-) -> Option<(ServerAddress, bool)> {
-    let text = &scalar("address", "a URL", node, complaints)?.text;
-    let url = expand(text, node.place, environment, complaints)?;
-    let form = "write redis://user:password@host:6379, or rediss:// for TLS";
-    if !url.starts_with("redis://") && !url.starts_with("rediss://") {
-        complaints.push(
-            Complaint::at(node.place, "the address is not a redis:// or rediss:// URL")
-                .remedy(form),
-        );
-        return None;
-    }
-    // The parser's own words could repeat the credentials, so they are not passed on.
-    let Ok(info) = url.as_str().into_connection_info() else {
-        complaints.push(Complaint::at(node.place, "the address is not a valid URL").remedy(form));
-        return None;
-    };
-    let loopback = match info.addr() {
-        redis::ConnectionAddr::Tcp(host, _) | redis::ConnectionAddr::TcpTls { host, .. } => {
-            is_loopback(host)
-        }
-        _ => false,
-    };
-    Some((ServerAddress::new(url), loopback))
 }

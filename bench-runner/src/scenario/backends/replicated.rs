@@ -30,7 +30,7 @@ pub fn backend(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Replicate
     Some(ReplicatedBackend::Managed { replicas, sentinels, persistence })
 }
 
-/// What is said about servers that only a run can start, behind `managed`.
+/// What is said behind `managed`.
 pub fn managed<'n>(
     node: &'n Node,
     backend: &'static str,
@@ -42,8 +42,8 @@ pub fn managed<'n>(
     }
     let mut block = Fields::open(node, backend, complaints)?;
     let managed = block.need(MANAGED, || {
-        Complaint::at(node.place, format!("{backend} must be a managed backend"))
-            .remedy("write `managed`, or omit it")
+        Complaint::at(node.place, format!("{backend} is neither managed nor has an address"))
+            .remedy("write `managed`, or see docs/servers.md for external servers")
     });
     block.finish(complaints);
     Fields::open(managed?, MANAGED, complaints)

@@ -1,16 +1,16 @@
 //! Where the servers of a service are.
 
 use std::collections::BTreeMap;
-use std::num::NonZeroU16;
 
-use strategies::strategy::{BackendKind, ServerAddress};
+use strategies::strategy::BackendKind;
 
 use crate::backends::service::Entry;
 use crate::plan::ServiceBackend;
-use crate::scenario::backends::addresses::{Environment, Terms, Written, expand, written};
+use crate::scenario::backends::addresses::{Environment, Terms, Written, written};
+use crate::scenario::backends::external::Reader;
 use crate::scenario::syntax::diagnostic::Complaint;
 use crate::scenario::syntax::fields::{Fields, Placed};
-use crate::scenario::syntax::values::{choice, is_loopback, scalar};
+use crate::scenario::syntax::values::choice;
 use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// What the servers of a service are if the scenario says nothing.
@@ -47,7 +47,7 @@ pub fn backend(
     }
     match written(node, &form(entry), complaints)? {
         Written::Managed(node) => managed_nodes(entry, node, complaints),
-        Written::Address(node, terms) => by_address(entry, (node, terms), environment, complaints),
+        Written::Address(_, terms) => by_address(entry, (node, terms), environment, complaints),
     }
 }
 
@@ -73,31 +73,9 @@ fn by_address(
     environment: Environment<'_>,
     complaints: &mut Vec<Complaint>,
 ) -> Option<ServiceBackend> {
-    let text = &scalar("address", "a URL", node, complaints)?.text;
-    let address = ServerAddress::new(expand(text, node.place, environment, complaints)?);
-    if !entry.schemes.contains(&address.scheme()) || address.servers().is_empty() {
-        let message = format!("the address is not a {}:// URL", entry.schemes.join(":// or "));
-        complaints.push(Complaint::at(node.place, message).remedy(form(entry)));
-        return None;
-    }
-    if let Some(host) = address.hosts().find(|host| !has_good_port(host)) {
-        let message = format!("{host} has no port from 1 to 65535");
-        complaints.push(Complaint::at(node.place, message).remedy(form(entry)));
-        return None;
-    }
-    let name = |host: &str| host.rsplit_once(':').map_or(host, |(name, _)| name).to_owned();
-    let loopback = address.hosts().all(|host| is_loopback(&name(host)));
-    if let Some(complaint) = terms.complaint(&address.to_string(), loopback, node.place) {
-        complaints.push(complaint);
-        return None;
-    }
+    let address =
+        Reader { product: entry.kind.name(), form: &form(entry), environment, complaints }
+            .read(node, terms)?;
     let Terms { disposable, ceiling } = terms;
     Some(ServiceBackend::Address { address, disposable, ceiling })
-}
-
-/// Whether the port of a server is one; it may be left out.
-fn has_good_port(host: &str) -> bool {
-    // What follows the last colon of an address in brackets is a part of it.
-    let port = host.rsplit_once(':').filter(|_| !host.ends_with(']'));
-    port.is_none_or(|(_, port)| port.parse::<NonZeroU16>().is_ok())
 }

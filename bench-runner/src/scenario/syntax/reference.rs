@@ -270,19 +270,19 @@ static KEYS: &[Key] = &[
         "backends.redis",
         Form::Backend,
         "managed",
-        "the Redis under test: `managed: { persistence: none | aof-everysec | aof-always }`, or an address. A plain URL is enough on loopback; other hosts need `{ address, disposable: false, ceiling: { operations: 20000/s, connections: 200 } }`. `operations` limits commands: a run that could exceed it is rejected, as is a closed-loop load without `think`, which has no maximum rate. The estimate counts each lock command once per operation, plus returning clients, duplicate submissions and polling at each `retry`. `${NAME}` expands an environment variable, in addresses only",
+        "the Redis under test: `managed: { persistence: none | aof-everysec | aof-always }`, or an address. A plain URL is enough on loopback; other hosts need `{ address, disposable: false, ceiling: { operations: 20000/s, connections: 200 } }`. `operations` limits commands: a run that could exceed it is rejected, as is a closed-loop load without `think`, which has no maximum rate. The estimate counts each lock command once per operation, plus returning clients, duplicate submissions and polling at each `retry`. Every external backend also takes `username`, `password` and `tls: { ca, cert, key, server-name }`. `${NAME}` expands an environment variable, under `backends` only",
     ),
     key(
         "backends.redis-replicated",
         Form::Replicated,
         "managed",
-        "a Redis master with replicas: `managed: { replicas: 1, sentinels: 3, persistence: none }` starts 1 to 4 replicas and 3 sentinels. With `sentinels: 0`, lockbench promotes a replica when the master fails. To run a single-Redis lock on it: `redis-lua: { backend: redis-replicated }`",
+        "a Redis master with replicas: `managed: { replicas: 1, sentinels: 3, persistence: none }` starts 1 to 4 replicas and 3 sentinels. With `sentinels: 0`, lockbench promotes a replica when the master fails. An external one is `{ sentinels: [URL], master: NAME }`. To run a single-Redis lock on it: `redis-lua: { backend: redis-replicated }`",
     ),
     key(
         "backends.redis-cluster",
         Form::Cluster,
         "managed",
-        "a Redis Cluster of three masters with one replica each: `managed: { promotion: automatic, persistence: none }`. With `promotion: operator`, automatic failover is off and lockbench promotes the replica. To run a single-Redis lock on it: `redis-lua: { backend: redis-cluster }`",
+        "a Redis Cluster of three masters with one replica each: `managed: { promotion: automatic, persistence: none }`. With `promotion: operator`, automatic failover is off and lockbench promotes the replica. An external one is `{ address: URL }`. To run a single-Redis lock on it: `redis-lua: { backend: redis-cluster }`",
     ),
     key(
         "backends.redis-quorum",

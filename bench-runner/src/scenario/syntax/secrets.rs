@@ -110,15 +110,55 @@ fn in_address(text: &str, begin: usize, found: &mut Vec<Range<usize>>) {
 /// Where the value begins in which `at` is: behind the quote or the space before it.
 fn value_begin(text: &str, at: usize) -> usize {
     let behind = |sign: char| sign.is_whitespace() || "\"'[{,".contains(sign);
-    at - text[..at].rsplit(behind).next().unwrap_or_default().len()
+    let word = text[..at].rsplit(behind).next().unwrap_or_default();
+    // The password of `user:password@host` may contain these characters too.
+    let line = text[..at].rsplit('\n').next().unwrap_or_default();
+    let value = line
+        .rsplit(": ")
+        .next()
+        .unwrap_or_default()
+        .trim_start_matches(|sign| behind(sign) || sign == '-');
+    at - if value.contains(':') && !value.contains("://") {
+        value.len().max(word.len())
+    } else {
+        word.len()
+    }
 }
 
 /// The value behind the name in which `at` is, if it is one: `name: value`, `name=value`.
 fn value_of(text: &str, at: usize) -> Option<Range<usize>> {
     let behind =
         text[at..].trim_start_matches(|sign: char| sign.is_alphanumeric() || "-_".contains(sign));
-    let value = behind.trim_start_matches(['"', '\'', ' ']).strip_prefix([':', '='])?;
+    let value = behind.trim_start_matches(['"', '\'', ' ']).strip_prefix([':', '=', '：'])?;
     let begin = text.len() - value.trim_start_matches(' ').len();
+    let value = &text[begin..];
+    // A variable is no secret, and neither is the rest of its line.
+    let inner = begin + usize::from(value.starts_with(['"', '\'']));
+    if let Some(name) = variable(text, inner..text.len()).filter(|it| it.start == inner)
+        && text[name.end..].strip_prefix(&text[begin..inner]).is_some_and(|rest| {
+            rest.trim_start_matches(' ')
+                .chars()
+                .next()
+                .is_none_or(|it| "\r\n".contains(it) || (inner > begin && ",}#".contains(it)))
+        })
+    {
+        return None;
+    }
+    // A literal may continue on lines that are indented further.
+    let indent = |line: &str| line.len() - line.trim_start_matches([' ', '-']).len();
+    let own = indent(text[..at].rsplit('\n').next().unwrap_or_default());
+    let mut lines = value.split_inclusive('\n');
+    let first = lines.next()?;
+    let more: usize = lines
+        .take_while(|line| {
+            text[at..].get(..8).is_some_and(|it| it.eq_ignore_ascii_case("password"))
+                && indent(line) > own
+        })
+        .map(str::len)
+        .sum();
+    if more > 0 || inner > begin {
+        return Some(begin..begin + value[..first.len() + more].trim_end().len());
+    }
     Some(begin..value_end(text, begin))
 }
 

@@ -85,8 +85,14 @@ pub fn backend() -> Value {
 
 /// A Redis master with replicas.
 pub fn replicated() -> Value {
+    let mut sentinels = address();
+    sentinels["properties"]["address"] = false.into();
+    sentinels["properties"]["sentinels"] = json!({ "type": "array", "items": url() });
+    sentinels["properties"]["master"] = json!({ "type": "string" });
+    sentinels["required"] = json!(["sentinels", "master"]);
     json!({ "anyOf": [
         { "const": "managed" },
+            sentinels,
         managed(&json!({
             "replicas": { "type": "integer", "minimum": 1, "maximum": 4 },
             "sentinels": { "enum": [0, 3] },
@@ -97,8 +103,13 @@ pub fn replicated() -> Value {
 
 /// A Redis Cluster.
 pub fn cluster() -> Value {
+    let (seeds, mut external) =
+        (json!({ "anyOf": [url(), { "type": "array", "items": url() }] }), address());
+    external["properties"]["address"] = seeds.clone();
     json!({ "anyOf": [
         { "const": "managed" },
+            seeds,
+            external,
         managed(&json!({
             "promotion": { "enum": ["automatic", "operator"] },
             "persistence": persistence(), "binary": { "type": "string" }, "config": { "type": ["string", "object"] }
@@ -123,11 +134,10 @@ pub fn quorum() -> Value {
 
 /// The servers of a service: managed, or an address.
 pub fn service(entry: &Entry) -> Value {
-    let pattern = format!("^({}://|.*\\$\\{{)", entry.schemes.join("://|"));
     json!({ "anyOf": [
         { "const": "managed" },
         managed(&json!({ "nodes": { "enum": entry.sizes } })),
-        { "type": "string", "pattern": pattern },
+        url(),
         address()
     ] })
 }
@@ -150,14 +160,22 @@ fn managed(properties: &Value) -> Value {
 }
 
 fn url() -> Value {
-    json!({ "type": "string", "pattern": "^(rediss?://|.*\\$\\{)" })
+    json!({ "type": "string", "pattern": "[:./,$]|^localhost$" })
 }
 
 fn address() -> Value {
+    let text = json!({ "type": "string" });
     json!({
         "type": "object",
         "properties": {
-            "address": { "type": "string" },
+            "address": text,
+            "username": text,
+            "password": text,
+            "tls": {
+                "type": "object",
+                "properties": { "ca": text, "cert": text, "key": text, "server-name": text },
+                "additionalProperties": false
+            },
             "disposable": { "type": "boolean" },
             "ceiling": {
                 "type": "object",

@@ -64,6 +64,17 @@ impl Node {
             if scalar.plain && matches!(scalar.text.as_str(), "" | "~" | "null" | "Null" | "NULL"))
     }
 
+    /// The value of `key`, if this is a mapping with it.
+    pub(crate) fn get(&self, key: &str) -> Option<&Self> {
+        let Shape::Map(pairs) = &self.shape else { return None };
+        Some(&pairs.iter().find(|pair| pair.key == key)?.value)
+    }
+
+    pub(crate) fn remove(&mut self, key: &str) -> Option<Pair> {
+        let Shape::Map(pairs) = &mut self.shape else { return None };
+        Some(pairs.remove(pairs.iter().position(|pair| pair.key == key)?))
+    }
+
     /// Its kind, in words.
     pub fn kind(&self) -> &'static str {
         match &self.shape {
@@ -123,6 +134,10 @@ impl<'t> Builder<'t, '_> {
             match event {
                 Event::StreamEnd => return Ok(root),
                 Event::DocumentStart(..) => {
+                    let (event, first) = self.next()?;
+                    if self.node(event, first, 0)?.is_empty() {
+                        continue;
+                    }
                     return Err(Complaint::at(
                         place(self.text, span),
                         "unexpected second document",

@@ -16,8 +16,9 @@ use crate::lock::LockError;
 use crate::redis::client::errors::Speaker;
 use crate::redis::client::script::Script;
 use crate::redis::client::server_link::{ServerLink, Transport};
+use crate::redis::client::slot::read_slots;
 use crate::redis::client::slot::slot_of;
-use crate::strategy::{CLUSTER, ServerAddress};
+use crate::strategy::ServerAddress;
 
 /// How often one command is sent elsewhere before the last answer is told as it is.
 const MOST_TURNS: u32 = 16;
@@ -70,8 +71,7 @@ impl RedisCluster {
             doubtful: Cell::new(true),
             turns: Cell::new(0),
         };
-        let (_, hosts) = cluster.login_and_hosts();
-        for at in hosts.split(',') {
+        for at in address.hosts() {
             cluster.server(at)?;
         }
         Ok(cluster)
@@ -162,23 +162,13 @@ impl RedisCluster {
         self.speaker.unexpected(answer)
     }
 
-    /// What stands in the address before the hosts, and these.
-    fn login_and_hosts(&self) -> (&str, &str) {
-        let url = self.address.reveal();
-        let rest = url.strip_prefix(CLUSTER).unwrap_or(url);
-        rest.rsplit_once('@').unwrap_or(("", rest))
-    }
-
     /// The link to the server at this host and port, whom we tell the same as all others.
     fn server(&self, at: &str) -> Result<Rc<ServerLink>, LockError> {
         if let Some(known) = self.servers.borrow().get(at) {
             return Ok(Rc::clone(known));
         }
-        let url = match self.login_and_hosts() {
-            ("", _) => format!("redis://{at}"),
-            (login, _) => format!("redis://{login}@{at}"),
-        };
-        let link = Rc::new(ServerLink::unopened(&ServerAddress::new(url), self.transport)?);
+
+        let link = Rc::new(ServerLink::unopened(&self.address.node(at), self.transport)?);
         self.servers.borrow_mut().insert(at.to_owned(), Rc::clone(&link));
         Ok(link)
     }
@@ -288,21 +278,6 @@ fn slot_of_command(command: &Cmd) -> Option<u16> {
         _ => words.next(),
     };
     key.map(slot_of)
-}
-
-/// The answer to `CLUSTER SLOTS`: first and last slot, the master as host, port and more, and replicas.
-fn read_slots(answer: &Value) -> Option<Vec<(RangeInclusive<u16>, String)>> {
-    let Value::Array(shares) = answer else { return None };
-    let read = |share: &Value| {
-        let Value::Array(share) = share else { return None };
-        let [Value::Int(first), Value::Int(last), Value::Array(master), ..] = &share[..] else {
-            return None;
-        };
-        let [Value::BulkString(host), Value::Int(port), ..] = &master[..] else { return None };
-        let slots = u16::try_from(*first).ok()?..=u16::try_from(*last).ok()?;
-        Some((slots, format!("{}:{port}", std::str::from_utf8(host).ok()?)))
-    };
-    shares.iter().map(read).collect()
 }
 
 #[cfg(test)]

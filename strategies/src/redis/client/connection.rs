@@ -13,15 +13,15 @@ use crate::redis::client::socket::RedisSocket;
 pub(crate) enum Connection {
     /// Over TCP as it is.
     Plain(Rc<RedisSocket>),
-    /// Over TLS, by the client library.
-    Encrypted(MultiplexedConnection),
+    /// Over TLS or a Unix socket, by the client library.
+    Library(MultiplexedConnection),
 }
 
 impl fmt::Debug for Connection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Plain(_) => "Plain",
-            Self::Encrypted(_) => "Encrypted",
+            Self::Library(_) => "Library",
         })
     }
 }
@@ -33,7 +33,7 @@ impl Connection {
             Self::Plain(socket) => {
                 Ok(from_redis_value(socket.ask(command).await?.extract_error()?)?)
             }
-            Self::Encrypted(connection) => {
+            Self::Library(connection) => {
                 let mut connection = connection.clone();
                 Box::pin(command.query_async(&mut connection)).await
             }
@@ -47,7 +47,7 @@ impl Connection {
                 let mut answers = Answers(socket.ask_all(pipeline).await?);
                 pipeline.query_async(&mut answers).await
             }
-            Self::Encrypted(connection) => pipeline.query_async(&mut connection.clone()).await,
+            Self::Library(connection) => pipeline.query_async(&mut connection.clone()).await,
         }
     }
 }

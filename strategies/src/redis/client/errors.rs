@@ -3,6 +3,7 @@
 use redis::{ErrorKind, RedisError};
 
 use crate::lock::LockError;
+use crate::net::address::mask;
 
 /// How much of a server's words is kept, in characters.
 const MOST: usize = 300;
@@ -60,8 +61,10 @@ impl Speaker {
     /// `words` without secrets, on one line, shortened.
     fn clean(&self, words: &str) -> String {
         let mut words = words.replace(['\r', '\n'], " ");
-        for secret in &self.secrets {
-            words = words.replace(secret.as_str(), "(hidden)");
+        // Redirects are parsed, and never echo a request.
+        let redirect = words.starts_with("MOVED ") || words.starts_with("ASK ");
+        for secret in self.secrets.iter().filter(|_| !redirect) {
+            words = mask(&words, secret, "(hidden)");
         }
         match words.char_indices().nth(MOST) {
             Some((end, _)) => format!("{}...", &words[..end]),

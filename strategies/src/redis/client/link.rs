@@ -119,7 +119,7 @@ impl RedisLink {
     }
 
     /// Whether it leads to masters that have replicas.
-    pub(crate) const fn leads_to_master(&self) -> bool {
+    pub(crate) fn leads_to_master(&self) -> bool {
         match &self.way {
             Way::Server(link) => link.leads_to_master(),
             Way::Cluster(_) => true,

@@ -96,7 +96,13 @@ impl Links {
     async fn connect(&self) -> Result<Rc<RedisLink>, LockError> {
         let link = RedisLink::open(&self.address, self.options.transport).await?;
         for script in &self.scripts {
-            link.load(script).await?;
+            match link.load(script).await {
+                // A proxy without SCRIPT LOAD disconnects or rejects it. The first EVAL loads the script instead.
+                Err(LockError::Lost { .. }) => link.reach().await?,
+                Err(LockError::Refused { reason, .. })
+                    if reason.starts_with("ERR unknown command") => {}
+                loaded => loaded?,
+            }
         }
         Ok(Rc::new(link.counted()))
     }

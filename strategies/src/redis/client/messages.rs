@@ -2,11 +2,12 @@
 
 use std::rc::Rc;
 
+use redis::RedisError;
 use redis::aio::{PubSubSink, PubSubStream};
-use redis::{AsyncConnectionConfig, Client, RedisError};
 
 use crate::lock::LockError;
 use crate::probe::{Probe, Request};
+use crate::redis::client::dial;
 use crate::redis::client::errors::{Phase, Speaker};
 use crate::redis::client::link::Transport;
 use crate::redis::client::route::Route;
@@ -38,9 +39,9 @@ impl Messages {
         probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {
         let mut speaker = Speaker { server: address.to_string(), secrets: Vec::new() };
-        let route = Route::of(address, transport.nodelay)
-            .map_err(|error| speaker.explain(&error, Phase::Connecting))?;
-        speaker.secrets.extend(route.login().password().map(str::to_owned));
+        let (route, _) =
+            Route::of(address).map_err(|error| speaker.explain(&error, Phase::Connecting))?;
+        speaker.secrets.extend(address.secrets());
         Ok(Self { route, transport, speaker, probe })
     }
 
@@ -48,9 +49,8 @@ impl Messages {
     pub(crate) async fn connect(&self) -> Result<(PubSubSink, PubSubStream), LockError> {
         let limit = self.transport.connect_timeout;
         let attempt = async {
-            let config = AsyncConnectionConfig::new().set_connection_timeout(Some(limit));
-            let server = Box::pin(self.route.find(&config)).await?;
-            Client::open(server)?.get_async_pubsub().await
+            let server = Box::pin(self.route.find(limit)).await?;
+            Box::pin(dial::subscriber(&server, self.transport.nodelay)).await
         };
         match tokio::time::timeout(limit, attempt).await {
             Ok(Ok(connection)) => Ok(connection.split()),

@@ -2,6 +2,7 @@
 
 pub(crate) mod cluster;
 pub(crate) mod connection;
+pub mod dial;
 pub(crate) mod errors;
 pub mod link;
 pub mod links;

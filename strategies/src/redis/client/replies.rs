@@ -21,11 +21,13 @@ pub(crate) struct Answers {
     parser: Parser,
     /// The parser may have more than it has given back.
     parsing: bool,
+    /// Bytes that the parser has read for the current reply.
+    size: usize,
 }
 
 impl Answers {
     pub(crate) fn new() -> Self {
-        Self { here: Vec::with_capacity(ROOM), parser: Parser::new(), parsing: false }
+        Self { here: Vec::with_capacity(ROOM), parser: Parser::new(), parsing: false, size: 0 }
     }
 
     /// The next answer, once it is here as a whole.
@@ -44,11 +46,15 @@ impl Answers {
             }
             self.parsing = true;
         }
-        let mut incoming = Incoming { here: &mut self.here, stream, cx, dry: false };
+        let mut incoming =
+            Incoming { here: &mut self.here, stream, cx, dry: false, size: &mut self.size };
         match self.parser.parse_value(&mut incoming) {
             // The rest of it is under way.
             Err(_) if incoming.dry => Poll::Pending,
-            answer => Poll::Ready(answer),
+            answer => {
+                self.size = 0;
+                Poll::Ready(answer)
+            }
         }
     }
 
@@ -84,6 +90,7 @@ struct Incoming<'a, 'b> {
     cx: &'a mut Context<'b>,
     /// Everything that had come was read.
     dry: bool,
+    size: &'a mut usize,
 }
 
 impl Read for Incoming<'_, '_> {
@@ -95,7 +102,11 @@ impl Read for Incoming<'_, '_> {
         }
         let mut buffer = ReadBuf::new(buffer);
         match Pin::new(&mut *self.stream).poll_read(self.cx, &mut buffer) {
-            Poll::Ready(read) => read.map(|()| buffer.filled().len()),
+            Poll::Ready(read) => {
+                *self.size += buffer.filled().len();
+                read.and_then(|()| crate::net::stream::check_reply_size(*self.size))
+                    .map(|()| buffer.filled().len())
+            }
             Poll::Pending => {
                 self.dry = true;
                 Err(ErrorKind::WouldBlock.into())

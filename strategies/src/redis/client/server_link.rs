@@ -10,15 +10,17 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use redis::{
-    AsyncConnectionConfig, Client, Cmd, ConnectionAddr, ConnectionInfo, FromRedisValue, Pipeline,
-    ProtocolVersion, RedisConnectionInfo, RedisError, RedisResult,
+    Cmd, FromRedisValue, Pipeline, ProtocolVersion, RedisConnectionInfo, RedisError, RedisResult,
 };
 use tokio::sync::Mutex;
 
 use crate::clock::Moment;
 use crate::cryptography;
 use crate::lock::LockError;
+use crate::net::address::split_host;
+use crate::net::stream::Stream;
 use crate::redis::client::connection::Connection;
+use crate::redis::client::dial;
 use crate::redis::client::errors::{Phase, Speaker};
 use crate::redis::client::login::Login;
 use crate::redis::client::route::Route;
@@ -96,10 +98,10 @@ impl ServerLink {
     ) -> Result<Self, LockError> {
         cryptography::choose();
         let mut speaker = Speaker { server: address.to_string(), secrets: Vec::new() };
-        let route = Route::of(address, transport.nodelay)
-            .map_err(|error| speaker.explain(&error, Phase::Connecting))?;
-        let login = Login::of(route.login());
-        speaker.secrets.extend(login.password.clone());
+        let (route, settings) =
+            Route::of(address).map_err(|error| speaker.explain(&error, Phase::Connecting))?;
+        let login = Login::of(&settings);
+        speaker.secrets.extend(address.secrets());
         Ok(Self {
             route,
             transport,
@@ -145,7 +147,7 @@ impl ServerLink {
     }
 
     /// Whether it leads to whoever is the master of several servers.
-    pub(crate) const fn leads_to_master(&self) -> bool {
+    pub(crate) fn leads_to_master(&self) -> bool {
         self.route.leads_to_master()
     }
 
@@ -276,21 +278,24 @@ impl ServerLink {
 
     async fn dial(&self) -> RedisResult<Connection> {
         let Transport { nodelay, response_timeout, connect_timeout } = self.transport;
-        let config = AsyncConnectionConfig::new()
-            .set_response_timeout(Some(response_timeout))
-            .set_connection_timeout(Some(connect_timeout));
-        let server: ConnectionInfo = self.route.find(&config).await?;
-        if let ConnectionAddr::Tcp(host, port) = server.addr() {
-            let socket = RedisSocket::connect((host, *port), nodelay, response_timeout).await?;
+        let server = self.route.find(connect_timeout).await?;
+        if server.socket().is_none() && !server.is_encrypted() {
+            let (host, port) = split_host(server.hosts().next().unwrap_or_default());
+            let socket = RedisSocket::connect(
+                (host, port.unwrap_or_else(|| server.default_port())),
+                nodelay,
+                response_timeout,
+            )
+            .await?;
             return Ok(Connection::Plain(Rc::new(socket)));
         }
         // The login is sent by us, because the client keeps the server's words about it to itself.
         let bare = RedisConnectionInfo::default()
             .set_protocol(ProtocolVersion::RESP2)
             .set_skip_set_lib_name();
-        let client = Client::open(server.set_redis_settings(bare))?;
-        let dialled = client.get_multiplexed_async_connection_with_config(&config).await;
-        dialled.map(Connection::Encrypted)
+        dial::over(Stream::open(&server, nodelay).await?, &bare, response_timeout)
+            .await
+            .map(Connection::Library)
     }
 
     fn failed(&self, error: &RedisError, generation: u64) -> LockError {

@@ -1,5 +1,9 @@
 //! The slots of a Redis Cluster: each key is in one of them, and each of them on one master.
 
+use std::ops::RangeInclusive;
+
+use redis::Value;
+
 /// How many there are.
 pub const SLOTS: u16 = 16_384;
 
@@ -20,6 +24,21 @@ fn checksum(bytes: &[u8]) -> u16 {
             if sum & 0x8000 == 0 { sum << 1 } else { (sum << 1) ^ 0x1021 }
         })
     })
+}
+
+/// The answer to `CLUSTER SLOTS`: first and last slot, the master as host, port and more, and replicas.
+pub fn read_slots(answer: &Value) -> Option<Vec<(RangeInclusive<u16>, String)>> {
+    let Value::Array(shares) = answer else { return None };
+    let read = |share: &Value| {
+        let Value::Array(share) = share else { return None };
+        let [Value::Int(first), Value::Int(last), Value::Array(master), ..] = &share[..] else {
+            return None;
+        };
+        let [Value::BulkString(host), Value::Int(port), ..] = &master[..] else { return None };
+        let slots = u16::try_from(*first).ok()?..=u16::try_from(*last).ok()?;
+        Some((slots, format!("{}:{port}", std::str::from_utf8(host).ok()?)))
+    };
+    shares.iter().map(read).collect()
 }
 
 #[cfg(test)]

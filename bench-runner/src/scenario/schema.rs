@@ -3,11 +3,12 @@
 use serde_json::{Map, Value, json};
 use strategies::probe::Point;
 use strategies::strategy::BackendKind;
+use workloads::caller::Caller;
 use workloads::catalog::WORKLOADS;
+use workloads::register::guard::Guard;
 
 use crate::backends::catalog;
-use crate::cli::arguments::Kind;
-use crate::cli::docs::glossary::of;
+
 use crate::faults::FAULTS;
 use crate::faults::fault::{AUTO, Entry, Takes};
 use crate::scenario::backends::homes::{self, HOMES};
@@ -70,12 +71,8 @@ fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
             .flatten()
             .map(|(name, block)| (name.clone(), Some(block.clone())))
             .collect(),
-        _ => Kind::ALL
-            .into_iter()
-            .filter(|kind| kind.name() == axis)
-            .flat_map(of)
-            .map(|word| (word.name, None))
-            .collect(),
+        "callers" => Caller::ALL.map(|it| (it.name().to_owned(), None)).into(),
+        _ => Guard::ALL.map(|it| (it.name().to_owned(), None)).into(),
     };
     let names: Vec<&String> = blocks.iter().map(|(name, _)| name).collect();
     let mut forms = vec![json!({ "enum": names })];

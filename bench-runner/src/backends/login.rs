@@ -1,0 +1,30 @@
+//! Passwords that contain `%XX`, which only the server can show to be literal or percent-encoded.
+
+use strategies::net::address::{SENTINEL_LOGIN, ServerAddress};
+
+/// The options that hold the other reading of a password.
+pub(crate) const ALTERNATIVE: &str = "other-password";
+pub(crate) const SENTINEL_ALTERNATIVE: &str = "other-sentinel-password";
+
+/// Calls `open` with `address`, and with the other reading of its password if the server rejects the first.
+pub(crate) async fn either<T, E: std::fmt::Display>(
+    address: &ServerAddress,
+    mut open: impl AsyncFnMut(&ServerAddress) -> Result<T, E>,
+) -> Result<T, E> {
+    let first = address.with_option(ALTERNATIVE, None).with_option(SENTINEL_ALTERNATIVE, None);
+    let own = address
+        .option(ALTERNATIVE)
+        .map(|it| first.with_login(&first.login().0.unwrap_or_default(), &it));
+    let second = own.or_else(|| {
+        Some(first.with_option(SENTINEL_LOGIN[1], Some(&address.option(SENTINEL_ALTERNATIVE)?)))
+    });
+    let rejected = |error: &E| {
+        ["password", "credentials", "authentication"]
+            .iter()
+            .any(|word| format!("{error:#}").contains(word))
+    };
+    match (Box::pin(open(&first)).await, second) {
+        (Err(error), Some(second)) if rejected(&error) => Box::pin(open(&second)).await,
+        (result, _) => result,
+    }
+}

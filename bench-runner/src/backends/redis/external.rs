@@ -1,0 +1,248 @@
+//! An external Sentinel deployment or Cluster. Its masters are looked up before each use, because its operator may replace them.
+
+mod discovery;
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use anyhow::{Result, anyhow, ensure};
+use async_trait::async_trait;
+use itertools::Itertools;
+use redis::Value;
+use results::history::aftermath::Leftover;
+use strategies::clock::Moment;
+use strategies::redis::client::slot::slot_of;
+use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
+
+use crate::backends::backend::{Backend, Snapshot};
+use crate::backends::lock_objects::LockObjects;
+use crate::backends::provider::Provision;
+use crate::backends::redis::preflight::Candidate;
+use crate::backends::redis::server::RedisServer;
+use crate::backends::redis::startup::{Needs, Origin, on_loopback};
+use crate::backends::server_info::ServerInfo;
+use crate::failure::Failure;
+use crate::network::links::AgentLinks;
+use crate::plan::server_name;
+
+/// Longer than the default failure detection of Sentinel (30 s) and of a Cluster (15 s).
+const FAILOVER_TIMEOUT: Duration = Duration::from_secs(45);
+
+#[derive(Debug)]
+pub(super) struct ExternalTopology {
+    kind: BackendKind,
+    address: ServerAddress,
+    masters: Vec<Master>,
+    /// Of the masters at the start.
+    infos: BTreeMap<String, ServerInfo>,
+    failovers: Vec<String>,
+    /// How long to wait for a missing master; zero once that has failed.
+    patience: Duration,
+}
+
+#[derive(Debug)]
+struct Master {
+    server: RedisServer,
+    slots: Vec<RangeInclusive<u16>>,
+}
+
+fn owns(slots: &[RangeInclusive<u16>], key: &str) -> bool {
+    let slot = slot_of(key);
+    slots.iter().any(|range| range.contains(&slot))
+}
+
+impl ExternalTopology {
+    /// Connects on first use, without a preflight.
+    pub(super) fn new(kind: BackendKind, address: &ServerAddress) -> Self {
+        Self {
+            kind,
+            address: address.clone(),
+            masters: Vec::new(),
+            infos: BTreeMap::new(),
+            failovers: Vec::new(),
+            patience: Duration::ZERO,
+        }
+    }
+
+    /// Runs the preflight on every master.
+    pub(super) async fn open(
+        kind: BackendKind,
+        address: &ServerAddress,
+        has_ceiling: bool,
+        cx: &mut Provision<'_>,
+    ) -> Result<Self, Failure> {
+        let mut topology = Self { patience: FAILOVER_TIMEOUT, ..Self::new(kind, address) };
+        for (number, (host, slots)) in (1..).zip(discovery::masters(address).await?) {
+            let node = address.node(&host);
+            if !has_ceiling && !on_loopback(&node.to_string()) {
+                return Err(Failure::environment(anyhow!(
+                    "{}: its master {host} is not on loopback; add the `ceiling` that its owner allows",
+                    topology.place()
+                )));
+            }
+            let mut needs = Needs::of_locks(cx.setup.plan, kind, server_name(kind, number));
+            let mut suffixes = (0..1_000_000).map(|it| format!("-{it}"));
+            needs.probe_suffix = suffixes
+                .find(|it| owns(&slots, &format!("{}:preflight{it}", cx.setup.prefix)))
+                .unwrap_or_default();
+            let (server, _) =
+                cx.setup.server(cx.supervisor, Origin::External(&node), needs, None).await?;
+            topology.infos.extend(server.infos());
+            topology.masters.push(Master { server, slots });
+        }
+        Ok(topology)
+    }
+
+    fn hosts(&self) -> String {
+        self.masters.iter().flat_map(|it| it.server.address.hosts()).join(",")
+    }
+
+    async fn current_masters(&self) -> Result<Vec<Master>> {
+        // The seed of a Cluster may be the node that failed.
+        let seeds = self
+            .masters
+            .iter()
+            .map(|it| &it.server.address)
+            .chain([&self.address])
+            .flat_map(ServerAddress::hosts)
+            .unique()
+            .join(",");
+        let address = if self.address.is_cluster() {
+            self.address.at(self.address.scheme(), &seeds)
+        } else {
+            self.address.clone()
+        };
+        let mut masters = Vec::new();
+        for (number, (host, slots)) in
+            (1..).zip(discovery::masters(&address).await.map_err(|it| it.error)?)
+        {
+            let (name, address) = (server_name(self.kind, number), address.node(&host));
+            let connection =
+                Candidate { name: &name, address: &address, probe_key: "", commands: &[] }
+                    .connect()
+                    .await
+                    .map_err(|it| it.error)?;
+            let mut server =
+                RedisServer::new((self.kind, name), address, ServerInfo::default(), connection);
+            let role: Vec<Value> = server.ask(&["ROLE"]).await?;
+            ensure!(
+                role.first() == Some(&Value::BulkString("master".into())),
+                "{host} is no longer a master"
+            );
+            masters.push(Master { server, slots });
+        }
+        Ok(masters)
+    }
+
+    async fn follow(&mut self) -> Result<()> {
+        let (before, deadline) = (self.hosts(), Moment::now() + std::mem::take(&mut self.patience));
+        self.masters = loop {
+            match self.current_masters().await {
+                Err(_) if Moment::now() < deadline => {
+                    tokio::time::sleep(Duration::from_millis(250)).await;
+                }
+                found => break found?,
+            }
+        };
+        self.patience = FAILOVER_TIMEOUT;
+        if before != self.hosts() {
+            self.failovers.push(format!(
+                "{} had a failover from {before} to {}",
+                self.kind.name(),
+                self.hosts()
+            ));
+        }
+        Ok(())
+    }
+
+    /// Does `work` on each master, with the objects in its slots.
+    async fn each<T>(
+        &mut self,
+        objects: LockObjects<'_>,
+        work: impl AsyncFn(&mut RedisServer, LockObjects<'_>) -> Result<T>,
+    ) -> Result<Vec<T>> {
+        self.follow().await?;
+        let mut results = Vec::new();
+        for Master { server, slots } in &mut self.masters {
+            let of = |key: &str| {
+                (objects.of)(key).into_iter().filter(|name| owns(slots, name)).collect()
+            };
+            results.push(work(server, LockObjects { of: &of, ..objects }).await?);
+        }
+        Ok(results)
+    }
+}
+
+#[async_trait(?Send)]
+impl Backend for ExternalTopology {
+    fn kind(&self) -> BackendKind {
+        self.kind
+    }
+
+    fn infos(&self) -> BTreeMap<String, ServerInfo> {
+        self.infos.clone()
+    }
+
+    fn enter(&self, endpoints: &mut Endpoints, _: Option<AgentLinks<'_>>) {
+        endpoints.redis = Some(if self.address.is_cluster() {
+            self.address.at(self.address.scheme(), &self.hosts())
+        } else {
+            self.address.clone()
+        });
+    }
+
+    fn nodes(&self) -> Vec<(String, ServerAddress)> {
+        self.masters.iter().flat_map(|it| it.server.nodes()).collect()
+    }
+
+    async fn company(&mut self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        for master in &mut self.masters {
+            warnings.extend(master.server.company().await);
+        }
+        warnings
+    }
+
+    fn take_failovers(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.failovers)
+    }
+
+    async fn refresh(&mut self) -> Result<()> {
+        self.follow().await
+    }
+
+    async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        Ok(self.each(objects, async |server, own| server.count(own).await).await?.iter().sum())
+    }
+
+    async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        Ok(self.each(objects, async |server, own| server.delete(own).await).await?.iter().sum())
+    }
+
+    async fn leftovers(
+        &mut self,
+        objects: LockObjects<'_>,
+        patience: Duration,
+    ) -> Result<Vec<Leftover>> {
+        let deadline = Moment::now() + patience;
+        Ok(self
+            .each(objects, async |server, own| {
+                server.leftovers(own, deadline.since(Moment::now())).await
+            })
+            .await?
+            .concat())
+    }
+
+    async fn counters(&mut self) -> Snapshot {
+        self.infos.keys().map(|name| (name.clone(), None)).collect()
+    }
+
+    async fn silent(&mut self) -> Vec<String> {
+        Vec::from_iter(self.follow().await.err().map(|_| self.kind.name().to_owned()))
+    }
+
+    fn place(&self) -> String {
+        format!("{} at {}", self.kind.name(), self.address)
+    }
+}

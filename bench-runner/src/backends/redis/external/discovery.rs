@@ -1,0 +1,91 @@
+//! Finds the current masters of an external Sentinel deployment or Cluster.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+
+use futures_util::stream::{FuturesUnordered, StreamExt};
+use redis::Value;
+use strategies::redis::client::slot::{SLOTS, read_slots};
+use strategies::strategy::ServerAddress;
+
+use crate::backends::redis::preflight::{Candidate, is_unreachable};
+use crate::failure::Failure;
+use crate::network::redis_connection::ask;
+
+/// The slots of each master, by `host:port`.
+pub(super) type Masters = BTreeMap<String, Vec<RangeInclusive<u16>>>;
+
+/// The first answer of any server in `address`.
+pub(super) async fn masters(address: &ServerAddress) -> Result<Masters, Failure> {
+    let seeds: Vec<_> = if address.is_cluster() {
+        address.hosts().map(|host| address.node(host)).collect()
+    } else {
+        address.sentinels().collect()
+    };
+    let mut asked: FuturesUnordered<_> = seeds
+        .iter()
+        .map(|seed| {
+            Box::pin(async move {
+                let named = |name| Candidate { name, address: seed, probe_key: "", commands: &[] };
+                if address.is_cluster() {
+                    of_cluster(named("redis-cluster")).await
+                } else {
+                    of_sentinel(named("the sentinel"), address.path()).await
+                }
+            })
+        })
+        .collect();
+    let mut failures = Vec::new();
+    while let Some(reply) = asked.next().await {
+        match reply {
+            Ok(masters) => return Ok(masters),
+            Err(failure) => failures.push(failure),
+        }
+    }
+    // A server that answered says more than one that is down.
+    Err(failures
+        .into_iter()
+        .min_by_key(is_unreachable)
+        .unwrap_or_else(|| Failure::usage(anyhow::anyhow!("{address} has no host"))))
+}
+
+async fn of_sentinel(sentinel: Candidate<'_>, name: &str) -> Result<Masters, Failure> {
+    let reply = ask::<Option<(String, u16)>>(
+        &mut sentinel.connect().await?,
+        &["SENTINEL", "GET-MASTER-ADDR-BY-NAME", name],
+    )
+    .await;
+    Err(sentinel.refuse(&match reply {
+        Ok(Some((host, port))) => {
+            return Ok([(format!("{host}:{port}"), Vec::from([0..=SLOTS - 1]))].into());
+        }
+        Ok(None) => format!(
+            "it monitors no master named `{name}`; set `master` to a name from SENTINEL MASTERS"
+        ),
+        Err(error) if error.code() == Some("ERR") => {
+            "the server is not a sentinel; use a sentinel's port, usually 26379".to_owned()
+        }
+        Err(error) => sentinel.answer(&error),
+    }))
+}
+
+async fn of_cluster(node: Candidate<'_>) -> Result<Masters, Failure> {
+    let reply =
+        ask::<Value>(&mut node.connect().await?, &["CLUSTER", "SLOTS"]).await.map_err(|error| {
+            match error.code() {
+                Some("ERR") => node
+                    .refuse("the server is not a Cluster node; give its address as backends.redis"),
+                _ => node.refuse(&node.answer(&error)),
+            }
+        })?;
+    let mut masters = Masters::new();
+    for (slots, host) in read_slots(&reply).unwrap_or_default() {
+        masters.entry(host).or_default().push(slots);
+    }
+    if masters.values().flatten().map(ExactSizeIterator::len).sum::<usize>() < SLOTS.into()
+        || masters.values().flatten().any(|it| it.is_empty() || *it.end() >= SLOTS)
+    {
+        return Err(node.refuse("not every slot has a master with a known address; check the Cluster with `redis-cli --cluster check`"));
+    }
+    Ok(masters)
+}

@@ -1,0 +1,35 @@
+//! The requests with which the preflight tries a command.
+
+/// A harmless use of `command` on `key`.
+pub(super) fn sample<'a>(command: &'static str, key: &'a str) -> Vec<&'a str> {
+    match command {
+        // Whoever subscribes can do nothing else on that connection: without a channel, which tells whether it is known.
+        "CLUSTER|SLOTS" => vec!["CLUSTER", "SLOTS"],
+        "WAIT" => vec![command, "0", "1"],
+        "ROLE" | "ASKING" | "INFO" | "PING" | "TIME" | "DBSIZE" | "SUBSCRIBE" | "PSUBSCRIBE" => {
+            vec![command]
+        }
+        // Allowed or not, but with an option that nobody knows nothing is deleted.
+        "FLUSHALL" => vec![command, "probe"],
+        "SCRIPT|FLUSH" => vec!["SCRIPT", "FLUSH", "probe"],
+        "SCRIPT|LOAD" => vec!["SCRIPT", "LOAD", "return 1"],
+        "COMMAND|INFO" => vec!["COMMAND", "INFO", "GET"],
+        "SET" => vec!["SET", key, "probe", "PX", "1000"],
+        "EVAL" => vec!["EVAL", "return 1", "1", key],
+        "EVALSHA" => vec!["EVALSHA", "0000000000000000000000000000000000000000", "1", key],
+        "EXPIRE" | "PEXPIRE" | "INCRBY" | "DECRBY" => vec![command, key, "1"],
+        "LRANGE" | "LREM" | "LTRIM" | "ZCOUNT" | "ZRANGE" | "ZRANGEBYSCORE"
+        | "ZREMRANGEBYSCORE" => {
+            vec![command, key, "0", "0"]
+        }
+        "HSET" | "HSETNX" => vec![command, key, "field", "probe"],
+        "HINCRBY" => vec![command, key, "field", "1"],
+        "LINDEX" => vec![command, key, "0"],
+        "ZADD" | "ZINCRBY" => vec![command, key, "1", "probe"],
+        "SETNX" | "RPUSH" | "LPUSH" | "SADD" | "SREM" | "SISMEMBER" | "HGET" | "HEXISTS"
+        | "HDEL" | "HMGET" | "ZREM" | "ZSCORE" | "PUBLISH" | "DELIFEQ" => {
+            vec![command, key, "probe"]
+        }
+        single_key => vec![single_key, key],
+    }
+}

@@ -1,0 +1,198 @@
+//! The address of an external backend, with the `username`, `password` and `tls` beside it.
+
+use itertools::Itertools;
+use strategies::net::address::{SENTINEL_LOGIN, ServerAddress, split_host};
+use strategies::net::tls;
+use strategies::strategy::BackendKind;
+
+use crate::backends::login::{ALTERNATIVE, SENTINEL_ALTERNATIVE};
+use crate::plan::ServiceBackend;
+use crate::scenario::backends::addresses::{Environment, Terms, Written, expand, written};
+use crate::scenario::backends::url;
+use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::fields::Fields;
+use crate::scenario::syntax::values::{is_loopback, scalar};
+use crate::scenario::syntax::yaml::{Node, Shape};
+
+pub(super) struct Reader<'a> {
+    pub(super) product: &'a str,
+    /// How to write this backend.
+    pub(super) form: &'a str,
+    pub(super) environment: Environment<'a>,
+    pub(super) complaints: &'a mut Vec<Complaint>,
+}
+
+impl Reader<'_> {
+    /// Reads `block`, which is an address or a mapping with one.
+    pub(super) fn read(&mut self, block: &Node, terms: Terms) -> Option<ServerAddress> {
+        let address = self.server(block, block.get("address").unwrap_or(block), terms)?;
+        self.login(block, address)
+    }
+
+    fn check<T>(&mut self, node: &Node, result: Result<T, String>) -> Option<T> {
+        result
+            .map_err(|problem| {
+                self.complaints.push(Complaint::at(node.place, problem).remedy(self.form));
+            })
+            .ok()
+    }
+
+    fn text(&mut self, key: &str, node: &Node) -> Option<String> {
+        let wanted = if key == "address" { "a URL" } else { "a string" };
+        expand(
+            &scalar(key, wanted, node, self.complaints)?.text,
+            node.place,
+            self.environment,
+            self.complaints,
+        )
+    }
+
+    fn server(&mut self, block: &Node, node: &Node, terms: Terms) -> Option<ServerAddress> {
+        let text = self.text("address", node)?;
+        let mut address = self.check(node, url::parse(self.product, &text))?;
+        if let Some(settings) = block.get("tls") {
+            address = self.tls(settings, address)?;
+        }
+        self.check(node, url::validate(self.product, &address))?;
+        let local = (address.socket().is_some() && address.hosts().count() == 1)
+            || address.hosts().all(|host| is_loopback(split_host(host).0));
+        let Some(complaint) = terms.complaint(&address.to_string(), local, node.place) else {
+            return Some(address);
+        };
+        self.complaints.push(complaint);
+        None
+    }
+
+    fn tls(&mut self, node: &Node, mut address: ServerAddress) -> Option<ServerAddress> {
+        if address.socket().is_some() {
+            return self.check(node, Err("a Unix socket has no TLS".to_owned()));
+        }
+        let mut fields = Fields::open(node, "tls", self.complaints)?;
+        for (key, option) in tls::OPTIONS {
+            if let Some(value) = fields.take(key) {
+                address = address.with_option(option, Some(&self.text(key, value)?));
+            }
+        }
+        fields.finish(self.complaints);
+        if let Err(error) = tls::config(&address) {
+            self.complaints.push(
+                Complaint::at(node.place, error.to_string())
+                    .remedy("check the `tls` block; paths are relative to the current directory"),
+            );
+            return None;
+        }
+        Some(match self.product {
+            _ if address.is_encrypted() => address,
+            "postgres" => address.with_option("sslmode", Some("verify-full")),
+            _ => ServerAddress::new(address.reveal().replacen("://", "s://", 1)),
+        })
+    }
+
+    fn login(&mut self, block: &Node, mut address: ServerAddress) -> Option<ServerAddress> {
+        if let Some(node) = block.get("username") {
+            address = address
+                .with_login(&self.text("username", node)?, &address.login().1.unwrap_or_default());
+        }
+        if let Some(node) = block.get("password") {
+            address = address
+                .with_login(&address.login().0.unwrap_or_default(), &self.text("password", node)?)
+                .with_option(ALTERNATIVE, None);
+        }
+        Some(address)
+    }
+
+    /// One address for the servers in `list`: the Sentinels of `master`, or else Cluster nodes.
+    fn seeds(
+        &mut self,
+        block: &Node,
+        list: &Node,
+        terms: Terms,
+        master: Option<&str>,
+    ) -> Option<ServerAddress> {
+        let nodes =
+            if let Shape::List(items) = &list.shape { items } else { std::slice::from_ref(list) };
+        let all =
+            nodes.iter().map(|node| self.server(block, node, terms)).collect::<Option<Vec<_>>>()?;
+        let alike = all.iter().map(|it| (it.scheme(), it.credentials())).all_equal()
+            && all.iter().all(|it| it.socket().is_none() && matches!(it.path(), "" | "0"));
+        let first = self.check(list, all.first().filter(|_| alike).ok_or_else(|| "expected TCP addresses with the same scheme and credentials, and without a database".to_owned()))?;
+        let hosts = all.iter().flat_map(ServerAddress::hosts).join(",");
+        let address = first.with_option("sslmode", first.is_encrypted().then_some("verify-full"));
+        let Some(master) = master else { return Some(address.at("redis-cluster", &hosts)) };
+        let (user, password) = first.login();
+        let options = [
+            (SENTINEL_LOGIN[0], user),
+            (SENTINEL_LOGIN[1], password),
+            (SENTINEL_ALTERNATIVE, first.option(ALTERNATIVE)),
+            (ALTERNATIVE, None),
+        ];
+        let address = address.at("redis-sentinel", &format!("{hosts}/{master}")).with_login("", "");
+        Some(
+            options
+                .iter()
+                .fold(address, |it, (name, value)| it.with_option(name, value.as_deref())),
+        )
+    }
+}
+
+/// Whether `node` describes an external Sentinel deployment or Cluster.
+pub(super) fn is_external(node: &Node) -> bool {
+    let address = matches!(&node.shape, Shape::Scalar(it) if it.text.contains([':', '$']))
+        || matches!(node.shape, Shape::List(_));
+    address || ["address", "sentinels", "master"].iter().any(|key| node.get(key).is_some())
+}
+
+/// Reads such a node.
+pub(super) fn topology(
+    kind: BackendKind,
+    mut block: Node,
+    environment: Environment<'_>,
+    complaints: &mut Vec<Complaint>,
+) -> Option<ServiceBackend> {
+    let cluster = kind == BackendKind::RedisCluster;
+    let form = if cluster {
+        "write `managed`, or { address: redis://127.0.0.1:7000 }"
+    } else {
+        "write `managed`, or { sentinels: [redis://127.0.0.1:26379], master: NAME }"
+    };
+    let mut reader = Reader { product: "redis", form, environment, complaints };
+    let mut master = None;
+    if !cluster {
+        let node = block
+            .remove("master")
+            .filter(|_| block.get("sentinels").is_some() && block.get("address").is_none());
+        let node = reader
+            .check(
+                &block,
+                node.ok_or_else(|| {
+                    "an external redis-replicated needs `sentinels` and `master`, and no `address`"
+                        .to_owned()
+                }),
+            )?
+            .value;
+        let name = Some(reader.text("master", &node)?)
+            .filter(|it| !it.is_empty() && !it.contains(['@', '?', '#', ' ']));
+        master = Some(
+            reader
+                .check(&node, name.ok_or_else(|| "this is not the name of a master".to_owned()))?,
+        );
+    }
+    let mut terms = Terms::UNSAID;
+    if let Shape::Map(pairs) = &mut block.shape {
+        pairs
+            .iter_mut()
+            .filter(|it| !cluster && it.key == "sentinels")
+            .for_each(|it| it.key = "address".into());
+        let Written::Address(_, given) = written(&block, form, reader.complaints)? else {
+            return None;
+        };
+        terms = given;
+    }
+    let address =
+        reader.seeds(&block, block.get("address").unwrap_or(&block), terms, master.as_deref())?;
+    Some(ServiceBackend::Address {
+        address: reader.login(&block, address)?,
+        disposable: terms.disposable,
+        ceiling: terms.ceiling,
+    })
+}

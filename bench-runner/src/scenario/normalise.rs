@@ -1,0 +1,207 @@
+//! Rewrites a scenario as it was typed into its canonical spelling, before anything reads it.
+//!
+//! The JSON Schema says what each value is, so names, addresses, commands and other free text are never changed.
+
+use std::sync::LazyLock;
+
+use itertools::Itertools;
+use results::comparison::gated;
+use results::gate::Gate;
+use serde_json::{Value, json};
+
+use crate::scenario::schema::schema;
+use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::spelling;
+use crate::scenario::syntax::yaml::{Node, Pair, Scalar, Shape};
+
+static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
+    let mut block =
+        json!({ "versus": { "properties": { "variant": {}, "baseline": {} } }, "where": {} });
+    gated().for_each(|metric| block[metric.name] = json!({}));
+    let mut schema = schema();
+    schema["properties"]["gates"]["items"] = json!({ "format": "rule", "properties": block });
+    schema
+});
+
+/// The schemas that a value may match.
+#[derive(Default)]
+struct Forms(Vec<&'static Value>);
+
+pub(super) fn scenario(root: &mut Node, errors: &mut Vec<Complaint>) {
+    if let Shape::Map(pairs) = &mut root.shape {
+        pairs.retain(|pair| !pair.key.to_lowercase().starts_with("x-"));
+    }
+    Forms::root().apply(root, errors);
+    for pair in pairs(root) {
+        match &*pair.key {
+            "variants" => pairs(&mut pair.value)
+                .iter_mut()
+                .for_each(|it| Forms::root().apply(&mut it.value, errors)),
+            "sweep" => {
+                for it in pairs(&mut pair.value) {
+                    sweep(it, errors);
+                }
+                duplicates(pairs(&mut pair.value), errors);
+            }
+            _ => {}
+        }
+    }
+}
+
+fn pairs(node: &mut Node) -> &mut [Pair] {
+    if let Shape::Map(pairs) = &mut node.shape { pairs } else { &mut [] }
+}
+
+fn sweep(pair: &mut Pair, errors: &mut Vec<Complaint>) {
+    let mut forms = Forms::root();
+    pair.key = pair
+        .key
+        .split('.')
+        .map(|step| {
+            let mut step = step.to_owned();
+            forms.0.extend(forms.items().0);
+            forms = forms.property(&mut step);
+            step
+        })
+        .join(".");
+    forms.0.retain(|it| it["type"] != "array");
+    listed(&mut pair.value);
+    if let Shape::List(values) = &mut pair.value.shape {
+        for value in values {
+            forms.apply(value, errors);
+        }
+    }
+}
+
+/// Makes a single value a list of one.
+fn listed(node: &mut Node) {
+    if !node.is_empty() && !matches!(node.shape, Shape::List(_)) {
+        node.shape = Shape::List(vec![node.clone()]);
+    }
+}
+
+fn duplicates(pairs: &[Pair], errors: &mut Vec<Complaint>) {
+    let repeated = pairs.iter().duplicates_by(|pair| &pair.key);
+    errors.extend(repeated.map(|it| {
+        Complaint::at(it.place, format!("duplicate key `{}`, in another spelling", it.key))
+            .remedy("remove one of them")
+    }));
+}
+
+impl Forms {
+    fn root() -> Self {
+        Self(vec![&SCHEMA])
+    }
+
+    fn add(mut self, schema: &'static Value) -> Self {
+        if let Some(target) =
+            schema["$ref"].as_str().and_then(|it| SCHEMA.pointer(it.strip_prefix('#')?))
+        {
+            return self.add(target);
+        }
+        if let Some(choices) =
+            ["anyOf", "oneOf", "allOf"].iter().find_map(|key| schema[key].as_array())
+        {
+            return choices.iter().fold(self, Self::add);
+        }
+        self.0.extend(Some(schema).filter(|it| it.is_object() && it["type"] != "null"));
+        self
+    }
+
+    fn items(&self) -> Self {
+        self.0.iter().map(|it| &it["items"]).fold(Self::default(), Self::add)
+    }
+
+    /// Corrects the spelling of `key`, and returns the forms of its value.
+    fn property(&self, key: &mut String) -> Self {
+        let known =
+            self.0.iter().filter_map(|it| it["properties"].as_object()).flat_map(|it| it.keys());
+        if let Some(name) = spelling::name(key, known.map(String::as_str)) {
+            name.clone_into(key);
+        }
+        self.0.iter().map(|it| &it["properties"][&*key]).fold(Self::default(), Self::add)
+    }
+
+    fn apply(&self, node: &mut Node, errors: &mut Vec<Complaint>) {
+        if self.0.is_empty() {
+            return;
+        }
+        if self.0.iter().all(|it| it["type"] == "array") {
+            listed(node);
+        }
+        match &mut node.shape {
+            Shape::List(items) => {
+                let forms = self.items();
+                for item in items {
+                    forms.apply(item, errors);
+                }
+            }
+            Shape::Map(pairs) => {
+                for pair in pairs.iter_mut() {
+                    self.property(&mut pair.key).apply(&mut pair.value, errors);
+                }
+                duplicates(pairs, errors);
+            }
+            Shape::Scalar(scalar) => {
+                if let Some(text) = self.0.iter().find_map(|form| respell(scalar, form)) {
+                    scalar.text = text;
+                }
+            }
+        }
+    }
+}
+
+fn respell(Scalar { text, .. }: &Scalar, form: &Value) -> Option<String> {
+    let is = |kind: &str| form["type"] == kind || form["type"][0] == kind;
+    let pattern = form["pattern"].as_str().unwrap_or_default();
+    if is("boolean") {
+        spelling::name(text, ["true", "false"].into_iter()).map(str::to_owned)
+    } else if is("integer") || is("number") {
+        spelling::number(text)
+    } else if pattern.contains("zµ") {
+        // Options take the micro sign, but not the Greek letter.
+        spelling::duration(&text.replace('μ', "u"))
+    } else if pattern.contains('µ') {
+        spelling::duration(text)
+    } else if pattern.contains("(s|m|") {
+        spelling::rate(text)
+    } else if form["format"] == "rule" {
+        rule(text)
+    } else {
+        let words = form["enum"].as_array().into_iter().flatten().chain([&form["const"]]);
+        spelling::name(text, words.filter_map(Value::as_str)).map(str::to_owned)
+    }
+}
+
+/// A gate with its words respelt, if that makes it a valid one.
+fn rule(text: &str) -> Option<String> {
+    let valid = Gate::parse(text).is_ok();
+    let axes = ["strategies", "workloads", "load", "callers", "guards", "faults"]
+        .map(|axis| &SCHEMA["properties"][axis]["items"]["anyOf"][0]["enum"]);
+    let words = ["", ""]
+        .into_iter()
+        .chain(text.split(' '))
+        .tuple_windows()
+        .map(|(subject, before, word): (&str, &str, &str)| {
+            let names =
+                axes.iter().filter_map(|it| it.as_array()).flatten().filter_map(Value::as_str);
+            let own = |it: &str| ["baseline", "variant"].contains(&&*it.to_lowercase());
+            let respelt = if own(before) || (own(subject) && before.ends_with('=')) {
+                None
+            } else if let Some(name) = spelling::name(word, names).filter(|_| before.ends_with('='))
+            {
+                Some(name.to_owned())
+            } else if valid {
+                None
+            } else if word.starts_with(char::is_alphabetic) {
+                Some(word.to_lowercase().replace('_', "-"))
+            } else {
+                spelling::rate(word)
+                    .or_else(|| spelling::number(word))
+                    .or_else(|| spelling::duration(word))
+            };
+            respelt.unwrap_or_else(|| word.to_owned())
+        })
+        .join(" ");
+    Gate::parse(&words).is_ok().then_some(words)
+}

@@ -1,0 +1,114 @@
+//! The encoding of a scenario file, and characters that look right but are not YAML.
+
+use encoding_rs::{GB18030, UTF_8, UTF_16BE, UTF_16LE};
+
+use crate::scenario::syntax::diagnostic::{Complaint, Place, Source};
+use crate::scenario::syntax::{secrets, yaml};
+
+/// Reads UTF-8, UTF-16 or GB18030, which includes GBK. Comments may be in any encoding.
+pub(crate) fn decode(bytes: &[u8]) -> Result<String, Complaint> {
+    let lossy = String::from_utf8_lossy(bytes);
+    if bytes.len() > yaml::MAX_BYTES {
+        // The parser rejects it by its length.
+        return Ok(format!(" {lossy}"));
+    }
+    let encodings: &[_] = match bytes {
+        [0xff, 0xfe, ..] | [1..=0xff, 0, ..] => &[UTF_16LE],
+        [0xfe, 0xff, ..] | [0, 1..=0xff, ..] => &[UTF_16BE],
+        _ => &[UTF_8, GB18030],
+    };
+    let in_comments = || {
+        lossy.lines().all(|line| {
+            line.starts_with('#')
+                || !line.split(" #").next().unwrap_or_default().contains('\u{fffd}')
+        })
+    };
+    let text = encodings
+        .iter()
+        .find_map(|it| it.decode_without_bom_handling_and_without_replacement(bytes));
+    text.or_else(|| in_comments().then(|| lossy.clone())).map(Into::into).ok_or_else(|| {
+        let start = lossy.find('\u{fffd}').unwrap_or(0);
+        Complaint::at(Place { start, end: start + 1 }, "this is not UTF-8, UTF-16 or GBK text")
+            .remedy("save the file as UTF-8; is it the right file?")
+    })
+}
+
+/// The `errors` of an invalid scenario, with those that a mistyped character caused replaced by one that names it.
+pub(crate) fn root_causes(source: &Source, mut errors: Vec<Complaint>) -> Vec<Complaint> {
+    let line = |error: &Complaint| error.place.map(|place| source.line_and_column(place.start).0);
+    let mut causes = suspects(&source.text);
+    let lines: Vec<_> = causes.iter().filter_map(line).collect();
+    errors.retain(|error| {
+        lines.iter().all(|cause| {
+            !error.message.starts_with("invalid YAML")
+                && line(error).is_some_and(|it| it.abs_diff(*cause) > 1)
+        })
+    });
+    causes.append(&mut errors);
+    causes
+}
+
+/// The first suspect of each line, outside comments, quotes and the scenario's name.
+fn suspects(text: &str) -> Vec<Complaint> {
+    if text.len() > yaml::MAX_BYTES {
+        return Vec::new();
+    }
+    let (mut found, mut offset, mut depth) = (Vec::new(), 0, 0_u32);
+    for line in secrets::covered(text).split_inclusive('\n') {
+        let (mut quote, mut before, mut first) = (None, ' ', None);
+        for (at, sign) in line.char_indices().take_while(|_| !line.starts_with("name: ")) {
+            let place = Place { start: offset + at, end: offset + at + sign.len_utf8() };
+            let begins = " [{,:".contains(before);
+            match sign {
+                _ if quote.is_some() => quote = quote.filter(|it| *it != sign),
+                '#' if before.is_ascii_whitespace() => break,
+                '"' | '\'' if begins => quote = Some(sign),
+                '{' if before == '$' && depth > 0 => {
+                    depth += 1;
+                    first = first.or_else(|| {
+                        Some(
+                            Complaint::at(place, "a variable inside { } or [ ] needs quotes")
+                                .remedy("quote the whole value, as in \"${NAME}\""),
+                        )
+                    });
+                }
+                '{' | '[' if begins => depth += 1,
+                '}' | ']' => depth = depth.saturating_sub(1),
+                // A masked secret may hide closing brackets.
+                '*' if before == '*' && line.trim_end().len() == at + 1 => depth = 0,
+                _ => first = first.or_else(|| lookalike(sign, place)),
+            }
+            before = sign;
+        }
+        found.extend(first.filter(|_| found.len() < 50));
+        offset += line.len();
+    }
+    found
+}
+
+fn lookalike(sign: char, place: Place) -> Option<Complaint> {
+    let error = |what: &str, remedy: &str| {
+        Some(Complaint::at(place, format!("{what} (U+{:04X})", u32::from(sign))).remedy(remedy))
+    };
+    let ascii = match sign {
+        '\u{3000}' => return error("a full-width space", "replace it with ordinary spaces"),
+        '\u{a0}' | '\u{2000}'..='\u{200a}' | '\u{202f}' => {
+            return error("a no-break or typographic space", "replace it with an ordinary space");
+        }
+        '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' => {
+            return error("an invisible character", "delete it");
+        }
+        '“' | '”' | '‘' | '’' => return error("a typographic quote", "replace it with \""),
+        '\u{2010}'..='\u{2015}' | '−' => return error("a typographic dash", "replace it with -"),
+        '！'..='～' => char::from_u32(u32::from(sign) - 0xfee0)?,
+        '【' => '[',
+        '】' => ']',
+        '、' => ',',
+        '。' => '.',
+        _ => return None,
+    };
+    error(
+        &format!("a full-width `{sign}`"),
+        &format!("replace it with `{ascii}`{}", if ascii == ':' { " and a space" } else { "" }),
+    )
+}

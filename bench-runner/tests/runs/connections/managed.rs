@@ -1,0 +1,39 @@
+//! Managed servers in an awkward environment.
+
+use std::os::unix::fs::PermissionsExt;
+
+use super::bench;
+use crate::support::lockbench;
+
+#[test]
+fn inherited_settings_and_an_unusual_tmpdir_do_not_matter() {
+    let folder = tempfile::Builder::new()
+        .prefix("临时 files")
+        .permissions(PermissionsExt::from_mode(0o755))
+        .tempdir()
+        .unwrap();
+    let strategies = "postgres-advisory-lock, etcd-mutex, zookeeper-mutex, redisson-lock: { backend: redis-replicated }, redis-lua: { backend: redis-cluster }";
+    let clock = "variants: { plain: {}, clock: { strategies: [redis-lua], faults: [clock-jump: { at: 0ms }] } }";
+    let bench = bench(
+        strategies,
+        "etcd: { managed: { nodes: 1 } }, zookeeper: { managed: { nodes: 1 } }",
+        &[clock, "measure: 2s"],
+    );
+    let settings = [
+        ("ETCD_NAME", "mine"),
+        ("PGDATA", "/nowhere"),
+        ("JAVA_TOOL_OPTIONS", "-XX:+Unknown"),
+        ("LC_ALL", "xx_XX.GBK"),
+    ];
+    let ended = bench.start(lockbench().env("TMPDIR", folder.path()).envs(settings), &[]).ends();
+    assert_eq!(ended.code, Some(0), "{ended:?}");
+    let cells = &bench.run_json()["cells"];
+    assert_eq!(cells[5]["injections"]["proved"], 1, "{}", cells[5]);
+    let version = &bench.run_json()["environment"]["servers"]["postgres"]["version"];
+    assert_eq!(
+        cells[0]["cost"]["syncs_per_grant"].is_number(),
+        version.as_str() >= Some("14"),
+        "{version} {}",
+        cells[0]["cost"]
+    );
+}

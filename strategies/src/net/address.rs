@@ -1,0 +1,272 @@
+//! Server addresses. TLS files and Sentinel credentials are URL options, so that one string reaches the agents.
+
+use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+
+/// How the address of a master begins that is found by asking all its servers for their role.
+pub const REPLICATED: &str = "redis-replicated://";
+
+/// How the address of a master begins that is found by asking sentinels; its name stands behind them.
+pub const SENTINEL: &str = "redis-sentinel://";
+
+/// How the address of a Redis Cluster begins, of which some servers are named.
+pub const CLUSTER: &str = "redis-cluster://";
+
+/// The URL of a server, or of several that serve together: `zookeeper://user:password@host:port,host:port/path`.
+///
+/// `Debug` and `Display` show it without user, password and options.
+#[derive(Clone, PartialEq, Eq)]
+pub struct ServerAddress {
+    url: String,
+}
+
+#[doc(hidden)]
+pub type RedisAddress = ServerAddress;
+
+impl ServerAddress {
+    /// An address from a URL that may name several hosts.
+    pub fn new(url: impl Into<String>) -> Self {
+        Self { url: url.into() }
+    }
+
+    /// The URL with its credentials: for connecting and for handing to our own processes, never for printing.
+    pub fn reveal(&self) -> &str {
+        &self.url
+    }
+
+    /// Whether it is that of a Cluster.
+    pub fn is_cluster(&self) -> bool {
+        self.url.starts_with(CLUSTER)
+    }
+
+    /// Whether it is that of masters that may have replicas.
+    pub(crate) fn is_replicated(&self) -> bool {
+        [REPLICATED, SENTINEL, CLUSTER].iter().any(|scheme| self.url.starts_with(scheme))
+    }
+
+    /// What stands before `://`.
+    pub fn scheme(&self) -> &str {
+        self.url.split_once("://").map_or("", |(scheme, _)| scheme)
+    }
+
+    fn rest(&self) -> &str {
+        self.url.split_once("://").map_or(&self.url, |(_, rest)| rest)
+    }
+
+    /// `user:password`, for connecting, never for printing.
+    pub fn credentials(&self) -> Option<&str> {
+        self.rest().rsplit_once('@').map(|(credentials, _)| credentials)
+    }
+
+    /// The user and the password as the server expects them; never for printing.
+    pub fn login(&self) -> (Option<String>, Option<String>) {
+        let both = self.credentials().unwrap_or_default();
+        let (user, password) = both.split_once(':').unwrap_or((both, ""));
+        let read = |text: &str| if self.encodes_login() { decode(text) } else { text.to_owned() };
+        [user, password].map(|text| (!text.is_empty()).then(|| read(text))).into()
+    }
+
+    fn encodes_login(&self) -> bool {
+        ["redis", "unix", "postgres"].iter().any(|it| self.scheme().starts_with(it))
+    }
+
+    /// The same address for this literal user and password; without credentials if both are empty.
+    #[must_use]
+    pub fn with_login(&self, user: &str, password: &str) -> Self {
+        let write = |text: &str| if self.encodes_login() { encode(text) } else { text.to_owned() };
+        let login = match (user, password) {
+            ("", "") => String::new(),
+            (_, "") if self.encodes_login() => format!("{}@", write(user)),
+            _ => format!("{}:{}@", write(user), write(password)),
+        };
+        Self::new(format!(
+            "{}://{login}{}",
+            self.scheme(),
+            self.rest().rsplit('@').next().unwrap_or_default()
+        ))
+    }
+
+    /// The URL up to its options, the options, and the fragment with its `#`.
+    fn parts(&self) -> (&str, &str, &str) {
+        let hosts = self.url.rfind('@').unwrap_or(0);
+        let end = self.url[hosts..].find('#').filter(|_| self.scheme().starts_with("redis"));
+        let (url, fragment) = self.url.split_at(end.map_or(self.url.len(), |at| hosts + at));
+        let (base, options) =
+            url.split_at(url[hosts..].find('?').map_or(url.len(), |at| hosts + at));
+        (base, options.trim_start_matches('?'), fragment)
+    }
+
+    /// Its options with their decoded values, which may be secret.
+    pub fn options(&self) -> impl Iterator<Item = (&str, String)> {
+        self.parts()
+            .1
+            .split('&')
+            .filter_map(|pair| pair.split_once('='))
+            .map(|(name, value)| (name, decode(value)))
+    }
+
+    /// The value of one option.
+    pub fn option(&self, name: &str) -> Option<String> {
+        Some(self.options().filter(|it| it.0 == name).last()?.1)
+    }
+
+    /// The same address with an option set or removed.
+    #[must_use]
+    pub fn with_option(&self, name: &str, value: Option<&str>) -> Self {
+        let (base, _, fragment) = self.parts();
+        let all =
+            self.options().filter(|it| it.0 != name).chain(value.map(|it| (name, it.to_owned())));
+        let all: Vec<_> = all.map(|(name, value)| format!("{name}={}", encode(&value))).collect();
+        Self::new(format!(
+            "{base}{}{}{fragment}",
+            if all.is_empty() { "" } else { "?" },
+            all.join("&")
+        ))
+    }
+
+    /// The same credentials and options for another scheme and other `servers`.
+    #[must_use]
+    pub fn at(&self, scheme: &str, servers: &str) -> Self {
+        let login = self.credentials().map(|it| format!("{it}@")).unwrap_or_default();
+        Self::new(format!("{scheme}://{login}{servers}{}", &self.url[self.parts().0.len()..]))
+    }
+
+    /// The address of one Redis server of this topology, at a `host:port` that a Sentinel or a Cluster may have announced.
+    #[must_use]
+    pub fn node(&self, server: &str) -> Self {
+        let (host, port) = split_host(server);
+        // An empty host stands for the one that was asked.
+        let host = if host.is_empty() {
+            split_host(self.hosts().next().unwrap_or_default()).0
+        } else {
+            host
+        };
+        let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
+        self.at(
+            if self.is_encrypted() { "rediss" } else { "redis" },
+            &format!("{host}:{}", port.unwrap_or_else(|| self.default_port())),
+        )
+    }
+
+    /// The addresses of its Sentinels, with their own credentials.
+    pub fn sentinels(&self) -> impl Iterator<Item = Self> {
+        let [user, password] = SENTINEL_LOGIN.map(|name| self.option(name).unwrap_or_default());
+        self.hosts().map(move |host| self.node(host).with_login(&user, &password))
+    }
+
+    /// What follows the hosts: a database, a chroot, or the name of a master.
+    pub fn path(&self) -> &str {
+        self.parts()
+            .0
+            .rsplit('@')
+            .next()
+            .and_then(|it| it.rsplit("://").next()?.split_once('/'))
+            .unwrap_or_default()
+            .1
+    }
+
+    /// The port of a host that names none.
+    pub fn default_port(&self) -> u16 {
+        let ports =
+            [("redis-sentinel", 26379), ("zookeeper", 2181), ("etcd", 2379), ("postgres", 5432)];
+        ports.into_iter().find(|it| self.scheme().starts_with(it.0)).map_or(6379, |it| it.1)
+    }
+
+    /// The path of its Unix socket, if it has one.
+    pub fn socket(&self) -> Option<String> {
+        if self.scheme() == "unix" {
+            return Some(decode(self.servers()));
+        }
+        let (host, port) = split_host(self.hosts().next()?);
+        let directory = Some(decode(host))
+            .filter(|it| it.starts_with('/') && self.scheme().starts_with("postgres"))?;
+        Some(format!("{directory}/.s.PGSQL.{}", port.unwrap_or_else(|| self.default_port())))
+    }
+
+    /// Every password in it, for masking.
+    pub fn secrets(&self) -> Vec<String> {
+        let options = self.options().filter(|it| it.0.contains("pass")).map(|it| it.1);
+        options.chain(self.login().1).filter(|it| !it.is_empty()).collect()
+    }
+
+    pub(crate) fn is_insecure(&self) -> bool {
+        self.parts().2 == "#insecure"
+    }
+
+    /// Whether its servers speak TLS.
+    pub fn is_encrypted(&self) -> bool {
+        ["rediss", "zookeepers", "etcds"].contains(&self.scheme())
+            || self.option("sslmode").is_some_and(|mode| {
+                ["require", "verify-ca", "verify-full"].contains(&&*mode)
+                    && (self.scheme().starts_with("postgres") || self.is_replicated())
+            })
+    }
+
+    /// Hosts and path, without credentials and options: `host:port,host:port/path`.
+    pub fn servers(&self) -> &str {
+        let rest = self.rest();
+        // Credentials go first: a password may hold any sign.
+        let servers = rest.rsplit_once('@').map_or(rest, |(_, servers)| servers);
+        servers.split('?').next().unwrap_or_default()
+    }
+
+    /// Each server as it is written: `host:port`, or `host`.
+    pub fn hosts(&self) -> impl Iterator<Item = &str> {
+        self.servers().split(['/', '#']).next().unwrap_or_default().split(',')
+    }
+}
+
+impl std::fmt::Display for ServerAddress {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.scheme() {
+            "" => f.write_str("(not a URL)"),
+            // Only Redis URLs have a fragment; elsewhere `#` may be part of the path.
+            scheme if scheme.starts_with("redis") => {
+                write!(f, "{scheme}://{}", self.servers().split('#').next().unwrap_or_default())
+            }
+            scheme => write!(f, "{scheme}://{}", self.servers()),
+        }
+    }
+}
+
+impl std::fmt::Debug for ServerAddress {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{self}")
+    }
+}
+
+/// The options with the user and the password for Sentinels.
+pub const SENTINEL_LOGIN: [&str; 2] = ["sentinel-user", "sentinel-password"];
+
+/// The host of `host:port`, without brackets, and its port if it has one.
+pub fn split_host(server: &str) -> (&str, Option<u16>) {
+    let split =
+        server.rsplit_once(':').and_then(|(host, port)| Some((host, Some(port.parse().ok()?))));
+    let (host, port) = split.unwrap_or((server, None));
+    (host.trim_matches(['[', ']']), port)
+}
+
+/// Percent-encodes `text`.
+pub fn encode(text: &str) -> String {
+    utf8_percent_encode(text, NON_ALPHANUMERIC).to_string()
+}
+
+/// Percent-decodes `text`, unless the result would not be UTF-8.
+pub fn decode(text: &str) -> String {
+    percent_decode_str(text).decode_utf8().map_or_else(|_| text.to_owned(), Into::into)
+}
+
+/// `text` with `cover` in place of `secret`. A very short secret is left inside longer words, where masking would reveal it.
+pub fn mask(text: &str, secret: &str, cover: &str) -> String {
+    let (mut masked, mut from) = (String::new(), 0);
+    for (at, _) in text.match_indices(secret) {
+        let end = at + secret.len();
+        if secret.len() > 3
+            || !(text[..at].ends_with(char::is_alphanumeric)
+                || text[end..].starts_with(char::is_alphanumeric))
+        {
+            masked.extend([&text[from..at], cover]);
+            from = end;
+        }
+    }
+    masked + &text[from..]
+}

@@ -1,0 +1,6 @@
+//! What the connections to all backends share.
+
+pub mod address;
+pub mod diagnosis;
+pub mod stream;
+pub mod tls;

@@ -1,0 +1,147 @@
+//! TLS settings. For every backend, an address carries them under the option names of libpq.
+
+use std::io;
+use std::sync::Arc;
+
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
+use rustls::crypto::{
+    WebPkiSupportedAlgorithms, ring, verify_tls12_signature, verify_tls13_signature,
+};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::server::ParsedCertificate;
+use rustls::{ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
+
+use crate::cryptography;
+use crate::net::address::ServerAddress;
+
+pub(crate) const CA: &str = "sslrootcert";
+pub(crate) const CERT: &str = "sslcert";
+pub(crate) const KEY: &str = "sslkey";
+pub(crate) const NAME: &str = "sslservername";
+
+/// The keys of a scenario's `tls` block, each with its option.
+pub const OPTIONS: [(&str, &str); 4] =
+    [("ca", CA), ("cert", CERT), ("key", KEY), ("server-name", NAME)];
+
+/// The text of the file that `option` names. An unreadable one is empty, so it matches nothing.
+pub(crate) fn pem(address: &ServerAddress, option: &str) -> Option<String> {
+    let path = address.option(option).filter(|it| it != "system")?;
+    let readable = std::fs::metadata(&path).is_ok_and(|it| it.is_file() && it.len() < 16 << 20);
+    Some(if readable { std::fs::read_to_string(path).unwrap_or_default() } else { String::new() })
+}
+
+/// The client configuration for `address`.
+///
+/// # Errors
+///
+/// Names the setting that is unusable.
+pub fn config(address: &ServerAddress) -> io::Result<ClientConfig> {
+    let bad = |key, what| {
+        io::Error::other(format!("the TLS `{key}` is not a readable PEM file with {what}"))
+    };
+    let certificates = |key, text: String| {
+        CertificateDer::pem_slice_iter(text.as_bytes())
+            .collect::<Result<Vec<_>, _>>()
+            .ok()
+            .filter(|all| !all.is_empty())
+            .ok_or_else(|| bad(key, "a certificate"))
+    };
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(match pem(address, CA) {
+        Some(text) => certificates("ca", text)?,
+        None => rustls_native_certs::load_native_certs().certs,
+    });
+    let name = address
+        .option(NAME)
+        .map(ServerName::try_from)
+        .transpose()
+        .map_err(|_| io::Error::other("the TLS `server-name` is not a host name"))?;
+    let verifier = Verifier {
+        roots: (!address.is_insecure()).then_some(roots),
+        name,
+        any_name: address.option("sslmode").is_some_and(|it| it == "verify-ca"),
+        algorithms: ring::default_provider().signature_verification_algorithms,
+    };
+    cryptography::choose();
+    let builder =
+        ClientConfig::builder().dangerous().with_custom_certificate_verifier(Arc::new(verifier));
+    match (pem(address, CERT), pem(address, KEY)) {
+        (None, None) => Ok(builder.with_no_client_auth()),
+        (Some(cert), Some(key)) => {
+            let key = PrivateKeyDer::from_pem_slice(key.as_bytes())
+                .map_err(|_| bad("key", "an unencrypted private key"))?;
+            builder.with_client_auth_cert(certificates("cert", cert)?, key).map_err(|error| {
+                io::Error::other(format!(
+                    "the TLS `cert` and `key` are not a matching X.509 v3 pair ({error})"
+                ))
+            })
+        }
+        _ => Err(io::Error::other("a client certificate needs both `cert` and `key`")),
+    }
+}
+
+/// The standard verification, with the exceptions that an address asks for.
+#[derive(Debug)]
+struct Verifier {
+    /// `None` for `#insecure`.
+    roots: Option<RootCertStore>,
+    name: Option<ServerName<'static>>,
+    any_name: bool,
+    algorithms: WebPkiSupportedAlgorithms,
+}
+
+impl ServerCertVerifier for Verifier {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        host: &ServerName<'_>,
+        _: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        if let Some(roots) = &self.roots {
+            let certificate = ParsedCertificate::try_from(certificate)?;
+            verify_server_cert_signed_by_trust_anchor(
+                &certificate,
+                roots,
+                intermediates,
+                now,
+                self.algorithms.all,
+            )?;
+            if !self.any_name {
+                verify_server_name(&certificate, self.name.as_ref().unwrap_or(host))?;
+            }
+        }
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        if self.roots.is_none() {
+            return Ok(HandshakeSignatureValid::assertion());
+        }
+        verify_tls12_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        if self.roots.is_none() {
+            return Ok(HandshakeSignatureValid::assertion());
+        }
+        verify_tls13_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.algorithms.supported_schemes()
+    }
+}
