@@ -3,7 +3,7 @@
 //!
 //! The crate of that name on crates.io reads and writes on a thread of its own. Each answer then wakes two threads, the second
 //! of them the one that waits for it, and requests are kept back until earlier ones are acknowledged. The workspace puts this
-//! one in its place (`[patch.crates-io]`); it has what `zookeeper-client` uses, and no more.
+//! one in its place (`[patch.crates-io]`); it has what `zookeeper-client` uses, and adds a reply limit and host aliases.
 
 use std::io::{IoSlice, Result};
 use std::pin::Pin;

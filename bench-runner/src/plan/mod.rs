@@ -202,7 +202,7 @@ pub enum Setting {
 
 impl Fault {
     /// The most injections of one fault in a trial.
-    pub(crate) const INJECTIONS_MAX: usize = 10_000;
+    pub(crate) const INJECTIONS_MAX: usize = 100_000;
 
     /// Whether the servers under test are of this `kind`, one whose servers are numbered.
     pub fn is_on(&self, kind: BackendKind) -> bool {

@@ -19,7 +19,6 @@ use crate::backends::capability::Capability;
 use crate::backends::catalog::provider;
 use crate::backends::catalog::supports;
 use crate::backends::lock_objects::LockObjects;
-use crate::backends::own_server::OwnServer;
 use crate::backends::provider::{Provision, Setup};
 use crate::backends::redis::cluster::RedisCluster;
 use crate::backends::redis::replicated::RedisReplicated;

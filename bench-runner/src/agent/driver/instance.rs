@@ -1,7 +1,6 @@
 //! One application instance: its connections, its workers, its history, on one thread.
 
 use std::cell::Cell;
-use std::hash::Hasher;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;

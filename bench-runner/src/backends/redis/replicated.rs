@@ -10,7 +10,6 @@ use strategies::clock::Moment;
 use strategies::strategy::{REPLICATED, SENTINEL, ServerAddress};
 use tokio::time::sleep;
 
-use crate::backends::backend::Backend;
 use crate::backends::own_server::OwnServer;
 use crate::backends::redis::replica::{Replica, Replication};
 use crate::backends::redis::sentinel::{MASTER, Opinion, Sentinel};

@@ -78,7 +78,7 @@ fn too_many_injections_are_rejected_within_a_memory_cap() {
         "-d 300000",
     );
     assert!(
-        ended.code == Some(2) && ended.stderr.contains("limit of 10000 injections"),
+        ended.code == Some(2) && ended.stderr.contains("limit of 100000 injections"),
         "{ended:?}"
     );
 }
