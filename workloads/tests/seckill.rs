@@ -122,6 +122,8 @@ fn a_cancelled_operation_gives_its_lock_back() {
         options: json!({ "work": "10s" }),
         workers: 2,
         length: Duration::from_secs(2),
+        // A timeout must not coincide with the end of the trial.
+        patience: Duration::from_mins(1),
         ..Trial::default()
     };
     let outcomes = run(&redis, &trial);

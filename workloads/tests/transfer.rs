@@ -96,6 +96,8 @@ fn a_cancelled_transfer_gives_both_locks_back() {
         options: json!({ "accounts": 2, "work": "10s" }),
         workers: 2,
         length: Duration::from_secs(2),
+        // A timeout must not coincide with the end of the trial.
+        patience: Duration::from_mins(1),
         ..Trial::default()
     };
     let outcomes = run(&redis, &trial);

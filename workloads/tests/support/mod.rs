@@ -47,6 +47,7 @@ pub(crate) struct Trial<'a> {
     pub(crate) workers: u32,
     pub(crate) lease: Duration,
     pub(crate) length: Duration,
+    pub(crate) patience: Duration,
 }
 
 impl Default for Trial<'_> {
@@ -60,6 +61,7 @@ impl Default for Trial<'_> {
             workers: 8,
             lease: Duration::from_secs(2),
             length: Duration::from_secs(1),
+            patience: Duration::from_millis(500),
         }
     }
 }
@@ -138,7 +140,7 @@ async fn carry(redis: &RedisServer, trial: &Trial<'_>) -> Outcomes {
         terms: Rc::new(Terms {
             caller: trial.caller,
             guard: trial.guard,
-            patience: Duration::from_millis(500),
+            patience: trial.patience,
             lease: LeasePolicy::Fixed(trial.lease),
             readers: strategy.modes().shared,
             locks: "t:lock".into(),
