@@ -49,17 +49,16 @@ pub fn raise_open_files(plan: &Plan) -> Result<(), Failure> {
         })
         .max()
         .unwrap_or_default();
-    // Behind proxies the supervisor holds both ends of every connection to both servers.
-    let both_ends = if plan.networks().is_empty() { 1 } else { 4 };
-    let least = busiest_agent.max(both_ends * most_connections(plan)) + FILES_ASIDE;
+    // Behind proxies the supervisor holds both ends of every connection to each node and to the witness.
     let nodes = plan
-        .parts()
+        .cells
         .iter()
-        .map(|(_, part)| part.backends.redis_quorum.len() as u64)
-        .max()
-        .unwrap_or(0);
-    let quorum = if both_ends > 1 { 2 * (nodes + 1) * most_connections(plan) } else { 0 };
-    raise(least.max(quorum + FILES_ASIDE))
+        .map(|cell| plan.backends_of(cell))
+        .chain([&plan.backends])
+        .map(|backends| backends.redis_quorum.len() as u64)
+        .fold(1, u64::max);
+    let both_ends = if plan.networks().is_empty() { 1 } else { 2 * (nodes + 1) };
+    raise(busiest_agent.max(both_ends * most_connections(plan)) + FILES_ASIDE)
 }
 
 fn raise(needed: u64) -> Result<(), Failure> {

@@ -148,8 +148,7 @@ pub fn find_key(node: &Node, path: &str) -> Option<Place> {
     let (parent, key) = path.rsplit_once('.').unwrap_or(("", path));
     let mut node = node;
     for step in parent.split('.').filter(|step| !step.is_empty()) {
-        let Shape::Map(pairs) = &node.shape else { return None };
-        node = &pairs.iter().find(|pair| pair.key == step)?.value;
+        node = node.get(step)?;
     }
     let Shape::Map(pairs) = &node.shape else { return None };
     pairs.iter().find(|pair| pair.key == key).map(|pair| pair.place)

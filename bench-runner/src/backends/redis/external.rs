@@ -18,9 +18,8 @@ use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use crate::backends::backend::{Backend, Snapshot};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::provider::Provision;
-use crate::backends::redis::preflight::Candidate;
 use crate::backends::redis::server::RedisServer;
-use crate::backends::redis::startup::{Needs, Origin, on_loopback};
+use crate::backends::redis::startup::{Needs, Origin, on_loopback, reconnect};
 use crate::backends::server_info::ServerInfo;
 use crate::failure::Failure;
 use crate::network::links::AgentLinks;
@@ -117,14 +116,8 @@ impl ExternalTopology {
         for (number, (host, slots)) in
             (1..).zip(discovery::masters(&address).await.map_err(|it| it.error)?)
         {
-            let (name, address) = (server_name(self.kind, number), address.node(&host));
-            let connection =
-                Candidate { name: &name, address: &address, probe_key: "", commands: &[] }
-                    .connect()
-                    .await
-                    .map_err(|it| it.error)?;
             let mut server =
-                RedisServer::new((self.kind, name), address, ServerInfo::default(), connection);
+                reconnect(self.kind, server_name(self.kind, number), address.node(&host)).await?;
             let role: Vec<Value> = server.ask(&["ROLE"]).await?;
             ensure!(
                 role.first() == Some(&Value::BulkString("master".into())),

@@ -14,12 +14,11 @@ use crate::backends::login::either;
 use crate::backends::provider::{Provider, Provision};
 use crate::backends::redis::external::ExternalTopology;
 use crate::backends::redis::permissions::Permissions;
-use crate::backends::redis::preflight::{Candidate, is_unreachable};
+use crate::backends::redis::preflight::is_unreachable;
 use crate::backends::redis::quorum::RedisQuorum;
 use crate::backends::redis::replicated_setup::{start_cluster, start_with};
 use crate::backends::redis::server::RedisServer;
-use crate::backends::redis::startup::{Needs, Origin};
-use crate::backends::server_info::ServerInfo;
+use crate::backends::redis::startup::{Needs, Origin, reconnect};
 use crate::failure::Failure;
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::{Persistence, Plan, server_name};
@@ -152,19 +151,10 @@ impl Provider for Redis {
         if matches!(self, Self::Replicated | Self::Cluster) {
             return ExternalTopology::new(self.kind(), address).delete(objects).await;
         }
-        let name = self.kind().name();
-        let connection = Candidate { name, address, probe_key: "", commands: &[] }
-            .connect()
+        reconnect(self.kind(), self.kind().name().to_owned(), address.clone())
+            .await?
+            .delete(objects)
             .await
-            .map_err(|it| it.error)?;
-        RedisServer::new(
-            (self.kind(), name.to_owned()),
-            address.clone(),
-            ServerInfo::default(),
-            connection,
-        )
-        .delete(objects)
-        .await
     }
 
     fn access_rules(&self, plan: &Plan, address: Option<&ServerAddress>) -> Option<String> {

@@ -10,7 +10,7 @@ use crate::backends::redis::permissions::Permissions;
 use crate::backends::redis::preflight::{self, Candidate};
 use crate::backends::redis::preflight_names;
 use crate::backends::redis::server::RedisServer;
-use crate::backends::server_info::millis_since;
+use crate::backends::server_info::{ServerInfo, millis_since};
 use crate::failure::Failure;
 use crate::os::wall_clock::WallClock;
 use crate::plan::Persistence;
@@ -123,4 +123,15 @@ impl Setup<'_> {
 pub(super) fn on_loopback(shown: &str) -> bool {
     let host = shown.split_once("://").map_or(shown, |(_, rest)| rest);
     ["/", "127.", "localhost", "[::1]"].iter().any(|local| host.starts_with(local))
+}
+
+/// Connects to an external server without a preflight, so nothing is written to it.
+pub(super) async fn reconnect(
+    kind: BackendKind,
+    name: String,
+    address: ServerAddress,
+) -> anyhow::Result<RedisServer> {
+    let candidate = Candidate { name: &name, address: &address, probe_key: "", commands: &[] };
+    let connection = candidate.connect().await.map_err(|it| it.error)?;
+    Ok(RedisServer::new((kind, name), address, ServerInfo::default(), connection))
 }

@@ -77,7 +77,7 @@ fn scheduled(keys: &Value, required: &[&str]) -> Value {
 pub fn backend() -> Value {
     json!({ "anyOf": [
         { "const": "managed" },
-        managed(&json!({ "persistence": persistence(), "binary": { "type": "string" }, "config": { "type": ["string", "object"] } })),
+        managed_redis(json!({})),
         url(),
         address()
     ] })
@@ -93,10 +93,9 @@ pub fn replicated() -> Value {
     json!({ "anyOf": [
         { "const": "managed" },
             sentinels,
-        managed(&json!({
+        managed_redis(json!({
             "replicas": { "type": "integer", "minimum": 1, "maximum": 4 },
-            "sentinels": { "enum": [0, 3] },
-            "persistence": persistence(), "binary": { "type": "string" }, "config": { "type": ["string", "object"] }
+            "sentinels": { "enum": [0, 3] }
         }))
     ] })
 }
@@ -110,9 +109,8 @@ pub fn cluster() -> Value {
         { "const": "managed" },
             seeds,
             external,
-        managed(&json!({
-            "promotion": { "enum": ["automatic", "operator"] },
-            "persistence": persistence(), "binary": { "type": "string" }, "config": { "type": ["string", "object"] }
+        managed_redis(json!({
+            "promotion": { "enum": ["automatic", "operator"] }
         }))
     ] })
 }
@@ -122,7 +120,7 @@ pub fn quorum() -> Value {
     let nodes = json!({ "type": "integer", "minimum": 3, "maximum": 9 });
     json!({ "anyOf": [
         { "const": "managed" },
-        managed(&json!({ "nodes": nodes, "persistence": persistence(), "binary": { "type": "string" }, "config": { "type": ["string", "object"] } })),
+        managed_redis(json!({ "nodes": nodes })),
         {
             "type": "array",
             "items": { "anyOf": [url(), address()] },
@@ -142,8 +140,12 @@ pub fn service(entry: &Entry) -> Value {
     ] })
 }
 
-fn persistence() -> Value {
-    json!({ "enum": ["none", "aof-everysec", "aof-always"] })
+/// The `properties` of one topology, with those that every managed Redis takes.
+fn managed_redis(mut properties: Value) -> Value {
+    properties["persistence"] = json!({ "enum": ["none", "aof-everysec", "aof-always"] });
+    properties["binary"] = json!({ "type": "string" });
+    properties["config"] = json!({ "type": ["string", "object"] });
+    managed(&properties)
 }
 
 fn managed(properties: &Value) -> Value {
