@@ -13,6 +13,7 @@ mod compat;
 pub mod fs;
 pub mod gate;
 pub mod history;
+pub mod hosts;
 pub mod metrics;
 pub mod report;
 pub mod run;

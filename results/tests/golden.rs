@@ -17,14 +17,14 @@ use crate::facts;
 
 /// What a golden history says besides its header.
 #[derive(Deserialize)]
-struct Golden {
+pub(crate) struct Golden {
     about: String,
     expect: Vec<Expected>,
-    checks: Vec<Check>,
-    workers: u32,
-    aftermath: Aftermath,
+    pub(crate) checks: Vec<Check>,
+    pub(crate) workers: u32,
+    pub(crate) aftermath: Aftermath,
     #[serde(default)]
-    injections: Vec<Injection>,
+    pub(crate) injections: Vec<Injection>,
 }
 
 #[derive(Deserialize)]
@@ -34,11 +34,11 @@ struct Expected {
     count: u64,
 }
 
-fn directory() -> PathBuf {
+pub(crate) fn directory() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/histories")
 }
 
-fn names() -> Vec<String> {
+pub(crate) fn names() -> Vec<String> {
     let entries = std::fs::read_dir(directory()).unwrap();
     let mut names: Vec<String> =
         entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
@@ -46,7 +46,7 @@ fn names() -> Vec<String> {
     names
 }
 
-fn golden(name: &str) -> Golden {
+pub(crate) fn golden(name: &str) -> Golden {
     let text = std::fs::read_to_string(directory().join(name)).unwrap();
     serde_json::from_str(text.lines().next().unwrap())
         .unwrap_or_else(|error| panic!("{name}: {error}"))

@@ -7,6 +7,7 @@ mod golden;
 mod hdr_tools;
 #[path = "facts/header.rs"]
 mod header;
+mod hosts;
 mod judging;
 mod modes;
 mod reader;

@@ -1,9 +1,14 @@
 //! Puts the operations of a trial together again from its histories.
 
+mod workers;
+
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
+use self::workers::Workers;
+use crate::analysis::across;
 use crate::analysis::checker::{History, Queued, Wait};
+use crate::analysis::clocks::Clocks;
 use crate::analysis::encounters::Encounters;
 use crate::analysis::open_operation::OpenOperation;
 use crate::analysis::silence;
@@ -17,7 +22,9 @@ use crate::history::injection::Injection;
 use crate::history::operation::Operation;
 use crate::history::reader::HistoryReader;
 use crate::history::trial::{AgentFacts, TrialFacts};
-use crate::history::trial_files::{Clock, open, readers};
+pub use crate::history::trial_files::events;
+use crate::history::trial_files::{Clock, open};
+use crate::hosts::{ClockMap, RemoteHost};
 
 /// Reads every history named in `facts` once and puts the operations together.
 ///
@@ -39,6 +46,18 @@ pub fn assemble(
     aftermath: Aftermath,
     each: &mut dyn FnMut(&Operation),
 ) -> Result<History, HistoryError> {
+    assemble_by_host(directory, facts, aftermath, &mut |operation, _| each(operation))
+}
+
+/// Sees an operation, and the index of its load host.
+type Each<'a> = &'a mut dyn FnMut(&Operation, Option<usize>);
+
+pub(crate) fn assemble_by_host(
+    directory: &Path,
+    facts: &TrialFacts,
+    aftermath: Aftermath,
+    each: Each<'_>,
+) -> Result<History, HistoryError> {
     let mut assembly = Assembly::new(facts, aftermath, each);
     if let Some(partial) = &facts.partial {
         assembly.troubles.push(partial.clone());
@@ -58,27 +77,14 @@ pub fn assemble(
     let told = files.iter().map(|file| file.reader.header().epsilon_ns);
     let step = told.fold(facts.host.clock_step_back_ns, Nanos::max);
     assembly.host.clock_step_back_ns = step;
-    Ok(History { cut, ..assembly.history(facts.workers) })
-}
-
-/// The events of all histories named in `facts`, in order of time.
-///
-/// # Errors
-///
-/// As [`assemble`].
-pub fn events(
-    directory: &Path,
-    facts: &TrialFacts,
-) -> Result<impl Iterator<Item = Event> + use<>, HistoryError> {
-    // Of simultaneous events, that of the earlier file comes first.
-    let files = readers(directory, facts)?.into_iter().enumerate();
-    let files = files.map(|(file, events)| events.map(move |event| (file, event)));
-    Ok(itertools::kmerge_by(files, |a: &(_, Event), b: &(_, Event)| (a.1.at, a.0) < (b.1.at, b.0))
-        .map(|(_, event)| event))
+    assembly.clocks.bound(&facts.host.remote, assembly.span);
+    let mut history = History { cut, ..assembly.history(facts.workers) };
+    across::confirm_contention(&mut history);
+    Ok(history)
 }
 
 struct Assembly<'a> {
-    each: &'a mut dyn FnMut(&Operation),
+    each: Each<'a>,
     aftermath: Aftermath,
     /// Per key with pools, which pool takes its acknowledged takings.
     first_pool: HashMap<u32, usize>,
@@ -103,6 +109,13 @@ struct Assembly<'a> {
     encounters: Encounters,
     /// What the host did, as far as the histories do not say otherwise.
     host: HostFacts,
+    /// The clock of each load host.
+    maps: Vec<ClockMap>,
+    /// The load host of the file that is being read.
+    current: Option<usize>,
+    /// The first and last event of any load host.
+    span: (Nanos, Nanos),
+    clocks: Clocks,
 }
 
 /// A file that is being read.
@@ -130,52 +143,32 @@ impl<'a> Part<'a> {
             self.ended = true;
             return;
         };
-        silence::wake(events, &mut assembly.host.standstills);
+        assembly.current = assembly.host.of_agent(self.agent);
+        let converted: Option<Vec<Event>> = assembly
+            .current
+            .map(|host| events.iter().map(|it| it.converted(&assembly.maps[host])).collect());
+        match &converted {
+            Some(events) => {
+                assembly.span = events
+                    .iter()
+                    .fold(assembly.span, |(from, to), it| (from.min(it.at), to.max(it.at)));
+            }
+            None => silence::wake(events, &mut assembly.host.standstills),
+        }
+        let timed = converted.as_deref().unwrap_or(events);
         if assembly.pauses {
-            silence::hear(events, &mut assembly.injections);
+            silence::hear(timed, &mut assembly.injections);
         }
         let together = |one: &Event, next: &Event| one.op == next.op && !next.kind.is_news();
         for steps in events.chunk_by(together) {
             self.finished += u64::from(assembly.steps(&mut self.workers, steps));
         }
-        self.at = events.last().map_or(self.at, |event| event.at);
-    }
-}
-
-/// The operations that are open in a file, at most one per worker.
-#[derive(Default)]
-struct Workers {
-    /// By worker, its place in `open` plus one; 0 if it has none.
-    place: Vec<u32>,
-    open: Vec<OpenOperation>,
-}
-
-impl Workers {
-    fn numbers(&self) -> Vec<u32> {
-        self.open.iter().map(|open| open.op().worker()).collect()
-    }
-
-    /// Where the operation of `worker` is; a new worker begins with `op`.
-    #[inline]
-    fn of(&mut self, event: &Event) -> &mut OpenOperation {
-        let worker = event.op.worker() as usize;
-        if worker >= self.place.len() {
-            self.place.resize(worker + 1, 0);
-        }
-        if self.place[worker] == 0 {
-            self.open.push(OpenOperation::new(event));
-            self.place[worker] = u32::try_from(self.open.len()).expect("workers have 24 bits");
-        }
-        &mut self.open[self.place[worker] as usize - 1]
+        self.at = timed.last().map_or(self.at, |event| event.at);
     }
 }
 
 impl<'a> Assembly<'a> {
-    fn new(
-        facts: &TrialFacts,
-        mut aftermath: Aftermath,
-        each: &'a mut dyn FnMut(&Operation),
-    ) -> Self {
+    fn new(facts: &TrialFacts, mut aftermath: Aftermath, each: Each<'a>) -> Self {
         let mut first_pool = HashMap::new();
         for (place, pool) in aftermath.pools.iter_mut().flatten().enumerate() {
             pool.acknowledged.clear();
@@ -198,6 +191,10 @@ impl<'a> Assembly<'a> {
             pauses: silence::any_pause(&facts.injections),
             encounters: Encounters::default(),
             host: facts.host.clone(),
+            maps: facts.host.remote.iter().map(RemoteHost::clock).collect(),
+            current: None,
+            span: (Nanos::MAX, 0),
+            clocks: Clocks::default(),
         }
     }
 
@@ -217,6 +214,14 @@ impl<'a> Assembly<'a> {
                 let what = format!("agent {} was lost without a history: {lost}", agent.agent);
                 self.troubles.push(what);
             }
+            if let Some(lost) = facts
+                .host
+                .of_agent(agent.agent)
+                .and_then(|host| facts.host.remote[host].lost.clone())
+            {
+                self.troubles.push(lost);
+                continue;
+            }
             for name in &agent.histories {
                 match open(directory, name, (facts, agent), &mut clock)? {
                     Some(reader) => parts.push(Part::new(agent.agent, name, reader)),
@@ -229,6 +234,7 @@ impl<'a> Assembly<'a> {
 
     /// Closes what is open at the end of a file, and notes why it is not whole.
     fn end(&mut self, part: &mut Part<'_>) {
+        self.current = self.host.of_agent(part.agent);
         for open in &mut part.workers.open {
             self.close(open);
         }
@@ -309,13 +315,26 @@ impl<'a> Assembly<'a> {
             return;
         }
         open.close();
+        let several = open.several();
+        let whole = several.as_ref().unwrap_or(open.own());
+        if let Some(host) = self.current {
+            // Metrics get a constant offset, which keeps latencies and the window exactly as the host saw them.
+            let (map, offset) = (&self.maps[host], self.host.remote[host].offset_ns);
+            let shifted = whole.converted(|at| ClockMap::shift(at, offset));
+            (self.each)(
+                &Operation { told_of_loss: map.convert(whole.told_of_loss), ..shifted },
+                Some(host),
+            );
+            open.convert(map);
+            let steps =
+                open.parts().filter_map(|it| Some(((it.own().key, it.op()), it.last_step()?)));
+            self.clocks.last_steps.extend(steps);
+        } else {
+            (self.each)(whole, None);
+        }
         let outcome = open.own().outcome;
         for part in open.parts() {
             self.part(part, outcome);
-        }
-        match open.several() {
-            None => (self.each)(open.own()),
-            Some(together) => (self.each)(&together),
         }
     }
 
@@ -389,6 +408,7 @@ impl<'a> Assembly<'a> {
             injections: self.injections,
             encounters: self.encounters,
             host: self.host,
+            clocks: self.clocks,
             aftermath: self.aftermath,
             truncated,
             ..History::of(self.holds, self.waits, workers)

@@ -1,5 +1,6 @@
 //! A checker is a pure function from a history to a finding.
 
+use crate::analysis::clocks::Clocks;
 use crate::analysis::contention;
 use crate::analysis::encounters::Encounters;
 use crate::analysis::sort::Sorter;
@@ -35,6 +36,8 @@ pub struct History {
     pub injections: Vec<Injection>,
     /// What the host did meanwhile.
     pub host: HostFacts,
+    /// How far times of different hosts can be compared.
+    pub clocks: Clocks,
     /// Who met others at the register.
     pub encounters: Encounters,
     /// What was found after everything had come to rest.
@@ -77,6 +80,18 @@ impl History {
         let from = self.holds.partition_point(|hold| hold.key < key);
         let to = self.holds.partition_point(|hold| hold.key <= key);
         &self.holds[from..to]
+    }
+
+    /// How far the clocks of two operations may differ, between cores and between hosts.
+    #[inline]
+    pub(crate) fn margin(&self, one: OpId, other: OpId) -> Nanos {
+        self.host.clock_step_back_ns.saturating_add(self.clocks.margin(one, other))
+    }
+
+    /// Whether `hold` was contended, and can be ordered against the holds of other hosts.
+    #[inline]
+    pub(crate) fn is_exposed(&self, hold: &Hold) -> bool {
+        hold.contended && (self.clocks.widest == 0 || self.clocks.resolves(hold, 0))
     }
 
     /// Whether the trial ended during `wait`.

@@ -7,7 +7,7 @@ use crate::history::hold::{Hold, UNIT};
 
 /// Holds keep such times to a microsecond. Two operations must have met for longer than two of them may be off: a worker
 /// whose next operation follows its last one at once does not compete with itself.
-const BLUR: Nanos = 2 * UNIT;
+pub(super) const BLUR: Nanos = 2 * UNIT;
 
 /// Marks those of `holds` (sorted by key, then by start) during which another operation certainly tried to get the lock,
 /// or had it: in the interval in which this one perhaps held it, from the request that won to the answer of the release.

@@ -1,8 +1,10 @@
 //! Rebuilds operations from events, and finds what checkers look for.
 
+pub(crate) mod across;
 pub mod assemble;
 pub(crate) mod by_key;
 pub mod checker;
+pub(crate) mod clocks;
 pub(crate) mod contention;
 pub mod encounters;
 pub(crate) mod evidence;

@@ -4,6 +4,7 @@ use crate::analysis::checker::Queued;
 use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome, flags};
 use crate::history::hold::Hold;
 use crate::history::operation::Operation;
+use crate::hosts::ClockMap;
 
 /// What is known so far about an operation that has not ended.
 #[derive(Debug, Clone)]
@@ -17,6 +18,10 @@ pub(crate) struct OpenOperation {
     entered: u64,
     /// Sequence number of the last write that the register confirmed; 0 if none.
     wrote: u64,
+    /// Sequence number of the last answered access.
+    step: u64,
+    /// The same at the last successful check of the lease.
+    checked_step: u64,
     /// How long the lease was when it was granted.
     ttl: Nanos,
     /// When the last renewal went out; 0 if that is not known.
@@ -73,6 +78,8 @@ impl OpenOperation {
             passed: 0,
             entered: 0,
             wrote: 0,
+            step: 0,
+            checked_step: 0,
             ttl: 0,
             renewing: 0,
             lapses: 0,
@@ -159,8 +166,10 @@ impl OpenOperation {
                 self.wrote = event.seq;
                 self.saw_the_register(event);
             }
-            EventKind::Exit if answered => self.section.inside = false,
-            EventKind::Check if answered => self.passed = event.at,
+            EventKind::Exit if answered => (self.section.inside, self.step) = (false, event.seq),
+            EventKind::Check if answered => {
+                (self.passed, self.checked_step) = (event.at, self.step);
+            }
             EventKind::Check => operation.gave_up = true,
             EventKind::LostSignal if operation.told_of_loss == 0 => {
                 operation.flags |= flags::LOSS_SIGNALLED;
@@ -212,6 +221,7 @@ impl OpenOperation {
 
     /// The register answered; its first answer tells when the operation was there.
     const fn saw_the_register(&mut self, event: &Event) {
+        self.step = event.seq;
         if self.entered == 0 {
             self.entered = event.seq;
         }
@@ -264,6 +274,30 @@ impl OpenOperation {
         let mut hold = Hold::of(&self.operation)?;
         (hold.entered, hold.wrote) = (short(self.entered), short(self.wrote));
         Some(hold)
+    }
+
+    /// The sequence number of its last access within the definite hold, once it is closed.
+    pub(crate) fn last_step(&self) -> Option<u32> {
+        let Operation { flags, definite_end, again, .. } = self.operation;
+        let step = match flags & flags::CHECKING_CALLER {
+            // These holds can end before their accesses do.
+            _ if self.lapses != 0 || again.is_some() => 0,
+            0 => self.step,
+            _ if definite_end < self.passed => self.wrote,
+            _ => self.wrote.max(self.checked_step),
+        };
+        u32::try_from(step).ok().filter(|step| *step != 0)
+    }
+
+    /// Moves it to the controller's clock, once it is closed.
+    pub(crate) fn convert(&mut self, clock: &ClockMap) {
+        self.operation = self.operation.converted(|at| clock.convert(at));
+        for time in [&mut self.last, &mut self.passed, &mut self.enqueued] {
+            *time = clock.convert(*time);
+        }
+        if let Some(other) = &mut self.other {
+            other.convert(clock);
+        }
     }
 
     /// Its wait in the queue, if it was acknowledged.

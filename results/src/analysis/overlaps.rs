@@ -1,11 +1,14 @@
 //! Holds of one key at the same time, although one of them wanted the lock alone.
 
+use std::collections::HashSet;
+
+use crate::analysis::across;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::tally::{Millis, Named, Tally, ended, epsilon, granted};
 use crate::history::event::{Event, Nanos, flags};
 use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, ViolationKind};
+use crate::history::verdict::{Finding, Proof, ViolationKind};
 
 /// Sweeps the definite holds of each key and counts every pair of different operations that overlaps for longer than the
 /// clocks of two processors may differ by, at least a microsecond, once.
@@ -20,12 +23,19 @@ use crate::history::verdict::{Finding, ViolationKind};
 /// `nobody` is why nobody can tell if no grant was wanted by another.
 pub(crate) fn judge(kind: ViolationKind, history: &History, nobody: &str) -> Finding {
     let mut tally = Tally::new(kind);
-    let exposures = each(history, &mut |Overlap { earlier, later, at, until }| {
-        tally.overlap(at, within_leases(earlier, later), || {
-            until.map_or_else(|| tell_of_write(earlier, later), |to| tell(earlier, later, to))
+    let exposures = each(history, &mut |Overlap { earlier, later, at, until, proof }| {
+        let within = within_leases(history, earlier, later);
+        tally.by(proof).overlap(at, within, || match until {
+            _ if proof == Proof::Sequence => tell_of_steps(history, earlier, later),
+            Some(to) => tell(earlier, later, to, within),
+            None => tell_of_write(earlier, later),
         });
     });
     tally.expose(exposures);
+    let wanted = |hold: &Hold| hold.contended && hold.end() - hold.start > epsilon(history);
+    if exposures == 0 && history.clocks.widest > 0 && history.holds.iter().any(wanted) {
+        return tally.undecided(history, &history.clocks.unresolved());
+    }
     let reason = if tally.is_exposed() { None } else { unsure(history) };
     match reason {
         Some(reason) => tally.undecided(history, reason),
@@ -41,6 +51,7 @@ pub(crate) struct Overlap<'a> {
     pub(crate) at: Nanos,
     /// `None` if only the order of writes shows it.
     until: Option<Nanos>,
+    proof: Proof,
 }
 
 /// Visits every overlap, and returns the number of exposures.
@@ -51,11 +62,36 @@ pub(crate) fn each(history: &History, visit: &mut impl FnMut(Overlap<'_>)) -> u6
         if holds.iter().all(|hold| hold.has(flags::SHARED | flags::PERMIT)) {
             continue;
         }
+        // Sequence numbers come first, because they assume nothing about drift.
+        let mut proved = HashSet::new();
+        across::concurrent(history, holds, |hold, others| {
+            for other in others
+                .iter()
+                .filter(|it| exclude(it, hold) && history.clocks.margin(it.op, hold.op) > 0)
+            {
+                proved.insert((hold.op.min(other.op), hold.op.max(other.op)));
+                let (earlier, later) =
+                    if other.start <= hold.start { (*other, hold) } else { (hold, *other) };
+                visit(Overlap {
+                    earlier,
+                    later,
+                    at: later.start,
+                    until: None,
+                    proof: Proof::Sequence,
+                });
+            }
+        });
+        let visit = &mut |it: Overlap<'_>| {
+            let (one, other) = (it.earlier.op, it.later.op);
+            if !proved.contains(&(one.min(other), one.max(other))) {
+                visit(it);
+            }
+        };
         let mut active = Vec::new();
         for (place, hold) in holds.iter().enumerate().filter(|(_, hold)| !hold.has(flags::PERMIT)) {
-            exposures += u64::from(hold.contended && hold.end() - hold.start > epsilon);
-            meet(hold, &mut active, epsilon, visit);
-            late_writes(hold, &holds[place + 1..], epsilon, visit);
+            exposures += u64::from(hold.contended && history.clocks.resolves(hold, epsilon));
+            meet(history, hold, &mut active, visit);
+            late_writes(history, hold, &holds[place + 1..], visit);
         }
     }
     exposures
@@ -73,16 +109,22 @@ fn unsure(history: &History) -> Option<&'static str> {
 /// Counts the overlaps of `hold` with those of the earlier ones that are `active` still.
 #[inline]
 fn meet<'a>(
+    history: &History,
     hold: &'a Hold,
     active: &mut Vec<&'a Hold>,
-    epsilon: Nanos,
     visit: &mut impl FnMut(Overlap<'_>),
 ) {
+    let epsilon = epsilon(history);
     active.retain(|earlier| earlier.end() > hold.start.saturating_add(epsilon));
-    for earlier in active.iter() {
-        let to = earlier.end().min(hold.end());
-        if exclude(earlier, hold) && to > hold.start.saturating_add(epsilon) {
-            visit(Overlap { earlier, later: hold, at: hold.start, until: Some(to) });
+    for earlier in active.iter().filter(|earlier| exclude(earlier, hold)) {
+        if let until @ Some(_) = together_until(history, earlier, hold) {
+            visit(Overlap {
+                earlier,
+                later: hold,
+                at: hold.start,
+                until,
+                proof: history.clocks.proof(earlier.op, hold.op),
+            });
         }
     }
     if hold.end() - hold.start > epsilon {
@@ -90,25 +132,43 @@ fn meet<'a>(
     }
 }
 
+/// The end of the overlap of two definite holds, if each certainly began before the other ended.
+#[inline]
+fn together_until(history: &History, earlier: &Hold, later: &Hold) -> Option<Nanos> {
+    let to = earlier.end().min(later.end());
+    let margin = history.clocks.margin(earlier.op, later.op).saturating_add(epsilon(history));
+    let before = |one: &Hold, other: &Hold| one.start.saturating_add(margin) < other.end();
+    (to > later.start.saturating_add(epsilon(history))
+        && before(earlier, later)
+        && before(later, earlier))
+    .then_some(to)
+}
+
 /// Whether both leases were good when the `later` hold began, if anybody can tell.
 #[inline]
-pub(crate) fn within_leases(earlier: &Hold, later: &Hold) -> Option<bool> {
-    more_are_good([earlier, later].into_iter(), later.start, 1)
+pub(crate) fn within_leases(history: &History, earlier: &Hold, later: &Hold) -> Option<bool> {
+    more_are_good(
+        [earlier, later].into_iter(),
+        (later.start, history.clocks.margin(earlier.op, later.op)),
+        1,
+    )
 }
 
 /// Whether the leases of more than `limit` of `holds` were good `at` that time. Nobody can tell where it depends on one
 /// without an end that its caller knows: a session lasts until its server says otherwise, a renewed lease until nobody
-/// renews it.
+/// renews it. Nor can anybody tell of a lease that ended within `margin` of that time.
 #[inline]
 pub(crate) fn more_are_good<'a>(
     holds: impl Iterator<Item = &'a Hold>,
-    at: Nanos,
+    (at, margin): (Nanos, Nanos),
     limit: usize,
 ) -> Option<bool> {
     let (mut good, mut perhaps) = (0, 0);
-    for hold in holds.filter(|hold| hold.valid_until() > at) {
+    for hold in holds.filter(|hold| hold.valid_until().saturating_add(margin) > at) {
         perhaps += 1;
-        good += usize::from(hold.valid_until() != Nanos::MAX);
+        good += usize::from(
+            hold.valid_until() != Nanos::MAX && hold.valid_until() > at.saturating_add(margin),
+        );
     }
     if good > limit {
         Some(true)
@@ -128,21 +188,47 @@ pub(crate) const fn exclude(one: &Hold, other: &Hold) -> bool {
 
 /// Counts, for a caller that checked, the `later` holders whom the witness had answered before this one wrote.
 #[inline]
-fn late_writes(hold: &Hold, later: &[Hold], epsilon: Nanos, visit: &mut impl FnMut(Overlap<'_>)) {
+fn late_writes(
+    history: &History,
+    hold: &Hold,
+    later: &[Hold],
+    visit: &mut impl FnMut(Overlap<'_>),
+) {
     if hold.wrote == 0 || !hold.has(flags::CHECKING_CALLER) {
         return;
     }
     let last = hold.last_seen();
     // Whoever came closer than the clocks agree may have been there first, and gone.
-    let certainly = hold.start.saturating_add(epsilon);
+    let certainly = |later: &Hold| {
+        hold.start
+            .saturating_add(epsilon(history))
+            .saturating_add(history.clocks.margin(hold.op, later.op))
+    };
     let later = later.iter().take_while(|later| later.start < last);
-    for later in later.filter(|later| later.start > certainly) {
+    for later in later.filter(|later| later.start > certainly(later)) {
         let acted_after = later.entered != 0 && later.entered < hold.wrote;
-        let swept = hold.end().min(later.end()) > later.start.saturating_add(epsilon);
+        let swept = together_until(history, hold, later).is_some();
         if acted_after && !swept && exclude(hold, later) {
-            visit(Overlap { earlier: hold, later, at: last, until: None });
+            visit(Overlap {
+                earlier: hold,
+                later,
+                at: last,
+                until: None,
+                proof: history.clocks.proof(hold.op, later.op),
+            });
         }
     }
+}
+
+fn tell_of_steps(history: &History, earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
+    let [one, other] = [earlier, later].map(|hold| {
+        let (first, last) = history.clocks.steps(hold).unwrap_or_default();
+        format!("{}{} in steps {first} to {last}", Named(hold.op), business(hold))
+    });
+    (
+        format!("two hosts held key {} together: {one}, and {other}", later.key),
+        vec![granted(earlier), granted(later), ended(earlier), ended(later)],
+    )
 }
 
 fn tell_of_write(earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
@@ -156,14 +242,14 @@ fn tell_of_write(earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
     (what, vec![granted(earlier), granted(later), ended(earlier), ended(later)])
 }
 
-fn tell(earlier: &Hold, later: &Hold, to: u64) -> (String, Vec<Event>) {
-    let lease = if later.start >= earlier.valid_until() {
+fn tell(earlier: &Hold, later: &Hold, to: u64, within: Option<bool>) -> (String, Vec<Event>) {
+    let lease = if within.is_none() {
+        "lease validity is unknown".to_owned()
+    } else if later.start >= earlier.valid_until() {
         let late = Millis(later.start - earlier.valid_until());
         format!("the first lease had expired {late} before the second acquisition")
     } else if later.start >= later.valid_until() {
         "the second lease had expired before acquire returned".to_owned()
-    } else if within_leases(earlier, later).is_none() {
-        "lease validity is unknown".to_owned()
     } else {
         "both leases were valid".to_owned()
     };

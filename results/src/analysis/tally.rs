@@ -1,11 +1,13 @@
 //! Counts breaches and draws the verdict.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::analysis::checker::{EVIDENCE_LIMIT, History};
 use crate::history::event::{Event, EventKind, Nanos, OpId, Released, StepOutcome, flags};
 use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, Verdict, Violation, ViolationKind};
+use crate::history::verdict::{Finding, Proof, Verdict, Violation, ViolationKind};
+use crate::text::lang::Lang;
 
 /// Two instants closer than this, in nanoseconds, are never told apart.
 const EPSILON: Nanos = 1_000;
@@ -19,23 +21,44 @@ pub(crate) fn epsilon(history: &History) -> Nanos {
 /// Ends the reason of a finding that is `unknown` for lack of contention. Saved reasons are never matched against it.
 pub(crate) const UNCONTENDED: &str = " (too little contention)";
 
-/// A finding while it is being made.
-pub(crate) struct Tally(Finding);
+/// A finding while it is being made, and what proves its next violation.
+pub(crate) struct Tally(Finding, Proof);
 
 impl Tally {
     pub(crate) fn new(kind: ViolationKind) -> Self {
-        Self(Finding {
-            kind,
-            verdict: Verdict::Unknown,
-            count: 0,
-            within_lease: 0,
-            past_lease: 0,
-            exposures: 0,
-            reason: None,
-            untried: false,
-            violations: Vec::new(),
-            instants: Vec::new(),
-        })
+        let proof = match kind {
+            ViolationKind::Leak => Proof::Server,
+            ViolationKind::GrantBornDead => Proof::SameClock,
+            kind if kind.is_damage() => Proof::Sequence,
+            _ => Proof::ClockBounds,
+        };
+        Self(
+            Finding {
+                kind,
+                verdict: Verdict::Unknown,
+                count: 0,
+                within_lease: 0,
+                past_lease: 0,
+                exposures: 0,
+                reason: None,
+                untried: false,
+                violations: Vec::new(),
+                proofs: BTreeMap::new(),
+                instants: Vec::new(),
+            },
+            proof,
+        )
+    }
+
+    /// Sets what proves the following violations.
+    pub(crate) const fn by(&mut self, proof: Proof) -> &mut Self {
+        self.1 = proof;
+        self
+    }
+
+    fn count(&mut self, more: u64) {
+        self.0.count += more;
+        *self.0.proofs.entry(self.1).or_default() += more;
     }
 
     /// Counts `exposures` more chances of a breach.
@@ -55,7 +78,7 @@ impl Tally {
 
     /// Counts `count` breaches of one cause; `tell` puts it into words if there is room for it.
     pub(crate) fn breach(&mut self, count: u64, tell: impl FnOnce() -> (String, Vec<Event>)) {
-        self.0.count += count;
+        self.count(count);
         self.keep(None, tell);
     }
 
@@ -74,7 +97,7 @@ impl Tally {
         tell: impl FnOnce() -> (String, Vec<Event>),
     ) {
         self.0.instants.push(at);
-        self.0.count += 1;
+        self.count(1);
         self.0.within_lease += u64::from(within_lease == Some(true));
         self.0.past_lease += u64::from(within_lease == Some(false));
         self.keep(within_lease, tell);
@@ -84,13 +107,24 @@ impl Tally {
         if self.0.violations.len() < EVIDENCE_LIMIT {
             let (what, mut evidence) = tell();
             evidence.sort_by_key(|event| event.at);
-            self.0.violations.push(Violation { kind: self.0.kind, within_lease, what, evidence });
+            self.0.violations.push(Violation {
+                kind: self.0.kind,
+                within_lease,
+                what,
+                evidence,
+                proof: Some(self.1),
+            });
         }
     }
 
     /// The finding; `vacuous` is why nobody can tell if there was no exposure.
     pub(crate) fn conclude(self, history: &History, vacuous: &str) -> Finding {
         if self.0.exposures == 0 {
+            let unordered =
+                history.is_contended() && !history.holds.iter().any(|it| history.is_exposed(it));
+            if unordered || history.clocks.hides_contention {
+                return self.undecided(history, &history.clocks.unresolved());
+            }
             let needs_rivals = self.0.kind.is_overlap()
                 || matches!(
                     self.0.kind,
@@ -119,7 +153,15 @@ impl Tally {
         self.decided(history, Verdict::Unknown, Some(reason.to_owned()))
     }
 
-    fn decided(self, history: &History, verdict: Verdict, reason: Option<String>) -> Finding {
+    fn decided(mut self, history: &History, verdict: Verdict, reason: Option<String>) -> Finding {
+        let distributed = history.clocks.is_distributed();
+        self.0.proofs.retain(|_, _| distributed);
+        for violation in &mut self.0.violations {
+            violation.proof = violation.proof.filter(|_| distributed);
+            violation
+                .what
+                .extend(violation.proof.map(|it| format!("; proved by {}", it.name(Lang::En))));
+        }
         let (verdict, reason) = match &history.truncated {
             _ if self.0.count > 0 => (Verdict::Violated, None),
             Some(why) => (Verdict::Unknown, Some(format!("the history is incomplete: {why}"))),

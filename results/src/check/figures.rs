@@ -332,7 +332,7 @@ impl<'a> Figures<'a> {
         let mut sum = HandOvers::default();
         let mut busiest: Option<KeyFlow> = None;
         for (holds, waits) in by_key(&history.holds, &history.waits) {
-            let mut flow = flow(holds, waits, self.window);
+            let mut flow = flow(holds, waits, self.window, history.clocks.widest);
             sum.to_waiter += flow.counts.to_waiter;
             sum.barged += flow.counts.barged;
             sum.idle += flow.counts.idle;
@@ -384,7 +384,7 @@ fn channels_left(aftermath: &Aftermath) -> Vec<String> {
     left.filter_map(|left| left.as_channel().map(str::to_owned)).collect()
 }
 
-fn granted(operation: &Operation) -> bool {
+pub(super) fn granted(operation: &Operation) -> bool {
     operation.acquired == StepOutcome::Ok && operation.outcome == Outcome::Granted
 }
 

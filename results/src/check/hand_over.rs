@@ -31,8 +31,9 @@ pub(crate) struct KeyFlow {
 /// next: it has no flow.
 ///
 /// The lock goes on from the release that was sent last before the grant. A hold that was never released hands nothing
-/// over, and a grant before that release is an overlap and no hand-over: nothing here is ever negative.
-pub(crate) fn flow(holds: &[Hold], waits: &[Wait], window: Window) -> KeyFlow {
+/// over, and a grant before that release is an overlap and no hand-over: nothing here is ever negative. Across hosts, an overlap
+/// within the clock `margin` is a handoff of length 0.
+pub(crate) fn flow(holds: &[Hold], waits: &[Wait], window: Window, margin: Nanos) -> KeyFlow {
     if holds.iter().any(|hold| hold.has(flags::SHARED | flags::PERMIT)) {
         return KeyFlow::default();
     }
@@ -46,6 +47,8 @@ pub(crate) fn flow(holds: &[Hold], waits: &[Wait], window: Window) -> KeyFlow {
         let over = hold.release_call().unwrap_or(hold.end()).max(hold.end());
         flow.held(hold.start.max(given_up.map_or(0, |(at, _)| at)), over, hold, window);
         if let Some((free_from, released)) = given_up {
+            let unproved = margin > 0 && free_from.min(over) <= hold.start.saturating_add(margin);
+            let free_from = if unproved { free_from.min(hold.start) } else { free_from };
             let denied = waits.partition_point(|wait| wait.from <= free_from);
             let others = wanted.get(place + 1).is_some_and(|since| *since <= free_from)
                 || denied > 0 && ends[denied - 1] > hold.start;

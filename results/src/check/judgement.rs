@@ -5,24 +5,25 @@ use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
 
-use crate::analysis::assemble::assemble;
+use crate::analysis::across;
+use crate::analysis::assemble::assemble_by_host;
 use crate::analysis::checker::History;
-use crate::analysis::tally::{Named, UNCONTENDED, epsilon};
+use crate::analysis::tally::UNCONTENDED;
 use crate::check::attribution;
+use crate::check::consistency::{false_grants, imbalance, is_contradiction, strangers};
 use crate::check::figures::{Figures, FiguresError};
 use crate::check::hdr_log::{self, HdrLogError};
+use crate::check::hosts::{self, HostTally};
 use crate::check::impact::{self, Loss};
 use crate::check::neighbour::NeighbourFacts;
 use crate::check::trial_result::{FORMAT, TrialFigures, TrialResult};
-use crate::checkers::all_findings;
 use crate::fs::atomic_file;
 use crate::fs::regular_file;
 use crate::history::HistoryError;
 use crate::history::aftermath::Aftermath;
-use crate::history::event::{Nanos, Outcome, StepOutcome};
+use crate::history::event::Nanos;
 use crate::history::injection::{Injections, doubt, idle};
-use crate::history::operation::Operation;
-use crate::history::trial::{AgentFacts, TrialFacts};
+use crate::history::trial::TrialFacts;
 use crate::history::verdict::{Finding, Promise, Verdict};
 use crate::metrics::latency::{Latencies, LatencySet};
 use crate::metrics::service::ServiceTally;
@@ -116,11 +117,7 @@ pub struct Judgement {
 ///
 /// [`JudgeError`] if a file is missing or is not what it should be. Violations and truncated histories are no errors.
 pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
-    let facts: TrialFacts = read(directory.join(TRIAL_FILE))?;
-    if facts.format != TRIAL_FORMAT {
-        let path = directory.join(TRIAL_FILE);
-        return Err(JudgeError::Format { path, found: facts.format, expected: TRIAL_FORMAT });
-    }
+    let facts = read_facts(directory)?;
     let aftermath: Aftermath = read(directory.join(AFTERMATH_FILE))?;
     let mut figures = Figures::new(&facts)?;
     let mut contradictions = 0;
@@ -130,7 +127,9 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
     }
     let mut service = ServiceTally::new(&facts);
     let mut losses = Vec::new();
-    let mut history = assemble(directory, &facts, aftermath, &mut |operation| {
+    let mut by_host = HostTally::new(&facts);
+    let mut history = assemble_by_host(directory, &facts, aftermath, &mut |operation, host| {
+        by_host.count(operation, host);
         contradictions += u64::from(is_contradiction(operation));
         figures.operation(operation);
         losses.extend(Loss::of(operation));
@@ -138,20 +137,17 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
             service.count(operation);
         }
     })?;
+    let by_host = by_host.finish(&history);
     if let Some(failure) = facts.driver.as_ref().and_then(|it| it.failure.clone()) {
         // Workers outlive a failed driver, so neither their holds nor their writes prove anything.
         history = History { truncated: Some(failure), cut: true, ..History::default() };
     }
-    let mut findings = all_findings(&facts.checks, &history);
+    let mut findings = hosts::findings(&facts, &mut history);
     // What decides the verdict comes first, and so do the numbers of its violations.
     findings.sort_by_key(|finding| !facts.counted.contains(&finding.kind));
-    let granted = (contradictions > 0).then(|| {
-        format!(
-            "{contradictions} operations ended as granted although their acquire did not succeed"
-        )
-    });
-    let imbalance = imbalance(&facts, &history, figures.finished()).or(granted);
-    let imbalance = imbalance.or_else(|| strangers(&history));
+    let imbalance = imbalance(&facts, &history, figures.finished())
+        .or_else(|| false_grants(contradictions))
+        .or_else(|| strangers(&history));
     figures.findings(&findings);
     let met = history.holds.iter().filter(|hold| hold.contended).count() as u64;
     for finding in &mut findings {
@@ -169,13 +165,18 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
         .map(|hold| hold.valid_until() != Nanos::MAX || facts.renewed_lease_ns.is_some());
     figures.waiting_ns = facts.servers_seen.map(|seen| impact::waiting_time(&history, seen));
     weigh_faults(&facts, &history, &mut figures, &mut findings);
-    if let Some(anomaly) = &facts.host.anomaly {
+    figures.hosts = by_host;
+    let anomaly = facts.host.anomaly.clone().or_else(|| across::doubt(&history));
+    if let Some(anomaly) = &anomaly {
         for finding in &mut findings {
             cast_doubt(finding, anomaly);
         }
     }
     let worked = figures.outcomes.granted > figures.failed_releases.unwrap_or(0);
-    figures.uncontended = worked && only_uncontended(&facts, &findings);
+    figures.uncontended = worked
+        && anomaly.is_none()
+        && !history.clocks.hides_contention
+        && only_uncontended(&facts, &findings);
     let result = TrialResult {
         format: FORMAT,
         partial: facts.partial.clone().or_else(|| history.truncated.clone()),
@@ -187,6 +188,15 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
         imbalance,
     };
     Ok(Judgement { result, latencies })
+}
+
+fn read_facts(directory: &Path) -> Result<TrialFacts, JudgeError> {
+    let path = directory.join(TRIAL_FILE);
+    let facts: TrialFacts = read(path.clone())?;
+    if facts.format != TRIAL_FORMAT {
+        return Err(JudgeError::Format { path, found: facts.format, expected: TRIAL_FORMAT });
+    }
+    Ok(facts)
 }
 
 /// Attributes violations to injections, and makes the injections the exposures.
@@ -217,7 +227,6 @@ fn only_uncontended(facts: &TrialFacts, findings: &[Finding]) -> bool {
         })
         .peekable();
     facts.injections.is_empty()
-        && facts.host.anomaly.is_none()
         && open.peek().is_some()
         && open.all(|it| it.reason.as_ref().is_some_and(|reason| reason.ends_with(UNCONTENDED)))
 }
@@ -254,13 +263,6 @@ fn cast_doubt(finding: &mut Finding, why: &str) {
     }
 }
 
-/// Whether an operation claims a success that it cannot have had.
-fn is_contradiction(operation: &Operation) -> bool {
-    let asked = operation.acquire_call != 0;
-    let got = operation.acquired == StepOutcome::Ok || operation.did_without();
-    asked && operation.outcome == Outcome::Granted && !got
-}
-
 /// What a neighbour felt; `None` if nobody probed.
 fn neighbour(directory: &Path) -> Result<Option<NeighbourFacts>, JudgeError> {
     match read(directory.join(NEIGHBOUR_FILE)) {
@@ -269,31 +271,6 @@ fn neighbour(directory: &Path) -> Result<Option<NeighbourFacts>, JudgeError> {
         }
         found => found.map(Some),
     }
-}
-
-/// Every agent ended well and tells how many operations it finished: then the histories must hold just as many.
-fn imbalance(facts: &TrialFacts, history: &History, recorded: u64) -> Option<String> {
-    if history.cut || facts.agents.iter().any(AgentFacts::gone) {
-        return None;
-    }
-    let told = facts.agents.iter().map(|agent| agent.finished);
-    let told = told.reduce(|sum, finished| Some(sum?.saturating_add(finished?))).flatten()?;
-    (told != recorded).then(|| {
-        format!("agents finished {told} operations, but their histories contain {recorded}")
-    })
-}
-
-/// Whom the register saw and the histories do not know. Of a trial with faults, or without all its histories, nobody can
-/// tell.
-fn strangers(history: &History) -> Option<String> {
-    if history.cut || !history.injections.is_empty() {
-        return None;
-    }
-    let (count, first) = history.encounters.unexplained(&history.holds, epsilon(history))?;
-    Some(format!(
-        "the resource saw concurrent access during {count} operations that the histories show as exclusive, starting with {}",
-        Named(first)
-    ))
 }
 
 /// Saves `judgement` in `directory` as `latency.hlog` and, last, `result.json`; each is there whole or not at all.

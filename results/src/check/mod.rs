@@ -1,10 +1,12 @@
 //! Checks and measures one saved trial.
 
 mod attribution;
+mod consistency;
 pub(crate) mod fairness;
 pub mod figures;
 pub(crate) mod hand_over;
 pub mod hdr_log;
+mod hosts;
 mod impact;
 pub mod judgement;
 pub mod neighbour;

@@ -46,7 +46,7 @@ pub(crate) fn aftershocks(
             let before = locks;
             for hold in holds[..next].iter().filter(held) {
                 locks += 1;
-                tried = tried || met_others(injection, hold, (holds, waits));
+                tried = tried || met_others(injection, hold, (holds, waits), history.clocks.widest);
                 instances.insert(hold.op.worker() / per_instance);
             }
             if locks > before {
@@ -93,9 +93,15 @@ fn recovered(holds: &[Hold], mut next: usize, next_fault: Nanos, load_end: Nanos
 
 /// Whether a holder whom `injection` struck could then meet somebody else with the same lock: others could be granted it
 /// while he still worked, and somebody wanted it.
-fn met_others(injection: &Injection, hold: &Hold, (holds, waits): (&[Hold], &[Wait])) -> bool {
+fn met_others(
+    injection: &Injection,
+    hold: &Hold,
+    (holds, waits): (&[Hold], &[Wait]),
+    margin: Nanos,
+) -> bool {
     let Some(since) = injection.lets_in() else { return false };
-    let until = hold.release_call().unwrap_or(Nanos::MAX);
+    let since = since.saturating_add(margin);
+    let until = hold.release_call().unwrap_or(Nanos::MAX).saturating_sub(margin);
     if until < since.saturating_add(GRANTED_WITHIN) {
         return false;
     }

@@ -12,6 +12,7 @@ use crate::history::trial::SlowCommand;
 use crate::history::verdict::{Finding, Violation};
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::availability::Availability;
+use crate::metrics::host_load::HostLoad;
 use crate::metrics::impact::Impact;
 use crate::metrics::service::Service;
 use crate::run::{Activity, HandOvers, PerOutcome, TimeSplit, TrialSeries};
@@ -81,6 +82,9 @@ pub struct TrialFigures {
     /// CPU utilisation of the host, percent.
     #[serde(default)]
     pub host_cpu_percent: Option<u64>,
+    /// The load hosts of a distributed run, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub hosts: BTreeMap<String, HostLoad>,
     /// Points of every latency by tag. Percentiles over trials come from the histograms; `max` and `clipped` from here.
     pub latencies: BTreeMap<String, Percentiles>,
     /// How hand-overs went.

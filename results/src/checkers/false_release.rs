@@ -8,7 +8,7 @@ use crate::analysis::wait::Wait;
 use crate::history::event::{Released, flags};
 use crate::history::hold::Hold;
 use crate::history::trial::Handoff;
-use crate::history::verdict::{Finding, ViolationKind};
+use crate::history::verdict::{Finding, Proof, ViolationKind};
 
 /// Counts successful releases after which the caller still held the lock, or which removed nothing. *Exposures* are
 /// releases that returned.
@@ -27,30 +27,33 @@ impl Checker for FalseRelease {
                 if !reported(hold, Released::Removed) {
                     continue;
                 }
-                let owner = undisturbed_owner(history, hold, &holds[index + 1..], waits);
+                let owner = undisturbed_owner(history, holds, index, waits);
                 if owner.is_none() && !hold.has(flags::STILL_HELD) {
                     continue;
                 }
-                tally.breach_at(hold.last_seen(), || {
-                    let why = owner.map_or_else(
-                        || "the server still counted a hold of this client".to_owned(),
-                        |owner| format!("{} held the key before and after it", Named(owner.op)),
-                    );
-                    let what = format!(
-                        "the release of key {} by {} reported success, but {why}",
-                        hold.key,
-                        Named(hold.op)
-                    );
-                    (
-                        what,
-                        owner
-                            .into_iter()
-                            .chain([hold])
-                            .map(granted)
-                            .chain(released(hold))
-                            .collect(),
-                    )
-                });
+                tally.by(owner.map_or(Proof::Server, |_| Proof::ClockBounds)).breach_at(
+                    hold.last_seen(),
+                    || {
+                        let why = owner.map_or_else(
+                            || "the server still counted a hold of this client".to_owned(),
+                            |owner| format!("{} held the key before and after it", Named(owner.op)),
+                        );
+                        let what = format!(
+                            "the release of key {} by {} reported success, but {why}",
+                            hold.key,
+                            Named(hold.op)
+                        );
+                        (
+                            what,
+                            owner
+                                .into_iter()
+                                .chain([hold])
+                                .map(granted)
+                                .chain(released(hold))
+                                .collect(),
+                        )
+                    },
+                );
             }
         }
         let success = |hold: &Hold| reported(hold, Released::Removed);
@@ -62,22 +65,24 @@ impl Checker for FalseRelease {
     }
 }
 
-/// The hold that replaced `hold` and survived its release: its own release removed a lock, which can only have been its own.
+/// The hold that replaced the one at `index` and survived its release: its own release removed a lock, which can only have been its own.
 #[inline]
 fn undisturbed_owner<'a>(
     history: &History,
-    hold: &Hold,
-    later: &'a [Hold],
+    holds: &'a [Hold],
+    index: usize,
     waits: &[Wait],
 ) -> Option<&'a Hold> {
-    let owner = hold.successor(later, history.host.clock_step_back_ns)?;
-    let end = owner.last_seen();
+    let (hold, later, margin) = (&holds[index], &holds[index + 1..], history.clocks.widest);
+    let owner = hold.successor(later, |one, other| history.margin(one, other))?;
+    let end = owner.last_seen().saturating_add(margin);
+    let unordered = holds[..index].iter().rev().take_while(|it| hold.start - it.start < margin);
     // A server fault can undo a release, or leave two servers in charge.
     let faulted =
         || history.injections.iter().any(|fault| fault.workers.is_none() && fault.planned < end);
     let survived = reported(owner, Released::Removed)
-        && owner.release_call()? > hold.last_seen()
-        && !later.iter().any(|other| other.op != owner.op && other.request_sent() < end)
+        && owner.release_call()? > hold.last_seen().saturating_add(margin)
+        && !unordered.chain(later).any(|other| other.op != owner.op && other.request_sent() < end)
         && !waits.iter().any(|wait| wait.perhaps && wait.from < end)
         && !faulted();
     survived.then_some(owner)

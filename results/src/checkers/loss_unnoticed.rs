@@ -17,18 +17,18 @@ impl Checker for LossUnnoticed {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        let step = history.host.clock_step_back_ns;
+        let margin = |one, other| history.margin(one, other);
         for (holds, _) in by_key(&history.holds, &history.waits) {
             for (index, hold) in holds.iter().enumerate() {
-                tally.expose(u64::from(hold.contended && hold.is_exclusive()));
-                let Some(next) = hold.successor(&holds[index + 1..], step) else { continue };
+                tally.expose(u64::from(history.is_exposed(hold) && hold.is_exclusive()));
+                let Some(next) = hold.successor(&holds[index + 1..], margin) else { continue };
                 let action = match next.entered {
                     _ if hold.has(flags::LOSS_SIGNALLED) => continue,
                     entered if entered != 0 && hold.wrote > entered => "wrote",
                     _ if reported(hold, Released::Removed) => "released successfully",
                     _ => continue,
                 };
-                tally.breach_at(next.start, || {
+                tally.by(history.clocks.proof(hold.op, next.op)).breach_at(next.start, || {
                     let what = format!(
                         "{} lost key {} to {} and then {action}, without a loss signal",
                         Named(hold.op),

@@ -41,8 +41,11 @@ impl Checker for LostWakeUp {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
+        let margin = history.clocks.widest;
+        // Both ends of a gap, and the leases that end it, are estimates across hosts.
+        let bound = self.bound_ns.saturating_add(2 * margin);
         for (holds, waits) in by_key(&history.holds, &history.waits) {
-            let mut gaps = self.gaps(holds, waits, &mut tally);
+            let mut gaps = self.gaps(holds, waits, margin, &mut tally);
             gaps.reverse();
             for gap in &mut gaps {
                 let waited = (&holds[gap.after + 1..], waits);
@@ -50,7 +53,7 @@ impl Checker for LostWakeUp {
                     longest_free_of_them(&history.injections, (gap.from, gap.to), waited);
             }
             for gap in gaps.into_iter().filter(|gap| gap.length() > self.bound_ns) {
-                if history.host.awake(gap.from, gap.to) > self.bound_ns {
+                if history.host.awake(gap.from, gap.to) > bound {
                     tally.breach_at(gap.from, || self.tell(holds, &gap));
                 } else if gap.exposed {
                     tally.excuse();
@@ -63,7 +66,7 @@ impl Checker for LostWakeUp {
 
 impl LostWakeUp {
     /// The gaps of one key that were longer than the bound, the last first.
-    fn gaps(&self, holds: &[Hold], waits: &[Wait], tally: &mut Tally) -> Vec<Gap> {
+    fn gaps(&self, holds: &[Hold], waits: &[Wait], margin: Nanos, tally: &mut Tally) -> Vec<Gap> {
         let mut free = FreeFrom::new(holds);
         let mut ghosts = Ghosts::new(waits);
         let ends = latest_ends(waits);
@@ -73,7 +76,7 @@ impl LostWakeUp {
         let (mut sent, mut first) = (Nanos::MAX, (Nanos::MAX, OpId(0)));
         for (after, hold) in holds.iter().enumerate().rev() {
             let begin = free.at(after);
-            let free = sent.min(ghosts.first_since(hold.start));
+            let free = sent.min(ghosts.first_since(hold.start.saturating_sub(margin)));
             let until = free.min(ghosts.unanswered);
             let brief = || {
                 holds.get(after + 1).is_some_and(|next| next.start < begin.saturating_add(lease))

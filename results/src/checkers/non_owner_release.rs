@@ -23,17 +23,19 @@ impl Checker for NonOwnerRelease {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        let step = history.host.clock_step_back_ns;
+        let margin = |one, other| history.margin(one, other);
         for (holds, _) in by_key(&history.holds, &history.waits) {
             for (place, hold) in holds.iter().enumerate() {
                 let told = reported(hold, Released::Removed) || reported(hold, Released::NotHeld);
-                tally.expose(u64::from(hold.contended && hold.is_exclusive() && told));
+                tally.expose(u64::from(history.is_exposed(hold) && hold.is_exclusive() && told));
                 if reported(hold, Released::Removed)
-                    && let Some(successor) = hold.successor(&holds[place + 1..], step)
+                    && let Some(successor) = hold.successor(&holds[place + 1..], margin)
                 {
-                    tally.breach_at(hold.release_call().unwrap_or(hold.end()), || {
-                        tell(hold, successor)
-                    });
+                    tally
+                        .by(history.clocks.proof(hold.op, successor.op))
+                        .breach_at(hold.release_call().unwrap_or(hold.end()), || {
+                            tell(hold, successor)
+                        });
                 }
             }
         }

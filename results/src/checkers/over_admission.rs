@@ -7,7 +7,7 @@ use crate::analysis::tally::{Millis, Named, Tally, ended, granted};
 use crate::history::books::{Admissions, Admitted};
 use crate::history::event::{Event, OpId};
 use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, ViolationKind};
+use crate::history::verdict::{Finding, Proof, ViolationKind};
 use crate::workload::allowance::{Decision, replay};
 use crate::workload::lapse::{Pair, too_close, wanted};
 
@@ -108,7 +108,7 @@ fn culprit<'a>(
 fn lapsing(history: &History, set: &Admissions, tally: &mut Tally) {
     tally.expose(wanted(history, set));
     for Pair { earlier, later, apart } in too_close(history, set) {
-        tally.breach(1, || {
+        tally.by(Proof::ClockBounds).breach(1, || {
             let what = format!(
                 "{}: {} and {} were admitted at most {} apart, but the limit is one per {} ms",
                 set.name,

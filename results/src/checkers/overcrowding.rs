@@ -27,7 +27,7 @@ impl Checker for Overcrowding {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         for (holds, waits) in by_key(&history.holds, &history.waits) {
-            tally.expose(scarce(holds, waits, self.limit));
+            tally.expose(scarce(history, holds, waits, self.limit));
             visit(holds, |visitor, others| {
                 if others.len() >= self.limit as usize {
                     tally.breach_at(visitor.start, || {

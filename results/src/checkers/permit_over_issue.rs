@@ -1,13 +1,14 @@
 //! A13: more holders than permits, or another number of permits in the end than at the beginning.
 
+use crate::analysis::across;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::overlaps::more_are_good;
 use crate::analysis::tally::{Named, Tally, ended, epsilon, granted};
 use crate::history::event::Event;
 use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::workload::permits::{Inside, excused, scarce, sweep};
+use crate::history::verdict::{Finding, Proof, ViolationKind};
+use crate::workload::permits::{excused, scarce, sweep};
 
 /// Counts every grant with which more definite holds of one key lasted at the same time than there are permits.
 ///
@@ -27,21 +28,51 @@ impl Checker for PermitOverIssue {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         for (holds, waits) in by_key(&history.holds, &history.waits) {
-            tally.expose(scarce(holds, waits, self.limit));
-            sweep(holds, epsilon(history), |hold, inside| {
-                if inside.len() > self.limit as usize {
-                    let holds = inside.iter().map(|other| other.0.0);
-                    let within = more_are_good(holds, hold.start, self.limit as usize);
-                    tally.overlap(hold.start, within, || self.tell(hold, inside));
-                }
-            });
+            tally.expose(scarce(history, holds, waits, self.limit));
+            self.excess(history, holds, &mut tally);
         }
-        self.count_again(history, &mut tally);
+        self.count_again(history, tally.by(Proof::Server));
         tally.conclude(history, "demand never exceeded the number of permits")
     }
 }
 
 impl PermitOverIssue {
+    /// Counts the acquisitions of one key beyond the limit. Times and sequence numbers may blame different holders for one
+    /// excess, so only the method that proves more is counted.
+    fn excess(&self, history: &History, holds: &[Hold], tally: &mut Tally) {
+        let (limit, margin) = (self.limit as usize, history.clocks.widest);
+        let epsilon = epsilon(history).saturating_add(margin);
+        let (mut by_sequence, mut by_time) = (0, 0);
+        across::concurrent(history, holds, |_, others| {
+            by_sequence += u64::from(others.len() >= limit);
+        });
+        if by_sequence > 0 {
+            sweep(holds, epsilon, |_, inside| by_time += u64::from(inside.len() > limit));
+        }
+        let mut count = |proof, hold: &Hold, others: &[&Hold]| {
+            if others.len() >= limit {
+                let all = others.iter().copied().chain([hold]);
+                let at = others.iter().fold(hold.start, |at, other| at.max(other.start));
+                tally.by(proof).overlap(at, more_are_good(all, (at, margin), limit), || {
+                    self.tell(hold, others)
+                });
+            }
+        };
+        if by_sequence >= by_time.max(1) {
+            return across::concurrent(history, holds, |hold, others| {
+                count(Proof::Sequence, hold, others);
+            });
+        }
+        let proof = if margin == 0 { Proof::SameClock } else { Proof::ClockBounds };
+        sweep(holds, epsilon, |hold, inside| {
+            if inside.len() > limit {
+                let others =
+                    inside.iter().map(|other| other.0.0).filter(|other| other.op != hold.op);
+                count(proof, hold, &others.collect::<Vec<_>>());
+            }
+        });
+    }
+
     /// Compares the end with the beginning.
     fn count_again(&self, history: &History, tally: &mut Tally) {
         for pool in history.aftermath.permits.iter().flatten() {
@@ -61,17 +92,16 @@ impl PermitOverIssue {
         }
     }
 
-    fn tell(&self, hold: &Hold, inside: &Inside<'_>) -> (String, Vec<Event>) {
+    fn tell(&self, hold: &Hold, others: &[&Hold]) -> (String, Vec<Event>) {
         let what = format!(
             "{} acquired a permit for key {} while {} others held one, with a limit of {}",
             Named(hold.op),
             hold.key,
-            inside.len() - 1,
+            others.len(),
             self.limit
         );
         // The one whose permit came back first: had it been back, there would have been room.
-        let other = inside.iter().map(|other| other.0.0).filter(|other| other.op != hold.op);
-        let first = other.min_by_key(|other| (other.end(), other.op));
+        let first = others.iter().copied().min_by_key(|other| (other.end(), other.op));
         (what, first.into_iter().chain([hold]).flat_map(|one| [granted(one), ended(one)]).collect())
     }
 }

@@ -4,8 +4,9 @@ use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::lockouts::{idle, leftover, monopoly};
 use crate::analysis::tally::Tally;
+use crate::history::event::flags;
 use crate::history::trial::Handoff;
-use crate::history::verdict::{Finding, ViolationKind};
+use crate::history::verdict::{Finding, Proof, ViolationKind};
 
 /// Counts the periods in which a key was provably held although every client had released it. A key that is stuck for
 /// an unproved reason makes the verdict `unknown`. *Exposures* are acquisitions.
@@ -27,7 +28,11 @@ impl Checker for PhantomHold {
             }
         }
         for lockout in lockouts.iter().filter(|lockout| lockout.proved) {
-            tally.breach_at(lockout.from, || lockout.describe(history));
+            let replied = lockout.owner.is_some()
+                && lockout.after.is_some_and(|it| it.has(flags::STILL_HELD));
+            tally
+                .by(if replied { Proof::Server } else { Proof::ClockBounds })
+                .breach_at(lockout.from, || lockout.describe(history));
         }
         match lockouts.iter().find(|lockout| !lockout.proved) {
             Some(stuck) => tally.undecided(history, &stuck.describe(history).0),

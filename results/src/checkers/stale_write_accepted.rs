@@ -1,9 +1,10 @@
 //! A2: the register took a write of a holder after it had answered a later one.
 
+use crate::analysis::across;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Named, Tally, ended, granted};
-use crate::history::event::{Event, Nanos, flags};
+use crate::history::event::{Event, flags};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
 
@@ -21,31 +22,45 @@ impl Checker for StaleWriteAccepted {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        let step = history.host.clock_step_back_ns;
+
+        let mut unordered = false;
         for (holds, _) in by_key(&history.holds, &history.waits) {
+            across::concurrent(history, holds, |later, others| {
+                unordered |= others.iter().any(|hold| {
+                    let margin = history.clocks.margin(hold.op, later.op);
+                    hold.is_exclusive()
+                        && later.entered < hold.wrote
+                        && later.request_sent().abs_diff(hold.start) < margin
+                });
+            });
             for (place, hold) in holds.iter().enumerate() {
                 if hold.has(flags::SHARED | flags::PERMIT) {
                     continue;
                 }
-                tally.expose(u64::from(hold.contended && hold.entered != 0));
-                if let Some(later) = overtaken_by(hold, &holds[place + 1..], step) {
-                    tally.breach_at(hold.last_seen(), || tell(hold, later));
+                tally.expose(u64::from(history.is_exposed(hold) && hold.entered != 0));
+                if let Some(later) = overtaken_by(history, hold, &holds[place + 1..]) {
+                    tally
+                        .by(history.clocks.proof(hold.op, later.op))
+                        .breach_at(hold.last_seen(), || tell(hold, later));
                 }
             }
+        }
+        if unordered {
+            return tally.undecided(history, "a write followed another holder's access, and the clock bounds do not show who acquired first");
         }
         tally.conclude(history, "no contended acquisition accessed the resource")
     }
 }
 
-/// The first of the `later` holds, by start, that was granted after `hold` and answered before its write was applied, where
-/// clocks may differ by `step`.
-fn overtaken_by<'a>(hold: &Hold, later: &'a [Hold], step: Nanos) -> Option<&'a Hold> {
+/// The first of the `later` holds, by start, that was granted after `hold` and answered before its write was applied.
+fn overtaken_by<'a>(history: &History, hold: &Hold, later: &'a [Hold]) -> Option<&'a Hold> {
     if hold.wrote == 0 {
         return None;
     }
-    let (last, returned) = (hold.last_seen(), hold.start.saturating_add(step));
+    let last = hold.last_seen();
     later.iter().take_while(|later| later.start < last).find(|later| {
-        let granted_later = later.request_sent() >= returned;
+        let granted_later =
+            later.request_sent() >= hold.start.saturating_add(history.margin(hold.op, later.op));
         later.op != hold.op && granted_later && later.entered != 0 && later.entered < hold.wrote
     })
 }

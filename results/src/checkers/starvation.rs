@@ -47,10 +47,15 @@ impl Checker for Starvation {
             }
             tally.expose((holds.len() + waits.len()) as u64);
             let mut suspects = suspects(holds, waits, limit);
-            count_bypasses(holds, &mut suspects);
+            let margin = history.clocks.widest;
+            for suspect in suspects.iter_mut().filter(|_| margin > 0) {
+                suspect.grants =
+                    holds.partition_point(|hold| hold.start.saturating_add(margin) < suspect.to);
+            }
+            count_bypasses(holds, &mut suspects, margin);
             suspects.retain(|Suspect { op, from, to, bypasses, .. }| {
                 *bypasses > limit
-                    && to - from > WAITED_MIN
+                    && to - from > WAITED_MIN + margin
                     && !hindered(&history.injections, *op, *from, *to)
             });
             suspects.sort_by_key(|suspect| (suspect.from, suspect.op));
@@ -87,7 +92,7 @@ fn suspects(holds: &[Hold], waits: &[Wait], limit: u64) -> Vec<Suspect> {
 }
 
 /// Counts for each suspect the grants before its own that went to later arrivals, in O((n + s) log n).
-fn count_bypasses(holds: &[Hold], suspects: &mut [Suspect]) {
+fn count_bypasses(holds: &[Hold], suspects: &mut [Suspect], margin: Nanos) {
     if suspects.is_empty() {
         return;
     }
@@ -97,7 +102,8 @@ fn count_bypasses(holds: &[Hold], suspects: &mut [Suspect]) {
     let mut counts = Counts(vec![0; holds.len() + 1]);
     let mut arrivals = latest_first.into_iter().peekable();
     for suspect in suspects {
-        while let Some(place) = arrivals.next_if(|&place| holds[place].wait_start() > suspect.from)
+        while let Some(place) = arrivals
+            .next_if(|&place| holds[place].wait_start() > suspect.from.saturating_add(margin))
         {
             counts.add(place);
         }

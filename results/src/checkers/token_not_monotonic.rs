@@ -1,9 +1,11 @@
 //! A3: a later grant carries no higher token, or two grants carry the same.
 
+use std::collections::BTreeMap;
+
 use crate::analysis::checker::{Checker, History, TokenGrant};
 use crate::analysis::tally::{Named, Tally};
 use crate::history::event::{Event, EventKind, Nanos, OpId, StepOutcome};
-use crate::history::verdict::{Finding, ViolationKind};
+use crate::history::verdict::{Finding, Proof, ViolationKind};
 
 /// Counts the grants whose token is not higher than all that had been handed out for the same key before they were asked
 /// for, and those whose token another grant has as well.
@@ -20,13 +22,17 @@ impl Checker for TokenNotMonotonic {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        let step = history.host.clock_step_back_ns;
+
         let mut grants = history.tokens.clone();
         grants.sort_unstable_by_key(|grant| (grant.key, grant.asked, grant.op));
         for grants in grants.chunk_by(|one, other| one.key == other.key) {
-            tally.expose(grants.len() as u64 - 1);
-            rising(grants, step, &mut tally);
-            unique(grants, step, &mut tally);
+            let ordered = rising(history, grants, &mut tally);
+            tally.expose(if history.clocks.widest == 0 {
+                grants.len() as u64 - 1
+            } else {
+                ordered
+            });
+            unique(history, grants, &mut tally);
         }
         tally.conclude(history, "no lock was acquired twice with a token")
     }
@@ -38,31 +44,54 @@ const fn precedes(one: &TokenGrant, other: &TokenGrant, step: Nanos) -> bool {
 }
 
 /// Holds each of `grants`, in the order in which they were asked for, against the highest token handed out before.
-fn rising(grants: &[TokenGrant], step: Nanos, tally: &mut Tally) {
+/// Returns how many had one before them.
+fn rising(history: &History, grants: &[TokenGrant], tally: &mut Tally) -> u64 {
+    let (step, clocks) = (history.host.clock_step_back_ns, &history.clocks);
     let mut returned: Vec<&TokenGrant> = grants.iter().collect();
     returned.sort_unstable_by_key(|grant| (grant.granted, grant.op));
-    let mut returned = returned.into_iter().peekable();
-    let mut highest: Option<&TokenGrant> = None;
+    let mut anywhere = returned.iter().copied().peekable();
+    let mut locally = anywhere.clone();
+    let (mut highest, mut by_host, mut ordered) = (None, BTreeMap::new(), 0);
+    let token = |grant: &&TokenGrant| grant.token;
     for grant in grants {
-        while let Some(before) = returned.next_if(|before| precedes(before, grant, step)) {
-            highest = highest.into_iter().chain([before]).max_by_key(|grant| grant.token);
+        while let Some(before) =
+            anywhere.next_if(|it| precedes(it, grant, step.saturating_add(clocks.widest)))
+        {
+            highest = highest.into_iter().chain([before]).max_by_key(token);
         }
-        let Some(highest) = highest else { continue };
+        while let Some(before) =
+            locally.next_if(|it| clocks.widest > 0 && precedes(it, grant, step))
+        {
+            let known = by_host.entry(clocks.host(before.op)).or_insert(before);
+            *known = std::cmp::max_by_key(*known, before, token);
+        }
+        let own = by_host.get(&clocks.host(grant.op)).copied();
+        let Some(highest) = highest.into_iter().chain(own).max_by_key(token) else { continue };
+        ordered += 1;
         if grant.token <= highest.token {
-            tally.breach_at(grant.granted, || tell(highest, grant));
+            tally
+                .by(clocks.proof(highest.op, grant.op))
+                .breach_at(grant.granted, || tell(highest, grant));
         }
     }
+    ordered
 }
 
 /// Counts every grant whose token another one has as well, although neither is certainly later: those that are have been
 /// counted as not rising.
-fn unique(grants: &[TokenGrant], step: Nanos, tally: &mut Tally) {
+fn unique(history: &History, grants: &[TokenGrant], tally: &mut Tally) {
     let mut by_token: Vec<&TokenGrant> = grants.iter().collect();
     by_token.sort_unstable_by_key(|grant| (grant.token, grant.granted, grant.op));
     for pair in by_token.windows(2) {
+        let apart = history.clocks.margin(pair[0].op, pair[1].op) > 0;
+        let step = history.host.clock_step_back_ns.saturating_add(if apart {
+            history.clocks.widest
+        } else {
+            0
+        });
         let crossed = !precedes(pair[0], pair[1], step);
         if pair[0].token == pair[1].token && crossed {
-            tally.breach_at(pair[1].granted, || tell(pair[0], pair[1]));
+            tally.by(Proof::Server).breach_at(pair[1].granted, || tell(pair[0], pair[1]));
         }
     }
 }

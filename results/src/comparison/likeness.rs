@@ -38,6 +38,13 @@ pub fn differences(base: &RunResult, candidate: &RunResult) -> Vec<String> {
         let [one, other] = [base, candidate].map(|run| lasting(run.environment.pointer(&pointer)));
         differ(&format!("environment.{part}"), one.as_ref(), other.as_ref(), &mut found);
     }
+    // The names of load hosts may change between runs.
+    let [one, other] = [base, candidate].map(|run| {
+        let machines: BTreeSet<_> =
+            run.environment["hosts"].as_object()?.values().filter_map(Value::as_str).collect();
+        Some(Value::from_iter(machines))
+    });
+    differ("environment.hosts", one.as_ref(), other.as_ref(), &mut found);
     // Older runs did not record it.
     if let [one @ Some(_), other @ Some(_)] =
         [base, candidate].map(|run| run.environment.get("filesystem"))

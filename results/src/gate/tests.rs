@@ -52,6 +52,7 @@ fn cell(id: &str, fault: &str) -> CellResult {
 fn find(cell: &mut CellResult, count: u64, verdict: Verdict) {
     let finding = FindingSummary {
         count,
+        proofs: [].into(),
         within_lease: count,
         past_lease: 0,
         exposures: 1_234,

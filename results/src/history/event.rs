@@ -4,6 +4,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use zerocopy::{FromZeros, Immutable, IntoBytes, KnownLayout, TryFromBytes};
 
+use crate::hosts::ClockMap;
+
 /// A point on `CLOCK_MONOTONIC` of the host that recorded it, in nanoseconds.
 ///
 /// Points of different hosts, boots or time namespaces must never be compared;
@@ -294,6 +296,21 @@ pub struct Event {
     /// Witness sequence number, or as the kind says; 0 if none.
     #[serde(default)]
     pub seq: u64,
+}
+
+impl Event {
+    /// The same event of a load host, with all its times on the controller's clock.
+    pub(crate) fn converted(mut self, clock: &ClockMap) -> Self {
+        use EventKind::{AcquireReturn, Lapse, LostSignal, Renew, Start};
+        self.at = clock.convert(self.at);
+        if matches!(self.kind, Start | AcquireReturn | LostSignal | Renew | Lapse) {
+            self.arg = clock.convert(self.arg);
+        }
+        if matches!(self.kind, Start | AcquireReturn) {
+            self.seq = clock.convert(self.seq);
+        }
+        self
+    }
 }
 
 /// Bits of [`Event::flags`].

@@ -173,16 +173,21 @@ impl Hold {
         !self.has(flags::SHARED | flags::PERMIT)
     }
 
-    /// The hold among the `later` ones that certainly replaced this one on the server before it called release. Clocks may
-    /// differ by `step`.
+    /// The hold among the `later` ones that certainly replaced this one on the server before it called release. The clocks of
+    /// two operations may differ by `margin`.
     #[inline]
-    pub(crate) fn successor<'a>(&self, later: &'a [Self], step: Nanos) -> Option<&'a Self> {
+    pub(crate) fn successor<'a>(
+        &self,
+        later: &'a [Self],
+        margin: impl Fn(OpId, OpId) -> Nanos,
+    ) -> Option<&'a Self> {
         let called = self.release_call().filter(|_| self.is_exclusive())?;
-        let mut meanwhile =
-            later.iter().take_while(|other| other.start.saturating_add(step) <= called);
-        let returned = self.start.saturating_add(step);
-        meanwhile.find(|other| {
-            other.request_sent() >= returned && other.op != self.op && other.is_exclusive()
+        later.iter().take_while(|other| other.start <= called).find(|other| {
+            let margin = margin(self.op, other.op);
+            other.start.saturating_add(margin) <= called
+                && other.request_sent() >= self.start.saturating_add(margin)
+                && other.op != self.op
+                && other.is_exclusive()
         })
     }
 

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::history::event::Nanos;
+use crate::hosts::RemoteHost;
 
 /// What is known of the host while a trial ran on it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,9 +18,17 @@ pub struct HostFacts {
     /// Utilisation of the available CPUs during the window, percent.
     #[serde(default)]
     pub cpu_percent: Option<u64>,
+    /// The load hosts of a distributed trial. The other fields then cover all of them, on the controller's clock.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub remote: Vec<RemoteHost>,
 }
 
 impl HostFacts {
+    /// The index of the load host that ran `agent`.
+    pub(crate) fn of_agent(&self, agent: u32) -> Option<usize> {
+        self.remote.iter().position(|host| host.agents.contains(&agent))
+    }
+
     /// For how much of the time `from..to` it did not stand still.
     pub(crate) fn awake(&self, from: Nanos, to: Nanos) -> Nanos {
         let still =

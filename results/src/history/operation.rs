@@ -74,6 +74,27 @@ impl Again {
 }
 
 impl Operation {
+    /// The same operation with `convert` applied to each of its times.
+    pub(crate) fn converted(mut self, convert: impl Fn(Nanos) -> Nanos) -> Self {
+        let times = [
+            &mut self.intended,
+            &mut self.released,
+            &mut self.taken,
+            &mut self.acquire_call,
+            &mut self.acquire_return,
+            &mut self.request_sent,
+            &mut self.valid_until,
+            &mut self.told_of_loss,
+            &mut self.release_call,
+            &mut self.release_return,
+            &mut self.definite_end,
+            &mut self.finished,
+        ];
+        let again = self.again.iter_mut().flat_map(|it| [&mut it.called, &mut it.returned]);
+        times.into_iter().chain(again).for_each(|time| *time = convert(*time));
+        self
+    }
+
     /// Whether it was denied a lock that its business did not need.
     pub(crate) const fn did_without(&self) -> bool {
         self.flags & flags::OPTIONAL != 0 && matches!(self.acquired, StepOutcome::Fail)

@@ -1,36 +1,45 @@
-//! The histories of a trial, opened: each within its directory, of that trial, and all on one clock.
+//! The histories of a trial, opened: each within its directory, of that trial, and on one clock per host.
 
+use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
+use crate::history::event::Event;
 use crate::history::reader::HistoryReader;
 use crate::history::trial::{AgentFacts, TrialFacts};
 use crate::history::{Header, HistoryError};
 
-/// Every history named in `facts` that is there.
+/// The header and the events of every history named in `facts` that is there, on the controller's clock.
 pub(crate) fn readers(
     directory: &Path,
     facts: &TrialFacts,
-) -> Result<Vec<HistoryReader>, HistoryError> {
+) -> Result<Vec<(Header, impl Iterator<Item = Event> + use<>)>, HistoryError> {
     let mut clock = Clock::default();
     let mut readers = Vec::new();
     for agent in &facts.agents {
         for name in &agent.histories {
             if let Some(reader) = open(directory, name, (facts, agent), &mut clock)? {
-                readers.push(reader);
+                let map =
+                    facts.host.of_agent(agent.agent).map(|host| facts.host.remote[host].clock());
+                readers.push((
+                    reader.header().clone(),
+                    reader.map(move |event| map.as_ref().map_or(event, |map| event.converted(map))),
+                ));
             }
         }
     }
     Ok(readers)
 }
 
-/// The clock that all files of a trial must share.
+/// The clock that all files of a host must share.
 #[derive(Default)]
-pub(crate) struct Clock(Option<(PathBuf, Header)>);
+pub(crate) struct Clock(BTreeMap<Option<usize>, (PathBuf, Header)>);
 
 impl Clock {
-    fn admit(&mut self, reader: &HistoryReader) -> Result<(), HistoryError> {
-        let (path, header) =
-            self.0.get_or_insert_with(|| (reader.path().to_owned(), reader.header().clone()));
+    fn admit(&mut self, host: Option<usize>, reader: &HistoryReader) -> Result<(), HistoryError> {
+        let (path, header) = self
+            .0
+            .entry(host)
+            .or_insert_with(|| (reader.path().to_owned(), reader.header().clone()));
         if header.shares_clock_with(reader.header()) {
             return Ok(());
         }
@@ -66,7 +75,7 @@ pub(crate) fn open(
     match HistoryReader::open(&directory.join(name)) {
         Ok(reader) => {
             belongs(&reader, facts)?;
-            clock.admit(&reader)?;
+            clock.admit(facts.host.of_agent(agent.agent), &reader)?;
             Ok(Some(reader))
         }
         Err(HistoryError::File { source, .. })
@@ -76,4 +85,20 @@ pub(crate) fn open(
         }
         Err(error) => Err(error),
     }
+}
+
+/// The events of all histories named in `facts`, in order of time on the controller's clock.
+///
+/// # Errors
+///
+/// As [`assemble`](crate::analysis::assemble::assemble).
+pub fn events(
+    directory: &Path,
+    facts: &TrialFacts,
+) -> Result<impl Iterator<Item = Event> + use<>, HistoryError> {
+    // Of simultaneous events, that of the earlier file comes first.
+    let files = readers(directory, facts)?.into_iter().enumerate();
+    let files = files.map(|(file, (_, events))| events.map(move |event| (file, event)));
+    Ok(itertools::kmerge_by(files, |a: &(_, Event), b: &(_, Event)| (a.1.at, a.0) < (b.1.at, b.0))
+        .map(|(_, event)| event))
 }

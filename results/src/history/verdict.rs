@@ -1,9 +1,12 @@
 //! What the judge may say, and the kinds of violation it knows.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::history::event::{Event, Nanos};
+use crate::text::lang::Lang;
 
 /// Result of a check: a violation is proved, none was seen, or the history is inconclusive.
 ///
@@ -212,6 +215,36 @@ impl ViolationKind {
     }
 }
 
+/// What proves a violation in a distributed trial.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Proof {
+    /// The order of accesses at the resource store.
+    Sequence,
+    /// Times of different hosts, further apart than their offset bounds. Assumes the drift limit.
+    ClockBounds,
+    /// Times of one host.
+    SameClock,
+    /// Replies or the final state of the lock server.
+    Server,
+}
+
+impl Proof {
+    pub(crate) const fn name(self, lang: Lang) -> &'static str {
+        match self {
+            Self::Sequence => {
+                lang.pick("the resource store's sequence numbers", "资源存储的序列号")
+            }
+            Self::ClockBounds => lang.pick("clock offset bounds", "时钟偏移区间"),
+            Self::SameClock => lang.pick("the clock of one host", "同一主机的时钟"),
+            Self::Server => lang.pick("the lock server's state", "锁服务端的状态"),
+        }
+    }
+}
+
 /// One proved breach.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Violation {
@@ -223,6 +256,9 @@ pub struct Violation {
     pub what: String,
     /// The events that prove it, in order of time; a few at most.
     pub evidence: Vec<Event>,
+    /// What proves it, in a distributed trial.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub proof: Option<Proof>,
 }
 
 /// What one checker found in one trial.
@@ -247,6 +283,9 @@ pub struct Finding {
     pub untried: bool,
     /// The first few breaches.
     pub violations: Vec<Violation>,
+    /// The count by what proves it; empty unless the trial was distributed.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub proofs: BTreeMap<Proof, u64>,
     /// When each breach came about that did so at an instant. Not saved.
     #[serde(skip)]
     pub instants: Vec<Nanos>,

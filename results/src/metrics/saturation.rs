@@ -7,7 +7,7 @@ use crate::stats::percentiles::Percentiles;
 /// From this share of a core on, whoever uses it is the limit.
 const BUSY: f64 = 0.9;
 /// A pacer whose lag exceeds this at p99 measures itself, microseconds.
-const LAG_MAX_US: f64 = 10_000.0;
+pub(crate) const LAG_MAX_US: f64 = 10_000.0;
 /// At least this share of the schedule has to be begun.
 const BEGUN_MIN: f64 = 0.99;
 const NANOS_PER_MICRO: f64 = 1e3;
@@ -22,14 +22,7 @@ pub(crate) fn generator(
     begun: u64,
     lag: Option<&Percentiles>,
 ) -> Vec<String> {
-    let mut reasons = Vec::new();
-    for agent in &facts.agents {
-        let used = agent.cpu_us.map(|cpu| cores(cpu, window.length()));
-        let threads = agent.histories.len().max(1) as f64;
-        if let Some(used) = used.filter(|used| *used >= BUSY * threads) {
-            reasons.push(format!("agent {} used {used:.2} of {threads} cores", agent.agent));
-        }
-    }
+    let mut reasons: Vec<_> = facts.agents.iter().filter_map(|it| agent(it, window)).collect();
     if let Some(lag) = lag.and_then(|lag| lag.p99).filter(|lag| *lag > LAG_MAX_US) {
         reasons.push(format!("pacer-lag p99 was {:.1}ms", lag / 1e3));
     }
@@ -40,6 +33,14 @@ pub(crate) fn generator(
         reasons.push(format!("only {begun} of {scheduled} scheduled operations were started"));
     }
     reasons
+}
+
+/// Why one agent was saturated, if it was.
+pub(crate) fn agent(agent: &AgentFacts, window: Window) -> Option<String> {
+    let (used, threads) =
+        (cores(agent.cpu_us?, window.length()), agent.histories.len().max(1) as f64);
+    (used >= BUSY * threads)
+        .then(|| format!("agent {} used {used:.2} of {threads} cores", agent.agent))
 }
 
 /// Whether the witness was saturated: it is single-threaded. `None` if nobody can tell.

@@ -33,11 +33,23 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
         .filter_map(|(name, it)| Some(format!("{name} {:.1}s", it["seconds"].as_f64()?)));
     let mut facts = vec![
         ("lockbench", text("lockbench").unwrap_or_default()),
-        (lang.pick("Host", "主机"), host.into_iter().flatten().join(", ")),
+        (
+            if saved["hosts"].is_null() {
+                lang.pick("Host", "主机")
+            } else {
+                lang.pick("Controller", "控制端")
+            },
+            host.into_iter().flatten().join(", "),
+        ),
         (lang.pick("Servers", "服务器"), servers.join(", ")),
         (lang.pick("File system", "文件系统"), text("filesystem").unwrap_or_default()),
         (lang.pick("Server warm-up", "服务端预热"), warmups.join(", ")),
     ];
+    let machines =
+        entries("hosts").filter_map(|(name, it)| Some((it.as_str()?, &**name))).into_group_map();
+    facts.extend(machines.into_iter().sorted().map(|(machine, names)| {
+        (lang.pick("Load hosts", "施压主机"), format!("{}: {machine}", lang.list(&names)))
+    }));
     let networks = saved["networks"].as_array().into_iter().flatten().filter_map(network);
     facts.extend(networks.map(|it| (lang.pick("Network", "网络"), it)));
     facts.extend(run.calibrations.iter().map(|(name, it)| {

@@ -19,6 +19,10 @@ pub(super) fn findings(cell: &CellResult, lang: Lang) -> Vec<String> {
                 "，其中 {within_lease} 次双方租约均有效，{past_lease} 次发生在租约过期后"
             );
         }
+        for (proof, count) in &finding.proofs {
+            let proof = proof.name(lang);
+            note += &tr!(lang, "; {count} proved by {proof}", "；{count} 次由{proof}证明");
+        }
         notes.push(note);
         notes.extend(
             finding

@@ -10,6 +10,7 @@ use crate::report::conclusion::conclusion;
 use crate::report::decision::decide;
 use crate::report::findings::findings;
 use crate::report::group::{self, Group};
+use crate::report::hosts;
 use crate::report::remarks::remarks;
 use crate::report::{environment, warnings};
 use crate::run::decision::Decision;
@@ -97,7 +98,10 @@ impl<'r> Report<'r> {
                 .into_iter()
                 .chain(environment::failed_controls(run, lang))
                 .collect(),
-            conclusion: conclusion(run, &groups, lang),
+            conclusion: conclusion(run, &groups, lang)
+                .into_iter()
+                .chain(hosts::summary(run, lang))
+                .collect(),
             warnings: warnings::warnings(run, &groups, lang),
             gates: run.gates.iter().map(|result| gate(run, result, lang)).collect(),
             decision: decide(run, &groups, lang),
@@ -174,16 +178,28 @@ impl<'r> Report<'r> {
         let searches = self.run.capacity.iter().filter(|it| it.cell == cell.head.id);
         let probes =
             searches.flat_map(|it| &it.probes).map(|it| capacity::probe(it, lang)).collect();
-        let texts =
-            [caveats, findings(cell, lang), remarks(cell, lang), cell.notes.clone(), probes]
-                .concat();
+        let texts = [
+            caveats,
+            findings(cell, lang),
+            remarks(cell, lang),
+            cell.notes.clone(),
+            probes,
+            hosts::notes(cell, lang),
+        ]
+        .concat();
         let (run, id) = (self.run.place(), shell(&cell.head.id));
         let command =
             |en, zh, command| Note { text: lang.pick(en, zh).to_owned(), command: Some(command) };
         let evidence = self.evidence(cell).map(|it| command("evidence:", "查看证据：", it));
         let verb = if self.run.scenario["capacity"].is_null() { "run" } else { "capacity" };
-        let again =
-            format!("lockbench {verb} {} --only {id}", shell(format!("{run}/scenario.yaml")));
+        let hosts = self.run.scenario["hosts"]
+            .as_u64()
+            .map(|it| format!(" --hosts {it}"))
+            .unwrap_or_default();
+        let again = format!(
+            "lockbench {verb} {} --only {id}{hosts}",
+            shell(format!("{run}/scenario.yaml"))
+        );
         texts
             .into_iter()
             .map(Note::from)

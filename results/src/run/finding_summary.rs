@@ -1,9 +1,11 @@
 //! What was found of one kind of violation in a cell, over all its trials.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::history::verdict::Verdict;
+use crate::history::verdict::{Proof, Verdict};
 use crate::stats::rate::Rate;
 
 /// Findings for one kind of violation, over all trials.
@@ -37,6 +39,9 @@ pub struct FindingSummary {
     /// Where the examples are, in the same order; empty in results of older versions.
     #[serde(default)]
     pub places: Vec<Place>,
+    /// The count by what proves it; only in distributed runs.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub proofs: BTreeMap<Proof, u64>,
 }
 
 /// Location of a violation: `lockbench history RUN CELL --trial TRIAL --violation VIOLATION`.

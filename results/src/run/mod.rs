@@ -33,6 +33,7 @@ use crate::history::trial::SlowCommand;
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::availability::Availability;
+use crate::metrics::host_load::HostLoad;
 use crate::metrics::impact::Impact;
 use crate::run::cell::CellHead;
 use crate::run::finding_summary::FindingSummary;
@@ -241,6 +242,9 @@ pub struct CellResult {
     /// CPU utilisation of the host in the busiest trial, percent.
     #[serde(default)]
     pub host_cpu_percent: Option<u64>,
+    /// The load hosts of a distributed run, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub hosts: BTreeMap<String, HostLoad>,
     /// Breakdown of wall time on the busiest key.
     #[serde(default)]
     pub time_split: Option<TimeSplit>,
@@ -300,6 +304,7 @@ impl CellResult {
             uncontended: false,
             lower_bounds: None,
             host_cpu_percent: None,
+            hosts: BTreeMap::new(),
             counted,
             violations: ViolationKind::ALL.into_iter().map(|kind| (kind, None)).collect(),
             damage: None,

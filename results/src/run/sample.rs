@@ -32,6 +32,7 @@ pub(crate) fn head(strategy: &str, load: &str, guard: &str) -> CellHead {
 pub(crate) fn finding(count: u64, exposures: u64, verdict: Verdict) -> FindingSummary {
     FindingSummary {
         count,
+        proofs: [].into(),
         within_lease: count / 2,
         past_lease: count - count / 2,
         exposures,

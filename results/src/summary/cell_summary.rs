@@ -12,6 +12,7 @@ use crate::history::trial::SlowCommand;
 use crate::history::verdict::ViolationKind;
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::availability::Availability;
+use crate::metrics::host_load;
 use crate::metrics::impact::Impact;
 use crate::metrics::latency::{LatencyKind, LatencySet, Tag};
 use crate::metrics::saturation;
@@ -133,6 +134,9 @@ fn summary_of(
     rate_by_time(&mut cell, &whole);
     show_latencies(&mut cell, latencies);
     cell.host_cpu_percent = figures.iter().filter_map(|f| f.host_cpu_percent).max();
+    cell.hosts = host_load::merge(figures.iter().map(|f| &f.hosts));
+    // The controller's cores do not limit remote agents.
+    let cores = cores.filter(|_| cell.hosts.is_empty());
     cell.saturated = Some(saturated(&figures, cores));
     annotate(&mut cell, trials, cores);
     cell.notes.extend(steadiness::remark(head, &whole));

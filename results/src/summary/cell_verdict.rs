@@ -1,5 +1,7 @@
 //! What all trials of a cell found, and the verdict that follows.
 
+use itertools::Itertools;
+
 use crate::check::judgement::Judgement;
 use crate::history::verdict::{Finding, Verdict, Violation, ViolationKind};
 use crate::run::CellResult;
@@ -115,6 +117,13 @@ fn summary(kind: ViolationKind, trials: &[Judgement]) -> Option<FindingSummary> 
         reason: if verdict == Verdict::Unknown { reason } else { None },
         examples: Vec::new(),
         places: Vec::new(),
+        proofs: found
+            .iter()
+            .flat_map(|it| it.proofs.clone())
+            .into_grouping_map()
+            .reduce(|sum, _, more| sum.saturating_add(more))
+            .into_iter()
+            .collect(),
     })
 }
 

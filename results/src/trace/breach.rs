@@ -2,7 +2,7 @@
 
 use crate::history::event::{Event, EventKind, Nanos};
 use crate::history::hold::UNIT;
-use crate::history::verdict::{Violation, ViolationKind};
+use crate::history::verdict::{Proof, Violation, ViolationKind};
 use crate::trace::lane::{Lane, collision, harmful};
 
 /// When, and in a few words what was wrong from then on.
@@ -30,6 +30,10 @@ impl Breach {
         let at = |event: &Event| lanes.iter().position(|lane| lane.op == event.op);
         let last = |kind| evidence.iter().rev().find(|event| event.kind == kind);
         let (begin, to, words) = match violation.kind {
+            kind if kind.is_overlap() && violation.proof == Some(Proof::Sequence) => {
+                let granted = last(EventKind::AcquireReturn)?;
+                (granted, granted.at, "another holder, by sequence numbers")
+            }
             kind if kind.is_overlap() => return overlap(evidence, lanes),
             ViolationKind::NonOwnerRelease => {
                 let called = last(EventKind::ReleaseCall)?;

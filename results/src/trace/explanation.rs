@@ -1,6 +1,6 @@
 //! Why something is a violation of its kind, in one closing sentence.
 
-use crate::history::verdict::{Violation, ViolationKind};
+use crate::history::verdict::{Proof, Violation, ViolationKind};
 use crate::trace::breach::Breach;
 use crate::trace::lane::{Lane, collision, letter};
 use crate::trace::ruler::Ruler;
@@ -36,6 +36,9 @@ fn here(
         ViolationKind::PermitOverIssue => {
             format!("{accused} exceeded the holder limit while {victim} was still a holder")
         }
+        kind if kind.is_overlap() && violation.proof == Some(Proof::Sequence) => format!(
+            "the resource store served {victim} and {accused} alternately while both held the lock; times across hosts are estimates"
+        ),
         kind if kind.is_overlap() && breach.to > breach.from => {
             let ran_out = other().is_some_and(|(_, lane)| {
                 lane.holds.iter().any(|hold| hold.valid_until() <= breach.from)

@@ -74,8 +74,8 @@ fn each_operation(
     facts: &TrialFacts,
     each: &mut Each<'_>,
 ) -> Result<(), HistoryError> {
-    for reader in readers(directory, facts)? {
-        let who = (reader.header().agent, reader.header().instance);
+    for (header, reader) in readers(directory, facts)? {
+        let who = (header.agent, header.instance);
         let mut open: HashMap<u32, Vec<Event>> = HashMap::new();
         for event in reader.filter(|event| !event.kind.is_news()) {
             let events = open.entry(event.op.worker()).or_default();

@@ -7,6 +7,7 @@ use crate::analysis::wait::latest_ends;
 use crate::history::books::Admissions;
 use crate::history::event::{Nanos, OpId};
 use crate::history::hold::Hold;
+use crate::hosts::drift;
 
 /// How much later than told a server may end a key: it counts in milliseconds, and looks when it is asked.
 const SLACK: Nanos = 2_000_000;
@@ -24,7 +25,10 @@ pub(crate) struct Pair<'a> {
 pub(crate) fn too_close<'a>(history: &'a History, set: &Admissions) -> Vec<Pair<'a>> {
     let window = set.rule.window_us.saturating_mul(1_000);
     // The clocks of two processors may differ by as much.
-    let step = history.host.clock_step_back_ns;
+    let mut step = history.host.clock_step_back_ns;
+    if history.clocks.is_distributed() {
+        step = step.saturating_add(history.clocks.widest + drift(window));
+    }
     let mut admitted = admitted(history, set);
     admitted.sort_by_key(|hold| (hold.request_sent(), hold.op));
     let mut pairs = Vec::new();
@@ -64,8 +68,11 @@ pub(crate) fn denials(history: &History, window: Nanos) -> (u64, u64) {
         let ends = latest_ends(&in_force);
         for wait in waits.iter().filter(|wait| !wait.perhaps) {
             denied += 1;
-            let before = in_force.partition_point(|one| one.from <= wait.to);
-            wrongly += u64::from(before == 0 || ends[before - 1] < wait.from);
+            let before = in_force
+                .partition_point(|one| one.from <= wait.to.saturating_add(history.clocks.widest));
+            wrongly += u64::from(
+                before == 0 || ends[before - 1] < wait.from.saturating_sub(history.clocks.widest),
+            );
         }
     }
     (denied, wrongly)

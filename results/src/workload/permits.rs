@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
+use std::ops::RangeInclusive;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -132,16 +133,22 @@ pub(crate) fn visit<'a>(holds: &'a [Hold], mut see: impl FnMut(&'a Hold, &Visito
 
 /// How many of `holds` were granted while more operations wanted or had a permit than there are: the chances to give out
 /// one too many.
-pub(crate) fn scarce(holds: &[Hold], waits: &[Wait], limit: u32) -> u64 {
-    let mut begun: Vec<Nanos> = holds.iter().map(Hold::wait_start).collect();
-    begun.extend(waits.iter().map(|wait| wait.from));
+pub(crate) fn scarce(history: &History, holds: &[Hold], waits: &[Wait], limit: u32) -> u64 {
+    let (clocks, margin) = (&history.clocks, history.clocks.widest);
+    let certain = |from: Nanos, to: Nanos| from.saturating_add(margin)..=to.saturating_sub(margin);
+    let of = |hold: &Hold| certain(hold.wait_start(), hold.last_seen());
+    let all = holds.iter().map(of).chain(waits.iter().map(|wait| certain(wait.from, wait.to)));
+    let (mut begun, mut over): (Vec<_>, Vec<_>) =
+        all.filter(|it| !it.is_empty()).map(RangeInclusive::into_inner).unzip();
     begun.sort_unstable();
-    let mut over: Vec<Nanos> = holds.iter().map(Hold::last_seen).collect();
-    over.extend(waits.iter().map(|wait| wait.to));
     over.sort_unstable();
     let wanted =
         |at: Nanos| begun.partition_point(|from| *from <= at) - over.partition_point(|to| *to < at);
-    holds.iter().filter(|hold| wanted(hold.start) > limit as usize).count() as u64
+    let others = |hold: &Hold| wanted(hold.start) - usize::from(of(hold).contains(&hold.start));
+    holds
+        .iter()
+        .filter(|hold| others(hold) >= limit as usize && (margin == 0 || clocks.resolves(hold, 0)))
+        .count() as u64
 }
 
 /// How many permits of one key may be gone through no fault of the lock: whoever died, was cancelled or got no answer may

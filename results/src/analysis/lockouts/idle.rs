@@ -75,7 +75,8 @@ impl<'a> Key<'a> {
             .filter(|wait| !wait.perhaps && wait.to < until);
         let first = rejected.next()?;
         let to = rejected.map(|wait| wait.to).max()?;
-        (self.history.host.awake(first.from, to) > SLACK).then_some((first.from, to))
+        (self.history.host.awake(first.from, to) > SLACK + self.history.clocks.widest)
+            .then_some((first.from, to))
     }
 
     /// Repeated rejections while the key was free, before the hold at `index`.
@@ -84,7 +85,10 @@ impl<'a> Key<'a> {
         // Rules out nearly every gap before anything is scanned.
         self.rejected(free_from, later.first().map_or(Nanos::MAX, |next| next.start))?;
         let until = later.iter().map(Hold::request_sent).min().unwrap_or(Nanos::MAX);
-        let (from, to) = self.rejected(free_from.max(self.settled(until)), until)?;
+        let margin = self.history.clocks.widest;
+        let free_from = free_from.max(self.settled(until.saturating_add(margin)));
+        let (from, to) =
+            self.rejected(free_from.saturating_add(margin), until.saturating_sub(margin))?;
         Some(self.lockout(index, from, to, true))
     }
 

@@ -30,7 +30,7 @@ pub(crate) fn find<'a>(
         let skipped: Vec<&[Hold]> = pairs.collect();
         let (first, last) = (&skipped.first()?[0], &skipped.last()?[1]);
         let (from, to, worker) = (first.last_seen(), last.start, first.op.worker());
-        (skipped.len() >= SKIPPED_MIN && history.host.awake(from, to) > SLACK).then(|| {
+        (skipped.len() >= SKIPPED_MIN && history.host.awake(from, to) > SLACK + history.clocks.widest).then(|| {
             let times = skipped.len();
             let cause = format!("worker {worker} released and reacquired the key {times} times ahead of queued clients, which timed out");
             Lockout { key: first.key, from, to, after: Some(first), owner: Some(worker), proved: true, cause }
@@ -49,11 +49,12 @@ fn skips_queue(
 ) -> bool {
     let margin = (timeout / 4).min(SLACK);
     let Some(released) = hold.release_return() else { return false };
+    let released = released.saturating_add(history.clocks.widest);
     let expired =
         waits.partition_point(|wait| wait.from.saturating_add(timeout - margin) <= released);
-    let mut ahead = waits[expired..]
-        .iter()
-        .take_while(|wait| wait.from.saturating_add(margin) < next.wait_start());
+    let mut ahead = waits[expired..].iter().take_while(|wait| {
+        wait.from.saturating_add(margin + history.clocks.widest) < next.wait_start()
+    });
     next.start - next.wait_start() < margin
         && ahead.any(|wait| {
             wait.op.worker() != hold.op.worker()

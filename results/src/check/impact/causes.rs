@@ -67,9 +67,12 @@ fn cause(
 ) -> Cause {
     let both = [earlier, later];
     let unexpired = |lease: Nanos| {
-        both.iter().all(|hold| later.start < hold.request_sent().saturating_add(lease))
+        both.iter().all(|hold| {
+            later.start + history.clocks.margin(earlier.op, later.op)
+                < hold.request_sent().saturating_add(lease)
+        })
     };
-    match within_leases(earlier, later) {
+    match within_leases(history, earlier, later) {
         Some(true) => Cause::DoubleGrant,
         Some(false) => Cause::Overrun,
         None if facts.renewed_lease_ns.is_some_and(unexpired)

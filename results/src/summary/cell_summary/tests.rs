@@ -9,6 +9,7 @@ fn found(kind: ViolationKind, count: u64, exposures: u64, verdict: Verdict) -> F
         kind,
         verdict,
         count,
+        proofs: [].into(),
         within_lease: count,
         past_lease: 0,
         exposures,

@@ -1,0 +1,119 @@
+//! What is certain about holds on different hosts.
+
+use itertools::Itertools;
+
+use crate::analysis::by_key::{by_key, each_key};
+use crate::analysis::checker::History;
+use crate::analysis::clocks::Clocks;
+use crate::analysis::contention;
+use crate::analysis::tally::epsilon;
+use crate::analysis::wait::{Wait, of_key};
+use crate::history::event::{Nanos, OpId, flags};
+use crate::history::hold::Hold;
+use crate::hosts::UNBOUNDED;
+
+/// Visits the holds of a key in the order of their first access, each with those that certainly held the key at that step.
+fn in_sequence<'a>(
+    clocks: &Clocks,
+    holds: &'a [Hold],
+    mut visit: impl FnMut(&'a Hold, &[(u32, &'a Hold)]),
+) {
+    let ranges = holds.iter().filter_map(|hold| Some((clocks.steps(hold)?, hold)));
+    let mut inside = Vec::new();
+    for ((first, last), hold) in ranges.sorted_by_key(|(steps, _)| *steps) {
+        inside.retain(|(until, _)| *until > first);
+        visit(hold, &inside);
+        inside.push((last, hold));
+    }
+}
+
+/// Whether their times allow that two holds met. A resource store that lost its counter repeats sequence numbers.
+fn may_meet(history: &History, one: &Hold, other: &Hold) -> bool {
+    let margin = history.clocks.margin(one.op, other.op).saturating_add(epsilon(history));
+    let reaches = |one: &Hold, other: &Hold| {
+        one.release_call().is_none_or(|at| other.start <= at.saturating_add(margin))
+    };
+    reaches(one, other) && reaches(other, one)
+}
+
+/// Visits each hold of a key with the others that sequence numbers prove to have held it at its first access.
+pub(crate) fn concurrent<'a>(
+    history: &History,
+    holds: &'a [Hold],
+    mut visit: impl FnMut(&'a Hold, &[&'a Hold]),
+) {
+    if history.clocks.widest > 0 {
+        in_sequence(&history.clocks, holds, |hold, inside| {
+            let others = inside.iter().map(|it| it.1).filter(|it| may_meet(history, hold, it));
+            visit(hold, &others.collect_vec());
+        });
+    }
+}
+
+/// Why no finding of a distributed trial can be `valid`.
+pub(crate) fn doubt(history: &History) -> Option<String> {
+    if let Some(host) = history.clocks.errors.iter().position(|error| *error == UNBOUNDED) {
+        let name = &history.host.remote[host].name;
+        return Some(format!(
+            "the clock probes of host {name} are missing or contradict each other: a clock was suspended, or drifted by more than 1,000 ppm"
+        ));
+    }
+    let mut agree = true;
+    if history.clocks.widest > 0 {
+        for (holds, _) in by_key(&history.holds, &history.waits) {
+            in_sequence(&history.clocks, holds, |hold, inside| {
+                agree &= inside.iter().all(|it| may_meet(history, hold, it.1));
+            });
+        }
+    }
+    (!agree).then(|| "the resource store's sequence numbers contradict the clock bounds; it may have lost its data".to_owned())
+}
+
+/// Keeps holds marked as contended only if the clock of one host, or the offset bounds, prove it.
+pub(crate) fn confirm_contention(history: &mut History) {
+    if history.clocks.widest == 0 || !history.is_contended() {
+        return;
+    }
+    let clocks = &history.clocks;
+    each_key(&mut history.holds, |holds| {
+        let waits = of_key(&history.waits, holds[0].key);
+        let own_waits = waits.iter().copied().into_group_map_by(|wait| clocks.host(wait.op));
+        let rivals = [0, flags::SHARED].map(|except| Rivals::new(clocks, holds, waits, except));
+        for (host, own) in holds.iter_mut().into_group_map_by(|hold| clocks.host(hold.op)) {
+            let mut local = own.iter().map(|hold| **hold).collect_vec();
+            contention::mark(&mut local, own_waits.get(&host).map_or(&[], Vec::as_slice));
+            for (hold, local) in own.into_iter().zip(local) {
+                let rivals = &rivals[usize::from(hold.has(flags::SHARED))];
+                hold.contended &= local.contended || rivals.met(hold, clocks.error(hold.op));
+            }
+        }
+    });
+    history.clocks.hides_contention = !history.is_contended();
+}
+
+/// The operations on a key by their latest possible start, each with the two latest certain ends so far.
+struct Rivals(Vec<(Nanos, [(Nanos, OpId); 2])>);
+
+impl Rivals {
+    fn new(clocks: &Clocks, holds: &[Hold], waits: &[Wait], except: u16) -> Self {
+        let holds = holds.iter().map(|it| (it.flags, it.op, it.wait_start(), it.last_seen()));
+        let all = holds.chain(waits.iter().map(|it| (it.flags, it.op, it.from, it.to)));
+        let certain = all.filter(|it| it.0 & except == 0).map(|(_, op, from, to)| {
+            let error = clocks.error(op) + contention::BLUR;
+            (from.saturating_add(error), (to.saturating_sub(error), op))
+        });
+        let mut ends = [(0, OpId(0)); 2];
+        let running = certain.sorted_unstable().map(|(from, end)| {
+            ends = [ends[0].max(end), ends[0].min(end).max(ends[1])];
+            (from, ends)
+        });
+        Self(running.collect())
+    }
+
+    fn met(&self, hold: &Hold, error: Nanos) -> bool {
+        let begun =
+            self.0.partition_point(|(from, _)| from.saturating_add(error) < hold.last_seen());
+        let mut ends = self.0[..begun].last().into_iter().flat_map(|(_, ends)| ends);
+        ends.any(|(end, op)| *op != hold.op && end.saturating_sub(error) > hold.request_sent())
+    }
+}

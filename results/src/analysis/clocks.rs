@@ -1,0 +1,91 @@
+//! How far the times of two operations can be compared.
+//!
+//! In a distributed trial, checkers see estimates on the controller's clock. Times of one host keep their order. Times of two
+//! hosts are ordered only if they are further apart than both errors. Without load hosts, every margin is 0.
+
+use std::collections::{BTreeMap, HashMap};
+
+use crate::history::event::{Nanos, OpId};
+use crate::history::hold::Hold;
+use crate::history::verdict::Proof;
+use crate::hosts::{RemoteHost, UNBOUNDED};
+
+/// What orders the operations of different hosts.
+#[derive(Debug, Clone, Default)]
+pub struct Clocks {
+    /// The host of each range of workers, by its first worker.
+    hosts: BTreeMap<u32, usize>,
+    /// The largest error of each host's times.
+    pub(crate) errors: Vec<Nanos>,
+    /// The largest margin between two hosts.
+    pub(crate) widest: Nanos,
+    /// By key and operation, the sequence number of the last access within the definite hold.
+    pub(crate) last_steps: HashMap<(u32, OpId), u32>,
+    /// Whether the estimates show contention, and the bounds prove none.
+    pub(crate) hides_contention: bool,
+}
+
+impl Clocks {
+    /// Bounds the errors of `hosts` for events in `from..=to`.
+    pub(crate) fn bound(&mut self, hosts: &[RemoteHost], (from, to): (Nanos, Nanos)) {
+        let mut heard = Vec::new();
+        for (index, host) in hosts.iter().enumerate() {
+            self.hosts.extend(host.workers.iter().map(|range| (range.0, index)));
+            self.errors.push(host.clock().error(from, to));
+            heard.extend(host.lost.is_none().then_some(self.errors[index]));
+        }
+        heard.sort_unstable();
+        self.widest = heard.last_chunk().map_or(0, |[one, other]| one + other);
+    }
+
+    pub(crate) const fn is_distributed(&self) -> bool {
+        !self.errors.is_empty()
+    }
+
+    pub(crate) fn host(&self, op: OpId) -> Option<usize> {
+        Some(*self.hosts.range(..=op.worker()).next_back()?.1)
+    }
+
+    pub(crate) fn error(&self, op: OpId) -> Nanos {
+        self.host(op).map_or(0, |host| self.errors[host])
+    }
+
+    /// The largest error of a difference between times of two operations.
+    #[inline]
+    pub(crate) fn margin(&self, one: OpId, other: OpId) -> Nanos {
+        if self.widest == 0 || self.host(one) == self.host(other) {
+            0
+        } else {
+            self.error(one) + self.error(other)
+        }
+    }
+
+    /// What a comparison of their times rests on.
+    pub(crate) fn proof(&self, one: OpId, other: OpId) -> Proof {
+        if self.margin(one, other) == 0 { Proof::SameClock } else { Proof::ClockBounds }
+    }
+
+    /// The first and last sequence number at which `hold` certainly held its lock.
+    pub(crate) fn steps(&self, hold: &Hold) -> Option<(u32, u32)> {
+        let last = *self.last_steps.get(&(hold.key, hold.op))?;
+        (1..=last).contains(&hold.entered).then_some((hold.entered, last))
+    }
+
+    /// Whether an overlap of `hold` with one on any other host could be proved.
+    #[inline]
+    pub(crate) fn resolves(&self, hold: &Hold, epsilon: Nanos) -> bool {
+        hold.end() - hold.start > epsilon.saturating_add(self.widest)
+            || self.steps(hold).is_some_and(|(first, last)| first < last)
+    }
+
+    /// The reason for a finding without resolvable exposures.
+    pub(crate) fn unresolved(&self) -> String {
+        if self.widest >= UNBOUNDED {
+            return "the clocks of the hosts cannot be compared".to_owned();
+        }
+        format!(
+            "holds are too short to order across hosts, whose clocks are known to {:.3} ms; use longer holds or a workload with a resource, or run the controller closer to the hosts",
+            self.widest as f64 / 1e6
+        )
+    }
+}

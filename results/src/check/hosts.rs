@@ -1,0 +1,96 @@
+//! The metrics of each load host, and what can be checked when one is lost.
+
+use std::collections::BTreeMap;
+
+use crate::analysis::checker::History;
+use crate::analysis::window::Window;
+use crate::check::figures::granted;
+use crate::checkers::{all_findings, checker};
+use crate::history::aftermath::Aftermath;
+use crate::history::operation::Operation;
+use crate::history::trial::{Check, TrialFacts};
+use crate::history::verdict::Finding;
+use crate::hosts::UNBOUNDED;
+use crate::metrics::host_load::HostLoad;
+use crate::metrics::saturation;
+
+/// The findings of a trial. The unseen operations of a lost host could explain an idle lock, a leftover or a torn write, so
+/// only violations that the remaining histories prove by themselves are reported then.
+pub(super) fn findings(facts: &TrialFacts, history: &mut History) -> Vec<Finding> {
+    if facts.host.remote.iter().all(|host| host.lost.is_none()) {
+        return all_findings(&facts.checks, history);
+    }
+    history.aftermath = Aftermath::default();
+    let nothing = History { truncated: history.truncated.clone(), ..History::default() };
+    let evidence = |check: &Check| match check {
+        Check::MutualExclusion
+        | Check::ReaderWriterOverlap
+        | Check::PermitOverIssue { .. }
+        | Check::Overcrowding { .. }
+        | Check::StaleWriteAccepted
+        | Check::NonOwnerRelease
+        | Check::GrantBornDead
+        | Check::TokenNotMonotonic => &*history,
+        _ => &nothing,
+    };
+    facts.checks.iter().map(|check| checker(check).check(evidence(check))).collect()
+}
+
+pub(super) struct HostTally<'a> {
+    facts: &'a TrialFacts,
+    window: Window,
+    /// Each host, with the operations that its pacers dispatched late.
+    hosts: Vec<(HostLoad, u64)>,
+}
+
+impl<'a> HostTally<'a> {
+    pub(super) fn new(facts: &'a TrialFacts) -> Self {
+        let window = Window { start: facts.window_start, end: facts.window_end };
+        Self { facts, window, hosts: vec![Default::default(); facts.host.remote.len()] }
+    }
+
+    #[inline]
+    pub(super) fn count(&mut self, operation: &Operation, host: Option<usize>) {
+        let Some((load, late)) = host.map(|host| &mut self.hosts[host]) else { return };
+        load.acquisitions +=
+            u64::from(granted(operation) && self.window.holds(operation.acquire_return));
+        if self.window.holds(operation.intended) {
+            let lag = operation.released.saturating_sub(operation.intended);
+            *late += u64::from(self.facts.open_load && lag as f64 / 1e3 > saturation::LAG_MAX_US);
+            load.operations += 1;
+        }
+    }
+
+    pub(super) fn finish(self, history: &History) -> BTreeMap<String, HostLoad> {
+        let hosts = self.facts.host.remote.iter().zip(self.hosts).zip(&history.clocks.errors);
+        let loads = hosts.map(|((host, (counts, late)), error)| {
+            let mut agents = self.facts.agents.iter().filter(|it| host.agents.contains(&it.agent));
+            let busy = agents.any(|it| saturation::agent(it, self.window).is_some());
+            let offset = host.clock().offset(host.start);
+            let micros =
+                |nanos: f64| (*error < UNBOUNDED && host.lost.is_none()).then_some(nanos / 1e3);
+            let load = HostLoad {
+                workers: host
+                    .workers
+                    .iter()
+                    .map(|(first, last)| u64::from(last.abs_diff(*first)) + 1)
+                    .sum(),
+                seconds: self.window.seconds(),
+                scheduled: host.scheduled,
+                cpu_percent: host.cpu_percent,
+                saturated: busy
+                    || saturation::host(host.cpu_percent)
+                    || late > counts.operations / 100,
+                start_skew_us: micros(
+                    host.offset_ns.saturating_sub(offset) as f64 + host.late_ns as f64,
+                ),
+                clock_offset_us: micros(offset as f64),
+                clock_error_us: micros(*error as f64),
+                lost: host.lost.is_some(),
+                ..counts
+            };
+            (host.name.clone(), load)
+        });
+        loads.collect()
+    }
+}

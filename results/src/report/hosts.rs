@@ -1,0 +1,55 @@
+//! The load hosts of a distributed run.
+
+use itertools::Itertools;
+
+use crate::metrics::host_load::{HostLoad, merge};
+use crate::run::wording::duration;
+use crate::run::{CellResult, RunResult};
+use crate::text::lang::{Lang, tr};
+
+/// The number of hosts, and the worst of their clocks and starts.
+pub(super) fn summary(run: &RunResult, lang: Lang) -> Option<String> {
+    let count = run.scenario["hosts"].as_u64()?;
+    let hosts = merge(run.cells.iter().map(|cell| &cell.hosts));
+    let worst = |of: fn(&HostLoad) -> Option<f64>| {
+        hosts
+            .values()
+            .map(of)
+            .fold_options(0.0, |most: f64, it| most.max(it.abs()))
+            .filter(|_| !hosts.is_empty())
+    };
+    let timing = timing(worst(|it| it.start_skew_us), worst(|it| it.clock_error_us), lang);
+    Some(tr!(
+        lang,
+        "Load hosts: {count}; at worst, {timing}.",
+        "施压主机：{count} 台；最差情况：{timing}。"
+    ))
+}
+
+fn timing(skew: Option<f64>, error: Option<f64>, lang: Lang) -> String {
+    let Some((skew, error)) = skew.zip(error) else {
+        return lang.pick("no clock bounds", "时钟误差无界").to_owned();
+    };
+    let (skew, error) = (duration(skew.abs()), duration(error));
+    tr!(lang, "start skew {skew}, clock bounds ±{error}", "启动偏差 {skew}，时钟误差 ±{error}")
+}
+
+/// One line for each host of `cell`.
+pub(super) fn notes(cell: &CellResult, lang: Lang) -> Vec<String> {
+    let line = |(name, host): (&String, &HostLoad)| {
+        if host.lost {
+            return tr!(lang, "host {name}: lost", "主机 {name}：失联");
+        }
+        let [offered, acquired] =
+            [host.operations, host.acquisitions].map(|it| it as f64 / host.seconds);
+        let cpu = host.cpu_percent.map_or_else(|| "–".to_owned(), |it| format!("{it}%"));
+        let saturated = if host.saturated { lang.pick(", saturated", "，已饱和") } else { "" };
+        let timing = timing(host.start_skew_us, host.clock_error_us, lang);
+        tr!(
+            lang,
+            "host {name}: {offered:.0} operations/s, {acquired:.0} acquisitions/s, CPU {cpu}{saturated}, {timing}",
+            "主机 {name}：每秒 {offered:.0} 次操作、{acquired:.0} 次加锁，CPU {cpu}{saturated}，{timing}"
+        )
+    };
+    cell.hosts.iter().map(line).collect()
+}
