@@ -8,6 +8,7 @@ x-images:
   zookeeper: &zookeeper zookeeper:3.8.4
   etcd: &etcd quay.io/coreos/etcd:v3.5.16
   postgres: &postgres postgres:16.4
+  nats: &nats nats:2.11.9-alpine
 
 services:
   # The register. Never a lock, never faulted.
@@ -25,7 +26,7 @@ services:
   # One Redis, without persistence, as a managed one.
   redis:
     image: *redis
-    profiles: [redis, all]
+    profiles: [redis, hosts, all]
     command: redis-server --save "" --appendonly no --maxmemory-policy noeviction
     ports:
       - "127.0.0.1:7001:6379"
@@ -419,3 +420,26 @@ services:
       interval: 1s
       timeout: 2s
       retries: 60
+
+  # A broker and three load hosts: docs/hosts.md. The hosts share this machine's network, so that 127.0.0.1 is the same
+  # for them as for the controller.
+  hosts-nats:
+    image: *nats
+    profiles: [hosts, all]
+    command: nats-server --jetstream --http_port 8222
+    ports:
+      - "127.0.0.1:7071:4222"
+    healthcheck:
+      test: ["CMD", "wget", "-q", "--spider", "http://127.0.0.1:8222/healthz"]
+      interval: 1s
+      timeout: 2s
+      retries: 30
+
+  hosts:
+    build: .
+    profiles: [hosts]
+    network_mode: host
+    command: host --nats nats://127.0.0.1:7071
+    deploy: { replicas: 3 }
+    depends_on:
+      hosts-nats: { condition: service_healthy }

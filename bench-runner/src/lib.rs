@@ -8,6 +8,8 @@ mod drivers;
 pub mod exit;
 pub mod failure;
 pub mod faults;
+mod fleet;
+mod host;
 mod network;
 mod os;
 pub mod plan;

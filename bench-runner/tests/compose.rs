@@ -6,7 +6,8 @@ use std::path::Path;
 use serde_json::Value;
 
 /// The backends of scenarios, with the servers that each has.
-const BACKENDS: [(&str, usize); 8] = [
+const BACKENDS: [(&str, usize); 9] = [
+    ("hosts", 1),
     ("witness", 1),
     ("redis", 1),
     ("redis-replicated", 6),
@@ -26,8 +27,15 @@ fn yaml(path: &str) -> Value {
     serde_saphyr::from_str(&read(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
+/// The servers; the load hosts are built from the Dockerfile.
 fn services() -> serde_json::Map<String, Value> {
-    yaml("docker-compose.yml")["services"].as_object().unwrap().clone()
+    yaml("docker-compose.yml")["services"]
+        .as_object()
+        .unwrap()
+        .clone()
+        .into_iter()
+        .filter(|(_, it)| it["build"].is_null())
+        .collect()
 }
 
 fn words(value: &Value) -> Vec<&str> {
@@ -74,7 +82,7 @@ fn images_are_pinned_and_services_tell_their_health() {
     for (name, service) in services() {
         let image = service["image"].as_str().unwrap();
         let (_, tag) = image.rsplit_once(':').unwrap();
-        let version = tag.trim_start_matches('v');
+        let version = tag.trim_start_matches('v').trim_end_matches("-alpine");
         assert_eq!(
             version.split('.').filter(|part| part.parse::<u32>().is_ok()).count(),
             3 - usize::from(image.starts_with("postgres")),

@@ -70,7 +70,7 @@ impl Agents {
         let mut readers = JoinSet::new();
         let mut all = Vec::with_capacity(assignments.len());
         for (number, assignment) in assignments.iter().enumerate() {
-            let log = File::create(directory.join(format!("agent-{number}.log")))
+            let log = File::create(directory.join(format!("agent-{}.log", assignment.agent)))
                 .context("could not create the log of an agent")?;
             let clock = shim.map(|shim| WallClock::new(shim, &format!("agent-{number}")));
             let clock = clock.transpose().context("an agent has no adjustable clock")?;
@@ -88,6 +88,18 @@ impl Agents {
         Ok(Self { all, news, _readers: readers })
     }
 
+    /// No agents, for a controller whose load runs on other hosts. Waiting for news lasts until the deadline.
+    pub(crate) fn none() -> Self {
+        let ((sender, news), mut readers) = (unbounded_channel(), JoinSet::new());
+        readers.spawn(async move { sender.closed().await });
+        Self { all: Vec::new(), news, _readers: readers }
+    }
+
+    /// What the trial calls the agent that has this `number` on its host.
+    pub(crate) fn id(&self, number: usize) -> u32 {
+        self.all[number].assignment.agent
+    }
+
     /// Process ids of those that run.
     pub fn pids(&self) -> Vec<u32> {
         self.all.iter().filter_map(|agent| agent.child.id()).collect()
@@ -101,17 +113,18 @@ impl Agents {
     pub async fn ready(&mut self, within: Duration) -> Result<()> {
         let give_up = Moment::now() + within;
         while let Some(late) = self.all.iter().position(|agent| !agent.ready) {
-            if let Some((number, agent)) =
-                self.all.iter().enumerate().find(|(_, agent)| agent.is_lost())
-            {
+            if let Some(agent) = self.all.iter().find(|agent| agent.is_lost()) {
+                let number = agent.assignment.agent;
                 return Err(anyhow!("agent {number} is not ready: {}", agent.lost_in_words()));
             }
-            match self.news_until(give_up).await {
-                Some(news) => self.note(news).await,
-                None => {
-                    return Err(anyhow!("agent {late} is not ready after {} s", within.as_secs()));
-                }
-            }
+            let Some(news) = self.news_until(give_up).await else {
+                return Err(anyhow!(
+                    "agent {} is not ready after {} s",
+                    self.id(late),
+                    within.as_secs()
+                ));
+            };
+            self.note(news).await;
         }
         Ok(())
     }
@@ -273,7 +286,7 @@ impl Agents {
         while let Ok(Some(news)) = timeout(Duration::from_millis(200), self.news.recv()).await {
             self.note(news).await;
         }
-        (0..).zip(self.all).map(|(number, agent)| agent.end(number)).collect()
+        self.all.into_iter().map(AgentProcess::end).collect()
     }
 }
 

@@ -51,7 +51,7 @@ pub(crate) struct AgentProcess {
 }
 
 /// How one agent ended.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, serde::Serialize, serde::Deserialize)]
 pub struct AgentEnd {
     /// What the judge needs to know about it.
     pub facts: AgentFacts,
@@ -76,13 +76,11 @@ impl AgentProcess {
         let mut child = command.spawn().context("could not start an agent")?;
         let input = child.stdin.take().context("an agent has no standard input")?;
         let output = child.stdout.take().context("an agent has no standard output")?;
-        let histories = assignment.instances.iter();
-        let per_instance = assignment.clients.workers;
-        let workers = |number: &u32| (number * per_instance, (number + 1) * per_instance - 1);
+
         let agent = Self {
             assignment: assignment.clone(),
-            histories: histories.map(|number| format!("history-{number}.lbh")).collect(),
-            workers: assignment.instances.iter().map(workers).collect(),
+            histories: assignment.histories().collect(),
+            workers: assignment.workers().collect(),
             doomed: false,
             group,
             child,
@@ -146,14 +144,14 @@ impl AgentProcess {
         }
     }
 
-    pub(crate) fn end(self, number: u32) -> AgentEnd {
+    pub(crate) fn end(self) -> AgentEnd {
         let lost = self.is_lost().then(|| self.lost_in_words());
         let obituary = self.ended.clone().filter(|_| self.doomed);
         let alive = lost.is_none() && obituary.is_none();
         let done = self.done.unwrap_or_default();
         AgentEnd {
             facts: AgentFacts {
-                agent: number,
+                agent: self.assignment.agent,
                 histories: if alive { done.histories } else { self.histories },
                 lost,
                 obituary,

@@ -76,6 +76,28 @@ pub struct Assignment {
     pub drain_ns: u64,
 }
 
+impl Assignment {
+    /// The first and last worker of each instance.
+    pub(crate) fn workers(&self) -> impl Iterator<Item = (u32, u32)> {
+        let each = self.clients.workers;
+        self.instances.iter().map(move |number| (number * each, (number + 1) * each - 1))
+    }
+
+    /// The file of each instance.
+    pub(crate) fn histories(&self) -> impl Iterator<Item = String> {
+        self.instances.iter().map(|number| format!("history-{number}.lbh"))
+    }
+
+    /// The URLs of all its servers.
+    pub(crate) fn addresses(&mut self) -> impl Iterator<Item = &mut String> {
+        self.redis
+            .iter_mut()
+            .chain(&mut self.redis_quorum)
+            .chain(self.services.values_mut())
+            .chain(&mut self.witness)
+    }
+}
+
 /// A later line to an agent.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

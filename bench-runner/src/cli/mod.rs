@@ -25,11 +25,11 @@ use crate::{agent, supervisor};
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
     let matches = Arguments::command().try_get_matches_from(arguments);
     match matches.and_then(|it| {
-        Ok((Arguments::from_arg_matches(&it)?, view::chosen(&it), view::allows_exec(&it)))
+        Ok((Arguments::from_arg_matches(&it)?, view::chosen(&it), view::launch(&it)?))
     }) {
         // A panic has told its story on standard error; what is left is its exit code.
-        Ok((arguments, view, allow_exec)) => {
-            catch_unwind(|| dispatch(arguments, view, allow_exec)).unwrap_or(Exit::Internal)
+        Ok((arguments, view, launch)) => {
+            catch_unwind(|| dispatch(arguments, view, &launch)).unwrap_or(Exit::Internal)
         }
         Err(error) => {
             // Standard output or standard error is gone; nobody can be told.
@@ -42,14 +42,16 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
     }
 }
 
-fn dispatch(arguments: Arguments, view: View, allow_exec: bool) -> Exit {
+fn dispatch(arguments: Arguments, view: View, launch: &view::Launch) -> Exit {
     let quiet = arguments.quiet;
     let done = match arguments.command {
         Command::Run(mut args) => {
             args.quiet = quiet;
-            commands::run::run_with(&args, view, allow_exec)
+            commands::run::run_with(&args, view, launch)
         }
-        Command::Capacity(args) => commands::capacity::run(args, quiet, view, allow_exec),
+        Command::Capacity(args) => commands::capacity::run(args, quiet, view, launch),
+        Command::Host(args) => crate::host::run(&args, quiet),
+        Command::Kubernetes(args) => commands::kubernetes::run(&args),
         Command::Driver(command) => commands::driver::run(command),
         Command::Plan(args) => commands::plan::run(&args),
         Command::List(args) => commands::list::run(&args),

@@ -20,9 +20,15 @@ pub fn plan_of(path: &Path) -> anyhow::Result<Plan> {
 
 /// The same with the scenario as it was written, which may come from a pipe and be read only once.
 pub fn read(path: &Path) -> anyhow::Result<(Plan, Source)> {
-    let environment = |name: &str| std::env::var(name).ok();
+    read_with(path, &|name| std::env::var(name).ok())
+}
+
+pub(super) fn read_with(
+    path: &Path,
+    environment: &dyn Fn(&str) -> Option<String>,
+) -> anyhow::Result<(Plan, Source)> {
     let scenario =
-        Scenario::open(path, &environment).map_err(|error| Misuse(format!("{error:#}")))?;
+        Scenario::open(path, environment).map_err(|error| Misuse(format!("{error:#}")))?;
     let plan = Plan::from_scenario(&scenario).map_err(|complaints: Vec<Complaint>| {
         terminal::note(&scenario.source.render(&root_causes(&scenario.source, complaints)));
         Misuse(format!("{} is not a valid scenario", path.display()))

@@ -1,8 +1,12 @@
-//! `--lang`, `--details` and `--allow-exec`. They are not fields of the argument structs, which programs construct.
+//! `--lang`, `--details`, `--allow-exec` and `--hosts`. They are not fields of the argument structs, which programs construct.
 
-use clap::{Arg, ArgAction, ArgMatches};
+use clap::error::ErrorKind;
+use clap::parser::ValueSource;
+use clap::{Arg, ArgAction, ArgMatches, Args, FromArgMatches};
 use results::report::model::View;
 use results::text::lang::Lang;
+
+use crate::fleet::broker::BrokerArgs;
 
 pub(super) fn lang() -> Arg {
     Arg::new("lang")
@@ -35,8 +39,40 @@ pub(super) fn allow_exec() -> Arg {
     Arg::new("allow-exec").long("allow-exec").action(ArgAction::SetTrue).help("Let the scenario run its own code: `external` commands, and a server's `binary` or `config`")
 }
 
-pub(super) fn allows_exec(matches: &ArgMatches) -> bool {
-    matches
-        .subcommand()
-        .is_some_and(|(_, command)| matches!(command.try_get_one("allow-exec"), Ok(Some(true))))
+pub(super) fn host_count() -> clap::builder::RangedI64ValueParser<u32> {
+    clap::value_parser!(u32).range(1..=1_000)
+}
+
+/// `--hosts` and the flags of the broker.
+pub(super) fn hosts() -> Vec<Arg> {
+    let hosts = Arg::new("hosts")
+        .long("hosts")
+        .value_name("N")
+        .value_parser(host_count())
+        .help("Generate the load on this many machines that run `lockbench host`");
+    BrokerArgs::augment_args(clap::Command::new("").arg(hosts)).get_arguments().cloned().collect()
+}
+
+/// Where and with what rights `run` and `capacity` execute.
+#[derive(Default)]
+pub(crate) struct Launch {
+    pub(super) allow_exec: bool,
+    pub(super) hosts: Option<(u32, BrokerArgs)>,
+}
+
+pub(super) fn launch(matches: &ArgMatches) -> Result<Launch, clap::Error> {
+    let Some(("run" | "capacity", command)) = matches.subcommand() else {
+        return Ok(Launch::default());
+    };
+    let (hosts, broker) =
+        (command.get_one("hosts").copied(), BrokerArgs::from_arg_matches(command)?);
+    let typed =
+        |flag: &Arg| command.value_source(flag.get_id().as_str()) == Some(ValueSource::CommandLine);
+    if let Some(flag) = self::hosts().into_iter().find(typed).filter(|_| hosts.is_none()) {
+        return Err(clap::Error::raw(
+            ErrorKind::MissingRequiredArgument,
+            format!("--{} needs --hosts N\n", flag.get_long().unwrap_or_default()),
+        ));
+    }
+    Ok(Launch { allow_exec: command.get_flag("allow-exec"), hosts: hosts.map(|it| (it, broker)) })
 }

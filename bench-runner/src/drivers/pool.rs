@@ -11,7 +11,6 @@ use strategies::program::Program;
 
 use crate::drivers::build;
 use crate::drivers::process::DriverProcess;
-use crate::plan::Plan;
 use crate::plan::checks::unchecked;
 use crate::plan::resolved::ResolvedCell;
 
@@ -47,13 +46,7 @@ fn key(cell: &ResolvedCell) -> String {
 }
 
 impl Drivers {
-    pub(crate) fn new(plan: &Plan, sockets: &Path, logs: &Path) -> Self {
-        let secrets = plan
-            .backends
-            .specs()
-            .flat_map(|(_, spec)| spec.external().to_vec())
-            .flat_map(|it| it.address.secrets())
-            .collect();
+    pub(crate) fn new(secrets: Vec<String>, sockets: &Path, logs: &Path) -> Self {
         Self {
             sockets: sockets.to_owned(),
             logs: logs.to_owned(),

@@ -116,7 +116,7 @@ impl Fault for ClockJump {
             scene.agents.ask_for_time(number).await?;
             self.victim = Some(Victim::Agent { number, asked, before: None });
             return Ok(Hit {
-                target: format!("clock of agent {number}"),
+                target: format!("clock of agent {}", scene.agents.id(number)),
                 ..Hit::agent(scene.agents, number)
             });
         }

@@ -147,7 +147,10 @@ pub struct Hit {
 impl Hit {
     /// Agent `number` was hit.
     pub fn agent(agents: &Agents, number: usize) -> Self {
-        Self { target: format!("agent {number}"), workers: Some(agents.workers(number)) }
+        Self {
+            target: format!("agent {}", agents.id(number)),
+            workers: Some(agents.workers(number)),
+        }
     }
 
     /// The server under test was hit.

@@ -78,6 +78,11 @@ impl Threat {
         })
     }
 
+    /// Replaces the times at which it is due.
+    pub(super) fn reschedule(&mut self, due: impl Iterator<Item = Moment>) {
+        self.due = due.collect();
+    }
+
     /// When it wants to act next; after [`Threat::stop`] only as long as not everything is as before.
     pub fn next(&self) -> Option<Moment> {
         match &self.under_way {

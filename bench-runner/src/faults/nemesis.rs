@@ -19,6 +19,14 @@ impl Nemesis {
         Self { threats: plan.iter().zip(0..).filter_map(threat).collect() }
     }
 
+    /// The same with only these `injections`: the index of a fault, and when it is due.
+    pub(crate) fn only(mut self, injections: &[(usize, Moment)]) -> Self {
+        for (index, threat) in self.threats.iter_mut().enumerate() {
+            threat.reschedule(injections.iter().filter(|it| it.0 == index).map(|it| it.1));
+        }
+        self
+    }
+
     /// When it wants to act next; after [`Nemesis::stop`] only as long as not everything is as before.
     pub fn next(&self) -> Option<Moment> {
         self.threats.iter().filter_map(Threat::next).min()

@@ -40,6 +40,8 @@ pub enum Reach {
 pub struct Links {
     /// By name of their server.
     all: BTreeMap<String, ServerLinks>,
+    /// The names of the servers of each backend.
+    backends: Vec<Vec<String>>,
     pub(crate) peers: PeerLinks,
 }
 
@@ -99,7 +101,7 @@ impl Links {
         servers: Vec<(String, ServerAddress)>,
     ) -> Result<Self> {
         let mut links = Self::default();
-        links.add(supervisor, plan, &servers, false).await?;
+        links.add(supervisor, &LinkPlan::of(plan), &servers, false).await?;
         Ok(links)
     }
 
@@ -107,13 +109,14 @@ impl Links {
     pub(crate) async fn add(
         &mut self,
         supervisor: &mut SupervisorLink,
-        plan: &Plan,
+        plan: &LinkPlan,
         servers: &[(String, ServerAddress)],
         redirect: bool,
     ) -> Result<()> {
-        let networks = plan.networks();
+        let networks = &plan.networks;
         let Some(apart) = networks.first().map(|network| network.apart) else { return Ok(()) };
-        for number in 0..count(plan, apart) {
+        self.backends.push(servers.iter().map(|(name, _)| name.clone()).collect());
+        for number in 0..if apart { plan.agents } else { 1 } {
             let seed = plan.seed.wrapping_add(u64::from(number));
             let adapters = if redirect {
                 self.redirecting(servers)?
@@ -127,7 +130,7 @@ impl Links {
                 let calibrated =
                     match self.all.values().find(|known| host(&known.each[0]) == host(&link)) {
                         Some(known) => known.calibrated.clone(),
-                        None => calibrate(supervisor, &link, &networks)
+                        None => calibrate(supervisor, &link, networks)
                             .await
                             .with_context(|| format!("the link to {server}"))?,
                     };
@@ -156,6 +159,12 @@ impl Links {
             ..Adapter::on_port(own)
         };
         Ok(own.into_iter().map(adapter).collect())
+    }
+
+    /// All servers of the backend of `server`.
+    pub(crate) fn backend_of(&self, server: &str) -> Result<Vec<String>> {
+        let found = self.backends.iter().find(|names| names.iter().any(|name| name == server));
+        found.cloned().with_context(|| format!("the run has no server {server}"))
     }
 
     /// The links of all agents to `server`.
@@ -272,10 +281,28 @@ impl AgentLinks<'_> {
     }
 }
 
-/// How many links each server gets.
-fn count(plan: &Plan, apart: bool) -> u32 {
-    let agents = plan.cells.iter().map(|cell| cell.clients.agents);
-    if apart { agents.max().unwrap_or(1) } else { 1 }
+/// What a plan says about its links.
+#[derive(Debug, Clone, PartialEq, Serialize, serde::Deserialize)]
+pub(crate) struct LinkPlan {
+    networks: BTreeSet<Network>,
+    seed: u64,
+    /// The most agents on one host.
+    agents: u32,
+}
+
+impl LinkPlan {
+    pub(crate) fn of(plan: &Plan) -> Self {
+        let agents = plan.cells.iter().map(|cell| cell.clients.agents).max().unwrap_or(1);
+        Self {
+            networks: plan.networks(),
+            seed: plan.seed,
+            agents: agents.div_ceil(plan.hosts().unwrap_or(1)),
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.networks.is_empty()
+    }
 }
 
 fn host(link: &Through) -> Option<String> {

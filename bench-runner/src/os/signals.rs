@@ -45,6 +45,12 @@ impl Signals {
         Ok(Self { wish })
     }
 
+    /// Signals that the returned sender raises, instead of the operating system.
+    pub(crate) fn channel() -> (watch::Sender<Wish>, Self) {
+        let (sender, wish) = watch::channel(Wish::GoOn);
+        (sender, Self { wish })
+    }
+
     /// How to end, if somebody asked for it.
     pub fn exit(&self) -> Option<Exit> {
         match *self.wish.borrow() {

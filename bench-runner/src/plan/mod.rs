@@ -78,7 +78,7 @@ pub struct Plan {
 }
 
 /// The proxies between the callers of a cell and its servers, and what they add to each round trip.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, serde::Deserialize)]
 pub struct Network {
     /// What a round trip takes longer, half of it in each direction.
     pub rtt: Duration,
@@ -102,7 +102,7 @@ pub enum Keep {
 }
 
 /// One point of the matrix.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Serialize, serde::Deserialize)]
 pub struct Cell {
     /// How results name it.
     pub head: CellHead,
@@ -117,6 +117,7 @@ pub struct Cell {
     /// The guard, by name.
     pub guard: String,
     /// What is broken meanwhile, side by side.
+    #[serde(skip_deserializing)]
     pub faults: Vec<Fault>,
     /// The kinds of servers that its lock lives on.
     #[serde(skip)]
@@ -131,7 +132,7 @@ pub struct Cell {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub measure: Option<Duration>,
     /// Its servers, if its variant cannot use those of the plan.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", skip_deserializing)]
     pub backends: Option<Backends>,
     /// The kinds that count as violations of this cell.
     pub counted: Vec<ViolationKind>,
@@ -158,7 +159,7 @@ impl Control {
 }
 
 /// An entry of a catalogue with its option block as the scenario gave it.
-#[derive(Debug, Clone, PartialEq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, serde::Deserialize)]
 pub struct Chosen {
     /// Name of the entry.
     pub name: String,
@@ -191,7 +192,7 @@ pub struct Fault {
 }
 
 /// What stands behind an option of a fault.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Setting {
     /// A word.

@@ -1,10 +1,33 @@
 //! A plan whose variants run on different servers, as one plan for each set of servers.
 
+use itertools::Itertools;
+use strategies::net::address::ServerAddress;
 use strategies::program::Program;
 
 use crate::plan::{Backends, Cell, Plan};
 
 impl Plan {
+    /// The number of load hosts, if the run is distributed.
+    pub(crate) fn hosts(&self) -> Option<u32> {
+        self.effective["hosts"].as_u64()?.try_into().ok()
+    }
+
+    /// The addresses of the external servers of all parts.
+    pub(crate) fn addresses(&self) -> Vec<ServerAddress> {
+        let all =
+            self.cells.iter().filter_map(|cell| cell.backends.as_ref()).chain([&self.backends]);
+        all.flat_map(Backends::specs)
+            .flat_map(|(_, spec)| spec.external().to_vec())
+            .map(|it| it.address)
+            .unique_by(|it| it.reveal().to_owned())
+            .collect()
+    }
+
+    /// The passwords in them.
+    pub(crate) fn secrets(&self) -> Vec<String> {
+        self.addresses().iter().flat_map(ServerAddress::secrets).collect()
+    }
+
     pub(crate) fn backends_of<'a>(&'a self, cell: &'a Cell) -> &'a Backends {
         cell.backends.as_ref().unwrap_or(&self.backends)
     }

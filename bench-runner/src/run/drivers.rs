@@ -13,6 +13,7 @@ use crate::backends::lock_objects::LockObjects;
 use crate::drivers::build;
 use crate::drivers::pool::is_lethal;
 use crate::drivers::process::DriverProcess;
+use crate::fleet::Fleet;
 use crate::network::links::Reach;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Clients, Plan};
@@ -24,7 +25,11 @@ use crate::trial::progress::Display;
 const CLIENTS: Clients = Clients { agents: 1, instances: 1, workers: 8 };
 const ROUND_TIMEOUT: Duration = Duration::from_mins(1);
 
-pub(super) async fn build(plan: &Plan, display: &mut Display) -> Result<()> {
+pub(super) async fn build(plan: &Plan, display: &mut Display, fleet: Option<&Fleet>) -> Result<()> {
+    if let Some(fleet) = fleet {
+        display.status("preparing the hosts".to_owned());
+        return fleet.build(plan).await;
+    }
     for driver in plan.resolved().filter_map(|cell| cell.strategy.driver().cloned()) {
         build::command(&driver.program, |status| display.status(status)).await?;
     }

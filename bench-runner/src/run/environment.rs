@@ -58,6 +58,9 @@ pub struct Environment {
     pub register: RegisterLink,
     /// The proxies between callers and servers, once for each distance; empty where callers reach the servers directly.
     pub networks: Vec<NetworkFacts>,
+    /// The machine of each load host, if the run is distributed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hosts: Option<BTreeMap<String, String>>,
     /// Every server of the run.
     pub servers: BTreeMap<String, ServerInfo>,
     /// The file system that holds the data of managed servers.
@@ -106,6 +109,7 @@ impl Environment {
             transport: Transport::plain(),
             register: RegisterLink::usual(),
             networks: Vec::new(),
+            hosts: None,
             servers,
             filesystem,
             server_warmup: BTreeMap::new(),

@@ -11,7 +11,9 @@ use serde_json::Value;
 use strategies::strategy::Role;
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Misuse};
+use crate::fleet::Fleet;
+use crate::fleet::broker::BrokerArgs;
 use crate::os::signals::Signals;
 use crate::os::terminal;
 use crate::plan::{Keep, Plan};
@@ -54,15 +56,36 @@ pub struct Order<'a> {
 
 /// Runs a plan and returns how it ended, with everything saved in the folder of the run.
 pub async fn execute(order: Order<'_>, signals: Signals) -> Result<Exit, Failure> {
-    execute_with(order, signals, View::default()).await
+    execute_with(order, signals, View::default(), None).await
 }
 
+/// Claims the hosts of a distributed plan at `broker`, and releases them however the run ends.
 pub(crate) async fn execute_with(
     order: Order<'_>,
     signals: Signals,
     view: View,
+    broker: Option<&BrokerArgs>,
 ) -> Result<Exit, Failure> {
-    limits::raise_open_files(&widest(order.plan))?;
+    let Some(broker) = broker else {
+        limits::raise_open_files(&widest(order.plan))?;
+        return Box::pin(execute_on(None, order, signals, view)).await;
+    };
+    let failure = |error: anyhow::Error| {
+        if error.is::<Misuse>() { Failure::usage(error) } else { error.into() }
+    };
+    let claiming = async { Fleet::claim(broker, order.plan).await.map_err(failure) };
+    let fleet = interruptible(signals.clone(), "the hosts were found", claiming).await?;
+    let exit = Box::pin(execute_on(Some(&fleet), order, signals, view)).await;
+    fleet.release().await;
+    exit
+}
+
+async fn execute_on(
+    fleet: Option<&Fleet>,
+    order: Order<'_>,
+    signals: Signals,
+    view: View,
+) -> Result<Exit, Failure> {
     let mut display =
         Display::new(order.loudness, source::planned(order.plan).len(), order.plan.duration());
     let _metrics = serve_metrics(&order, &display).await?;
@@ -74,12 +97,13 @@ pub(crate) async fn execute_with(
     }
     let reserve = Reserve::new(directory.path());
     let starting = async {
-        drivers::build(order.plan, &mut display).await?;
+        drivers::build(order.plan, &mut display, fleet).await?;
         Testbeds::start(order.plan, &order.program, &directory).await
     };
     let (mut testbed, mut others) =
         interruptible(signals.clone(), "anything was measured", starting).await?;
     let mut environment = Environment::of(&testbed).await?;
+    environment.hosts = fleet.map(Fleet::machines);
     let mut interrupt = signals.clone();
     tokio::select! {
         () = others.warm(&mut testbed, order.plan, &mut display, &mut environment) => {}
@@ -104,7 +128,7 @@ pub(crate) async fn execute_with(
         neighbour: order.plan.neighbour,
         clock_step_back_ns: environment.clock_step_back_ns.unwrap_or(0),
     };
-    let stopped = measure(&mut stage, &order, &mut ledger, &mut others).await.err();
+    let stopped = measure(&mut stage, &order, &mut ledger, &mut others, fleet).await.err();
     stage.display.end();
     let interrupted = stage.signals.exit();
     ledger.warn(stage.testbed.company().await);
@@ -164,6 +188,7 @@ async fn measure(
     order: &Order<'_>,
     ledger: &mut Ledger<'_>,
     others: &mut Testbeds,
+    fleet: Option<&Fleet>,
 ) -> Result<(), Failure> {
     for mut source in source::of_run(order.plan, stage.directory.path()) {
         while stage.signals.exit().is_none()
@@ -175,7 +200,7 @@ async fn measure(
                     stage.display.note(&reason);
                 }
             }
-            carry_out(stage, order, &trials, ledger, others).await.map_or(Ok(()), Err)?;
+            carry_out(stage, order, &trials, ledger, (others, fleet)).await.map_or(Ok(()), Err)?;
         }
     }
     Ok(())
@@ -187,7 +212,7 @@ async fn carry_out(
     order: &Order<'_>,
     jobs: &[TrialSpec],
     ledger: &mut Ledger<'_>,
-    others: &mut Testbeds,
+    (others, fleet): (&mut Testbeds, Option<&Fleet>),
 ) -> Option<Failure> {
     let mut before = Duration::ZERO;
     let mut stopped = None;
@@ -208,7 +233,7 @@ async fn carry_out(
             }
         };
         switch(stage, ledger);
-        stopped = one(stage, order, job, ledger).await.err();
+        stopped = one(stage, order, job, ledger, fleet).await.err();
         switch(stage, ledger);
         if stopped.is_some() {
             break;
@@ -223,6 +248,7 @@ async fn one(
     order: &Order<'_>,
     job: &TrialSpec,
     ledger: &mut Ledger<'_>,
+    fleet: Option<&Fleet>,
 ) -> Result<(), Failure> {
     let folder = stage.directory.trial(&job.cell.head.id, job.trial);
     let measured = (!job.control).then_some(&job.cell.saved);
@@ -233,11 +259,13 @@ async fn one(
         return Ok(());
     }
     ledger.warn(stage.testbed.company().await);
-    interruptible(stage.signals.clone(), "the drivers were ready", async {
-        Ok(drivers::prepare(stage, order.plan, &job.cell).await?)
-    })
-    .await?;
-    let Taken { facts, hopeless, warnings } = trial::run_spec(stage, job).await?;
+    if fleet.is_none() {
+        interruptible(stage.signals.clone(), "the drivers were ready", async {
+            Ok(drivers::prepare(stage, order.plan, &job.cell).await?)
+        })
+        .await?;
+    }
+    let Taken { facts, hopeless, warnings } = trial::run_spec(stage, job, fleet).await?;
     stage.testbed.drivers.check_in(&job.cell);
     if let Some(probe) = &job.probe {
         write_json(&folder.join(PROBE_FILE), probe)?;

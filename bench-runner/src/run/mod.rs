@@ -3,6 +3,7 @@
 pub(crate) mod capacity;
 pub mod cleanup;
 pub mod disk;
+pub(crate) mod distribute;
 mod drivers;
 pub mod environment;
 pub mod execute;

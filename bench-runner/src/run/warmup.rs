@@ -30,7 +30,7 @@ pub(super) const JVM_ROUND: Duration = Duration::from_secs(2);
 const GRACE: Duration = Duration::from_secs(10);
 
 /// The compilers are idle when each JVM spends less than this share of a core on them, on average.
-pub(super) const COMPILER_IDLE: f64 = 0.03;
+pub(crate) const COMPILER_IDLE: f64 = 0.03;
 
 /// Consecutive rounds in which they must be idle.
 pub(super) const IDLE_ROUNDS: usize = 3;

@@ -29,6 +29,7 @@ pub(crate) const SCENARIOS: &[(&str, &str)] = embed![
     "first",
     "flash-sale",
     "four-locks",
+    "hosts",
     "keys",
     "ladder",
     "lease",

@@ -63,6 +63,11 @@ impl SavedTrial {
 }
 
 impl SavedRun {
+    /// The number of load hosts, if the run was distributed.
+    pub(crate) fn hosts(&self) -> Option<u32> {
+        self.plan()["effective"]["hosts"].as_u64()?.try_into().ok().filter(|hosts| *hosts > 0)
+    }
+
     /// Opens the run in `path`, or the one of that name where runs are kept, as reports name it.
     ///
     /// # Errors

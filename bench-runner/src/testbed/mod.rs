@@ -5,13 +5,14 @@ mod servers;
 use std::collections::BTreeMap;
 use std::fs::DirBuilder;
 use std::os::unix::fs::DirBuilderExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, anyhow};
 use clock_shim::Shim;
 use results::history::aftermath::Leftover;
 use results::history::trial::ServerFacts;
+use strategies::net::address::ServerAddress;
 use strategies::strategy::{BackendKind, Endpoints};
 
 use crate::backends::backend::{Backend, Counters, Snapshot};
@@ -28,7 +29,7 @@ use crate::backends::several;
 use crate::drivers::pool::Drivers;
 use crate::drivers::process::DriverProcess;
 use crate::failure::Failure;
-use crate::network::links::{Links, NetworkFacts, Reach};
+use crate::network::links::{LinkPlan, Links, NetworkFacts, Reach};
 use crate::os::process::Process;
 use crate::os::wall_clock::WallClock;
 use crate::plan::Network;
@@ -83,20 +84,46 @@ impl Testbed {
             backends.push(provider(kind).ok_or_else(missing)?.open(&spec, cx).await?);
         }
         // The witness precedes the slower protocols, so its PING calibrates the links to all managed servers.
-        for backend in &backends {
+        // Load hosts open their own links.
+        for backend in backends.iter().filter(|_| setup.plan.hosts().is_none()) {
             let redirects = supports(backend.kind(), Capability::Redirects);
             links
-                .add(&mut link, setup.plan, &backend.nodes(), redirects)
+                .add(&mut link, &LinkPlan::of(setup.plan), &backend.nodes(), redirects)
                 .await
                 .map_err(Failure::environment)?;
         }
         backends.sort_by_key(|backend| backend.kind() == BackendKind::Witness);
 
-        let drivers = Drivers::new(setup.plan, link.folder(), setup.logs);
+        let drivers = Drivers::new(setup.plan.secrets(), link.folder(), setup.logs);
         let testbed =
             Self { link, backends, links, shim, clocks, pids, still: Vec::new(), drivers };
         testbed.check_witness()?;
         Ok(testbed)
+    }
+
+    /// The part that a load host needs: links to the servers of `backends`, clocks, and drivers that log to its folder `logs`.
+    /// It has no backend of its own.
+    pub(crate) async fn for_clients(
+        program: &Path,
+        plan: &LinkPlan,
+        backends: &[Vec<(String, ServerAddress)>],
+        own_clocks: bool,
+        secrets: Vec<String>,
+    ) -> anyhow::Result<Self> {
+        let (mut link, mut links) = (SupervisorLink::start(program).await?, Links::default());
+        for nodes in backends {
+            links.add(&mut link, plan, nodes, false).await?;
+        }
+        Ok(Self {
+            shim: own_clocks.then(|| Shim::unpack(link.folder())).transpose()?,
+            drivers: Drivers::new(secrets, link.folder(), &link.folder().join("logs")),
+            link,
+            links,
+            backends: Vec::new(),
+            clocks: BTreeMap::new(),
+            pids: BTreeMap::new(),
+            still: Vec::new(),
+        })
     }
 
     /// Refuses a witness that is also under test. Only the servers can tell: their addresses may differ.

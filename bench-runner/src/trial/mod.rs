@@ -4,12 +4,14 @@ mod assignment;
 pub mod barrier;
 pub mod host_clocks;
 pub(crate) mod host_cpu;
+mod load;
 pub mod monitor;
 pub mod names;
 pub mod neighbour;
 pub mod partial;
 pub mod permit_count;
 pub mod progress;
+mod remote;
 pub(crate) mod sampling;
 pub mod schedule;
 pub(crate) mod spec;
@@ -31,25 +33,23 @@ use results::history::trial::{AgentFacts, TrialFacts};
 use strategies::strategy::Endpoints;
 use workloads::register::{RegisterError, RegisterSetup};
 
-use crate::agent::pool::Agents;
 use crate::agent::process::AgentEnd;
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::backends::lock_objects::LockObjects;
-use crate::drivers::process::DriverProcess;
 use crate::failure::Failure;
 use crate::faults;
 use crate::faults::fault::Target;
-use crate::faults::nemesis::Nemesis;
+use crate::fleet::Fleet;
 use crate::network::links::Reach;
 use crate::os::signals::Signals;
 use crate::plan::Lock;
 use crate::plan::checks::checks;
 use crate::plan::session_length::{as_granted, asked};
 use crate::store::run_directory::{RunDirectory, write_json};
-use crate::testbed::{Attempt, DRIVERS, Testbed};
+use crate::testbed::{Attempt, Testbed};
 use crate::trial::assignment::{Names, assignments};
-use crate::trial::barrier::ready;
+use crate::trial::load::{Load, Loaded};
 use crate::trial::monitor::{Timetable, View, Watched};
 use crate::trial::names::TrialNames;
 use crate::trial::neighbour::{Neighbour, Visitor};
@@ -99,10 +99,14 @@ pub struct Taken {
 
 /// Carries out one trial and saves what there is to judge in its folder.
 pub async fn run(stage: &mut Stage<'_>, job: &Job<'_>) -> Result<Taken, Failure> {
-    run_spec(stage, &TrialSpec::new(job.clone(), Rc::new(job.cell.resolve()?))).await
+    run_spec(stage, &TrialSpec::new(job.clone(), Rc::new(job.cell.resolve()?)), None).await
 }
 
-pub(crate) async fn run_spec(stage: &mut Stage<'_>, job: &TrialSpec) -> Result<Taken, Failure> {
+pub(crate) async fn run_spec(
+    stage: &mut Stage<'_>,
+    job: &TrialSpec,
+    fleet: Option<&Fleet>,
+) -> Result<Taken, Failure> {
     let attempt = clear(stage, job)?;
     let names = Names::of(stage, job)?;
     stage.testbed.refresh(job.cell.network).await?;
@@ -120,35 +124,30 @@ pub(crate) async fn run_spec(stage: &mut Stage<'_>, job: &TrialSpec) -> Result<T
     let visitor = visitor(stage, job);
     let quiet = neighbour::quiet(visitor.as_ref(), &mut stage.signals).await?;
     let assignments = assignments(&stage.testbed, &stage.directory.journal().run, job, &names);
-    let shim = stage.testbed.clocks_of_agents(&format!("clocks-{}-{}", job.tag, job.trial))?;
-    let program = &stage.program;
-    let groups: Vec<_> = stage.testbed.drivers.active.iter().map(DriverProcess::group).collect();
-    let mut agents =
-        Agents::spawn_in(program, &assignments, &names.folder, shim.as_ref(), &groups).await?;
-    ready(&id(job), &mut agents, (&stage.testbed, &mut stage.signals)).await?;
-    let known = outline(stage, job, &names, timetable(job));
-    partial::foresee(&names.folder, known, &assignments)?;
-    let timetable = timetable(job);
-    agents.start(timetable.start).await;
-    let window = (timetable.window_start, timetable.window_end);
-    let probe = visitor.map(|visitor| visitor.probe(window)).transpose()?;
-    let nemesis = Nemesis::new(&job.cell.faults, window, job.seed);
+    let load = Load {
+        job,
+        assignments: &assignments,
+        folder: &names.folder,
+        visitor,
+        outline: outline(stage, job, &names, timetable(job)),
+    };
+    let logs = stage.directory.path().join("logs/hosts");
     let view = View {
         testbed: &mut stage.testbed,
         signals: &mut stage.signals,
         display: &mut stage.display,
     };
-    let readings = sampling::at_idle_moments(timetable, &assignments[0]);
-    let mut watched = view.watch(&mut agents, readings, nemesis).await;
+    let Loaded { timetable, mut watched, ends, driver, driver_cpu_us, probe } = match fleet {
+        Some(fleet) => Box::pin(remote::run(load, view, fleet, &logs)).await?,
+        None => load.run_locally(view, &stage.program).await?,
+    };
     if job.cell.strategy.needs_every_server() {
         for injection in &mut watched.harm.injections {
             injection.away |=
                 faults::find(&injection.fault).is_some_and(|it| it.target == Target::Process);
         }
     }
-    let ends = agents.finish().await;
-    let reported: Vec<_> = ends.iter().map(|end| end.facts.clone()).collect();
-    let driver = stage.testbed.drivers.inspect(&job.cell, &reported);
+
     if let Some(facts) = neighbour::facts(quiet, probe).await {
         write_json(&names.folder.join(NEIGHBOUR_FILE), &facts)?;
     }
@@ -160,7 +159,8 @@ pub(crate) async fn run_spec(stage: &mut Stage<'_>, job: &TrialSpec) -> Result<T
         &ends,
         hopeless.as_deref().or(driver.as_ref().and_then(|it| it.failure.as_deref())),
     );
-    let known = TrialFacts { partial, driver, ..outline(stage, job, &names, timetable) };
+    let known =
+        TrialFacts { partial, driver, driver_cpu_us, ..outline(stage, job, &names, timetable) };
     let facts = facts(stage, job, known, &watched, &ends).await?;
     write_json(&names.folder.join(TRIAL_FILE), &facts)?;
     let signals = stage.signals.clone();
@@ -318,15 +318,12 @@ async fn facts(
     let agents: Vec<AgentFacts> = ends.iter().map(|end| end.facts.clone()).collect();
     // No control has a lease that a clock could end.
     let anomaly = watched.host.anomaly.clone().filter(|_| !job.control);
-    let clock_step_back_ns = stage.clock_step_back_ns;
+    let clock_step_back_ns = stage.clock_step_back_ns.max(watched.host.clock_step_back_ns);
     if agents.iter().any(|agent| agent.session_timeout.is_some()) {
         known.checks = checks(&as_granted(&job.cell, &agents).resolve()?);
     }
-    let cpu = |look: &monitor::Look| look.counters.get(DRIVERS)?.as_ref()?.cpu_us;
+
     Ok(TrialFacts {
-        driver_cpu_us: cpu(after)
-            .zip(cpu(before))
-            .and_then(|(after, before)| after.checked_sub(before)),
         scheduled: ends.iter().map(|end| end.scheduled).sum(),
         agents,
         servers,

@@ -11,7 +11,7 @@ use crate::backends::backend::Snapshot;
 use crate::faults::injector::Account;
 use crate::faults::nemesis::Nemesis;
 use crate::os::signals::Signals;
-use crate::testbed::Testbed;
+use crate::testbed::{DRIVERS, Testbed};
 use crate::trial::host_clocks::HostClocks;
 use crate::trial::host_cpu::HostCpu;
 use crate::trial::progress::Display;
@@ -64,6 +64,14 @@ pub struct Watched {
     pub host: HostFacts,
 }
 
+impl Watched {
+    /// The CPU time of the local drivers between the two readings.
+    pub(crate) fn driver_cpu_us(&self) -> Option<u64> {
+        let cpu = |look: &Look| look.counters.get(DRIVERS)?.as_ref()?.cpu_us;
+        cpu(&self.after)?.checked_sub(cpu(&self.before)?)
+    }
+}
+
 /// What a trial is watched with.
 #[derive(Debug)]
 pub struct View<'a> {
@@ -84,17 +92,31 @@ impl View<'_> {
 
     /// Looks on until all agents have ended or the deadline has passed; hands them the wish to stop.
     pub async fn watch(
+        self,
+        agents: &mut Agents,
+        timetable: Timetable,
+        nemesis: Nemesis,
+    ) -> Watched {
+        self.watch_until(agents, timetable, nemesis, |agents| {
+            (agents.ended(), agents.progress().granted)
+        })
+        .await
+    }
+
+    /// The same for a load whose `state` tells whether it has ended, and its acquisitions so far.
+    pub(super) async fn watch_until(
         mut self,
         agents: &mut Agents,
         timetable: Timetable,
         mut nemesis: Nemesis,
+        state: impl Fn(&Agents) -> (bool, u64),
     ) -> Watched {
         let (mut before, mut after) = (None, None);
         let mut interrupted = false;
         let (mut cpu, mut cpu_percent) = (HostCpu::now(), None);
         let mut deadline = timetable.deadline;
         let mut clocks = HostClocks::begin();
-        while !agents.ended() && Moment::now() < deadline {
+        while !state(agents).0 && Moment::now() < deadline {
             let mut next = deadline.min(Moment::now() + TICK);
             for (mark, taken) in [
                 (timetable.window_start, before.is_some()),
@@ -133,7 +155,7 @@ impl View<'_> {
                 deadline = deadline.max(Moment::now() + CATCHES_UP_WITHIN);
             }
             let since = now.since(timetable.start);
-            self.display.show(agents.progress().granted, since, doing);
+            self.display.show(state(agents).1, since, doing);
         }
         nemesis.stop(agents, self.testbed).await;
         // The next trial needs servers that serve; for who wants to stop there is none.

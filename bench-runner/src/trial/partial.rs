@@ -27,11 +27,10 @@ pub fn foresee(folder: &Path, known: TrialFacts, assignments: &[Assignment]) -> 
 }
 
 /// What is known of the agent that was given `assignment` for as long as it has not reported.
-fn unheard(assignment: &Assignment) -> AgentFacts {
-    let histories = assignment.instances.iter().map(|number| format!("history-{number}.lbh"));
+pub(super) fn unheard(assignment: &Assignment) -> AgentFacts {
     AgentFacts {
         agent: assignment.agent,
-        histories: histories.collect(),
+        histories: assignment.histories().collect(),
         lost: Some("never reported".to_owned()),
         ..AgentFacts::default()
     }

@@ -27,7 +27,10 @@ pub(crate) fn nanos(duration: Duration) -> u64 {
 }
 
 pub(crate) fn timetable(job: &TrialSpec) -> Timetable {
-    let start = Moment::now() + HEAD_START;
+    starting_at(job, Moment::now() + HEAD_START)
+}
+
+pub(crate) fn starting_at(job: &TrialSpec, start: Moment) -> Timetable {
     let window_start = start + job.warmup;
     let window_end = window_start + job.measure;
     let driver = job

@@ -15,6 +15,7 @@ mod etcd;
 mod failover;
 mod faults;
 mod fencing;
+mod hosts;
 mod killed_in_any_fault;
 mod link_faults;
 mod measurement;

@@ -1,11 +1,11 @@
 //! Puts the operations of a trial together again from its histories.
 
-mod workers;
+mod part;
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
-use self::workers::Workers;
+use self::part::{Part, Workers, confirm, mourn};
 use crate::analysis::across;
 use crate::analysis::checker::{History, Queued, Wait};
 use crate::analysis::clocks::Clocks;
@@ -20,8 +20,7 @@ use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, StepOutcome,
 use crate::history::host::HostFacts;
 use crate::history::injection::Injection;
 use crate::history::operation::Operation;
-use crate::history::reader::HistoryReader;
-use crate::history::trial::{AgentFacts, TrialFacts};
+use crate::history::trial::TrialFacts;
 pub use crate::history::trial_files::events;
 use crate::history::trial_files::{Clock, open};
 use crate::hosts::{ClockMap, RemoteHost};
@@ -66,14 +65,14 @@ pub(crate) fn assemble_by_host(
     // A block of the file that lags behind, again and again: so the grants come nearly in order of time, and are
     // sorted with little more than looking at them.
     while let Some(file) = files.iter_mut().filter(|file| !file.ended).min_by_key(|file| file.at) {
-        file.batch(&mut assembly);
+        assembly.batch(file);
     }
     for file in &mut files {
         assembly.end(file);
     }
     let cut = !assembly.troubles.is_empty() || !assembly.unfinished.is_empty();
-    assembly.confirm(&facts.agents, &files);
-    assembly.mourn(&facts.agents, &files);
+    confirm(&mut assembly.troubles, &facts.agents, &files);
+    mourn(&assembly.injections, &mut assembly.troubles, &facts.agents, &files);
     let told = files.iter().map(|file| file.reader.header().epsilon_ns);
     let step = told.fold(facts.host.clock_step_back_ns, Nanos::max);
     assembly.host.clock_step_back_ns = step;
@@ -116,55 +115,6 @@ struct Assembly<'a> {
     /// The first and last event of any load host.
     span: (Nanos, Nanos),
     clocks: Clocks,
-}
-
-/// A file that is being read.
-struct Part<'a> {
-    agent: u32,
-    name: &'a str,
-    reader: HistoryReader,
-    workers: Workers,
-    /// Time of the last event that was read.
-    at: Nanos,
-    /// Operations that were finished.
-    finished: u64,
-    ended: bool,
-}
-
-impl<'a> Part<'a> {
-    fn new(agent: u32, name: &'a str, reader: HistoryReader) -> Self {
-        let workers = Workers::default();
-        Self { agent, name, reader, workers, at: 0, finished: 0, ended: false }
-    }
-
-    /// Puts the operations of its next block together.
-    fn batch(&mut self, assembly: &mut Assembly<'_>) {
-        let Some(events) = self.reader.batch() else {
-            self.ended = true;
-            return;
-        };
-        assembly.current = assembly.host.of_agent(self.agent);
-        let converted: Option<Vec<Event>> = assembly
-            .current
-            .map(|host| events.iter().map(|it| it.converted(&assembly.maps[host])).collect());
-        match &converted {
-            Some(events) => {
-                assembly.span = events
-                    .iter()
-                    .fold(assembly.span, |(from, to), it| (from.min(it.at), to.max(it.at)));
-            }
-            None => silence::wake(events, &mut assembly.host.standstills),
-        }
-        let timed = converted.as_deref().unwrap_or(events);
-        if assembly.pauses {
-            silence::hear(timed, &mut assembly.injections);
-        }
-        let together = |one: &Event, next: &Event| one.op == next.op && !next.kind.is_news();
-        for steps in events.chunk_by(together) {
-            self.finished += u64::from(assembly.steps(&mut self.workers, steps));
-        }
-        self.at = timed.last().map_or(self.at, |event| event.at);
-    }
 }
 
 impl<'a> Assembly<'a> {
@@ -232,6 +182,35 @@ impl<'a> Assembly<'a> {
         Ok(parts)
     }
 
+    /// Puts the operations of the next block of `part` together.
+    fn batch(&mut self, part: &mut Part<'_>) {
+        let Some(events) = part.reader.batch() else {
+            part.ended = true;
+            return;
+        };
+        self.current = self.host.of_agent(part.agent);
+        let converted: Option<Vec<Event>> = self
+            .current
+            .map(|host| events.iter().map(|it| it.converted(&self.maps[host])).collect());
+        match &converted {
+            Some(events) => {
+                self.span = events
+                    .iter()
+                    .fold(self.span, |(from, to), it| (from.min(it.at), to.max(it.at)));
+            }
+            None => silence::wake(events, &mut self.host.standstills),
+        }
+        let timed = converted.as_deref().unwrap_or(events);
+        if self.pauses {
+            silence::hear(timed, &mut self.injections);
+        }
+        let together = |one: &Event, next: &Event| one.op == next.op && !next.kind.is_news();
+        for steps in events.chunk_by(together) {
+            part.finished += u64::from(self.steps(&mut part.workers, steps));
+        }
+        part.at = timed.last().map_or(part.at, |event| event.at);
+    }
+
     /// Closes what is open at the end of a file, and notes why it is not whole.
     fn end(&mut self, part: &mut Part<'_>) {
         self.current = self.host.of_agent(part.agent);
@@ -244,38 +223,6 @@ impl<'a> Assembly<'a> {
             }
             Some(what) => self.troubles.push(format!("{}: {what}", part.name)),
             None => {}
-        }
-    }
-
-    /// Holds what the agents say to have finished against what was read.
-    fn confirm(&mut self, agents: &[AgentFacts], parts: &[Part<'_>]) {
-        for agent in agents {
-            let read = parts.iter().filter(|part| part.agent == agent.agent);
-            let read: u64 = read.map(|part| part.finished).sum();
-            match agent.finished {
-                Some(said) if said != read => self.troubles.push(format!(
-                    "agent {} reported {said} finished operations, but its histories contain {read}",
-                    agent.agent
-                )),
-                _ => {}
-            }
-        }
-    }
-
-    /// Holds obituaries against what was read: whoever was killed comes to no end of its own, and tells nothing more.
-    fn mourn(&mut self, agents: &[AgentFacts], parts: &[Part<'_>]) {
-        for agent in agents.iter().filter(|agent| agent.obituary.is_some()) {
-            let own = || parts.iter().filter(|part| part.agent == agent.agent);
-            let ended = own().count() > 0 && own().all(|part| part.reader.truncated().is_none());
-            let went_on = |part: &Part<'_>| {
-                silence::outlived(&self.injections, &part.workers.numbers(), part.at)
-            };
-            if ended || own().any(went_on) {
-                self.troubles.push(format!(
-                    "agent {} was reported as killed, but its history has later events",
-                    agent.agent
-                ));
-            }
         }
     }
 

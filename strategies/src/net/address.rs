@@ -182,6 +182,12 @@ impl ServerAddress {
         Some(format!("{directory}/.s.PGSQL.{}", port.unwrap_or_else(|| self.default_port())))
     }
 
+    /// Whether all its servers are on loopback or a Unix socket.
+    pub fn is_local(&self) -> bool {
+        (self.socket().is_some() && self.hosts().count() == 1)
+            || self.hosts().all(|host| is_loopback(split_host(host).0))
+    }
+
     /// Every password in it, for masking.
     pub fn secrets(&self) -> Vec<String> {
         let options = self.options().filter(|it| it.0.contains("pass")).map(|it| it.1);
@@ -269,4 +275,11 @@ pub fn mask(text: &str, secret: &str, cover: &str) -> String {
         }
     }
     masked + &text[from..]
+}
+
+/// Whether `host` is this one, by its name or address.
+pub fn is_loopback(host: &str) -> bool {
+    let host = host.trim_matches(['[', ']']);
+    host == "localhost"
+        || host.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback())
 }

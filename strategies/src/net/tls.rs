@@ -25,8 +25,11 @@ pub(crate) const NAME: &str = "sslservername";
 pub const OPTIONS: [(&str, &str); 4] =
     [("ca", CA), ("cert", CERT), ("key", KEY), ("server-name", NAME)];
 
+/// The options that name files.
+pub const FILES: [&str; 3] = [CA, CERT, KEY];
+
 /// The text of the file that `option` names. An unreadable one is empty, so it matches nothing.
-pub(crate) fn pem(address: &ServerAddress, option: &str) -> Option<String> {
+pub fn pem(address: &ServerAddress, option: &str) -> Option<String> {
     let path = address.option(option).filter(|it| it != "system")?;
     let readable = std::fs::metadata(&path).is_ok_and(|it| it.is_file() && it.len() < 16 << 20);
     Some(if readable { std::fs::read_to_string(path).unwrap_or_default() } else { String::new() })

@@ -19,7 +19,7 @@ use crate::backends::backend::{Backend, Snapshot};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::provider::Provision;
 use crate::backends::redis::server::RedisServer;
-use crate::backends::redis::startup::{Needs, Origin, on_loopback, reconnect};
+use crate::backends::redis::startup::{Needs, Origin, reconnect};
 use crate::backends::server_info::ServerInfo;
 use crate::failure::Failure;
 use crate::network::links::AgentLinks;
@@ -74,7 +74,7 @@ impl ExternalTopology {
         let mut topology = Self { patience: FAILOVER_TIMEOUT, ..Self::new(kind, address) };
         for (number, (host, slots)) in (1..).zip(discovery::masters(address).await?) {
             let node = address.node(&host);
-            if !has_ceiling && !on_loopback(&node.to_string()) {
+            if !has_ceiling && !node.is_local() {
                 return Err(Failure::environment(anyhow!(
                     "{}: its master {host} is not on loopback; add the `ceiling` that its owner allows",
                     topology.place()

@@ -105,7 +105,7 @@ impl Setup<'_> {
         let (connection, mut info) = preflight::check(candidate).await?;
         info.managed = managed.is_some();
         info.ready_ms = ready_ms;
-        info.same_host = info.managed || on_loopback(&address.to_string());
+        info.same_host = info.managed || address.is_local();
         if info.managed {
             // Chosen by the scenario, and stored with it: no surprise to warn of.
             info.warnings.clear();
@@ -118,11 +118,6 @@ impl Setup<'_> {
         }
         Ok((server, managed))
     }
-}
-
-pub(super) fn on_loopback(shown: &str) -> bool {
-    let host = shown.split_once("://").map_or(shown, |(_, rest)| rest);
-    ["/", "127.", "localhost", "[::1]"].iter().any(|local| host.starts_with(local))
 }
 
 /// Connects to an external server without a preflight, so nothing is written to it.

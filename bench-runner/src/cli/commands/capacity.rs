@@ -8,6 +8,7 @@ use results::report::model::View;
 use crate::cli::arguments::{CapacityArgs, RunArgs};
 use crate::cli::commands::run::{asked_for, start};
 use crate::cli::usage::read;
+use crate::cli::view::Launch;
 use crate::exit::Exit;
 use crate::failure::Misuse;
 use crate::planning::selection::select;
@@ -21,7 +22,7 @@ pub(crate) fn run(
     args: CapacityArgs,
     quiet: bool,
     view: View,
-    allow_exec: bool,
+    launch: &Launch,
 ) -> anyhow::Result<Exit> {
     let CapacityArgs { scenario, out, resume, only, target, pause, probe, server_warmup } = args;
     let (mut plan, source) = read(&scenario)?;
@@ -57,5 +58,5 @@ pub(crate) fn run(
     if let Some(pattern) = asked_for(&args) {
         select(&mut plan, &pattern).map_err(Misuse)?;
     }
-    start(plan, &source, &args, view, allow_exec)
+    start(plan, &source, &args, view, launch)
 }

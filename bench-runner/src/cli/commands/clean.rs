@@ -11,6 +11,7 @@ use crate::os::terminal;
 use crate::planning::selection::select;
 use crate::run::capacity::plan::convert;
 use crate::run::cleanup::clean;
+use crate::run::distribute::distribute;
 use crate::store::run_directory::RunDirectory;
 use crate::store::saved_run::SavedRun;
 use crate::trial::schedule::keep_the_one_with;
@@ -38,6 +39,9 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
     if let (Some(1), Some(seed)) = (saved.plan()["trials"].as_u64(), saved.plan()["seed"].as_u64())
     {
         keep_the_one_with(&mut plan, seed);
+    }
+    if let Some(hosts) = saved.hosts() {
+        distribute(&mut plan, hosts)?;
     }
     if let Err(failure) = directory.must_have_plan(&serde_json::to_value(&plan)?) {
         terminal::error(&failure.error);

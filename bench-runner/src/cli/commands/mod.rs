@@ -11,6 +11,7 @@ pub mod gate;
 pub mod history;
 pub mod init;
 pub mod judge;
+pub(crate) mod kubernetes;
 pub mod list;
 pub(crate) mod man;
 pub mod plan;

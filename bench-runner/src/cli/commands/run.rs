@@ -7,12 +7,15 @@ use tokio::task::JoinSet;
 
 use crate::cli::arguments::RunArgs;
 use crate::cli::usage::{Misuse, read};
+use crate::cli::view::Launch;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::fleet::broker::BrokerArgs;
 use crate::os::signals::Signals;
 use crate::os::terminal;
 use crate::plan::Plan;
 use crate::planning::selection;
+use crate::run::distribute::distribute;
 use crate::run::execute::{Order, execute_with};
 use crate::run::gates::Gates;
 use crate::run::limits::respect_ceilings;
@@ -24,10 +27,10 @@ use crate::trial::schedule;
 
 /// Runs a scenario.
 pub fn run(args: &RunArgs) -> anyhow::Result<Exit> {
-    run_with(args, View::default(), false)
+    run_with(args, View::default(), &Launch::default())
 }
 
-pub(crate) fn run_with(args: &RunArgs, view: View, allow_exec: bool) -> anyhow::Result<Exit> {
+pub(crate) fn run_with(args: &RunArgs, view: View, launch: &Launch) -> anyhow::Result<Exit> {
     let (mut plan, source) = read(&args.scenario)?;
     if let Some(trial) = args.trial {
         must_have(&plan, trial)?;
@@ -38,7 +41,7 @@ pub(crate) fn run_with(args: &RunArgs, view: View, allow_exec: bool) -> anyhow::
     if let Some(trial) = args.trial {
         schedule::keep_one(&mut plan, trial);
     }
-    start(plan, &source, args, view, allow_exec)
+    start(plan, &source, args, view, launch)
 }
 
 /// Checks baselines and ceilings, and runs `plan`.
@@ -47,9 +50,9 @@ pub(super) fn start(
     source: &Source,
     args: &RunArgs,
     view: View,
-    allow_exec: bool,
+    launch: &Launch,
 ) -> anyhow::Result<Exit> {
-    if let Some(what) = plan.executes().filter(|_| !allow_exec) {
+    if let Some(what) = plan.executes().filter(|_| !launch.allow_exec) {
         return Err(Misuse(format!(
             "{}: {what}; pass --allow-exec if you trust this scenario",
             source.file
@@ -57,6 +60,22 @@ pub(super) fn start(
         .into());
     }
     Gates::read(plan.gates.iter().map(String::as_str))?.must_have_baselines()?;
+    let (hosts, broker) = launch.hosts.as_ref().map(|(hosts, broker)| (*hosts, broker)).unzip();
+    if let Some(saved) = args.resume.as_deref().and_then(|run| SavedRun::open(run).ok())
+        && saved.hosts() != hosts
+    {
+        let flags = saved
+            .hosts()
+            .map_or_else(|| "without --hosts".to_owned(), |it| format!("with --hosts {it}"));
+        return Err(Misuse(format!(
+            "cannot resume {}: it was started {flags}; resume it the same way",
+            saved.path().display()
+        ))
+        .into());
+    }
+    if let Some(hosts) = hosts {
+        distribute(&mut plan, hosts)?;
+    }
     respect_ceilings(&plan, source)?;
     plan.server_warmup = args.server_warmup.map_or(plan.server_warmup, Into::into);
     let order = Order {
@@ -68,7 +87,7 @@ pub(super) fn start(
         loudness: if args.quiet { Loudness::Quiet } else { Loudness::Normal },
         program: std::env::current_exe().context("cannot locate the lockbench executable")?,
     };
-    match carry_out(order, view) {
+    match carry_out(order, view, broker) {
         Ok(exit) => Ok(exit),
         Err(Failure { exit, error }) => {
             terminal::error(&error);
@@ -89,14 +108,14 @@ fn must_have(plan: &Plan, trial: u32) -> Result<(), Misuse> {
 }
 
 /// On this thread alone: agents and servers are tied to its life.
-fn carry_out(order: Order<'_>, view: View) -> Result<Exit, Failure> {
+fn carry_out(order: Order<'_>, view: View, broker: Option<&BrokerArgs>) -> Result<Exit, Failure> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let done = runtime.block_on(async {
         let mut listeners = JoinSet::new();
         let signals = Signals::listen(&mut listeners)?;
         let mut abort = signals.clone();
         tokio::select! {
-            done = Box::pin(execute_with(order, signals, view)) => done,
+            done = Box::pin(execute_with(order, signals, view, broker)) => done,
             exit = abort.abort() => Err(Failure { exit, error: anyhow!("aborted; completed trials are saved") }),
         }
     });

@@ -54,6 +54,7 @@ impl Fault for KillClient {
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let Some(number) = self.victim else { return Ok(None) };
         let Some(how) = scene.agents.obituary(number)? else { return Ok(None) };
+        let number = scene.agents.id(number);
         ensure!(how.ends_with(KILLED), "agent {number} {how} independently of the fault");
         Ok(Some(format!("agent {number} terminated: {how}")))
     }

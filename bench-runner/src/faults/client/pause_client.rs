@@ -49,9 +49,9 @@ impl Fault for PauseClient {
         Ok(Hit::agent(scene.agents, number))
     }
 
-    async fn proof(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
+    async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let stopped = self.victim.filter(|(_, process)| process.complete_stop());
-        Ok(stopped.map(|(number, _)| format!("agent {number} was paused")))
+        Ok(stopped.map(|(number, _)| format!("agent {} was paused", scene.agents.id(number))))
     }
 
     async fn lasted(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {

@@ -96,10 +96,11 @@ impl Fault for SlowClient {
         Ok(Hit::agent(scene.agents, number))
     }
 
-    async fn proof(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
+    async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let Some(victim) = &self.victim else { return Ok(None) };
         let enough = victim.stops.count.load(Ordering::Relaxed) >= SEEN;
-        Ok(enough.then(|| format!("agent {} was paused {SEEN} times", victim.number)))
+        Ok(enough
+            .then(|| format!("agent {} was paused {SEEN} times", scene.agents.id(victim.number))))
     }
 
     async fn lasted(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {

@@ -97,14 +97,7 @@ impl LinkFault {
             vec!["witness".to_owned()]
         } else if self.fault.strikes == self.fault.servers.len() {
             // This includes sentinels.
-            scene
-                .testbed
-                .node(&self.fault.servers[0])?
-                .0
-                .nodes()
-                .into_iter()
-                .map(|(name, _)| name)
-                .collect()
+            scene.testbed.links().0.backend_of(&self.fault.servers[0])?
         } else {
             scene.choose_servers(&self.fault)
         };
@@ -116,7 +109,7 @@ impl LinkFault {
         let servers = servers.join(", ");
         Ok(match chosen {
             Some(agent) => Hit {
-                target: format!("link of agent {agent} to {servers}"),
+                target: format!("link of agent {} to {servers}", scene.agents.id(agent)),
                 ..Hit::agent(scene.agents, agent)
             },
             None => Hit { target: format!("all links to {servers}"), workers: None },

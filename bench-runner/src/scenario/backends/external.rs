@@ -1,7 +1,7 @@
 //! The address of an external backend, with the `username`, `password` and `tls` beside it.
 
 use itertools::Itertools;
-use strategies::net::address::{SENTINEL_LOGIN, ServerAddress, split_host};
+use strategies::net::address::{SENTINEL_LOGIN, ServerAddress};
 use strategies::net::tls;
 use strategies::strategy::BackendKind;
 
@@ -11,7 +11,7 @@ use crate::scenario::backends::addresses::{Environment, Terms, Written, expand, 
 use crate::scenario::backends::url;
 use crate::scenario::syntax::diagnostic::Complaint;
 use crate::scenario::syntax::fields::Fields;
-use crate::scenario::syntax::values::{is_loopback, scalar};
+use crate::scenario::syntax::values::scalar;
 use crate::scenario::syntax::yaml::{Node, Shape};
 
 pub(super) struct Reader<'a> {
@@ -54,9 +54,9 @@ impl Reader<'_> {
             address = self.tls(settings, address)?;
         }
         self.check(node, url::validate(self.product, &address))?;
-        let local = (address.socket().is_some() && address.hosts().count() == 1)
-            || address.hosts().all(|host| is_loopback(split_host(host).0));
-        let Some(complaint) = terms.complaint(&address.to_string(), local, node.place) else {
+
+        let Some(complaint) = terms.complaint(&address.to_string(), address.is_local(), node.place)
+        else {
             return Some(address);
         };
         self.complaints.push(complaint);

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use results::text::duration;
 use serde::Serialize;
+pub use strategies::net::address::is_loopback;
 
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
 use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
@@ -332,13 +333,6 @@ impl Serialize for Shown {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(&show(self.0))
     }
-}
-
-/// Whether `host` is this one, by its name or address.
-pub fn is_loopback(host: &str) -> bool {
-    let host = host.trim_matches(['[', ']']);
-    host == "localhost"
-        || host.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback())
 }
 
 #[cfg(test)]

@@ -324,3 +324,8 @@ fn unreadable(text: &str, error: &granit_parser::ScanError) -> Complaint {
 
 #[cfg(test)]
 mod tests;
+
+/// `value` as a YAML document.
+pub(crate) fn write(value: &serde_json::Value) -> anyhow::Result<String> {
+    Ok(serde_saphyr::to_string(value)?)
+}

@@ -1,0 +1,111 @@
+//! The arguments of the commands that read saved runs.
+
+use std::path::PathBuf;
+
+use clap::{Args, ValueEnum};
+
+use crate::cli::which_violation::WhichViolation;
+
+/// The directory of a saved run.
+#[derive(Debug, Clone, Args)]
+pub struct RunPath {
+    /// The directory of the run, such as runs/latest.
+    pub run: PathBuf,
+}
+
+/// What `gate` takes.
+#[derive(Debug, Clone, Args)]
+pub struct GateArgs {
+    /// The directory of the run, such as runs/latest.
+    pub run: PathBuf,
+    /// The saved run to compare with; overrides any baseline named in the gates.
+    #[arg(long, value_name = "RUN")]
+    pub baseline: Option<String>,
+}
+
+/// What `report` takes.
+#[derive(Debug, Clone, Args)]
+pub struct ReportArgs {
+    /// The directory of the run, such as runs/latest.
+    pub run: PathBuf,
+    /// Output format; see `lockbench list reports`.
+    #[arg(long, default_value = "text")]
+    pub format: String,
+}
+
+/// What `compare` takes.
+#[derive(Debug, Clone, Args)]
+pub struct CompareArgs {
+    /// The directory of the base run.
+    pub base: PathBuf,
+    /// The directory of the candidate run.
+    #[arg(required_unless_present = "variants", conflicts_with = "variants")]
+    pub candidate: Option<PathBuf>,
+    /// Compare two variants of a single run: base and candidate.
+    #[arg(long, value_name = "BASE,CANDIDATE", value_delimiter = ',', num_args = 1..=2)]
+    pub variants: Option<Vec<String>>,
+    /// Compare runs even if their scenarios or environments differ; lists the differences first.
+    #[arg(long)]
+    pub anyway: bool,
+    /// Output format.
+    #[arg(long, value_enum, default_value = "text")]
+    pub format: CompareFormat,
+}
+
+/// How a comparison is printed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum CompareFormat {
+    /// Plain text.
+    Text,
+    /// Markdown, for pull requests.
+    Markdown,
+    /// Machine-readable JSON.
+    Json,
+    /// One offline page.
+    Html,
+}
+
+/// What `trend` takes.
+#[derive(Debug, Clone, Args)]
+pub struct TrendArgs {
+    /// The metric, as named in gates: throughput, goodput, response.p99, cost.commands, ...
+    pub metric: String,
+    /// The run directories, oldest first.
+    #[arg(required = true, num_args = 2..)]
+    pub runs: Vec<PathBuf>,
+    /// Output format.
+    #[arg(long, value_enum, default_value = "text")]
+    pub format: TrendFormat,
+}
+
+/// How a trend is printed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum TrendFormat {
+    /// Plain text.
+    Text,
+    /// SVG chart.
+    Svg,
+    /// Machine-readable JSON.
+    Json,
+}
+
+/// What `history` takes.
+#[derive(Debug, Clone, Args)]
+pub struct HistoryArgs {
+    /// The directory of the run, such as runs/latest.
+    pub run: PathBuf,
+    /// Id of the cell, as `lockbench plan` prints it.
+    pub cell: String,
+    /// Trial number (default: the first trial, or the first with a violation).
+    #[arg(long)]
+    pub trial: Option<u32>,
+    /// Only events of this lock key.
+    #[arg(long, conflicts_with = "violation")]
+    pub key: Option<u32>,
+    /// Trace the violation with this number, or `list` the violations.
+    #[arg(long, value_name = "N", num_args = 0..=1)]
+    pub violation: Option<Option<WhichViolation>>,
+    /// Write the violation's timeline to this SVG file; `-` for standard output.
+    #[arg(long, value_name = "FILE", requires = "violation")]
+    pub svg: Option<PathBuf>,
+}

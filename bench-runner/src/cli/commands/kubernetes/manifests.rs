@@ -1,0 +1,264 @@
+//! The Kubernetes objects of one distributed run.
+
+use std::collections::BTreeSet;
+use std::path::{Component, Path, PathBuf};
+
+use anyhow::Result;
+use itertools::Itertools;
+use results::text::escape::{plain, shell};
+use serde_json::{Value, json};
+use strategies::program::Program;
+
+use crate::cli::arguments::KubernetesArgs;
+use crate::plan::Plan;
+use crate::scenario::syntax::yaml;
+
+const NATS_IMAGE: &str = "nats:2.11.9-alpine";
+/// Where every pod mounts the certificate for NATS.
+const TLS: &str = "/lockbench/nats";
+/// The user in the Dockerfile, and its home.
+const USER: u32 = 65532;
+const HOME: &str = "/lockbench/home";
+
+pub(super) struct Manifests<'a> {
+    pub(super) args: &'a KubernetesArgs,
+    pub(super) plan: &'a Plan,
+    /// Its text, without secrets.
+    pub(super) scenario: String,
+    pub(super) variables: BTreeSet<String>,
+    /// The paths of its TLS files.
+    pub(super) files: Vec<String>,
+}
+
+impl Manifests<'_> {
+    pub(super) fn yaml(&self) -> Result<String> {
+        let gibibytes = 10 + (self.plan.history_bytes() >> 29);
+        let claim = json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": format!("{gibibytes}Gi") } } });
+        let service = json!({ "selector": self.labels("nats"), "ports": [{ "port": 4222 }] });
+        let objects = [
+            ("v1", "ConfigMap", "scenario", json!({ "scenario.yaml": self.scenario })),
+            ("v1", "PersistentVolumeClaim", "results", claim),
+            ("v1", "Service", "nats", service),
+            ("apps/v1", "Deployment", "nats", self.broker()),
+            ("batch/v1", "Job", "hosts", self.hosts()?),
+            ("batch/v1", "Job", "controller", self.controller()),
+        ];
+        let mut yaml = self.secrets();
+        for (version, kind, role, body) in objects {
+            let metadata = json!({ "name": self.name(role), "labels": self.labels(role) });
+            let mut object = json!({ "apiVersion": version, "kind": kind, "metadata": metadata });
+            object[if kind == "ConfigMap" { "data" } else { "spec" }] = body;
+            yaml.extend(["---\n", &yaml::write(&object)?]);
+        }
+        Ok(yaml)
+    }
+
+    /// A comment with the commands that create the Secrets.
+    fn secrets(&self) -> String {
+        let keys = [
+            ("nats", "--from-file=ca.crt --from-file=tls.crt --from-file=tls.key".to_owned()),
+            (
+                "env",
+                self.variables.iter().map(|it| format!("--from-literal={it}=\"${it}\"")).join(" "),
+            ),
+            (
+                "tls",
+                self.files
+                    .iter()
+                    .enumerate()
+                    .map(|(index, path)| format!("--from-file=file-{index}={}", shell(path)))
+                    .join(" "),
+            ),
+        ];
+        let command = |(role, keys): &(&str, String)| {
+            format!("#   kubectl create secret generic {} {}\n", self.name(role), plain(keys))
+        };
+        let commands = keys.iter().filter(|it| !it.1.is_empty()).map(command).join("");
+        format!(
+            "# Create these Secrets first. tls.crt is a server and client certificate for {}.\n{commands}",
+            self.name("nats")
+        )
+    }
+
+    fn name(&self, role: &str) -> String {
+        format!("{}-{role}", self.args.name)
+    }
+
+    fn labels(&self, role: &str) -> Value {
+        json!({ "app.kubernetes.io/instance": self.args.name, "app.kubernetes.io/component": role })
+    }
+
+    /// A pod that meets the `restricted` Pod Security Standard.
+    fn pod(&self, role: &str, image: &str, command: &[String]) -> Value {
+        let mut pod = json!({
+            "metadata": { "labels": self.labels(role) },
+            "spec": {
+                "automountServiceAccountToken": false,
+                "enableServiceLinks": false,
+                "securityContext": {
+                    "runAsNonRoot": true,
+                    "runAsUser": USER,
+                    "fsGroup": USER,
+                    "seccompProfile": { "type": "RuntimeDefault" },
+                },
+                "containers": [{
+                    "name": role,
+                    "image": image,
+                    "command": command,
+                    // A CPU limit would throttle the load and distort latencies.
+                    "resources": { "requests": { "cpu": "1", "memory": "512Mi" } },
+                    "securityContext": {
+                        "allowPrivilegeEscalation": false,
+                        "capabilities": { "drop": ["ALL"] },
+                    },
+                }],
+            },
+        });
+        mount(&mut pod, "nats", json!({ "secret": { "secretName": self.name("nats") } }));
+        pod
+    }
+
+    fn broker(&self) -> Value {
+        let command = words(&format!(
+            "nats-server --jetstream --store_dir /lockbench/data --tlsverify --tlscacert {TLS}/ca.crt --tlscert {TLS}/tls.crt --tlskey {TLS}/tls.key"
+        ));
+        let mut pod = self.pod("nats", NATS_IMAGE, &command);
+        mount(&mut pod, "data", json!({ "emptyDir": {} }));
+        json!({
+            "selector": { "matchLabels": self.labels("nats") },
+            "strategy": { "type": "Recreate" },
+            "template": pod,
+        })
+    }
+
+    fn lockbench(&self, command: &str) -> Vec<String> {
+        words(&format!(
+            "lockbench {command} --wait 10m --nats tls://{}:4222 --nats-ca {TLS}/ca.crt --nats-cert {TLS}/tls.crt --nats-key {TLS}/tls.key",
+            self.name("nats")
+        ))
+    }
+
+    /// A Job that never restarts a pod: a lost host must show in the result.
+    fn job(&self, mut pod: Value) -> Value {
+        let search = if self.args.capacity { 1800 * self.plan.cells.len() as u64 } else { 0 };
+        let planned = self.plan.duration().saturating_add(self.plan.second_look()).as_secs();
+        pod["spec"]["restartPolicy"] = "Never".into();
+        pod["spec"]["containers"][0]["workingDir"] = HOME.into();
+        json!({
+            "backoffLimit": 0,
+            "activeDeadlineSeconds": planned.saturating_mul(3).saturating_add(3600 + search),
+            "ttlSecondsAfterFinished": 86400,
+            "template": pod,
+        })
+    }
+
+    fn hosts(&self) -> Result<Value> {
+        let mut allowed = BTreeSet::new();
+        for cell in self.plan.resolved() {
+            allowed.insert(match cell.strategy.driver().map(|it| &it.program) {
+                Some(Program::Library(..)) => format!("--allow-driver={}", cell.entry.name),
+                Some(Program::Command(words, _)) => {
+                    format!("--allow-exec={}", shlex::try_join(words.iter().map(String::as_str))?)
+                }
+                None => continue,
+            });
+        }
+        let mut command = self.lockbench("host --once --name host-$(JOB_COMPLETION_INDEX)");
+        command.extend(allowed.iter().map(|it| literal(it)));
+        let mut pod = self.pod("hosts", &self.args.image, &command);
+        let spread = |key| {
+            json!({
+                "topologyKey": key,
+                "maxSkew": 1,
+                "whenUnsatisfiable": "ScheduleAnyway",
+                "labelSelector": { "matchLabels": self.labels("hosts") },
+            })
+        };
+        pod["spec"]["topologySpreadConstraints"] =
+            ["topology.kubernetes.io/zone", "kubernetes.io/hostname"].map(spread).into();
+        let mut job = self.job(pod);
+        job["completionMode"] = "Indexed".into();
+        job["completions"] = self.args.hosts.into();
+        job["parallelism"] = self.args.hosts.into();
+        Ok(job)
+    }
+
+    pub(super) fn controller_command(&self) -> Vec<String> {
+        let KubernetesArgs { capacity, hosts, allow_exec, flags, .. } = self.args;
+        let verb = if *capacity { "capacity" } else { "run" };
+        let mut command = self.lockbench(&format!(
+            "{verb} /lockbench/scenario/scenario.yaml --out /lockbench/results --hosts {hosts}"
+        ));
+        command.extend(allow_exec.then(|| "--allow-exec".to_owned()));
+        command.extend(flags.iter().map(|it| literal(it)));
+        command
+    }
+
+    fn controller(&self) -> Value {
+        let mut pod = self.pod("controller", &self.args.image, &self.controller_command());
+        mount(&mut pod, "scenario", json!({ "configMap": { "name": self.name("scenario") } }));
+        mount(
+            &mut pod,
+            "results",
+            json!({ "persistentVolumeClaim": { "claimName": self.name("results") } }),
+        );
+        if !self.files.is_empty() {
+            mount(&mut pod, "tls", json!({ "secret": { "secretName": self.name("tls") } }));
+        }
+        let container = &mut pod["spec"]["containers"][0];
+        for (index, path) in self.files.iter().enumerate() {
+            push(
+                &mut container["volumeMounts"],
+                json!({ "name": "tls", "subPath": format!("file-{index}"), "mountPath": in_pod(path) }),
+            );
+        }
+        for name in &self.variables {
+            let optional = !self.scenario.contains(&format!("${{{name}}}"));
+            let secret = json!({ "name": self.name("env"), "key": name, "optional": optional });
+            push(
+                &mut container["env"],
+                json!({ "name": name, "valueFrom": { "secretKeyRef": secret } }),
+            );
+        }
+        self.job(pod)
+    }
+}
+
+/// Adds `volume` to `pod` at `/lockbench/NAME`.
+fn mount(pod: &mut Value, name: &str, mut volume: Value) {
+    volume["name"] = name.into();
+    push(&mut pod["spec"]["volumes"], volume);
+    push(
+        &mut pod["spec"]["containers"][0]["volumeMounts"],
+        json!({ "name": name, "mountPath": format!("/lockbench/{name}") }),
+    );
+}
+
+fn push(list: &mut Value, item: Value) {
+    match list {
+        Value::Array(items) => items.push(item),
+        _ => *list = Value::Array(vec![item]),
+    }
+}
+
+/// Where the controller's pod looks for `path`.
+fn in_pod(path: &str) -> PathBuf {
+    let mut absolute = PathBuf::new();
+    for part in Path::new(HOME).join(path).components() {
+        if part == Component::ParentDir {
+            absolute.pop();
+        } else {
+            absolute.push(part);
+        }
+    }
+    absolute
+}
+
+fn words(text: &str) -> Vec<String> {
+    text.split(' ').map(str::to_owned).collect()
+}
+
+/// Keeps the kubelet from expanding `$(NAME)` in `word`.
+fn literal(word: &str) -> String {
+    word.replace('$', "$$")
+}

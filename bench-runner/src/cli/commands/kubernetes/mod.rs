@@ -1,0 +1,71 @@
+//! `lockbench kubernetes`: validates a scenario as its pod will, and prints the manifests.
+
+mod manifests;
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+
+use anyhow::{Result, bail};
+use clap::CommandFactory;
+use itertools::Itertools;
+use strategies::net::tls;
+
+use self::manifests::Manifests;
+use crate::cli::arguments::{Arguments, KubernetesArgs};
+use crate::cli::usage::read_with;
+use crate::exit::Exit;
+use crate::failure::Misuse;
+use crate::os::terminal;
+use crate::plan::Plan;
+use crate::run::distribute::distribute;
+use crate::run::limits::respect_ceilings;
+use crate::scenario::Scenario;
+use crate::scenario::syntax::secrets;
+
+pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
+    let variables = RefCell::new(BTreeSet::new());
+    // The values may exist only in the cluster. A stand-in passes as an address, a password or a port.
+    let environment = |name: &str| {
+        variables
+            .borrow_mut()
+            .insert(Some(name).filter(|it| secrets::is_variable_name(it))?.to_owned());
+        Some(std::env::var(name).unwrap_or_else(|_| {
+            if name.ends_with("PORT") { "1".to_owned() } else { format!("{name}.invalid") }
+        }))
+    };
+    let (mut plan, source) = read_with(&args.scenario, &environment)?;
+    let reject = |problem: &str| Misuse(format!("{}: {problem}", source.file));
+    let (scenario, addresses) = (secrets::removed(&source.text), plan.addresses());
+    let public = Plan::from_scenario(&Scenario::parse(&source.file, &scenario, &environment));
+    if !public.is_ok_and(|it| it.addresses() == addresses && it.effective == plan.effective) {
+        bail!(reject(
+            "it contains credentials, which a ConfigMap would expose; write `username: USER` and `password: ${NAME}` beside the address, and the pod reads NAME from a Secret"
+        ));
+    }
+    if let Some(address) = addresses.iter().find(|it| it.is_local()) {
+        bail!(reject(&format!("pods cannot reach {address}; give the address of a Service")));
+    }
+    distribute(&mut plan, args.hosts)?;
+    if let Some(what) = plan.executes().filter(|_| !args.allow_exec) {
+        bail!(reject(&format!("{what}; pass --allow-exec if you trust this scenario")));
+    }
+    if !args.capacity {
+        respect_ceilings(&plan, &source)?;
+    } else if plan.slo_response.is_none() {
+        bail!(reject("--capacity needs an SLO; add a line such as `slo: { response: 100ms }`"));
+    }
+    let files = addresses
+        .iter()
+        .cartesian_product(tls::FILES)
+        .filter_map(|(address, option)| address.option(option));
+    let files = files.filter(|it| it != "system").unique().collect();
+    let manifests = Manifests { args, plan: &plan, scenario, variables: variables.take(), files };
+    if let Err(error) = Arguments::command().try_get_matches_from(manifests.controller_command()) {
+        bail!(Misuse(format!(
+            "the flags after `--` are invalid: {}",
+            error.to_string().lines().next().unwrap_or_default().trim_start_matches("error: ")
+        )));
+    }
+    terminal::print(&manifests.yaml()?)?;
+    Ok(Exit::Pass)
+}

@@ -1,0 +1,203 @@
+//! The controller's side of one host: heartbeats, which are also clock probes, and orders.
+
+use std::cell::Cell;
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, anyhow, bail};
+use async_nats::{Client, RequestErrorKind, connection};
+use results::hosts::Probe;
+use serde::de::DeserializeOwned;
+use strategies::clock::Moment;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+
+use crate::fleet::broker::Broker;
+use crate::fleet::protocol::{Command, HOST_TIMEOUT, Identity, Request, Status};
+
+const PROBE_EVERY: Duration = Duration::from_millis(100);
+/// An unanswered request is repeated after this time.
+const RESEND: Duration = Duration::from_secs(2);
+/// The probes before a trial that its start is based on. The first of a run are sent without a pause.
+const RECENT: usize = 10;
+
+#[derive(Default)]
+struct State {
+    probes: VecDeque<Probe>,
+    granted: u64,
+    stop: bool,
+    lost: Option<String>,
+}
+
+struct Channel {
+    client: Client,
+    subject: String,
+    controller: String,
+    state: watch::Sender<State>,
+}
+
+impl Channel {
+    /// `None` without a reply.
+    async fn ask<T: DeserializeOwned>(&self, request: &Request) -> Result<Option<T>> {
+        let payload = serde_json::to_vec(&(&self.controller, request))?;
+        match timeout(RESEND, self.client.request(self.subject.clone(), payload.into())).await {
+            Ok(Ok(reply)) => {
+                let reply: Result<T, String> =
+                    serde_json::from_slice(&reply.payload).context("its reply is invalid")?;
+                reply.map(Some).map_err(anyhow::Error::msg)
+            }
+            Ok(Err(error)) if error.kind() == RequestErrorKind::MaxPayloadExceeded => {
+                bail!("an order exceeds the max_payload of NATS; raise it")
+            }
+            Ok(Err(_)) => {
+                sleep(PROBE_EVERY).await;
+                Ok(None)
+            }
+            Err(_) => Ok(None),
+        }
+    }
+
+    /// The reply, and when the request that it answers was sent.
+    async fn insist<T: DeserializeOwned>(&self, request: &Request) -> Result<(T, Moment)> {
+        let deadline = Moment::now() + HOST_TIMEOUT;
+        while let sent = Moment::now()
+            && sent < deadline
+        {
+            if let Some(reply) = self.ask(request).await? {
+                return Ok((reply, sent));
+            }
+        }
+        let connected = self.client.connection_state() == connection::State::Connected;
+        bail!(
+            "{} for {} s",
+            if connected { "no reply through NATS" } else { "no connection to NATS" },
+            HOST_TIMEOUT.as_secs()
+        )
+    }
+
+    async fn heartbeats(&self) -> Result<std::convert::Infallible> {
+        self.insist::<()>(&Request::Claim).await?;
+        loop {
+            let stop = self.state.borrow().stop;
+            let (Status { now, granted }, sent) = self.insist(&Request::Probe { stop }).await?;
+            let probe = Probe { sent: sent.0, host: now, received: Moment::now().0 };
+            self.state.send_modify(|state| {
+                state.probes.push_back(probe);
+                state.granted = granted;
+            });
+            if self.state.borrow().probes.len() >= RECENT {
+                sleep(PROBE_EVERY).await;
+            }
+        }
+    }
+}
+
+/// A host that this controller has claimed.
+pub(crate) struct HostLink {
+    pub(crate) identity: Identity,
+    channel: Arc<Channel>,
+    orders: Cell<u64>,
+    _heartbeats: JoinSet<()>,
+}
+
+impl HostLink {
+    pub(super) fn claim(broker: &Broker, controller: &str, identity: Identity) -> Self {
+        let channel = Arc::new(Channel {
+            client: broker.control.clone(),
+            subject: broker.subject(&identity.name),
+            controller: controller.to_owned(),
+            state: watch::Sender::default(),
+        });
+        let (mut heartbeats, own) = (JoinSet::new(), Arc::clone(&channel));
+        let task = async move {
+            let Err(error) = own.heartbeats().await;
+            own.state.send_modify(|state| state.lost = Some(format!("{error:#}")));
+        };
+        heartbeats.spawn_on(task, &broker.thread);
+        Self { identity, channel, orders: Cell::new(0), _heartbeats: heartbeats }
+    }
+
+    /// Waits for `condition`, or until the host is lost.
+    async fn until(&self, condition: impl Fn(&State) -> bool) {
+        // The sender lives as long as `self`.
+        drop(
+            self.channel.state.subscribe().wait_for(|it| it.lost.is_some() || condition(it)).await,
+        );
+    }
+
+    /// Why the host is lost, if it is.
+    pub(crate) fn lost(&self) -> Option<String> {
+        Some(format!(
+            "host {} was lost: {}",
+            self.identity.name,
+            self.channel.state.borrow().lost.as_ref()?
+        ))
+    }
+
+    /// Runs `command`, for as long as the host answers heartbeats.
+    pub(crate) async fn order<T: DeserializeOwned>(&self, command: Command) -> Result<T> {
+        let number = self.orders.replace(self.orders.get() + 1) + 1;
+        let result = async {
+            self.until(|state| state.probes.len() >= RECENT).await;
+            let mut text = String::new();
+            loop {
+                let request = Request::Order { number, command: command.clone(), from: text.len() };
+                let Some((part, more)) = self.channel.ask::<(String, bool)>(&request).await? else {
+                    continue;
+                };
+                text += &part;
+                if !more {
+                    return anyhow::Ok(serde_json::from_str(&text)?);
+                }
+            }
+        };
+        self.unless_lost(result).await
+    }
+
+    /// The `result` of work for this host, which is cancelled if the host is lost first.
+    pub(crate) async fn unless_lost<T>(
+        &self,
+        result: impl Future<Output = Result<T>>,
+    ) -> Result<T> {
+        tokio::select! {
+            biased;
+            () = self.until(|_| false) => Err(anyhow!(self.lost().unwrap_or_default())),
+            result = result => result.with_context(|| format!("host {}", self.identity.name)),
+        }
+    }
+
+    /// Forgets all but the latest probes, and returns those.
+    pub(crate) fn recent_probes(&self) -> Vec<Probe> {
+        self.channel
+            .state
+            .send_modify(|it| drop(it.probes.drain(..it.probes.len().saturating_sub(RECENT))));
+        self.channel.state.borrow().probes.iter().copied().collect()
+    }
+
+    /// At most `limit` of the probes since then: the quickest of each period.
+    pub(crate) fn probes(&self, limit: usize) -> Vec<Probe> {
+        let all: Vec<Probe> = self.channel.state.borrow().probes.iter().copied().collect();
+        let periods = all.chunks(all.len().div_ceil(limit).max(1));
+        periods
+            .filter_map(|it| {
+                it.iter().copied().min_by_key(|it| it.received.saturating_sub(it.sent))
+            })
+            .collect()
+    }
+
+    pub(crate) fn granted(&self) -> u64 {
+        self.channel.state.borrow().granted
+    }
+
+    /// Makes the next heartbeat stop the load for good. Its results can still be collected.
+    pub(crate) fn stop(&self) {
+        self.channel.state.send_modify(|state| state.stop = true);
+    }
+
+    pub(super) async fn release(self) {
+        // A host that misses this frees itself after its timeout.
+        let _ = self.channel.ask::<()>(&Request::Release).await;
+    }
+}

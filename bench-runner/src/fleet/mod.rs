@@ -1,0 +1,138 @@
+//! The load hosts of a distributed run, as the controller sees them.
+
+pub(crate) mod broker;
+pub(crate) mod link;
+pub(crate) mod placement;
+pub(crate) mod protocol;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Result, bail, ensure};
+use futures_util::StreamExt;
+use futures_util::future::{join_all, try_join_all};
+use itertools::Itertools;
+use strategies::clock::Moment;
+use strategies::net::tls;
+use tokio::time::timeout;
+use uuid::Uuid;
+
+use self::broker::{Broker, BrokerArgs};
+use self::link::HostLink;
+use self::protocol::{Command, Identity, SiteOrder, VERSION};
+use crate::network::links::LinkPlan;
+use crate::os::terminal;
+use crate::plan::Plan;
+
+/// A round of discovery ends when no host has replied for this long.
+const QUIET: Duration = Duration::from_millis(250);
+
+pub(crate) struct Fleet {
+    pub(crate) hosts: Vec<HostLink>,
+    pub(crate) broker: Broker,
+    /// Without its `backends`, which depend on the trial.
+    pub(crate) site: SiteOrder,
+}
+
+impl Fleet {
+    /// Finds and claims the hosts of `plan`.
+    pub(crate) async fn claim(args: &BrokerArgs, plan: &Plan) -> Result<Self> {
+        let broker = Broker::connect(args).await?;
+        broker.check_jetstream().await?;
+        let found = discover(&broker, args, plan.hosts().unwrap_or(1) as usize).await?;
+        let (addresses, here) = (plan.addresses(), protocol::loopback()?);
+        // Hosts with a server each would all acquire the same lock.
+        if let Some(address) = addresses.iter().find(|it| it.is_local())
+            && let Some(host) = found.iter().find(|it| it.loopback != here)
+        {
+            bail!(
+                "{address} would be a different server on host {}; give an address that all hosts reach",
+                host.name
+            );
+        }
+        let files = addresses
+            .iter()
+            .cartesian_product(tls::FILES)
+            .filter_map(|(address, option)| address.option(option).zip(tls::pem(address, option)));
+        let site = SiteOrder {
+            links: LinkPlan::of(plan),
+            backends: Vec::new(),
+            own_clocks: plan.own_clocks,
+            secrets: plan.secrets(),
+            files: files.collect(),
+        };
+        let controller = Uuid::new_v4().to_string();
+        let hosts = found.into_iter().map(|it| HostLink::claim(&broker, &controller, it)).collect();
+        Ok(Self { hosts, broker, site })
+    }
+
+    /// Has every host accept and build the drivers of `plan`.
+    pub(crate) async fn build(&self, plan: &Plan) -> Result<()> {
+        let strategies = plan
+            .resolved()
+            .map(|cell| cell.saved.strategy)
+            .unique_by(|it| (it.name.clone(), it.options.clone()));
+        let command = Command::Build(strategies.collect());
+        try_join_all(self.hosts.iter().map(|host| host.order::<()>(command.clone())))
+            .await
+            .map(drop)
+    }
+
+    pub(crate) fn machines(&self) -> BTreeMap<String, String> {
+        self.hosts
+            .iter()
+            .map(|it| (it.identity.name.clone(), it.identity.machine.clone()))
+            .collect()
+    }
+
+    pub(crate) async fn release(self) {
+        join_all(self.hosts.into_iter().map(HostLink::release)).await;
+    }
+}
+
+/// The first `wanted` free hosts, by name.
+async fn discover(broker: &Broker, args: &BrokerArgs, wanted: usize) -> Result<Vec<Identity>> {
+    let inbox = broker.control.new_inbox();
+    let mut replies = broker.control.subscribe(inbox.clone()).await?;
+    let (began, mut noted) = (Moment::now(), false);
+    loop {
+        broker.control.publish_with_reply(broker.everyone(), inbox.clone(), "".into()).await?;
+        let mut found = BTreeMap::new();
+        while let Ok(Some(reply)) = timeout(QUIET, replies.next()).await {
+            let host = serde_json::from_slice::<Identity>(&reply.payload).ok();
+            let Some(host) = host.filter(|it| broker::name(&it.name).is_ok()) else { continue };
+            let (name, version) = (&host.name, host.version.escape_debug());
+            ensure!(
+                host.version == VERSION,
+                "host {name} runs lockbench {version}, and this is {VERSION}; install the same version on both"
+            );
+            let known = found.insert(name.clone(), host.clone());
+            ensure!(
+                known.is_none_or(|it| it.id == host.id),
+                "two hosts are named {name}; stop one, or give it another --name"
+            );
+        }
+        let free = found.values().filter(|it| !it.busy).take(wanted).cloned().collect_vec();
+        if free.len() == wanted {
+            return Ok(free);
+        }
+        let names = found
+            .values()
+            .map(|it| format!("{}{}", it.name, if it.busy { " (busy)" } else { "" }))
+            .join(", ");
+        let state = format!(
+            "{} of {wanted} hosts are free in group {} (found: {})",
+            free.len(),
+            args.group,
+            if names.is_empty() { "none" } else { &names }
+        );
+        ensure!(
+            Moment::now().since(began) < *args.wait,
+            "after {}, {state}; run `lockbench host` with the same --nats and --group on each machine, or raise --wait",
+            args.wait
+        );
+        if !std::mem::replace(&mut noted, true) {
+            terminal::note(&format!("waiting up to {}: {state}\n", args.wait));
+        }
+    }
+}

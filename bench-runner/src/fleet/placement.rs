@@ -1,0 +1,74 @@
+//! Which process injects each fault of a distributed trial. The controller and every host derive this from the seed.
+//!
+//! A host injects, proves and heals its faults by itself, so the broker's latency does not lengthen a pause.
+
+use std::time::Duration;
+
+use itertools::Itertools;
+use rand::SeedableRng;
+use rand::seq::IndexedRandom;
+use rand_xoshiro::Xoshiro256PlusPlus;
+use strategies::clock::Moment;
+
+use crate::faults::fault::Target;
+use crate::faults::nemesis::Nemesis;
+use crate::faults::network::link_fault::{AGENTS, ONE};
+use crate::plan::{Cell, Fault};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Injector {
+    Controller,
+    Host(u32),
+    EveryHost,
+}
+
+pub(crate) struct Placement {
+    faults: Vec<Fault>,
+    seed: u64,
+    /// When each injection is due, the index of its fault, and who injects it; in that order.
+    injections: Vec<(Duration, usize, Injector)>,
+}
+
+impl Placement {
+    /// Agent `a` runs on host `a % hosts`. A host is chosen in proportion to its living agents.
+    pub(crate) fn new(cell: &Cell, window: Duration, seed: u64, hosts: u32) -> Self {
+        let mut random = Xoshiro256PlusPlus::seed_from_u64(seed);
+        let mut living = (0..cell.clients.agents).collect_vec();
+        let due =
+            cell.faults.iter().enumerate().flat_map(|(index, fault)| {
+                fault.due(window).into_iter().map(move |at| (at, index))
+            });
+        let injections = due.sorted().map(|(at, index)| {
+            let fault = &cell.faults[index];
+            let injector = match crate::faults::find(&fault.name).map(|entry| entry.target) {
+                Some(Target::Link) if fault.word(AGENTS.name) != Some(ONE) => Injector::EveryHost,
+                // Only managed servers have an adjustable clock, so this is a client's.
+                Some(Target::Client | Target::Link | Target::Clock) => {
+                    let agent = living.choose(&mut random).copied().unwrap_or(0);
+                    living.retain(|it| *it != agent || fault.name != "kill-client");
+                    Injector::Host(agent % hosts)
+                }
+                _ => Injector::Controller,
+            };
+            (at, index, injector)
+        });
+        Self { injections: injections.collect(), faults: cell.faults.clone(), seed }
+    }
+
+    /// The numbers of the injections of `host`, or of the controller, in the order in which it reports them.
+    pub(crate) fn of(&self, host: Option<u32>) -> impl Iterator<Item = usize> {
+        self.injections.iter().positions(move |(.., injector)| match injector {
+            Injector::Controller => host.is_none(),
+            Injector::Host(chosen) => host == Some(*chosen),
+            Injector::EveryHost => host.is_some(),
+        })
+    }
+
+    pub(crate) fn nemesis(&self, host: Option<u32>, window: (Moment, Moment)) -> Nemesis {
+        let own = self
+            .of(host)
+            .map(|number| self.injections[number])
+            .map(|(at, fault, _)| (fault, window.0 + at));
+        Nemesis::new(&self.faults, window, self.seed).only(&own.collect_vec())
+    }
+}

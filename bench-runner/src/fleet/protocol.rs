@@ -1,0 +1,169 @@
+//! The messages between a controller and its hosts: JSON over NATS request/reply. The controller sends every request.
+//!
+//! A request may be repeated without effect. Some carry credentials, so they have no `Debug`.
+
+use std::collections::BTreeMap;
+use std::os::unix::fs::MetadataExt;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use results::history::host::HostFacts;
+use results::history::injection::Injection;
+use results::history::trial::DriverFacts;
+use serde::{Deserialize, Serialize};
+use strategies::strategy::BackendKind;
+
+use crate::agent::process::AgentEnd;
+use crate::agent::protocol::Assignment;
+use crate::network::links::LinkPlan;
+use crate::plan::{Cell, Chosen, Fault, Setting};
+
+/// Both sides must have the same. Only `name` and `version` of an [`Identity`] are stable across versions.
+pub(crate) const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (host protocol 1)");
+/// A host stops its load after this much silence.
+pub(crate) const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(7);
+/// The controller gives up later, so that the load of a disconnected host has ended when its keys are deleted.
+pub(crate) const HOST_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The reply to an empty message.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Identity {
+    pub(crate) name: String,
+    pub(crate) version: String,
+    /// Distinguishes two processes with one name.
+    pub(crate) id: String,
+    pub(crate) busy: bool,
+    pub(crate) machine: String,
+    pub(crate) loopback: String,
+    pub(crate) clock_step_back_ns: u64,
+}
+
+/// Equal for processes that share a loopback interface.
+pub(crate) fn loopback() -> Result<String> {
+    let namespace = std::fs::metadata("/proc/self/ns/net")?.ino();
+    Ok(format!("{}/{namespace}", procfs::sys::kernel::random::boot_id()?))
+}
+
+/// Sent after the id of the controller. Each reply is a `Result` with a message as its error.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Request {
+    /// Reserves the host for this controller.
+    Claim,
+    /// A heartbeat, answered at once with a [`Status`].
+    Probe {
+        stop: bool,
+    },
+    /// Runs `command` once. The reply is the part of its JSON result `from` that byte on, and whether more follows.
+    Order {
+        number: u64,
+        command: Command,
+        from: usize,
+    },
+    Release,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Status {
+    /// The host's monotonic clock.
+    pub(crate) now: u64,
+    /// Acquisitions in the current trial.
+    pub(crate) granted: u64,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) enum Command {
+    /// Checks that the drivers of these strategies are allowed, and builds them.
+    Build(Vec<Chosen>),
+    /// Starts agents, and waits until they are ready.
+    Prepare(Box<TrialOrder>),
+    /// Runs the load and the faults from this time of the host's clock. Returns a [`TrialReport`].
+    Run(u64),
+    /// Stores the histories under this prefix.
+    Upload(String),
+    /// Returns the end of each log that has grown, by file name.
+    Logs,
+}
+
+/// What a host keeps between the trials on one set of servers.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct SiteOrder {
+    pub(crate) links: LinkPlan,
+    /// The names and URLs of the servers of each backend, if there are links.
+    pub(crate) backends: Vec<Vec<(String, String)>>,
+    pub(crate) own_clocks: bool,
+    /// Masked in the logs of drivers.
+    pub(crate) secrets: Vec<String>,
+    /// The contents of TLS files, by their path on the controller.
+    pub(crate) files: BTreeMap<String, String>,
+}
+
+/// The share of one host in a trial.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct TrialOrder {
+    pub(crate) site: SiteOrder,
+    /// Arrives without its `needs` and `faults`.
+    pub(crate) cell: Cell,
+    pub(crate) needs: Vec<BackendKind>,
+    pub(crate) faults: Vec<FaultOrder>,
+    pub(crate) assignments: Vec<Assignment>,
+    /// The index of this host, and the number of hosts.
+    pub(crate) place: (u32, u32),
+}
+
+/// A [`Fault`] that owns the names of its settings.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct FaultOrder {
+    name: String,
+    at: Duration,
+    lasts: Duration,
+    every: Option<Duration>,
+    point: Option<String>,
+    settings: Vec<(String, Setting)>,
+    servers: Vec<String>,
+    strikes: usize,
+}
+
+impl FaultOrder {
+    pub(crate) fn of(fault: &Fault) -> Result<Self> {
+        Ok(serde_json::from_value(serde_json::to_value(fault)?)?)
+    }
+
+    pub(crate) fn resolve(self) -> Result<Fault> {
+        let Self { name, at, lasts, every, point, settings, servers, strikes } = self;
+        let entry =
+            crate::faults::find(&name).with_context(|| format!("{name} is not in this build"))?;
+        let known =
+            |(name, value)| Some((entry.options.iter().find(|it| it.name == name)?.name, value));
+        let settings = settings
+            .into_iter()
+            .map(known)
+            .collect::<Option<_>>()
+            .with_context(|| format!("{name} has other options in this build"))?;
+        Ok(Fault {
+            name,
+            at,
+            lasts,
+            every,
+            point,
+            settings,
+            servers,
+            strikes,
+            commands: entry.commands,
+        })
+    }
+}
+
+/// What a host observed, on its own clock.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct TrialReport {
+    pub(crate) late_ns: u64,
+    pub(crate) ends: Vec<AgentEnd>,
+    pub(crate) injections: Vec<Injection>,
+    /// A fault that could not be healed.
+    pub(crate) broken: Option<String>,
+    pub(crate) warnings: Vec<String>,
+    pub(crate) host: HostFacts,
+    pub(crate) driver: Option<DriverFacts>,
+    pub(crate) driver_cpu_us: Option<u64>,
+}

@@ -1,0 +1,136 @@
+//! `lockbench host`: generates load for one remote controller at a time.
+
+mod policy;
+mod responder;
+mod session;
+mod site;
+
+use std::fs::read_link;
+
+use anyhow::{Result, bail, ensure};
+use itertools::Itertools;
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use strategies::net::address::decode;
+use tokio::sync::mpsc::unbounded_channel;
+use tokio::task::JoinSet;
+use uuid::Uuid;
+
+use self::policy::Policy;
+use self::responder::Responder;
+use self::session::Session;
+use crate::exit::Exit;
+use crate::failure::Misuse;
+use crate::fleet::broker::{self, Broker, BrokerArgs};
+use crate::fleet::protocol::{self, Identity, VERSION};
+use crate::os::signals::Signals;
+use crate::os::terminal;
+use crate::run::environment::Environment;
+use crate::trial::progress::{Display, Loudness};
+
+/// What `host` takes.
+#[derive(Debug, clap::Args)]
+pub struct HostArgs {
+    /// Its name in reports; by default the host name with a random suffix.
+    #[arg(long, value_parser = broker::name)]
+    name: Option<String>,
+    /// Exit after one run.
+    #[arg(long)]
+    once: bool,
+    #[command(flatten)]
+    policy: Policy,
+    #[command(flatten)]
+    broker: BrokerArgs,
+}
+
+/// Serves controllers until a signal arrives. Agents, drivers and proxies end with this thread.
+pub(crate) fn run(args: &HostArgs, quiet: bool) -> Result<Exit> {
+    let (_, hard) = getrlimit(Resource::RLIMIT_NOFILE)?;
+    setrlimit(Resource::RLIMIT_NOFILE, hard, hard)?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let exit = runtime.block_on(async {
+        let mut listeners = JoinSet::new();
+        let mut signals = Signals::listen(&mut listeners)?;
+        tokio::select! {
+            exit = Box::pin(serve(args, quiet)) => exit,
+            exit = signals.stop() => Ok(exit),
+        }
+    });
+    runtime.shutdown_background();
+    exit
+}
+
+async fn serve(args: &HostArgs, quiet: bool) -> Result<Exit> {
+    let broker = Broker::connect(&args.broker).await?;
+    let identity = identity(args)?;
+    let (name, client) = (identity.name.clone(), &broker.control);
+    if client.request(broker.subject(&name), "".into()).await.is_ok_and(|reply| {
+        serde_json::from_slice(&reply.payload).is_ok_and(|it: Identity| it.name == name)
+    }) {
+        bail!(Misuse(format!(
+            "a host named {name} is already running; stop it, or choose another --name"
+        )));
+    }
+    let requests = futures_util::stream::select(
+        client.subscribe(broker.everyone()).await?,
+        client.subscribe(broker.subject(&name)).await?,
+    );
+    client.flush().await?;
+
+    let mut display = Display::new(Loudness::Quiet, 0, std::time::Duration::ZERO);
+    let ((sender, mut claims), mut tasks) = (unbounded_channel(), JoinSet::new());
+    tasks.spawn_on(
+        Responder::new(client.clone(), identity, display.outlook(), sender).serve(requests),
+        &broker.thread,
+    );
+    let login = args.broker.nats.as_ref().and_then(|url| url.login().1.or(url.login().0));
+    let secrets = login.into_iter().flat_map(|it| [decode(&it), it]).collect_vec();
+    loop {
+        if !quiet {
+            terminal::note(&format!("host {name} is ready in group {}\n", args.broker.group));
+        }
+        let Some(claim) = claims.recv().await else { bail!("the connection to NATS was closed") };
+        let session = Session {
+            name: &name,
+            broker: &broker,
+            policy: &args.policy,
+            secrets: &secrets,
+            display: &mut display,
+            signals: claim.signals,
+            sites: Vec::new(),
+        };
+        let exit = session.serve(claim.jobs).await;
+        if exit != Exit::Pass {
+            terminal::note(
+                "warning: the controller was lost; faults are healed and the load is stopped\n",
+            );
+        }
+        if args.once {
+            return Ok(exit);
+        }
+    }
+}
+
+fn identity(args: &HostArgs) -> Result<Identity> {
+    ensure!(
+        read_link("/proc/self/ns/time").ok() == read_link("/proc/self/ns/time_for_children").ok(),
+        "agents would not share the clock of this process; use `unshare --time` with --fork"
+    );
+    let Environment { cpu_count, cpu_model, kernel, clock_step_back_ns, .. } =
+        Environment::observe([].into());
+    let hostname = std::fs::read_to_string("/proc/sys/kernel/hostname")?
+        .trim()
+        .replace(|it: char| !it.is_ascii_alphanumeric(), "-");
+    let id = Uuid::new_v4().to_string();
+    Ok(Identity {
+        name: args.name.clone().unwrap_or_else(|| format!("{hostname}-{}", &id[..6])),
+        version: VERSION.to_owned(),
+        id,
+        busy: false,
+        machine: [cpu_count.map(|it| format!("{it} cores")), cpu_model, kernel]
+            .iter()
+            .flatten()
+            .join(", "),
+        loopback: protocol::loopback()?,
+        clock_step_back_ns: clock_step_back_ns.unwrap_or(0),
+    })
+}

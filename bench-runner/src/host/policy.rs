@@ -1,0 +1,51 @@
+//! The programs that a host runs for a controller. Only the host's own flags decide.
+
+use anyhow::{Context as _, Result, ensure};
+use results::text::escape::shell;
+use strategies::catalog::roster;
+use strategies::program::Program;
+
+use crate::plan::Chosen;
+
+#[derive(Debug, clap::Args)]
+pub(super) struct Policy {
+    /// Allow this `external` command, with exactly these arguments; repeatable.
+    #[arg(long, value_name = "COMMAND", value_parser = command)]
+    allow_exec: Vec<Box<[String]>>,
+    /// Allow downloading, building and running this library driver; repeatable.
+    #[arg(long, value_name = "STRATEGY", value_parser = ["java-redisson", "java-curator", "go-redsync", "python-redis"])]
+    allow_driver: Vec<String>,
+}
+
+fn command(text: &str) -> Result<Box<[String]>, &'static str> {
+    shlex::split(text)
+        .filter(|it| !it.is_empty())
+        .map(Into::into)
+        .ok_or("write a command with balanced quotes")
+}
+
+impl Policy {
+    /// The driver of `strategy`, if it has one. Fails if it is not allowed.
+    pub(super) fn admit(&self, Chosen { name, options }: &Chosen) -> Result<Option<Program>> {
+        let entry = roster::find(name).with_context(|| format!("{name} is not in this build"))?;
+        let program = (entry.build)(options)?.driver().map(|it| it.program.clone());
+        let (allowed, flag) = match &program {
+            None => return Ok(None),
+            Some(Program::Library(..)) => {
+                (self.allow_driver.contains(name), format!("--allow-driver {name}"))
+            }
+            Some(Program::Command(words, _)) => (
+                self.allow_exec.iter().any(|it| **it == **words),
+                format!(
+                    "--allow-exec {}",
+                    shell(shlex::try_join(words.iter().map(String::as_str))?)
+                ),
+            ),
+        };
+        ensure!(
+            allowed,
+            "the driver of {name} is not allowed here; if you trust it, restart the host with {flag}"
+        );
+        Ok(program)
+    }
+}

@@ -1,0 +1,175 @@
+//! Answers requests on the broker's thread, and notices when the controller falls silent.
+
+use std::time::Duration;
+
+use async_nats::{Client, Message, Subject};
+use futures_util::{Stream, StreamExt};
+use serde_json::{Value, json};
+use strategies::clock::Moment;
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::sync::{oneshot, watch};
+use tokio::time::sleep;
+
+use crate::exit::Exit;
+use crate::fleet::protocol::{CONTROLLER_TIMEOUT, Command, Identity, Request, Status};
+use crate::os::signals::{Signals, Wish};
+use crate::trial::progress::Outlook;
+
+/// A command, and where its JSON result or its error goes.
+pub(super) type Job = (Command, oneshot::Sender<Result<String, String>>);
+
+type Reply = Result<Value, String>;
+
+/// The work for one controller. When it ends, `signals` aborts and `jobs` closes.
+pub(super) struct Claim {
+    pub(super) jobs: UnboundedReceiver<Job>,
+    pub(super) signals: Signals,
+}
+
+struct Controller {
+    id: String,
+    heard: Moment,
+    jobs: UnboundedSender<Job>,
+    wish: watch::Sender<Wish>,
+    /// The number of its latest order, and how far that is.
+    order: (u64, Progress),
+}
+
+enum Progress {
+    /// With the subject of the latest request for it.
+    Running(oneshot::Receiver<Result<String, String>>, Subject),
+    Done(Result<String, String>),
+}
+
+pub(super) struct Responder {
+    client: Client,
+    identity: Identity,
+    outlook: Outlook,
+    claims: UnboundedSender<Claim>,
+    controller: Option<Controller>,
+}
+
+impl Responder {
+    pub(super) const fn new(
+        client: Client,
+        identity: Identity,
+        outlook: Outlook,
+        claims: UnboundedSender<Claim>,
+    ) -> Self {
+        Self { client, identity, outlook, claims, controller: None }
+    }
+
+    pub(super) async fn serve(mut self, mut requests: impl Stream<Item = Message> + Unpin) {
+        loop {
+            let left = self
+                .controller
+                .as_ref()
+                .map(|it| (it.heard + CONTROLLER_TIMEOUT).since(Moment::now()));
+            let reply = tokio::select! {
+                biased;
+                () = sleep(left.unwrap_or(Duration::ZERO)), if left.is_some() => {
+                    self.end(Exit::Partial);
+                    None
+                }
+                request = requests.next() => match request {
+                    Some(request) => self.answer(request),
+                    None => return self.end(Exit::Partial),
+                },
+                Some(reply) = self.finished() => Some(reply),
+            };
+            if let Some((subject, reply)) = reply {
+                // The controller repeats a request whose reply is lost.
+                let _ = self.client.publish(subject, reply.to_string().into()).await;
+            }
+        }
+    }
+
+    fn end(&mut self, exit: Exit) {
+        if let Some(controller) = self.controller.take() {
+            controller.wish.send_replace(Wish::Abort(exit));
+        }
+    }
+
+    /// The reply to the running order, once it has a result.
+    async fn finished(&mut self) -> Option<(Subject, Value)> {
+        let progress = &mut self.controller.as_mut()?.order.1;
+        let Progress::Running(result, subject) = progress else { return None };
+        let result = result.await.unwrap_or_else(|_| Err("it is shutting down".to_owned()));
+        let reply = (subject.clone(), json!(page(&self.client, &result, 0)));
+        *progress = Progress::Done(result);
+        Some(reply)
+    }
+
+    fn answer(&mut self, message: Message) -> Option<(Subject, Value)> {
+        let subject = message.reply?;
+        let reply = match serde_json::from_slice(&message.payload) {
+            Ok((id, request)) => json!(self.handle(id, request, &subject)?),
+            Err(_) if message.payload.is_empty() => {
+                json!(Identity { busy: self.controller.is_some(), ..self.identity.clone() })
+            }
+            // The parser's message could quote a password.
+            Err(_) => json!(Reply::Err(
+                "invalid request; install the same build on the controller and the hosts"
+                    .to_owned()
+            )),
+        };
+        Some((subject, reply))
+    }
+
+    /// `None` if the reply follows later.
+    fn handle(&mut self, id: String, request: Request, subject: &Subject) -> Option<Reply> {
+        let Some(controller) = &mut self.controller else {
+            if !matches!(request, Request::Claim) {
+                return Some(Err(
+                    "it was restarted, or gave up waiting for the controller".to_owned()
+                ));
+            }
+            let ((sender, jobs), (wish, signals)) = (unbounded_channel(), Signals::channel());
+            self.claims.send(Claim { jobs, signals }).ok()?;
+            let order = (0, Progress::Done(Ok(String::new())));
+            self.controller =
+                Some(Controller { id, heard: Moment::now(), jobs: sender, wish, order });
+            return Some(Ok(Value::Null));
+        };
+        if controller.id != id {
+            return Some(Err("another controller has claimed it".to_owned()));
+        }
+        controller.heard = Moment::now();
+        match request {
+            Request::Claim => {}
+            Request::Release => self.end(Exit::Pass),
+            Request::Probe { stop } => {
+                if stop {
+                    controller.wish.send_replace(Wish::Stop(Exit::Interrupted));
+                }
+                return Some(Ok(json!(Status {
+                    now: Moment::now().0,
+                    granted: self.outlook.standing.borrow().granted
+                })));
+            }
+            Request::Order { number, command, from } => {
+                match &mut controller.order {
+                    (latest, _) if number < *latest => {}
+                    (latest, _) if number > *latest => {
+                        let (sender, result) = oneshot::channel();
+                        controller.jobs.send((command, sender)).ok()?;
+                        controller.order = (number, Progress::Running(result, subject.clone()));
+                    }
+                    (_, Progress::Running(_, waiting)) => waiting.clone_from(subject),
+                    (_, Progress::Done(result)) => return Some(page(&self.client, result, from)),
+                }
+                return None;
+            }
+        }
+        Some(Ok(Value::Null))
+    }
+}
+
+/// The part of `result` that fits into a message even when escaped, and whether more follows.
+fn page(client: &Client, result: &Result<String, String>, from: usize) -> Reply {
+    let limit = client.server_info().max_payload / 8;
+    let text = result.as_ref().map_err(|error| &error[..error.floor_char_boundary(limit)])?;
+    let rest = text.get(from..).unwrap_or_default();
+    let (part, more) = rest.split_at(rest.floor_char_boundary(limit));
+    Ok(json!((part, !more.is_empty())))
+}

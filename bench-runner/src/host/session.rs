@@ -1,0 +1,87 @@
+//! Executes the commands of one controller, one at a time.
+
+use anyhow::{Context as _, Result, anyhow};
+use serde_json::{Value, json};
+use tokio::sync::mpsc::UnboundedReceiver;
+
+use crate::drivers::build;
+use crate::exit::Exit;
+use crate::fleet::broker::Broker;
+use crate::fleet::protocol::{Command, TrialOrder};
+use crate::host::policy::Policy;
+use crate::host::responder::Job;
+use crate::host::site::Site;
+use crate::os::signals::Signals;
+use crate::trial::progress::Display;
+
+pub(super) struct Session<'a> {
+    pub(super) name: &'a str,
+    pub(super) broker: &'a Broker,
+    pub(super) policy: &'a Policy,
+    /// The host's own, which a driver could find in its environment.
+    pub(super) secrets: &'a [String],
+    pub(super) display: &'a mut Display,
+    pub(super) signals: Signals,
+    /// The one of the current trial is last.
+    pub(super) sites: Vec<Site>,
+}
+
+impl Session<'_> {
+    /// Returns `Pass` if the controller released the host. Either way, nothing of the session is left.
+    pub(super) async fn serve(mut self, mut jobs: UnboundedReceiver<Job>) -> Exit {
+        let mut signals = self.signals.clone();
+        while let Some((command, reply)) = jobs.recv().await {
+            // A running load stops by itself, after it has healed its faults.
+            let cancellable = !matches!(command, Command::Run(_));
+            let result = tokio::select! {
+                biased;
+                _ = signals.abort(), if cancellable => Err(anyhow!("cancelled")),
+                result = Box::pin(self.execute(command)) => result,
+            };
+            let explain = |error| {
+                self.sites
+                    .iter()
+                    .fold(format!("{error:#}"), |text, site| site.with_saved_logs(&text))
+            };
+            // The controller may be gone.
+            let _ = reply.send(result.map(|it| it.to_string()).map_err(explain));
+        }
+        for site in self.sites {
+            site.end().await;
+        }
+        signals.exit().unwrap_or(Exit::Partial)
+    }
+
+    async fn execute(&mut self, command: Command) -> Result<Value> {
+        let site = self.sites.last_mut().context("no trial is prepared");
+        match command {
+            Command::Build(strategies) => {
+                let programs: Result<Vec<_>> =
+                    strategies.iter().map(|it| self.policy.admit(it)).collect();
+                for program in programs?.iter().flatten() {
+                    build::command(program, drop).await?;
+                }
+                Ok(Value::Null)
+            }
+            Command::Prepare(order) => self.prepare(*order).await.map(|()| Value::Null),
+            Command::Run(start) => {
+                Ok(json!(site?.run(start, &mut self.signals, self.display).await?))
+            }
+            Command::Upload(prefix) => {
+                site?.upload(self.broker, &prefix).await.map(|()| Value::Null)
+            }
+            Command::Logs => Ok(json!(site?.logs()?)),
+        }
+    }
+
+    async fn prepare(&mut self, mut order: TrialOrder) -> Result<()> {
+        self.policy.admit(&order.cell.strategy)?;
+        self.display.show(0, std::time::Duration::ZERO, None);
+        order.site.secrets.extend_from_slice(self.secrets);
+        let site = match self.sites.iter().position(|it| it.order == order.site) {
+            Some(known) => self.sites.remove(known),
+            None => Site::open(order.site.clone(), self.name, self.sites.len()).await?,
+        };
+        self.sites.push_mut(site).prepare(order, &mut self.signals).await.map_err(|it| it.error)
+    }
+}

@@ -1,0 +1,266 @@
+//! The share of a host in the trials on one set of servers: its agents, drivers, links and files.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use itertools::Itertools;
+use results::history::compress::compress;
+use strategies::clock::Moment;
+use strategies::net::address::ServerAddress;
+use strategies::net::tls;
+use tokio::time::sleep;
+
+use crate::agent::pool::Agents;
+use crate::agent::protocol::Assignment;
+use crate::drivers::process::DriverProcess;
+use crate::failure::Failure;
+use crate::fleet::broker::Broker;
+use crate::fleet::placement::Placement;
+use crate::fleet::protocol::{FaultOrder, SiteOrder, TrialOrder, TrialReport};
+use crate::network::links::{AgentLinks, NetworkFacts};
+use crate::os::signals::Signals;
+use crate::run::{jit, warmup};
+use crate::testbed::Testbed;
+use crate::trial::monitor::View;
+use crate::trial::progress::Display;
+use crate::trial::spec::TrialSpec;
+use crate::trial::{barrier, timing};
+
+/// How much of the end of a log is sent to the controller.
+const LOG_TAIL: usize = 256 << 10;
+
+pub(super) struct Site {
+    pub(super) order: SiteOrder,
+    ready: Option<Ready>,
+    testbed: Testbed,
+    program: PathBuf,
+    /// The directories of driver logs, of TLS files and of the current trial.
+    logs: PathBuf,
+    tls: PathBuf,
+    trial: PathBuf,
+    /// The name of the host, and the number of this site on it.
+    label: (String, usize),
+    /// The length at which each log was last sent.
+    sent: BTreeMap<PathBuf, u64>,
+    histories: Vec<String>,
+}
+
+struct Ready {
+    job: TrialSpec,
+    agents: Agents,
+    placement: Placement,
+    host: u32,
+}
+
+impl Site {
+    pub(super) async fn open(order: SiteOrder, host: &str, number: usize) -> Result<Self> {
+        let program = std::env::current_exe().context("cannot locate the lockbench executable")?;
+        let node = |(name, url): &(String, String)| (name.clone(), ServerAddress::new(url));
+        let backends =
+            order.backends.iter().map(|nodes| nodes.iter().map(node).collect()).collect_vec();
+        let testbed = Testbed::for_clients(
+            &program,
+            &order.links,
+            &backends,
+            order.own_clocks,
+            order.secrets.clone(),
+        )
+        .await?;
+        let folder = |name| testbed.folder(name).map_err(|it| it.error);
+        let (logs, tls, trial) = (folder("logs")?, folder("tls")?, folder("trial")?);
+        for (number, text) in order.files.values().enumerate() {
+            fs::write(tls.join(number.to_string()), text)?;
+        }
+        Ok(Self {
+            order,
+            ready: None,
+            testbed,
+            program,
+            logs,
+            tls,
+            trial,
+            label: (host.to_owned(), number),
+            sent: BTreeMap::new(),
+            histories: Vec::new(),
+        })
+    }
+
+    pub(super) async fn prepare(
+        &mut self,
+        order: TrialOrder,
+        signals: &mut Signals,
+    ) -> Result<(), Failure> {
+        let TrialOrder { mut cell, needs, faults, mut assignments, place: (host, hosts), .. } =
+            order;
+        let &Assignment { trial, seed, warmup_ns, measure_ns, .. } =
+            assignments.first().context("no agent is assigned")?;
+        let [warmup, measure] = [warmup_ns, measure_ns].map(Duration::from_nanos);
+        (cell.needs, cell.faults) =
+            (needs, faults.into_iter().map(FaultOrder::resolve).try_collect()?);
+        let placement = Placement::new(&cell, measure, seed, hosts.max(1));
+        cell.clients.agents = assignments.len().try_into().context("too many agents")?;
+        let job = TrialSpec {
+            cell: cell.resolve()?.into(),
+            control: false,
+            trial,
+            tag: String::new(),
+            warmup,
+            measure,
+            seed,
+            probe: None,
+        };
+
+        fs::remove_dir_all(&self.trial)?;
+        fs::create_dir(&self.trial)?;
+        self.sent.retain(|path, _| path.exists());
+        self.testbed.refresh(cell.network).await?;
+        self.testbed.drivers.check_out(&job.cell).await?;
+        for (number, assignment) in assignments.iter_mut().enumerate() {
+            self.localise(assignment, number, cell.network.is_some())?;
+        }
+        self.histories = assignments.iter().flat_map(Assignment::histories).collect();
+        let shim = self.testbed.clocks_of_agents("trial/clocks")?;
+        let groups = self.testbed.drivers.active.iter().map(DriverProcess::group).collect_vec();
+        let mut agents =
+            Agents::spawn_in(&self.program, &assignments, &self.trial, shim.as_ref(), &groups)
+                .await?;
+        barrier::ready(&job.label(), &mut agents, (&self.testbed, signals)).await?;
+        self.ready = Some(Ready { job, agents, placement, host });
+        Ok(())
+    }
+
+    /// Replaces every path of the controller, so that it cannot name a file of this host, and routes through this host's links.
+    fn localise(&mut self, assignment: &mut Assignment, number: usize, linked: bool) -> Result<()> {
+        let driver = self.testbed.drivers.active.get(number);
+        assignment.folder = driver.map_or_else(|| self.trial.clone(), DriverProcess::directory);
+        assignment.directory.clone_from(&self.trial);
+        let links = self.testbed.links().0.of_agent(number);
+        for url in assignment.addresses() {
+            let mut address =
+                AgentLinks::route(linked.then_some(links), &ServerAddress::new(&*url));
+            for option in tls::FILES {
+                if let Some(path) = address.option(option).filter(|it| it != "system") {
+                    let file = self
+                        .order
+                        .files
+                        .keys()
+                        .position(|it| *it == path)
+                        .context("a TLS file was not sent")?;
+                    address = address.with_option(option, self.tls.join(file.to_string()).to_str());
+                }
+            }
+            address.reveal().clone_into(url);
+        }
+        Ok(())
+    }
+
+    pub(super) async fn run(
+        &mut self,
+        start: u64,
+        signals: &mut Signals,
+        display: &mut Display,
+    ) -> Result<TrialReport> {
+        let Ready { job, mut agents, placement, host } =
+            self.ready.take().context("no trial is prepared")?;
+        let timetable = timing::starting_at(&job, Moment(start));
+        agents.start(timetable.start).await;
+        let late_ns = Moment::now().0.saturating_sub(start);
+        let nemesis = placement.nemesis(Some(host), (timetable.window_start, timetable.window_end));
+        let pids = self.testbed.drivers.active.iter().map(|it| it.pid).collect_vec();
+        let compiled = || pids.iter().map(|pid| jit::compile_time(*pid)).collect_vec();
+        let mut before = compiled();
+        let sample = async {
+            sleep(timetable.window_start.since(Moment::now())).await;
+            before = compiled();
+            std::future::pending().await
+        };
+        let view = View { testbed: &mut self.testbed, signals, display };
+        let watched = tokio::select! {
+            watched = view.watch(&mut agents, timetable, nemesis) => watched,
+            never = sample => never,
+        };
+        // Ceilings rule out the unlimited load that warms a JVM, so a host only observes whether it was warm.
+        let drivers = &mut self.testbed.drivers;
+        for (process, (before, after)) in
+            drivers.active.iter_mut().zip(before.into_iter().zip(compiled()))
+        {
+            let idle = |time| time < job.measure.mul_f64(warmup::COMPILER_IDLE);
+            process.facts.warm =
+                before.map(|before| after.and_then(|it| it.checked_sub(before)).is_some_and(idle));
+        }
+        let ends = agents.finish().await;
+        let mut driver =
+            drivers.inspect(&job.cell, &ends.iter().map(|it| it.facts.clone()).collect_vec());
+        drivers.check_in(&job.cell);
+        if let Some(failure) = driver.as_mut().and_then(|it| it.failure.as_mut()) {
+            *failure = self.with_saved_logs(failure);
+        }
+        Ok(TrialReport {
+            late_ns,
+            ends,
+            driver,
+            driver_cpu_us: watched.driver_cpu_us(),
+            warnings: self
+                .testbed
+                .networks()
+                .iter()
+                .flat_map(NetworkFacts::warnings)
+                .chain(watched.troubles)
+                .collect(),
+            injections: watched.harm.injections,
+            broken: watched.harm.broken,
+            host: watched.host,
+        })
+    }
+
+    pub(super) async fn upload(&self, broker: &Broker, prefix: &str) -> Result<()> {
+        for name in &self.histories {
+            let path = self.trial.join(name);
+            // A history that cannot be compressed is sent as it is.
+            let _ = tokio::task::spawn_blocking(move || compress(&path)).await;
+            broker.upload(&self.trial.join(name), &format!("{prefix}/{name}")).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn logs(&mut self) -> Result<BTreeMap<String, String>> {
+        let mut logs = BTreeMap::new();
+        for (directory, prefix) in
+            [(&self.trial, String::new()), (&self.logs, format!("{}-", self.label.1))]
+        {
+            for file in fs::read_dir(directory)?
+                .flatten()
+                .filter(|it| it.path().extension().is_some_and(|it| it == "log"))
+            {
+                let length = file.metadata()?.len();
+                if self.sent.insert(file.path(), length) != Some(length) {
+                    let bytes = fs::read(file.path())?;
+                    let tail =
+                        String::from_utf8_lossy(&bytes[bytes.len().saturating_sub(LOG_TAIL)..]);
+                    logs.insert(
+                        format!("{prefix}{}", file.file_name().display()),
+                        tail.into_owned(),
+                    );
+                }
+            }
+        }
+        Ok(logs)
+    }
+
+    /// `text` with the paths that driver logs have in the run directory.
+    pub(super) fn with_saved_logs(&self, text: &str) -> String {
+        let (host, number) = &self.label;
+        text.replace(
+            &format!("{}/", self.logs.display()),
+            &format!("the run's logs/hosts/{host}/{number}-"),
+        )
+    }
+
+    pub(super) async fn end(self) {
+        drop(self.ready);
+        self.testbed.end().await;
+    }
+}

@@ -1,0 +1,103 @@
+//! Turns the plan of a scenario into one for several load hosts.
+
+use std::time::Duration;
+
+use itertools::Itertools;
+use serde_json::json;
+
+use crate::failure::Misuse;
+use crate::plan::load::Spread;
+use crate::plan::{Cell, Clients, Control, Load, Plan};
+use crate::planning::cells::clients_value;
+use crate::planning::loads::load_value;
+use crate::run::limits::allows;
+
+/// The think times that controls try in order to fit a ceiling, in milliseconds.
+const THINK_MS: [u64; 6] = [0, 2, 5, 10, 20, 50];
+
+/// Spreads the clients of `plan` evenly over `hosts`, and adds the controls across them. The total load stays the same.
+pub(crate) fn distribute(plan: &mut Plan, hosts: u32) -> Result<(), Misuse> {
+    let problems = problems(plan, hosts);
+    if !problems.is_empty() {
+        return Err(Misuse(format!(
+            "this scenario cannot run with --hosts {hosts}:\n  {}",
+            problems.iter().unique().join("\n  ")
+        )));
+    }
+    for cell in plan.cells.iter_mut().filter(|cell| is_spread(cell)) {
+        let Clients { agents, instances, .. } = cell.clients;
+        cell.clients.agents = agents.next_multiple_of(hosts).min(instances);
+        cell.head.options["clients"] = clients_value(cell.clients);
+    }
+    let mut controls = std::mem::take(&mut plan.controls);
+    controls.extend(
+        controls
+            .iter()
+            .filter(|it| it.guilty && hosts > 1)
+            .map(|it| across(it, hosts))
+            .collect_vec(),
+    );
+    for Control { cell, .. } in &mut controls {
+        // If none fits, the check of the ceilings rejects the plan with the reason.
+        for think in THINK_MS.map(Duration::from_millis) {
+            cell.load = Load::Closed { think, spread: Spread::None };
+            if cell.resolve().is_ok_and(|it| allows(plan, &it)) {
+                break;
+            }
+        }
+        cell.head.options["load"] = load_value(&cell.load);
+    }
+    plan.controls = controls;
+    plan.effective["hosts"] = hosts.into();
+    Ok(())
+}
+
+fn is_spread(cell: &Cell) -> bool {
+    cell.head.applicable && cell.resolve().is_ok_and(|it| !it.entry.one_process)
+}
+
+fn problems(plan: &Plan, hosts: u32) -> Vec<String> {
+    let mut problems = Vec::new();
+    for (_, part) in plan.parts() {
+        let managed = part.backends.specs().filter(|(_, spec)| spec.external().is_empty());
+        problems.extend(managed.map(|(kind, _)| {
+            format!(
+                "backends.{}: hosts cannot reach a managed server; give an address",
+                kind.name()
+            )
+        }));
+    }
+    for cell in plan.cells.iter().filter(|cell| is_spread(cell)) {
+        if cell.strategy.name == "control-flock" {
+            problems
+                .push("strategies: control-flock locks a file on one host; remove it".to_owned());
+        }
+        if cell.clients.instances < hosts {
+            problems.push(format!(
+                "clients.instances: {} is the total over all hosts; raise it to at least {hosts}",
+                cell.clients.instances
+            ));
+        }
+    }
+    problems
+}
+
+/// `control` with one worker on each host, so that only a comparison across hosts can detect its violations.
+fn across(control: &Control, hosts: u32) -> Control {
+    let mut cell = control.cell.clone();
+    cell.head.strategy += "-across-hosts";
+    cell.head.id = cell.head.id.replacen(&cell.strategy.name, &cell.head.strategy, 1);
+    cell.clients = Clients { agents: hosts, instances: hosts, workers: 1 };
+    cell.head.options["clients"] = clients_value(cell.clients);
+    // Two workers must conflict, for longer than any think time and any usable clock bound.
+    for (option, value) in cell.workload.options.as_object_mut().into_iter().flatten() {
+        *value = match &**option {
+            "hold" | "work" | "rebuild" => json!("150ms"),
+            "limit" => json!(1),
+            "reads" => json!(0.0),
+            _ => continue,
+        };
+        cell.head.options["workload"][option] = value.clone();
+    }
+    Control { cell, guilty: true }
+}

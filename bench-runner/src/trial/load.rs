@@ -1,0 +1,91 @@
+//! The part of a trial in which its agents run.
+
+use std::path::Path;
+
+use results::history::trial::{DriverFacts, TrialFacts};
+
+use crate::agent::pool::Agents;
+use crate::agent::process::AgentEnd;
+use crate::agent::protocol::Assignment;
+use crate::drivers::process::DriverProcess;
+use crate::failure::Failure;
+use crate::faults::nemesis::Nemesis;
+use crate::trial::barrier::ready;
+use crate::trial::monitor::{Timetable, View, Watched};
+use crate::trial::neighbour::{Probe, Visitor};
+use crate::trial::partial::foresee;
+use crate::trial::sampling::at_idle_moments;
+use crate::trial::spec::TrialSpec;
+use crate::trial::timing::timetable;
+
+pub(super) struct Load<'a> {
+    pub(super) job: &'a TrialSpec,
+    pub(super) assignments: &'a [Assignment],
+    pub(super) folder: &'a Path,
+    pub(super) visitor: Option<Visitor>,
+    /// The facts that are known beforehand.
+    pub(super) outline: TrialFacts,
+}
+
+pub(super) struct Loaded {
+    pub(super) timetable: Timetable,
+    pub(super) watched: Watched,
+    pub(super) ends: Vec<AgentEnd>,
+    pub(super) driver: Option<DriverFacts>,
+    pub(super) driver_cpu_us: Option<u64>,
+    pub(super) probe: Option<Probe>,
+}
+
+impl Load<'_> {
+    /// Saves the outline just before the start, in case the controller is killed.
+    pub(super) fn save_outline(&self) -> anyhow::Result<()> {
+        let Timetable { window_start, window_end, .. } = timetable(self.job);
+        let known = TrialFacts {
+            window_start: window_start.0,
+            window_end: window_end.0,
+            ..self.outline.clone()
+        };
+        foresee(self.folder, known, self.assignments)
+    }
+
+    pub(super) async fn run_locally(
+        self,
+        View { testbed, signals, display }: View<'_>,
+        program: &Path,
+    ) -> Result<Loaded, Failure> {
+        let job = self.job;
+        let shim = testbed.clocks_of_agents(&format!("clocks-{}-{}", job.tag, job.trial))?;
+        let groups: Vec<_> = testbed.drivers.active.iter().map(DriverProcess::group).collect();
+        let mut agents =
+            Agents::spawn_in(program, self.assignments, self.folder, shim.as_ref(), &groups)
+                .await?;
+        ready(
+            &format!("{}, trial {}", job.cell.head.id, job.trial),
+            &mut agents,
+            (testbed, signals),
+        )
+        .await?;
+        self.save_outline()?;
+
+        let timetable = timetable(job);
+        agents.start(timetable.start).await;
+        let window = (timetable.window_start, timetable.window_end);
+        let probe = self.visitor.map(|visitor| visitor.probe(window)).transpose()?;
+        let nemesis = Nemesis::new(&job.cell.faults, window, job.seed);
+        let readings = at_idle_moments(timetable, &self.assignments[0]);
+        let watched =
+            View { testbed, signals, display }.watch(&mut agents, readings, nemesis).await;
+
+        let ends = agents.finish().await;
+        let reported: Vec<_> = ends.iter().map(|end| end.facts.clone()).collect();
+        let driver = testbed.drivers.inspect(&job.cell, &reported);
+        Ok(Loaded {
+            timetable,
+            driver_cpu_us: watched.driver_cpu_us(),
+            watched,
+            ends,
+            driver,
+            probe,
+        })
+    }
+}

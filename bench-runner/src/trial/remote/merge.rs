@@ -1,0 +1,123 @@
+//! The reports of all hosts as the facts of one trial, on the controller's clock.
+
+use std::collections::BTreeMap;
+
+use itertools::Itertools;
+use results::history::injection::Injection;
+use results::hosts::{ClockMap, RemoteHost};
+
+use crate::agent::driver::schedule::due_in_window;
+use crate::agent::process::AgentEnd;
+use crate::agent::protocol::Assignment;
+use crate::fleet::placement::Placement;
+use crate::fleet::protocol::TrialReport;
+use crate::trial::load::Loaded;
+use crate::trial::partial::unheard;
+
+pub(super) fn merge(
+    loaded: &mut Loaded,
+    hosts: Vec<(RemoteHost, anyhow::Result<TrialReport>)>,
+    assignments: &[Assignment],
+    placement: &Placement,
+) {
+    let Loaded { watched, ends, driver, driver_cpu_us, .. } = loaded;
+    let (all, harm) = (&mut watched.host, &mut watched.harm);
+    let (mut injections, mut stalls, mut drivers) =
+        (BTreeMap::<_, Vec<_>>::new(), Vec::new(), Vec::new());
+    for (index, (mut host, report)) in (0..).zip(hosts) {
+        host.lost = report.as_ref().err().map(|error| format!("{error:#}"));
+        let named = |text: String| format!("host {}: {text}", host.name);
+        if let Ok(report) = report {
+            let clock = host.clock();
+            let killed = report.ends.iter().all(|it| it.facts.obituary.is_some());
+            for (number, injection) in placement.of(Some(index)).zip(report.injections) {
+                // A host without agents has no link left to break.
+                let vacant = killed && injection.proof.is_none();
+                injections
+                    .entry(number)
+                    .or_default()
+                    .push((vacant, converted(injection, &clock, &host.name)));
+            }
+            stalls.extend(
+                report
+                    .host
+                    .standstills
+                    .iter()
+                    .map(|(from, to)| (clock.convert(*from), clock.convert(*to))),
+            );
+            drivers.extend(report.driver.map(|it| (it, report.driver_cpu_us)));
+            watched.troubles.extend(report.warnings.into_iter().map(named));
+            all.anomaly = all.anomaly.take().or(report.host.anomaly.map(named));
+            harm.broken = harm.broken.take().or(report.broken.map(named));
+            (host.late_ns, host.cpu_percent) = (report.late_ns, report.host.cpu_percent);
+            host.scheduled = report.ends.iter().map(|it| it.scheduled).sum();
+            // The controller later compresses or removes these files, so a host must not choose their names.
+            for (mut end, agent) in report.ends.into_iter().zip(&host.agents) {
+                end.facts.histories = assignments[*agent as usize].histories().collect();
+                ends.push(end);
+            }
+        } else {
+            let own = host.agents.iter().map(|agent| &assignments[*agent as usize]);
+            ends.extend(own.map(|it| AgentEnd {
+                facts: unheard(it),
+                scheduled: due_in_window(it),
+                recording_stopped: None,
+            }));
+        }
+        all.clock_step_back_ns = all.clock_step_back_ns.max(host.clock_step_back_ns);
+        all.remote.push(host);
+    }
+    ends.sort_by_key(|end| end.facts.agent);
+    all.cpu_percent = all.remote.iter().filter_map(|it| it.cpu_percent).max();
+    all.standstills =
+        stalls
+            .into_iter()
+            .sorted()
+            .coalesce(|one, next| {
+                if next.0 <= one.1 { Ok((one.0, one.1.max(next.1))) } else { Err((one, next)) }
+            })
+            .collect();
+    harm.broken = all.remote.iter().find_map(|it| it.lost.clone()).or(harm.broken.take());
+    harm.injections.extend(injections.into_values().filter_map(|parts| {
+        parts
+            .into_iter()
+            .min_set_by_key(|(vacant, _)| *vacant)
+            .into_iter()
+            .map(|it| it.1)
+            .reduce(together)
+    }));
+    harm.injections.sort_by_key(|it| it.planned);
+    *driver_cpu_us = drivers.first().and(drivers.iter().map(|it| it.1).sum());
+    *driver = drivers
+        .into_iter()
+        .map(|it| it.0)
+        .max_by_key(|it| (it.failure.is_some(), it.warm == Some(false)));
+}
+
+fn converted(mut injection: Injection, clock: &ClockMap, host: &str) -> Injection {
+    let times = [&mut injection.begun, &mut injection.ended, &mut injection.back];
+    for time in times.into_iter().flatten().chain([&mut injection.planned]) {
+        *time = clock.convert(*time);
+    }
+    if injection.workers.is_some() {
+        injection.target = format!("{} on host {host}", injection.target);
+    }
+    injection.unproved = injection.unproved.map(|why| format!("host {host}: {why}"));
+    injection
+}
+
+/// An injection on two hosts. It lasts from the first to the last, and is proved only if both proved it.
+fn together(one: Injection, other: Injection) -> Injection {
+    let partly = (one.missed.is_some() != other.missed.is_some())
+        .then(|| "not every host injected it in time".to_owned());
+    Injection {
+        planned: one.planned.min(other.planned),
+        begun: one.begun.into_iter().chain(other.begun).min(),
+        ended: one.ended.max(other.ended),
+        // Where it took effect, it still excuses the clients that it hindered.
+        proof: one.proof.or(other.proof),
+        unproved: one.unproved.or(other.unproved).or(partly),
+        missed: one.missed.and(other.missed),
+        ..one
+    }
+}

@@ -1,0 +1,204 @@
+//! The load of a trial on remote hosts: prepared, started together, and collected.
+
+mod merge;
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, anyhow};
+use futures_util::future::join_all;
+use itertools::Itertools;
+use results::hosts::RemoteHost;
+use strategies::clock::Moment;
+use tokio::sync::Semaphore;
+use uuid::Uuid;
+
+use crate::agent::pool::Agents;
+use crate::agent::protocol::Assignment;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::fleet::link::HostLink;
+use crate::fleet::placement::Placement;
+use crate::fleet::protocol::{Command, FaultOrder, TrialOrder, TrialReport};
+use crate::fleet::{Fleet, broker};
+use crate::trial::load::{Load, Loaded};
+use crate::trial::monitor::View;
+use crate::trial::timing;
+
+/// From the order to start until the start, besides the latency of the slowest host.
+const HEAD_START: Duration = Duration::from_millis(150);
+/// The most clock probes that a trial saves, over all hosts.
+const PROBES_MAX: usize = 500_000;
+/// Concurrent downloads, each of which buffers some megabytes.
+const DOWNLOADS: usize = 4;
+
+/// The part of one host in a trial.
+struct Share<'a> {
+    link: &'a HostLink,
+    assignments: Vec<Assignment>,
+    facts: RemoteHost,
+}
+
+pub(super) async fn run(
+    mut load: Load<'_>,
+    mut view: View<'_>,
+    fleet: &Fleet,
+    logs: &Path,
+) -> Result<Loaded, Failure> {
+    let (job, folder) = (load.job, load.folder);
+    let hosts = fleet.hosts.iter().take(load.assignments.len()).enumerate();
+    let own =
+        |index| load.assignments.iter().skip(index).step_by(fleet.hosts.len()).cloned().collect();
+    let mut shares = hosts.map(|(index, link)| Share::new(link, own(index))).collect_vec();
+    let count = u32::try_from(shares.len()).context("too many hosts")?;
+    prepare(&load, &mut view, fleet, (&shares, count), logs).await?;
+    load.outline.host.remote = shares.iter().map(|it| it.facts.clone()).collect();
+    load.save_outline()?;
+
+    let placement = Placement::new(&job.cell, job.measure, job.seed, count);
+    let timetable = timing::starting_at(job, schedule_start(&mut shares));
+    let window = (timetable.window_start, timetable.window_end);
+    let probe = load.visitor.map(|visitor| visitor.probe(window)).transpose()?;
+    let (running, mut signals, mut nobody) =
+        (Cell::new(count), view.signals.clone(), Agents::none());
+    let stop = || fleet.hosts.iter().for_each(HostLink::stop);
+    let reports = join_all(shares.iter().map(async |share| {
+        let report = share.link.order::<TrialReport>(Command::Run(share.facts.start)).await;
+        running.update(|it| it - 1);
+        report.inspect_err(|_| stop())
+    }));
+    let state = |_: &Agents| (running.get() == 0, shares.iter().map(|it| it.link.granted()).sum());
+    let watching = view.watch_until(&mut nobody, timetable, placement.nemesis(None, window), state);
+    let interrupt = async {
+        signals.stop().await;
+        stop();
+        std::future::pending().await
+    };
+    let (reports, mut watched) = tokio::select! {
+        both = futures_util::future::join(reports, watching) => both,
+        never = interrupt => never,
+    };
+    watched.interrupted |= signals.exit().is_some();
+
+    // Uploads begin only now, so that they cannot disturb a host that is still measuring.
+    let downloads = Semaphore::new(DOWNLOADS);
+    let collected = join_all(shares.into_iter().zip(reports).map(async |(mut share, report)| {
+        share.facts.probes = share.link.probes(PROBES_MAX / count as usize);
+        let report = match report {
+            Ok(report) => share.download(fleet, folder, &downloads).await.map(|()| report),
+            lost => lost,
+        };
+        share.save_logs(folder, logs).await;
+        (share.facts, report)
+    }));
+    let mut loaded =
+        Loaded { timetable, watched, ends: Vec::new(), driver: None, driver_cpu_us: None, probe };
+    merge::merge(&mut loaded, collected.await, load.assignments, &placement);
+    Ok(loaded)
+}
+
+async fn prepare(
+    load: &Load<'_>,
+    view: &mut View<'_>,
+    fleet: &Fleet,
+    (shares, count): (&[Share<'_>], u32),
+    logs: &Path,
+) -> Result<(), Failure> {
+    let (cell, mut site) = (&load.job.cell.saved, fleet.site.clone());
+    if !site.links.is_empty() {
+        let nodes = view.testbed.backends().map(|it| {
+            it.nodes().into_iter().map(|(name, url)| (name, url.reveal().to_owned())).collect()
+        });
+        site.backends = nodes.collect();
+        // The witness goes first, because its PING calibrates best.
+        site.backends.rotate_right(1);
+    }
+    let faults: Vec<_> = cell.faults.iter().map(FaultOrder::of).try_collect()?;
+    let ready = join_all(shares.iter().zip(0..).map(async |(share, index)| {
+        let order = TrialOrder {
+            site: site.clone(),
+            cell: cell.clone(),
+            needs: cell.needs.clone(),
+            faults: faults.clone(),
+            assignments: share.assignments.clone(),
+            place: (index, count),
+        };
+        let Err(error) = share.link.order::<()>(Command::Prepare(order.into())).await else {
+            return Ok(());
+        };
+        share.save_logs(load.folder, logs).await;
+        Err(Failure {
+            exit: if share.link.lost().is_some() { Exit::Partial } else { Exit::Environment },
+            error,
+        })
+    }));
+    tokio::select! {
+        ready = ready => ready.into_iter().collect(),
+        exit = view.signals.stop() => Err(Failure { exit, error: anyhow!("interrupted before the hosts were ready") }),
+    }
+}
+
+/// Chooses the start, and converts it to the clock of each host.
+fn schedule_start(shares: &mut [Share<'_>]) -> Moment {
+    let mut latency = 0;
+    for Share { link, facts, .. } in shares.iter_mut() {
+        let probes = link.recent_probes();
+        if let Some(best) = probes.iter().min_by_key(|it| it.received.saturating_sub(it.sent)) {
+            facts.offset_ns =
+                best.host.wrapping_sub(best.sent.midpoint(best.received)).cast_signed();
+            latency = latency.max(best.received.saturating_sub(best.sent));
+        }
+    }
+    let start = Moment::now() + HEAD_START + Duration::from_nanos(2 * latency);
+    for Share { facts, .. } in shares {
+        facts.start = start.0.saturating_add_signed(facts.offset_ns);
+    }
+    start
+}
+
+impl<'a> Share<'a> {
+    fn new(link: &'a HostLink, assignments: Vec<Assignment>) -> Self {
+        let name = link.identity.name.clone();
+        let facts = RemoteHost {
+            lost: Some(format!("the results of host {name} were not collected")),
+            name,
+            agents: assignments.iter().map(|it| it.agent).collect(),
+            workers: assignments.iter().flat_map(Assignment::workers).collect(),
+            clock_step_back_ns: link.identity.clock_step_back_ns,
+            ..RemoteHost::default()
+        };
+        Self { link, assignments, facts }
+    }
+
+    async fn download(&self, fleet: &Fleet, folder: &Path, downloads: &Semaphore) -> Result<()> {
+        let prefix = Uuid::new_v4().to_string();
+        self.link.order::<()>(Command::Upload(prefix.clone())).await?;
+        let _turn = downloads.acquire().await?;
+        for name in self.assignments.iter().flat_map(Assignment::histories) {
+            let (object, path) = (format!("{prefix}/{name}"), folder.join(&name));
+            let copied =
+                self.link.unless_lost(Box::pin(fleet.broker.download(&object, &path))).await;
+            copied
+                .inspect_err(|_| drop(fs::remove_file(&path)))
+                .with_context(|| format!("could not download {name}"))?;
+        }
+        Ok(())
+    }
+
+    /// Saves the logs of agents with the trial, and those of drivers with the run. No result depends on them.
+    async fn save_logs(&self, trial: &Path, logs: &Path) {
+        let all: BTreeMap<String, String> =
+            self.link.order(Command::Logs).await.unwrap_or_default();
+        for (name, text) in all.iter().filter(|(name, _)| {
+            name.strip_suffix(".log").is_some_and(|it| broker::name(it).is_ok())
+        }) {
+            let directory =
+                if name.starts_with("agent-") { trial } else { &logs.join(&self.facts.name) };
+            let _ =
+                fs::create_dir_all(directory).and_then(|()| fs::write(directory.join(name), text));
+        }
+    }
+}

@@ -1,0 +1,8 @@
+//! Runs on several hosts, through a real NATS server.
+
+mod failures;
+mod faults;
+mod guards;
+mod kubernetes;
+mod load;
+mod rig;
