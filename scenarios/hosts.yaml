@@ -1,8 +1,9 @@
 # How do I generate load from several machines?
-# Runs the flash sale on three hosts, against the servers in docker-compose.yml unless REDIS and WITNESS are set:
+# Runs the flash sale on three hosts, against the servers in docker-compose.yml:
 #   docker compose --profile hosts up -d --wait
 #   lockbench run scenarios/hosts.yaml --nats nats://127.0.0.1:7071 --hosts 3
-# Clients and rates are totals over all hosts. Set the ceilings to what the owner of your servers allows.
+# Clients and rates are totals over all hosts. Servers on other machines need the ceiling that their owner allows:
+#   redis: { address: redis://redis.example.com, ceiling: { operations: 50000/s, connections: 200 } }
 name: hosts
 seed: 42
 strategies: [redis-lua, redisson-lock]
@@ -20,11 +21,7 @@ measure: 3s
 trials: 3
 slo: { response: 100ms }
 backends:
-  redis:
-    address: ${REDIS:-redis://127.0.0.1:7001}
-    ceiling: { operations: 50000/s, connections: 200 }
-  witness:
-    address: ${WITNESS:-redis://127.0.0.1:7002}
-    ceiling: { operations: 50000/s, connections: 200 }
+  redis: redis://127.0.0.1:7001
+  witness: redis://127.0.0.1:7002
 gates:
   - violations == 0 where fault == none

@@ -54,13 +54,15 @@ pub enum Command {
   lockbench run scenario.yaml --only 'redis-lua.*'
   lockbench run scenario.yaml --resume runs/flash-sale-1
   lockbench run nightly.yaml --metrics-address 127.0.0.1:9464")]
-    #[command(args = [view::lang(), view::details(), view::allow_exec()], args = view::hosts())]
+    #[command(args = [view::lang(), view::details(), view::allow_exec(), view::hosts()])]
+    #[command(args = view::broker())]
     Run(RunArgs),
     /// Find the highest arrival rate that meets the SLO, its bottleneck, and what a target rate needs.
     #[command(after_help = "Examples:
   lockbench capacity scenarios/capacity.yaml
   lockbench capacity scenario.yaml --target 20000/s")]
-    #[command(args = [view::lang(), view::details(), view::allow_exec()], args = view::hosts())]
+    #[command(args = [view::lang(), view::details(), view::allow_exec(), view::hosts()])]
+    #[command(args = view::broker())]
     Capacity(CapacityArgs),
     /// Generate load on this machine for `run --hosts` or `capacity --hosts`.
     #[command(after_help = "Examples:
@@ -77,7 +79,7 @@ pub enum Command {
   lockbench plan scenarios/quickstart.yaml
   lockbench plan scenario.yaml --acl
   lockbench plan scenario.yaml --format json | jq '.cells[].head.id'")]
-    #[command(arg = view::allow_exec().hide(true))]
+    #[command(args = [view::allow_exec().hide(true), view::hosts()])]
     Plan(PlanArgs),
     /// Create or check a driver for your own lock.
     #[command(
@@ -165,7 +167,7 @@ Runs are read in the order given. `lockbench list gates` lists the metrics.")]
         after_help = "Example:
   lockbench doctor
   lockbench doctor scenario.yaml",
-        name = "doctor"
+        name = "doctor", arg = view::hosts().requires("scenario")
     )]
     Diagnose {
         /// Check the servers of this scenario instead, without sending load.

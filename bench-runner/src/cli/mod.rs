@@ -53,7 +53,7 @@ fn dispatch(arguments: Arguments, view: View, launch: &view::Launch) -> Exit {
         Command::Host(args) => crate::host::run(&args, quiet),
         Command::Kubernetes(args) => commands::kubernetes::run(&args),
         Command::Driver(command) => commands::driver::run(command),
-        Command::Plan(args) => commands::plan::run(&args),
+        Command::Plan(args) => commands::plan::run_with(&args, launch.hosts),
         Command::List(args) => commands::list::run(&args),
         Command::Explain(args) => commands::explain::run(&args),
         Command::Init(args) => commands::init::run(&args, quiet),
@@ -67,7 +67,9 @@ fn dispatch(arguments: Arguments, view: View, launch: &view::Launch) -> Exit {
         Command::Trend(args) => commands::trend::run(&args),
         Command::Clean(args) => commands::clean::run(&args),
         Command::Selftest(args) => commands::selftest::run(&args, quiet),
-        Command::Diagnose { scenario: Some(path) } => commands::doctor::servers::run(&path),
+        Command::Diagnose { scenario: Some(path) } => {
+            commands::doctor::servers::run(&path, launch.hosts)
+        }
         Command::Doctor | Command::Diagnose { .. } => commands::doctor::run(),
         Command::Man { directory } => commands::man::run(&directory),
         Command::Agent => return agent::run(),

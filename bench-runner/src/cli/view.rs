@@ -43,36 +43,43 @@ pub(super) fn host_count() -> clap::builder::RangedI64ValueParser<u32> {
     clap::value_parser!(u32).range(1..=1_000)
 }
 
-/// `--hosts` and the flags of the broker.
-pub(super) fn hosts() -> Vec<Arg> {
-    let hosts = Arg::new("hosts")
+pub(super) fn hosts() -> Arg {
+    Arg::new("hosts")
         .long("hosts")
         .value_name("N")
         .value_parser(host_count())
-        .help("Generate the load on this many machines that run `lockbench host`");
-    BrokerArgs::augment_args(clap::Command::new("").arg(hosts)).get_arguments().cloned().collect()
+        .help("Spread the load over this many machines that run `lockbench host`")
+}
+
+pub(super) fn broker() -> Vec<Arg> {
+    BrokerArgs::augment_args(clap::Command::new("")).get_arguments().cloned().collect()
 }
 
 /// Where and with what rights `run` and `capacity` execute.
 #[derive(Default)]
 pub(crate) struct Launch {
     pub(super) allow_exec: bool,
-    pub(super) hosts: Option<(u32, BrokerArgs)>,
+    pub(super) hosts: Option<u32>,
+    pub(super) broker: Option<BrokerArgs>,
 }
 
 pub(super) fn launch(matches: &ArgMatches) -> Result<Launch, clap::Error> {
+    let hosts = matches.subcommand().and_then(|(_, it)| it.try_get_one("hosts").ok()?.copied());
     let Some(("run" | "capacity", command)) = matches.subcommand() else {
-        return Ok(Launch::default());
+        return Ok(Launch { hosts, ..Launch::default() });
     };
-    let (hosts, broker) =
-        (command.get_one("hosts").copied(), BrokerArgs::from_arg_matches(command)?);
+
     let typed =
         |flag: &Arg| command.value_source(flag.get_id().as_str()) == Some(ValueSource::CommandLine);
-    if let Some(flag) = self::hosts().into_iter().find(typed).filter(|_| hosts.is_none()) {
+    if let Some(flag) = broker().into_iter().find(typed).filter(|_| hosts.is_none()) {
         return Err(clap::Error::raw(
             ErrorKind::MissingRequiredArgument,
             format!("--{} needs --hosts N\n", flag.get_long().unwrap_or_default()),
         ));
     }
-    Ok(Launch { allow_exec: command.get_flag("allow-exec"), hosts: hosts.map(|it| (it, broker)) })
+    Ok(Launch {
+        allow_exec: command.get_flag("allow-exec"),
+        hosts,
+        broker: hosts.and(Some(BrokerArgs::from_arg_matches(command)?)),
+    })
 }

@@ -1,6 +1,6 @@
 //! The drivers of a run. Each serves one agent at a time, and stays warm between trials.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -21,6 +21,8 @@ pub(crate) struct Drivers {
     logs: PathBuf,
     secrets: Vec<String>,
     started: usize,
+    /// The keys of the drivers that were warmed on remote hosts.
+    pub(crate) rehearsed: BTreeSet<String>,
     idle: BTreeMap<String, Vec<DriverProcess>>,
     /// Those of the current trial, by agent.
     pub(crate) active: Vec<DriverProcess>,
@@ -38,7 +40,7 @@ pub(crate) fn is_lethal(cell: &ResolvedCell) -> bool {
 }
 
 /// Cells with the same key run the same code.
-fn key(cell: &ResolvedCell) -> String {
+pub(crate) fn key(cell: &ResolvedCell) -> String {
     format!(
         "{:?}",
         (cell.strategy.driver(), &cell.strategy.options()["kind"], &cell.needs, is_lethal(cell))
@@ -52,6 +54,7 @@ impl Drivers {
             logs: logs.to_owned(),
             secrets,
             started: 0,
+            rehearsed: BTreeSet::new(),
             idle: BTreeMap::new(),
             active: Vec::new(),
         }

@@ -154,10 +154,16 @@ impl BrokerArgs {
             bail!("could not connect to NATS at {url}: {error}; {remedy}");
         };
         // A broker without users accepts any credentials.
-        if !url.is_local() && Box::pin(self.options(url, false)?.connect(&servers)).await.is_ok() {
-            bail!(
-                "NATS at {url} accepts anonymous clients, which could read server passwords and command the hosts; configure its authorization"
-            );
+        if !url.is_local() {
+            match Box::pin(self.options(url, false)?.connect(&servers)).await {
+                Ok(_) => bail!(
+                    "NATS at {url} accepts anonymous clients, which could read server passwords and command the hosts; configure its authorization"
+                ),
+                Err(error) if matches!(error.kind(), Dns | TimedOut) => bail!(
+                    "could not verify that NATS at {url} rejects anonymous clients: {error}; try again"
+                ),
+                Err(_) => {}
+            }
         }
         Ok([control, Box::pin(self.options(url, true)?.connect(&servers)).await?])
     }

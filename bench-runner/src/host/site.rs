@@ -111,6 +111,7 @@ impl Site {
             measure,
             seed,
             probe: None,
+            rehearsal: false,
         };
 
         fs::remove_dir_all(&self.trial)?;
@@ -182,14 +183,15 @@ impl Site {
             watched = view.watch(&mut agents, timetable, nemesis) => watched,
             never = sample => never,
         };
-        // Ceilings rule out the unlimited load that warms a JVM, so a host only observes whether it was warm.
+
         let drivers = &mut self.testbed.drivers;
         for (process, (before, after)) in
             drivers.active.iter_mut().zip(before.into_iter().zip(compiled()))
         {
             let idle = |time| time < job.measure.mul_f64(warmup::COMPILER_IDLE);
-            process.facts.warm =
+            let warm =
                 before.map(|before| after.and_then(|it| it.checked_sub(before)).is_some_and(idle));
+            process.facts.warm = process.facts.warm.max(warm);
         }
         let ends = agents.finish().await;
         let mut driver =

@@ -11,16 +11,19 @@ use tokio::time::timeout;
 
 use crate::backends::lock_objects::LockObjects;
 use crate::drivers::build;
-use crate::drivers::pool::is_lethal;
+use crate::drivers::pool::{is_lethal, key};
 use crate::drivers::process::DriverProcess;
+use crate::exit::Exit;
+use crate::failure::Failure;
 use crate::fleet::Fleet;
 use crate::network::links::Reach;
 use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Clients, Plan};
+use crate::plan::{Cell, Clients, Plan};
 use crate::run::warmup::{COMPILER_IDLE, IDLE_ROUNDS, JVM_ROUND};
 use crate::run::{jit, warmup_load};
-use crate::trial::Stage;
 use crate::trial::progress::Display;
+use crate::trial::spec::TrialSpec;
+use crate::trial::{Stage, Taken, run_spec};
 
 const CLIENTS: Clients = Clients { agents: 1, instances: 1, workers: 8 };
 const ROUND_TIMEOUT: Duration = Duration::from_mins(1);
@@ -81,6 +84,49 @@ pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, cell: &ResolvedC
         process.facts.warm = Some(idle >= IDLE_ROUNDS);
         process.greet(ROUND_TIMEOUT).await?;
     }
+    Ok(())
+}
+
+/// Warms the JVMs on remote hosts before their first trial. They repeat the load of `job`, which fits the ceilings, without faults.
+pub(super) async fn rehearse(
+    stage: &mut Stage<'_>,
+    plan: &Plan,
+    job: &TrialSpec,
+    fleet: &Fleet,
+) -> Result<(), Failure> {
+    if job.cell.strategy.driver().is_none()
+        || is_lethal(&job.cell)
+        || !stage.testbed.drivers.rehearsed.insert(key(&job.cell))
+    {
+        return Ok(());
+    }
+    let cell = Cell { faults: Vec::new(), ..job.cell.saved.clone() }.resolve()?;
+    let round = TrialSpec {
+        warmup: Duration::ZERO,
+        measure: [JVM_ROUND; IDLE_ROUNDS].iter().sum(),
+        rehearsal: true,
+        ..TrialSpec::new(job.job(), cell.into())
+    };
+    let deadline = Moment::now() + plan.server_warmup;
+    let label = stage.display.relabel(format!(
+        "warming up {}, for at most {}s",
+        job.cell.head.strategy,
+        plan.server_warmup.as_secs()
+    ));
+    while Moment::now() < deadline && stage.signals.exit().is_none() {
+        let Taken { facts, hopeless, .. } = run_spec(stage, &round, Some(fleet)).await?;
+        let driver = facts.driver.unwrap_or_default();
+        if let Some(why) = hopeless.or(driver.failure) {
+            return Err(Failure {
+                exit: Exit::Partial,
+                error: anyhow!("stopped while warming up: {why}"),
+            });
+        }
+        if driver.warm != Some(false) {
+            break;
+        }
+    }
+    stage.display.relabel(label);
     Ok(())
 }
 

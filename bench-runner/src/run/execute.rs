@@ -259,7 +259,9 @@ async fn one(
         return Ok(());
     }
     ledger.warn(stage.testbed.company().await);
-    if fleet.is_none() {
+    if let Some(fleet) = fleet {
+        Box::pin(drivers::rehearse(stage, order.plan, job, fleet)).await?;
+    } else {
         interruptible(stage.signals.clone(), "the drivers were ready", async {
             Ok(drivers::prepare(stage, order.plan, &job.cell).await?)
         })

@@ -3,6 +3,7 @@
 use anyhow::{Context, Result};
 use results::check::judgement;
 use results::history::verdict::Violation;
+use results::report::hosts::hosts_flag;
 use results::report::model::{Picture, Report};
 use results::run::finding_summary::Place;
 use results::text::escape::shell;
@@ -65,5 +66,6 @@ fn replay(run: &SavedRun, cell: &str, trial: u32) -> Option<String> {
     cells.iter().find(|known| known.pointer("/head/id").is_some_and(|id| id == cell))?;
     let scenario = run.path().join(SCENARIO_FILE);
     let (scenario, seed) = (shell(scenario.display()), run.plan().get("seed")?);
-    Some(format!("lockbench run {scenario} --only '{cell}' --trial {trial}  # seed {seed}"))
+    let hosts = hosts_flag(&run.plan()["effective"]);
+    Some(format!("lockbench run {scenario} --only '{cell}' --trial {trial}{hosts}  # seed {seed}"))
 }

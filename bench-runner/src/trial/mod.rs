@@ -159,6 +159,8 @@ pub(crate) async fn run_spec(
         &ends,
         hopeless.as_deref().or(driver.as_ref().and_then(|it| it.failure.as_deref())),
     );
+    let partial =
+        partial.or_else(|| job.rehearsal.then(|| "only the warm-up of its drivers ran".to_owned()));
     let known =
         TrialFacts { partial, driver, driver_cpu_us, ..outline(stage, job, &names, timetable) };
     let facts = facts(stage, job, known, &watched, &ends).await?;

@@ -87,6 +87,12 @@ impl Display {
         }
     }
 
+    /// Renames the current trial, and returns its previous name.
+    pub(crate) fn relabel(&mut self, mut label: String) -> String {
+        self.standing.send_modify(|it| std::mem::swap(&mut it.label, &mut label));
+        label
+    }
+
     /// So many trials come on top, each of which takes about `each`.
     pub fn more(&mut self, trials: usize, each: Duration) {
         let left = each.saturating_mul(u32::try_from(trials).unwrap_or(u32::MAX));

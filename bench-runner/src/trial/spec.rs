@@ -19,12 +19,14 @@ pub(crate) struct TrialSpec {
     pub(crate) seed: u64,
     /// Its load, if it is a probe of a capacity search.
     pub(crate) probe: Option<ProbeSpec>,
+    /// Whether it only warms remote drivers, and the real trial will replace it.
+    pub(crate) rehearsal: bool,
 }
 
 impl TrialSpec {
     pub(crate) fn new(job: Job<'_>, cell: Rc<ResolvedCell>) -> Self {
         let Job { control, trial, tag, warmup, measure, seed, .. } = job;
-        Self { cell, control, trial, tag, warmup, measure, seed, probe: None }
+        Self { cell, control, trial, tag, warmup, measure, seed, probe: None, rehearsal: false }
     }
 
     /// What the progress display calls it.

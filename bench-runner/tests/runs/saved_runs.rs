@@ -11,10 +11,14 @@ const PAUSED: &str = "redis-lua.seckill.closed.naive.none.pause-client";
 
 /// A directory with `scenario.yaml` and two runs of it, `finished` and `interrupted`.
 fn released() -> Bench {
+    unpacked("run-format-1")
+}
+
+fn unpacked(name: &str) -> Bench {
     let bench = Bench::new("");
-    let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/run-format-1.tar.gz");
+    let archive = format!("{}/tests/fixtures/{name}.tar.gz", env!("CARGO_MANIFEST_DIR"));
     let mut tar = Command::new("tar");
-    assert!(tar.args(["xzf", archive, "-C"]).arg(bench.folder.path()).status().unwrap().success());
+    assert!(tar.args(["xzf", &archive, "-C"]).arg(bench.folder.path()).status().unwrap().success());
     bench
 }
 
@@ -119,4 +123,19 @@ fn compare_ignores_saved_messages_but_not_data() {
         run["environment"]["transport"]["protocol"] = json!("tls");
     });
     output(&bench, &compare, 2);
+}
+
+#[test]
+fn a_distributed_run_is_checked_again_from_its_saved_probes() {
+    let bench = unpacked("run-format-1-hosts");
+    let saved = || json(&bench.folder.path().join("finished/run.json"))["cells"][0].take();
+    let before = saved();
+    output(&bench, &["judge", "finished"], 0);
+    for part in ["/hosts", "/outcomes", "/response_us", "/violations/mutual-exclusion/proofs"] {
+        assert_kept(before.pointer(part).unwrap(), saved().pointer(part).unwrap(), part);
+    }
+    assert!(
+        output(&bench, &["history", "finished", PAUSED, "--violation", "1"], 0)
+            .contains("proved by")
+    );
 }

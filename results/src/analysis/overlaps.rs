@@ -32,8 +32,7 @@ pub(crate) fn judge(kind: ViolationKind, history: &History, nobody: &str) -> Fin
         });
     });
     tally.expose(exposures);
-    let wanted = |hold: &Hold| hold.contended && hold.end() - hold.start > epsilon(history);
-    if exposures == 0 && history.clocks.widest > 0 && history.holds.iter().any(wanted) {
+    if is_unresolved(history, exposures) {
         return tally.undecided(history, &history.clocks.unresolved());
     }
     let reason = if tally.is_exposed() { None } else { unsure(history) };
@@ -41,6 +40,22 @@ pub(crate) fn judge(kind: ViolationKind, history: &History, nobody: &str) -> Fin
         Some(reason) => tally.undecided(history, reason),
         None => tally.conclude(history, nobody),
     }
+}
+
+/// Whether the clock bounds hide the contended holds. Without a resource or a fault, most of them must be `exposures`: the few
+/// that a busy machine stretches say little about the rest.
+fn is_unresolved(history: &History, exposures: u64) -> bool {
+    if history.clocks.widest == 0 {
+        return false;
+    }
+    let contended = history.holds.iter().filter(|hold| hold.contended);
+    let wanted = contended
+        .filter(|hold| {
+            hold.end() - hold.start > epsilon(history) || !hold.has(flags::CHECKING_CALLER)
+        })
+        .count() as u64;
+    let only_clocks = history.clocks.last_steps.is_empty() && history.injections.is_empty();
+    exposures < if only_clocks { wanted.div_ceil(2) } else { wanted.min(1) }
 }
 
 /// Two holds that exclude each other and overlap.

@@ -26,8 +26,7 @@ impl Checker for Overcrowding {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        for (holds, waits) in by_key(&history.holds, &history.waits) {
-            tally.expose(scarce(history, holds, waits, self.limit));
+        for (holds, _) in by_key(&history.holds, &history.waits) {
             visit(holds, |visitor, others| {
                 if others.len() >= self.limit as usize {
                     tally.breach_at(visitor.start, || {
@@ -37,6 +36,10 @@ impl Checker for Overcrowding {
                 }
             });
         }
+        let Some(exposures) = scarce(history, self.limit) else {
+            return tally.undecided(history, &history.clocks.unresolved());
+        };
+        tally.expose(exposures);
         tally.conclude(history, "demand never exceeded the resource's capacity")
     }
 }

@@ -27,11 +27,14 @@ impl Checker for PermitOverIssue {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        for (holds, waits) in by_key(&history.holds, &history.waits) {
-            tally.expose(scarce(history, holds, waits, self.limit));
+        for (holds, _) in by_key(&history.holds, &history.waits) {
             self.excess(history, holds, &mut tally);
         }
         self.count_again(history, tally.by(Proof::Server));
+        let Some(exposures) = scarce(history, self.limit) else {
+            return tally.undecided(history, &history.clocks.unresolved());
+        };
+        tally.expose(exposures);
         tally.conclude(history, "demand never exceeded the number of permits")
     }
 }

@@ -21,8 +21,8 @@ pub(super) fn summary(run: &RunResult, lang: Lang) -> Option<String> {
     let timing = timing(worst(|it| it.start_skew_us), worst(|it| it.clock_error_us), lang);
     Some(tr!(
         lang,
-        "Load hosts: {count}; at worst, {timing}.",
-        "施压主机：{count} 台；最差情况：{timing}。"
+        "Load hosts: {count}; at worst, {timing}. Handoff times are estimates.",
+        "施压主机：{count} 台；最差情况：{timing}。交接时间为估计值。"
     ))
 }
 
@@ -52,4 +52,9 @@ pub(super) fn notes(cell: &CellResult, lang: Lang) -> Vec<String> {
         )
     };
     cell.hosts.iter().map(line).collect()
+}
+
+/// The flag that repeats a run of the saved `scenario` on as many hosts, after a space; empty if it was not distributed.
+pub fn hosts_flag(scenario: &serde_json::Value) -> String {
+    scenario["hosts"].as_u64().map(|hosts| format!(" --hosts {hosts}")).unwrap_or_default()
 }

@@ -10,7 +10,7 @@ mod environment;
 pub mod exposition;
 mod findings;
 mod group;
-mod hosts;
+pub mod hosts;
 pub mod html;
 pub mod model;
 mod ranking;

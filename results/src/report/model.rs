@@ -192,10 +192,7 @@ impl<'r> Report<'r> {
             |en, zh, command| Note { text: lang.pick(en, zh).to_owned(), command: Some(command) };
         let evidence = self.evidence(cell).map(|it| command("evidence:", "查看证据：", it));
         let verb = if self.run.scenario["capacity"].is_null() { "run" } else { "capacity" };
-        let hosts = self.run.scenario["hosts"]
-            .as_u64()
-            .map(|it| format!(" --hosts {it}"))
-            .unwrap_or_default();
+        let hosts = hosts::hosts_flag(&self.run.scenario);
         let again = format!(
             "lockbench {verb} {} --only {id}{hosts}",
             shell(format!("{run}/scenario.yaml"))

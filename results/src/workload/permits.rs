@@ -2,11 +2,13 @@
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
+use std::collections::HashSet;
 use std::ops::RangeInclusive;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::analysis::across;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{History, Wait};
 use crate::history::event::{Nanos, OpId};
@@ -131,24 +133,46 @@ pub(crate) fn visit<'a>(holds: &'a [Hold], mut see: impl FnMut(&'a Hold, &Visito
     }
 }
 
-/// How many of `holds` were granted while more operations wanted or had a permit than there are: the chances to give out
-/// one too many.
-pub(crate) fn scarce(history: &History, holds: &[Hold], waits: &[Wait], limit: u32) -> u64 {
-    let (clocks, margin) = (&history.clocks, history.clocks.widest);
-    let certain = |from: Nanos, to: Nanos| from.saturating_add(margin)..=to.saturating_sub(margin);
-    let of = |hold: &Hold| certain(hold.wait_start(), hold.last_seen());
+/// How many holds were granted while more operations wanted or had a permit than there are: the chances to give out one too
+/// many. `None` if there seem to be some, and none can be ordered across hosts.
+pub(crate) fn scarce(history: &History, limit: u32) -> Option<u64> {
+    let (clocks, limit) = (&history.clocks, limit as usize);
+    let (mut estimated, mut resolved) = (0, 0);
+    for (holds, waits) in by_key(&history.holds, &history.waits) {
+        let (rivals, certain) = (
+            rivals(holds, waits, 0),
+            (clocks.widest > 0).then(|| rivals(holds, waits, clocks.widest)),
+        );
+        // Where sequence numbers show every permit in use, they would also show one more.
+        let mut last = HashSet::new();
+        across::concurrent(history, holds, |hold, others| {
+            last.extend((others.len() + 1 >= limit).then_some(hold.op));
+        });
+        for hold in holds.iter().filter(|hold| rivals(hold) >= limit) {
+            estimated += 1;
+            resolved += u64::from(certain.as_ref().is_none_or(|rivals| {
+                history.is_exposed(hold) && (rivals(hold) >= limit || last.contains(&hold.op))
+            }));
+        }
+    }
+    (resolved > 0 || estimated == 0).then_some(resolved)
+}
+
+/// Counts the others that wanted or had a permit from `margin` before the start of a hold until `margin` after it.
+fn rivals(holds: &[Hold], waits: &[Wait], margin: Nanos) -> impl Fn(&Hold) -> usize {
+    let certain =
+        move |from: Nanos, to: Nanos| from.saturating_add(margin)..=to.saturating_sub(margin);
+    let of = move |hold: &Hold| certain(hold.wait_start(), hold.last_seen());
     let all = holds.iter().map(of).chain(waits.iter().map(|wait| certain(wait.from, wait.to)));
     let (mut begun, mut over): (Vec<_>, Vec<_>) =
         all.filter(|it| !it.is_empty()).map(RangeInclusive::into_inner).unzip();
     begun.sort_unstable();
     over.sort_unstable();
-    let wanted =
-        |at: Nanos| begun.partition_point(|from| *from <= at) - over.partition_point(|to| *to < at);
-    let others = |hold: &Hold| wanted(hold.start) - usize::from(of(hold).contains(&hold.start));
-    holds
-        .iter()
-        .filter(|hold| others(hold) >= limit as usize && (margin == 0 || clocks.resolves(hold, 0)))
-        .count() as u64
+    move |hold| {
+        begun.partition_point(|from| *from <= hold.start)
+            - over.partition_point(|to| *to < hold.start)
+            - usize::from(of(hold).contains(&hold.start))
+    }
 }
 
 /// How many permits of one key may be gone through no fault of the lock: whoever died, was cancelled or got no answer may

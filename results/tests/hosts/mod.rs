@@ -141,13 +141,16 @@ fn holds_that_neither_method_orders_are_no_exposures() {
         (true, MS / 10, Verdict::Valid),
         (false, 5 * MS, Verdict::Valid),
     ] {
-        let result = trial(Lock { resource, ..CORRECT }, work).on(&apart(MS)).result;
-        assert_eq!(
-            (result.findings[0].verdict, result.findings[0].exposures > 0),
-            (verdict, verdict == Verdict::Valid)
-        );
-        assert!(!result.figures.uncontended, "the default gate would pass");
-        assert_eq!(result.figures.hand_overs.overlapped, 0);
+        for (flags, admits) in [(0, 1), (flags::PERMIT, 2)] {
+            let result =
+                trial(Lock { admits, flags, resource, ..CORRECT }, work).on(&apart(MS)).result;
+            assert_eq!(
+                (result.findings[0].verdict, result.findings[0].exposures > 0),
+                (verdict, verdict == Verdict::Valid)
+            );
+            assert!(!result.figures.uncontended, "the default gate would pass");
+            assert_eq!(result.figures.hand_overs.overlapped, 0);
+        }
     }
 }
 
@@ -197,4 +200,16 @@ fn repeated_sequence_numbers_prove_nothing() {
     }
     let found = trial.on(&apart(MS)).result.findings.remove(0);
     assert!(found.reason.unwrap().contains("may have lost its data"));
+}
+
+#[test]
+fn one_stretched_hold_does_not_make_short_ones_valid() {
+    let (lock, mut delays) = (Lock { resource: false, ..CORRECT }, [[20_000; 5]; 60]);
+    delays[30][2] = 5 * MS;
+    let found = Trial { events: lock.events(6, &delays), ..trial(lock, 0) }
+        .on(&apart(MS))
+        .result
+        .findings
+        .remove(0);
+    assert_eq!((found.verdict, found.exposures), (Verdict::Unknown, 1));
 }

@@ -283,3 +283,22 @@ pub fn is_loopback(host: &str) -> bool {
     host == "localhost"
         || host.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_loopback_and_sockets_are_local() {
+        for (url, local) in [
+            ("redis://localhost", true),
+            ("redis://a:b@[::1]:1/0", true),
+            ("unix:///run/redis", true),
+            ("redis://localhost.example.com", false),
+            ("redis://127.example.com", false),
+            ("etcd://127.0.0.1,10.0.0.1", false),
+        ] {
+            assert_eq!(ServerAddress::new(url).is_local(), local, "{url}");
+        }
+    }
+}

@@ -19,6 +19,7 @@ use crate::plan::backend_spec::BackendSpec;
 use crate::plan::load::{Leg, Load};
 use crate::planning::loads::load_value;
 use crate::run::disk;
+use crate::run::distribute::distribute;
 use crate::run::gates::Gates;
 use crate::run::limits::respect_ceilings;
 use crate::run::warmup::runs_on_jvm;
@@ -26,7 +27,14 @@ use crate::scenario::syntax::values::show;
 
 /// Prints the plan of a scenario.
 pub fn run(args: &PlanArgs) -> anyhow::Result<Exit> {
-    let (plan, source) = read(&args.scenario)?;
+    run_with(args, None)
+}
+
+pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Exit> {
+    let (mut plan, source) = read(&args.scenario)?;
+    if let Some(hosts) = hosts {
+        distribute(&mut plan, hosts)?;
+    }
     Gates::read(plan.gates.iter().map(String::as_str))?.must_have_baselines()?;
     if args.acl {
         return plan.parts().iter().try_fold(Exit::Pass, |_, (_, part)| acl(part));

@@ -60,7 +60,7 @@ pub(super) fn start(
         .into());
     }
     Gates::read(plan.gates.iter().map(String::as_str))?.must_have_baselines()?;
-    let (hosts, broker) = launch.hosts.as_ref().map(|(hosts, broker)| (*hosts, broker)).unzip();
+    let (hosts, broker) = (launch.hosts, launch.broker.as_ref());
     if let Some(saved) = args.resume.as_deref().and_then(|run| SavedRun::open(run).ok())
         && saved.hosts() != hosts
     {

@@ -55,6 +55,7 @@ pub(crate) fn next(
             measure: Duration::from_secs_f64(seconds),
             seed: seed_of(plan, trial),
             probe: Some(probe),
+            rehearsal: false,
         }));
     }
     Ok(None)

@@ -47,6 +47,9 @@ pub(super) fn merge(
             );
             drivers.extend(report.driver.map(|it| (it, report.driver_cpu_us)));
             watched.troubles.extend(report.warnings.into_iter().map(named));
+            let late = (report.late_ns > 0)
+                .then(|| format!("it started {} ms late", report.late_ns.div_ceil(1_000_000)));
+            watched.troubles.extend(late.map(named));
             all.anomaly = all.anomaly.take().or(report.host.anomaly.map(named));
             harm.broken = harm.broken.take().or(report.broken.map(named));
             (host.late_ns, host.cpu_percent) = (report.late_ns, report.host.cpu_percent);
@@ -69,14 +72,7 @@ pub(super) fn merge(
     }
     ends.sort_by_key(|end| end.facts.agent);
     all.cpu_percent = all.remote.iter().filter_map(|it| it.cpu_percent).max();
-    all.standstills =
-        stalls
-            .into_iter()
-            .sorted()
-            .coalesce(|one, next| {
-                if next.0 <= one.1 { Ok((one.0, one.1.max(next.1))) } else { Err((one, next)) }
-            })
-            .collect();
+    all.standstills = union(stalls);
     harm.broken = all.remote.iter().find_map(|it| it.lost.clone()).or(harm.broken.take());
     harm.injections.extend(injections.into_values().filter_map(|parts| {
         parts
@@ -92,6 +88,13 @@ pub(super) fn merge(
         .into_iter()
         .map(|it| it.0)
         .max_by_key(|it| (it.failure.is_some(), it.warm == Some(false)));
+}
+
+fn union(periods: Vec<(u64, u64)>) -> Vec<(u64, u64)> {
+    let join = |one: (u64, u64), next: (u64, u64)| {
+        if next.0 <= one.1 { Ok((one.0, one.1.max(next.1))) } else { Err((one, next)) }
+    };
+    periods.into_iter().sorted().coalesce(join).collect()
 }
 
 fn converted(mut injection: Injection, clock: &ClockMap, host: &str) -> Injection {

@@ -23,6 +23,7 @@ fn a_paused_holder_is_detected_and_fencing_protects_the_resource() {
     for (cell, damaged) in cells.iter().zip([true, false]) {
         assert!(overlapped(cell) && by_the_lock(cell) == 0, "{}", cell["violations"]);
         assert_eq!(count(cell, "stale-write-accepted") > 0, damaged);
+        assert_eq!(cell["impact"]["overruns"]["count"], count(cell, "mutual-exclusion"));
         let injection = &injections(&rig.bench, cell)[0];
         assert_eq!(
             injection["target"],
@@ -91,4 +92,19 @@ fn a_host_runs_only_its_own_commands_and_returns_their_logs() {
         run(command, code, log);
         assert!(fs::read_to_string(rig.bench.latest().join(log)).unwrap().contains(logged));
     }
+}
+
+#[test]
+fn a_remote_jvm_is_warmed_before_its_trial() {
+    test_servers::reserve_jvm_slot();
+    let mut rig = Rig::loopback(0);
+    rig.add_host("--allow-driver java-redisson");
+    rig.scenario(&[
+        "strategies: [java-redisson]",
+        "clients: { instances: 1, workers: 2 }",
+        "load: [constant: { rate: 20/s, arrivals: uniform }]",
+    ]);
+    exits(rig.start("--server-warmup 5m"), 0, "warming up java-redisson");
+    let cell = &rig.bench.run_json()["cells"][0];
+    assert!(cell["driver"]["warm"] == true && cell["hosts"]["h0"]["operations"] == 20, "{cell}");
 }

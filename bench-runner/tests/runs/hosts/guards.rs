@@ -36,6 +36,17 @@ fn off_loopback_both_sides_require_tls_and_authentication() {
     both(&rig, &rig.nats().replace("hush-nats", "hush-wrong"), 3, "check the credentials");
     rig.start_broker("--jetstream");
     both(&rig, &rig.nats(), 3, "accepts anonymous clients");
+    let user = nkeys::KeyPair::new_user();
+    fs::write(rig.path("seed"), user.seed().unwrap() + "\n").unwrap();
+    fs::write(
+        rig.path("users.conf"),
+        format!("authorization {{ users: [{{ nkey: {} }}] }}", user.public_key()),
+    )
+    .unwrap();
+    rig.start_broker("--config $RIG/users.conf");
+    rig.add_machine(&format!(
+        "lockbench host --nats tls://{at} --nats-ca $RIG/ca.crt --nats-nkey $RIG/seed"
+    ));
     rig.start_broker("--auth hush/token");
     exits(
         rig.lockbench(&format!(

@@ -89,6 +89,9 @@ fn three_hosts_give_an_ordinary_run_directory() {
     assert_valid(&cells[0]);
     assert_recomputed(&rig, &cells[0]);
     assert_offered(&cells[0], 300.0);
+    for command in ["plan", "doctor"] {
+        exits(rig.lockbench(&format!("{command} scenario.yaml --hosts 3")), 0, "witness");
+    }
     let before = rig.bench.run_json();
     assert!(
         before["controls"][3]["control"] == "control-none-across-hosts"
@@ -130,8 +133,9 @@ fn a_missing_lock_is_detected_by_either_method() {
         exits(
             rig.lockbench(&format!("history runs/latest {} --violation 1", cell["id"])),
             0,
-            "proved by",
+            "--trial 1 --hosts 3",
         );
+        assert!(found["examples"][0].as_str().unwrap().contains("proved by"));
     }
 }
 
@@ -163,10 +167,6 @@ fn a_million_acquisitions_of_correct_locks_show_no_violation() {
             }
             assert_recomputed(&rig, &cell);
             acquisitions += number(&cell["outcomes"]["granted"]);
-            println!(
-                "{acquisitions} after {} ({}): {}",
-                cell["id"], cell["verdict"], cell["hosts"]["h2"]
-            );
         }
     }
 }

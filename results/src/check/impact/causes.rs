@@ -75,6 +75,13 @@ fn cause(
     match within_leases(history, earlier, later) {
         Some(true) => Cause::DoubleGrant,
         Some(false) => Cause::Overrun,
+        // A lease ended within the clock bounds of the acquisition, and its holder certainly worked on.
+        None if history.clocks.widest > 0
+            && both.iter().all(|it| it.valid_until() != Nanos::MAX)
+            && both.iter().any(|it| it.end() > it.valid_until()) =>
+        {
+            Cause::Overrun
+        }
         None if facts.renewed_lease_ns.is_some_and(unexpired)
             || is_split(history, earlier, later) =>
         {

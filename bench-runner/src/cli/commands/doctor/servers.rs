@@ -13,12 +13,16 @@ use crate::cli::usage::read;
 use crate::exit::Exit;
 use crate::os::terminal::print;
 use crate::plan::Plan;
+use crate::run::distribute::distribute;
 use crate::run::limits::{most_connections, respect_ceilings};
 use crate::scenario::syntax::diagnostic::printable;
 use crate::supervisor::client::SupervisorLink;
 
-pub(crate) fn run(path: &Path) -> Result<Exit> {
-    let (plan, source) = read(path)?;
+pub(crate) fn run(path: &Path, hosts: Option<u32>) -> Result<Exit> {
+    let (mut plan, source) = read(path)?;
+    if let Some(hosts) = hosts {
+        distribute(&mut plan, hosts)?;
+    }
     respect_ceilings(&plan, &source)?;
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let mut usable = true;
