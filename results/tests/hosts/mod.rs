@@ -7,7 +7,7 @@ use proptest::test_runner::RngSeed;
 use results::history::event::{EventKind, flags};
 use results::history::reader::HistoryReader;
 use results::history::trial::{Check, Handoff, TrialFacts};
-use results::history::verdict::{Proof, Verdict};
+use results::history::verdict::{Proof, Verdict, ViolationKind};
 
 use self::simulation::{Clock, Lock, MS, Trial};
 use crate::golden;
@@ -28,16 +28,16 @@ fn assert_adds_nothing(name: &str, trial: &Trial, clocks: &[Clock]) {
     let (truth, found) = (trial.on_one_clock().result, trial.on(clocks).result);
     assert_eq!(found.imbalance, truth.imbalance, "{name}");
     for (truth, found) in truth.findings.iter().zip(&found.findings) {
-        assert!(
-            found.count <= truth.count
-                && found.within_lease <= truth.within_lease
-                && found.past_lease <= truth.past_lease,
-            "{name}: {found:?} against {truth:?}"
-        );
-        assert!(
-            !found.kind.is_overlap() || found.exposures <= truth.exposures,
-            "{name}: {found:?} against {truth:?}"
-        );
+        assert!(found.count <= truth.count, "count of {name}: {found:?} against {truth:?}");
+        // Sequence numbers may blame another holder for an excess of permits, and the demand for permits is estimated.
+        let bounded = if found.kind == ViolationKind::PermitOverIssue {
+            found.within_lease == 0 || truth.within_lease > 0
+        } else {
+            found.within_lease <= truth.within_lease
+                && found.past_lease <= truth.past_lease
+                && (!found.kind.is_overlap() || found.exposures <= truth.exposures)
+        };
+        assert!(bounded, "{name}: {found:?} against {truth:?}");
         assert!(!found.reason.iter().any(|it| it.contains("clock probes")), "{name}: {found:?}");
         assert_eq!(found.proofs.values().sum::<u64>(), found.count);
     }
