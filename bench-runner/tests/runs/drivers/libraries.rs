@@ -53,7 +53,9 @@ fn a_pause_and_a_kill_stop_renewal() {
         &cached(&scenario(&[
             "strategies: [go-redsync]",
             "workloads: [lock-only: { keys: 1, hold: 50ms }]",
-            "clients: { agents: 2, instances: 2, workers: 1 }",
+            // redsync is unfair: without think time, one agent can keep the other from ever reaching the point.
+            "load: [closed: { think: 300ms }]",
+            "clients: { agents: 2, instances: 2, workers: 2 }",
             "lock: { lease: { renewed: 2s }, acquire-timeout: 10s }",
             "measure: 6s",
             "gates: []",
