@@ -1,7 +1,7 @@
 //! Faults that had their hands on single callers: who stands still or hears nothing cannot take the lock that it is offered.
 
 use crate::analysis::wait::Wait;
-use crate::history::event::{Nanos, OpId};
+use crate::history::event::{Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::Injection;
 
@@ -17,7 +17,8 @@ fn hinders(injection: &Injection, op: OpId, from: Nanos, to: Nanos) -> bool {
 }
 
 /// The longest part of `from..to` in which no such fault was at work on anybody who waited for the lock of `holds` and
-/// `waits`: in the rest it may have been theirs to take.
+/// `waits`: in the rest it may have been theirs to take. Also excluded are the duration of a failed acquire, which may have
+/// taken the key and rolled it back, and the time in which the server lacked its replicas or its quorum.
 pub(crate) fn longest_free_of_them(
     injections: &[Injection],
     (from, to): (Nanos, Nanos),
@@ -32,8 +33,13 @@ pub(crate) fn longest_free_of_them(
             begun < ended && hinders(injection, op, begun, ended)
         })
     };
-    let mut hindrances: Vec<(Nanos, Nanos)> =
-        injections.iter().filter(concerned).filter_map(Injection::at_work).collect();
+    let faults = injections.iter().filter(concerned).filter_map(Injection::at_work);
+    let failed = waits.iter().filter(|wait| wait.flags & flags::ACQUIRE_FAILED != 0);
+    let mut hindrances: Vec<(Nanos, Nanos)> = faults
+        .chain(failed.map(|wait| (wait.from, wait.to)))
+        .chain(injections.iter().filter_map(|injection| injection.degraded))
+        .filter(|(begun, ended)| *begun < to && from < *ended)
+        .collect();
     hindrances.sort_unstable();
     hindrances.push((to, to));
     let (mut longest, mut free_from) = ((from, from), from);
@@ -76,5 +82,12 @@ mod tests {
         let stopped = [of_worker(120, 0)];
         assert!(hindered(&stopped, OpId::new(0, 1), 10, 400));
         assert!(!hindered(&stopped, OpId::new(0, 1), 200, 400));
+    }
+
+    #[test]
+    fn a_server_without_its_replicas_need_not_grant() {
+        let degraded = |period| [Injection { degraded: Some(period), ..pause(900, None) }];
+        assert_eq!(longest(&degraded((50, 250))), (250, 300));
+        assert_eq!(longest(&degraded((500, 900))), (100, 300));
     }
 }
