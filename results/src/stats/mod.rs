@@ -1,6 +1,7 @@
 //! Statistics that know nothing of locks.
 
 pub mod change_points;
+pub mod intervals;
 pub(crate) mod median;
 pub mod percentiles;
 pub mod rate;

@@ -4,6 +4,9 @@
 
 use std::ops::Range;
 
+use itertools::Itertools;
+use results::stats::intervals::union;
+
 /// What stands between a scheme and its host, as it is and as JSON may escape it.
 const BEHIND_SCHEME: [&str; 2] = ["://", r":\/\/"];
 
@@ -188,17 +191,9 @@ fn elsewhere(text: &str, found: &mut Vec<Range<usize>>) {
     }
 }
 
-fn merged(mut found: Vec<Range<usize>>) -> Vec<Range<usize>> {
-    found.retain(|place| !place.is_empty());
-    found.sort_by_key(|place| (place.start, place.end));
-    let mut merged: Vec<Range<usize>> = Vec::with_capacity(found.len());
-    for place in found {
-        match merged.last_mut() {
-            Some(last) if place.start <= last.end => last.end = last.end.max(place.end),
-            _ => merged.push(place),
-        }
-    }
-    merged
+fn merged(found: Vec<Range<usize>>) -> Vec<Range<usize>> {
+    let places = found.into_iter().filter(|it| !it.is_empty()).map(|it| (it.start, it.end));
+    union(places.sorted()).map(|(start, end)| start..end).collect()
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 use results::history::injection::Injection;
 use results::hosts::{ClockMap, RemoteHost};
+use results::stats::intervals::union;
 
 use crate::agent::driver::schedule::due_in_window;
 use crate::agent::process::AgentEnd;
@@ -72,7 +73,7 @@ pub(super) fn merge(
     }
     ends.sort_by_key(|end| end.facts.agent);
     all.cpu_percent = all.remote.iter().filter_map(|it| it.cpu_percent).max();
-    all.standstills = union(stalls);
+    all.standstills = union(stalls.into_iter().sorted()).collect();
     harm.broken = all.remote.iter().find_map(|it| it.lost.clone()).or(harm.broken.take());
     harm.injections.extend(injections.into_values().filter_map(|parts| {
         parts
@@ -88,13 +89,6 @@ pub(super) fn merge(
         .into_iter()
         .map(|it| it.0)
         .max_by_key(|it| (it.failure.is_some(), it.warm == Some(false)));
-}
-
-fn union(periods: Vec<(u64, u64)>) -> Vec<(u64, u64)> {
-    let join = |one: (u64, u64), next: (u64, u64)| {
-        if next.0 <= one.1 { Ok((one.0, one.1.max(next.1))) } else { Err((one, next)) }
-    };
-    periods.into_iter().sorted().coalesce(join).collect()
 }
 
 fn converted(mut injection: Injection, clock: &ClockMap, host: &str) -> Injection {

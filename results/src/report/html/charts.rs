@@ -11,6 +11,7 @@ use crate::report::model::Report;
 use crate::report::value::Value;
 use crate::run::CellResult;
 use crate::run::capacity::Stage;
+use crate::stats::intervals::union;
 use crate::stats::median::median;
 use crate::stats::percentiles::Percentile;
 use crate::text::lang::tr;
@@ -101,9 +102,7 @@ pub(super) fn of_group(report: &Report<'_>, group: &Group<'_>) -> Vec<Chart> {
     }
     // Overlapping windows become one.
     let faults = time.faults.iter().copied().sorted_by(|a, b| a.0.total_cmp(&b.0));
-    time.faults = faults
-        .coalesce(|a, b| if b.0 <= a.1 { Ok((a.0, a.1.max(b.1))) } else { Err((a, b)) })
-        .collect();
+    time.faults = union(faults).collect();
     let what = if fine { lang.pick("Served", "处理") } else { lang.pick("Successful", "成功") };
     let shaded = if time.faults.is_empty() {
         ""
