@@ -211,7 +211,7 @@ fn weigh_faults(
         figures.violated_injections =
             attribution::violated(&history.injections, &counted.collect::<Vec<_>>());
         let doubt = doubt(&history.injections);
-        let idle = idle(&history.injections, injections.locks);
+        let idle = idle(&history.injections, injections.locks, facts.window_end);
         for finding in findings {
             expose(finding, injections, (doubt.as_deref(), &idle));
         }

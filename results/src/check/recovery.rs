@@ -7,7 +7,7 @@ use crate::analysis::checker::History;
 use crate::analysis::lockouts::leftover;
 use crate::analysis::partition::{Partition, refused};
 use crate::analysis::wait::Wait;
-use crate::history::event::{Nanos, flags};
+use crate::history::event::{Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::{Injection, Injections};
 
@@ -46,7 +46,8 @@ pub(crate) fn aftershocks(
             let before = locks;
             for hold in holds[..next].iter().filter(held) {
                 locks += 1;
-                tried = tried || met_others(injection, hold, (holds, waits), history.clocks.widest);
+                let margin = history.clocks.widest;
+                tried = tried || met_others(injection, hold, (holds, waits), margin, load_end);
                 instances.insert(hold.op.worker() / per_instance);
             }
             if locks > before {
@@ -93,11 +94,15 @@ fn recovered(holds: &[Hold], mut next: usize, next_fault: Nanos, load_end: Nanos
 
 /// Whether a holder whom `injection` struck could then meet somebody else with the same lock: others could be granted it
 /// while he still worked, and somebody wanted it.
+///
+/// If the fault outlasted the load, the lease may have expired with no client left to acquire it. Then only a client that
+/// the fault did not affect counts, and only if it acquired the lock or waited to the end.
 fn met_others(
     injection: &Injection,
     hold: &Hold,
     (holds, waits): (&[Hold], &[Wait]),
     margin: Nanos,
+    load_end: Nanos,
 ) -> bool {
     let Some(since) = injection.lets_in() else { return false };
     let since = since.saturating_add(margin);
@@ -105,17 +110,21 @@ fn met_others(
     if until < since.saturating_add(GRANTED_WITHIN) {
         return false;
     }
-    let rivals = |shared: bool| !(shared && hold.has(flags::SHARED));
+    let late_end = injection.end_after(load_end);
+    let rivals = |op: OpId, shared: bool| {
+        op != hold.op
+            && !(shared && hold.has(flags::SHARED))
+            && (late_end.is_none() || !injection.concerns(op.worker()))
+    };
     let later = &holds[holds.partition_point(|other| other.start <= since)..];
     let in_vain = |wait: &Wait| {
-        wait.op != hold.op
-            && wait.from < until
+        wait.from < until
             && wait.to > since
-            && rivals(wait.flags & flags::SHARED != 0)
+            && late_end.is_none_or(|end| wait.to >= end.min(until))
+            && rivals(wait.op, wait.flags & flags::SHARED != 0)
     };
-    let granted = |other: &Hold| {
-        other.op != hold.op && other.wait_start() < until && rivals(other.has(flags::SHARED))
-    };
+    let granted =
+        |other: &Hold| other.wait_start() < until && rivals(other.op, other.has(flags::SHARED));
     later.iter().any(granted) || waits.iter().any(in_vain)
 }
 
@@ -129,7 +138,6 @@ fn wanted(waits: &[Wait], next: &Hold, struck: Nanos) -> Nanos {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::event::OpId;
     use crate::history::injection::tests::pause;
 
     const MS: Nanos = 1_000_000;
@@ -194,6 +202,24 @@ mod tests {
         assert_eq!(tried(vec![wait(1, 20, 200)]), 1);
         assert_eq!(tried(vec![wait(1, 20, 90)]), 0, "he had given up");
         assert_eq!(tried(vec![wait(2, 20, 200)]), 0, "he wanted another key");
+    }
+
+    #[test]
+    fn a_pause_that_outlasts_the_load_needs_a_client_that_keeps_waiting() {
+        // Workers 0 and 1 are paused from 100 to 150.
+        let opportunities = |holds: &[_], waits, load_end| {
+            let history = History::new(history(holds).holds, waits, 10);
+            aftershocks(&[pause(100, Some(vec![(0, 1)]))], &history, 2, load_end).0.unwrap().hit
+        };
+        let holder = (0, 1, 10);
+        assert_eq!(opportunities(&[holder], vec![wait(1, 20, 120)], 150), 1);
+        assert_eq!(opportunities(&[holder], vec![wait(1, 20, 120)], 110), 0);
+        assert_eq!(opportunities(&[holder], vec![wait(1, 20, 150)], 110), 1);
+        assert_eq!(opportunities(&[holder, (3, 1, 130)], vec![], 110), 1);
+
+        let paused_too = Wait { op: OpId::new(1, 0), ..wait(1, 20, 160) };
+        assert_eq!(opportunities(&[holder], vec![paused_too], 110), 0);
+        assert_eq!(opportunities(&[holder, (1, 1, 160)], vec![], 110), 0);
     }
 
     #[test]

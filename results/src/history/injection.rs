@@ -86,6 +86,12 @@ impl Injection {
         if self.away { self.back.or(self.ended) } else { self.struck() }
     }
 
+    /// When a fault on some of the clients ended, if that was after `load_end`. Injections are scheduled to end before it,
+    /// but one that waits for a point can start late.
+    pub(crate) fn end_after(&self, load_end: Nanos) -> Option<Nanos> {
+        self.struck().and(self.ended).filter(|end| self.workers.is_some() && *end > load_end)
+    }
+
     /// Whether it struck while `hold` lasted, and hit its holder.
     pub(crate) fn hits(&self, hold: &Hold, at: Nanos) -> bool {
         // Who gives it back has it until he is told so; who never is, until its lease has run out.
@@ -170,7 +176,7 @@ pub(crate) fn doubt(injections: &[Injection]) -> Option<String> {
 }
 
 /// Why nobody was tried, if no fault struck a holder who could then meet another; it struck so many `locks` that were held.
-pub(crate) fn idle(injections: &[Injection], locks: u64) -> String {
+pub(crate) fn idle(injections: &[Injection], locks: u64, load_end: Nanos) -> String {
     if injections.iter().any(|it| it.cut.is_some()) {
         return "the two sides did not compete for a free key during the cut; lengthen `for`, or use more clients per key".to_owned();
     }
@@ -181,6 +187,9 @@ pub(crate) fn idle(injections: &[Injection], locks: u64) -> String {
         return format!(
             "holders finished before acquisitions resumed {outage} ms later, or their locks were uncontended; make the work last longer than that"
         );
+    }
+    if locks > 0 && injections.iter().any(|it| it.end_after(load_end).is_some()) {
+        return "the fault outlasted the load, and no other client kept waiting for the lock; increase `measure`, or use more clients per key".to_owned();
     }
     if locks > 0 {
         return "affected holders had finished, or their locks were uncontended; make the work last longer, or use more clients per key".to_owned();
@@ -227,8 +236,15 @@ pub(crate) mod tests {
             Injection { proof: None, missed: Some("nobody came".into()), ..pause(5, None) };
         assert_eq!(doubt(std::slice::from_ref(&missed)), None, "it certainly did nothing");
         assert_eq!(
-            idle(&[missed], 0),
+            idle(&[missed], 0, Nanos::MAX),
             "no fault was injected while a lock was held: nobody came; `every` injects more often, and `point: after-grant` right after an acquisition"
         );
+    }
+
+    #[test]
+    fn a_late_fault_is_named_as_the_reason() {
+        let reason = |load_end| idle(&[pause(100, Some(vec![(0, 1)]))], 1, load_end);
+        assert!(reason(149).contains("outlasted the load"));
+        assert!(reason(150).contains("uncontended"));
     }
 }
