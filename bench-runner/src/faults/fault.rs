@@ -277,6 +277,12 @@ pub trait Fault {
         false
     }
 
+    /// Whether it is still opening the connections that its proof needs, and has changed nothing. They have their own
+    /// timeout, so [`Fault::patience`] starts afterwards.
+    fn is_connecting(&self) -> bool {
+        false
+    }
+
     /// Whether `for` counts from [`Fault::began`] instead of from the proof.
     fn lasts_from_start(&self) -> bool {
         false

@@ -163,11 +163,15 @@ impl Threat {
         else {
             return;
         };
-        let asked = Moment::now();
+        let (asked, connecting) = (Moment::now(), self.fault.is_connecting());
         let mut scene = Scene { agents, testbed, random: &mut self.random, plan: &self.plan };
         let proof = self.fault.proof(&mut scene).await;
         let seen = Moment::now();
         let lasts = match proof {
+            Ok(None) if connecting => {
+                *deadline = seen + self.fault.patience();
+                return;
+            }
             Ok(None) if asked < *deadline => return,
             Ok(Some(proof)) => {
                 let begun = self.fault.began().unwrap_or(seen);
@@ -211,7 +215,8 @@ impl Threat {
         if matches!(phase, Phase::Healing(_)) {
             return;
         }
-        if matches!(phase, Phase::Striking(_)) && self.fault.is_waiting() {
+        let untouched = self.fault.is_waiting() || self.fault.is_connecting();
+        if matches!(phase, Phase::Striking(_)) && untouched {
             injection.missed =
                 Some("the trial ended before the servers were ready for it".to_owned());
         }

@@ -35,8 +35,10 @@ fn proof(injections: &[Value]) -> &str {
 #[test]
 fn who_is_cut_off_from_the_lock_comes_back_and_has_done_no_harm() {
     let fault = "partition: { at: 200ms, for: 120ms, every: 220ms }";
-    // With many keys every agent holds a lock, whichever one the fault picks.
-    let text = steady("redis-lua", "30ms", fault).replace("keys: 1,", "keys: 8,");
+    // With many keys and more workers than keys, whichever agent the fault picks holds a contended lock.
+    let text = steady("redis-lua", "30ms", fault)
+        .replace("keys: 1,", "keys: 8,")
+        .replace("workers: 2", "workers: 10");
     let (bench, cell) = measured(&text);
     assert!(proved(&cell).1 >= 1, "{cell}");
     harmless(&cell);
@@ -153,6 +155,21 @@ fn faults_side_by_side_are_all_proved_and_undone() {
         let own: Vec<_> = injections.iter().filter(|it| it["fault"] == name).collect();
         assert!(own.iter().any(|it| it["proof"].is_string()), "{name}: {injections:?}");
         assert!(own.iter().all(|it| it["begun"].is_null() || it["ended"].is_u64()), "{own:?}");
+    }
+}
+
+#[test]
+fn a_network_fault_waits_for_a_slow_server() {
+    // The controller's probe connection takes longer to open than the two seconds allowed for the effect.
+    let with_pause = |fault| format!("[pause-server: {{ at: 0ms, for: 3s }}, {fault}]");
+    for fault in [
+        "partition: { at: 400ms, for: 200ms }",
+        "delay: { at: 400ms, for: 200ms, by: 100ms }",
+        "lost-reply: { at: 400ms, for: 200ms }",
+    ] {
+        let text = steady("redis-lua", "5ms", &with_pause(fault)).replace("2500ms", "6s");
+        let (bench, cell) = measured(&text);
+        assert_eq!(proved(&cell).0, 2, "{:?}", injections(&bench, &cell));
     }
 }
 

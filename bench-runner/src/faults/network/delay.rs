@@ -77,6 +77,10 @@ impl Fault for Delay {
         self.links.choose(scene)
     }
 
+    fn is_connecting(&self) -> bool {
+        self.links.is_connecting()
+    }
+
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let (by, out, back) = (self.by, self.out, self.back);
         let change = |mut condition: Condition| {

@@ -54,6 +54,10 @@ impl Fault for DropSubscriptions {
         self.links.choose(scene)
     }
 
+    fn is_connecting(&self) -> bool {
+        self.links.is_connecting()
+    }
+
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let change = |mut condition: Condition| {
             condition.to_client.flow = Flow::DropMessages;

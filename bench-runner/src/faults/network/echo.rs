@@ -6,8 +6,10 @@ use anyhow::{Context, Result, anyhow};
 use strategies::clock::Moment;
 use strategies::strategy::ServerAddress;
 use tokio::task::JoinSet;
+use tokio::time::timeout;
 
 use crate::network::ping::Pinger;
+use crate::network::redis_connection::PATIENCE;
 
 /// One connection through a link; nothing here waits but what is asked to. It is gone when dropped.
 #[derive(Debug)]
@@ -83,9 +85,9 @@ impl Echo {
 impl Line {
     async fn open(address: &ServerAddress) -> Result<Self> {
         let mut pinger = Pinger::open(address).await?;
-        match ping(&mut pinger, Moment::now()).await {
-            Answer::Heard(usual) => Ok(Self { pinger: Some(pinger), usual }),
-            Answer::Broken => Err(anyhow!("no answer")),
+        match timeout(PATIENCE, ping(&mut pinger, Moment::now())).await {
+            Ok(Answer::Heard(usual)) => Ok(Self { pinger: Some(pinger), usual }),
+            Ok(Answer::Broken) | Err(_) => Err(anyhow!("no answer")),
         }
     }
 }

@@ -116,6 +116,11 @@ impl LinkFault {
         })
     }
 
+    /// Whether links are chosen, but not yet broken.
+    pub(super) const fn is_connecting(&self) -> bool {
+        !self.links.is_empty() && !self.broken
+    }
+
     /// Whether nobody can be granted anything while it lasts, if nothing gets through.
     pub fn cuts_all_off(&self) -> bool {
         !self.one && self.fault.hits_most() && self.fault.word(LINK.name) != Some(REGISTER)

@@ -69,6 +69,10 @@ impl Fault for LostReply {
         self.links.choose(scene)
     }
 
+    fn is_connecting(&self) -> bool {
+        self.links.is_connecting()
+    }
+
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let word = self.word.clone();
         let change = |mut condition: Condition| {

@@ -78,6 +78,10 @@ impl Fault for Partition {
         self.links.choose(scene)
     }
 
+    fn is_connecting(&self) -> bool {
+        self.links.is_connecting()
+    }
+
     fn takes_away(&self) -> bool {
         self.links.cuts_all_off()
     }

@@ -18,8 +18,10 @@ fn scenario(strategy: &str) -> String {
 }
 
 fn every_network_fault_reaches(strategy: &str) {
+    // A cold JVM can need most of the measured window to open its first sessions.
+    let warmup = if strategy.starts_with("zookeeper") { "warmup: 2s" } else { "warmup: 0ms" };
     let (bench, _) = measured(
-        &(scenario(strategy).replace("2500ms", "4s")
+        &(scenario(strategy).replace("2500ms", "4s").replace("warmup: 0ms", warmup)
             + "variants:
   far: { network: { rtt: 40ms } }
   cut: { faults: [partition: { at: 0ms, for: 1s, agents: all, link: lock }] }
