@@ -37,8 +37,10 @@ fn f10b_a_clock_that_is_set_back_lets_nobody_in_beside_a_holder() {
 #[test]
 fn f11_a_lock_that_looks_at_no_wall_clock_does_not_notice_that_of_its_client() {
     let fault = "clock-jump: { of: client, at: 300ms, every: 80ms }";
-    // With many keys every agent holds a lock, whichever one the fault picks.
-    let text = steady("redis-lua", "20ms", fault).replace("keys: 1,", "keys: 8,");
+    // With many keys and more workers than keys, whichever agent the fault picks holds a contended lock.
+    let text = steady("redis-lua", "20ms", fault)
+        .replace("keys: 1,", "keys: 8,")
+        .replace("workers: 2", "workers: 10");
     let (bench, cell) = measured(&text);
     assert!(proved(&cell).1 >= 1, "{}", cell["injections"]);
     harmless(&cell);
