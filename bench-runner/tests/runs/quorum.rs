@@ -39,7 +39,8 @@ fn commands(run: &Value, strategy: &str) -> f64 {
 
 #[test]
 fn five_servers_are_started_and_the_costs_are_those_of_all_of_them() {
-    let bench = Bench::new(&scenario(""));
+    // In a short window, a late reading of the server counters distorts the cost.
+    let bench = Bench::new(&scenario("").replace("measure: 400ms", "measure: 3s"));
     let (_, run) = run(&bench);
     let servers = run["environment"]["servers"].as_object().unwrap();
     for number in 1..=5 {

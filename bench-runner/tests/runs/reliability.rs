@@ -297,7 +297,7 @@ fn d10_a_rate_that_cannot_be_reached_leaves_latency_gates_without_data() {
 strategies: [redis-lua]
 workloads: [lock-only]
 load:
-  - constant: { rate: 1000000/s }
+  - constant: { rate: 200000/s }
 clients: { instances: 1, workers: 2 }
 lock: { lease: 500ms, patience: 10ms }
 warmup: 0ms
@@ -312,7 +312,7 @@ gates: [\"response.p99 < 10s\"]
     let run = bench.run_json();
     assert_eq!(run["gates"][0]["outcome"], "no-data", "{}", run["gates"]);
     // Whether the generator or the lock was the limit depends on the machine; that most were never served does not.
-    assert_eq!(run["cells"][0]["offered"], 1_000_000.0, "{}", run["cells"][0]);
+    assert_eq!(run["cells"][0]["offered"], 200_000.0, "{}", run["cells"][0]);
     let measured = run["gates"][0]["details"][0]["measured"].as_str().unwrap();
     let why = ["the load generator was saturated", "unfinished when the trial ended"];
     assert!(why.iter().any(|why| measured.contains(why)), "{measured}");
