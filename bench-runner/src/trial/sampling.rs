@@ -9,14 +9,17 @@ use crate::trial::monitor::Timetable;
 /// With this many operations in a trial, those at the edges are negligible.
 const MANY: usize = 1_000;
 
-/// Counters are read this long before an operation starts, at most.
-const LEAD_NS: u64 = 30_000_000;
+/// Without a warm-up, counters are read this long before the load starts.
+const BEFORE_START_NS: u64 = 30_000_000;
+
+/// Counters are read this long before an operation starts, at most. A reading must finish within it, even on a busy host.
+const LEAD_NS: u64 = 250_000_000;
 
 /// `timetable` with the ends of its window moved to nearby idle moments.
 pub(crate) fn at_idle_moments(timetable: Timetable, assignment: &Assignment) -> Timetable {
     let Timetable { start, mut window_start, mut window_end, .. } = timetable;
     if window_start == start {
-        window_start = Moment(start.0 - LEAD_NS);
+        window_start = Moment(start.0 - BEFORE_START_NS);
     }
     let schedules = (0..assignment.clients.instances).filter_map(|it| Schedule::of(assignment, it));
     let mut due: Vec<u64> =
@@ -26,8 +29,9 @@ pub(crate) fn at_idle_moments(timetable: Timetable, assignment: &Assignment) -> 
         due.sort_unstable();
         let usual = (window_end.0 - start.0) / due.len() as u64;
         let gaps = due.windows(2).filter(|pair| pair[1] - pair[0] >= usual / 2);
-        let idle = gaps.map(|pair| pair[1] - LEAD_NS.min((pair[1] - pair[0]) / 4));
         let reach = assignment.measure_ns / 4;
+        let lead = LEAD_NS.min(reach / 2);
+        let idle = gaps.map(|pair| pair[1] - lead.min((pair[1] - pair[0]) / 4));
         for end in [&mut window_start, &mut window_end] {
             let near = idle.clone().filter(|at| at.abs_diff(end.0) <= reach);
             end.0 = near.min_by_key(|at| at.abs_diff(end.0)).unwrap_or(end.0);
