@@ -138,7 +138,12 @@ impl Fault for ClockJump {
             Some(Victim::Servers { before }) => {
                 let mut proof = None;
                 for (name, before) in before.clone() {
-                    proof = self.step(before, scene.testbed.clock_ahead(&name).await?)?;
+                    let after = scene.testbed.clock_ahead(&name).await?;
+                    // Valkey 9.1 reads the wall clock once per millisecond, so the step may not be visible yet.
+                    if Duration::from_nanos(after.abs_diff(before)) < self.by / 2 {
+                        return Ok(None);
+                    }
+                    proof = self.step(before, after)?;
                 }
                 Ok(proof)
             }

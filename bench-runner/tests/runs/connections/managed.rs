@@ -3,6 +3,7 @@
 use std::os::unix::fs::PermissionsExt;
 
 use super::bench;
+use crate::support::faulted::{injections, measured, proved, steady};
 use crate::support::lockbench;
 
 #[test]
@@ -36,4 +37,16 @@ fn inherited_settings_and_an_unusual_tmpdir_do_not_matter() {
         "{version} {}",
         cells[0]["cost"]
     );
+}
+
+/// `scripts/test-versions` runs this on Valkey, which caches the wall clock.
+#[test]
+fn every_clock_jump_is_confirmed() {
+    let text = steady("redis-lua", "0ms", "clock-jump: { at: 0ms, every: 50ms }");
+    let (bench, cell) = measured(&text.replace("keys: 1,", "keys: 4,"));
+    let injections = injections(&bench, &cell);
+    assert!(proved(&cell).0 > 0, "{injections:?}");
+    // The end of the trial may interrupt the last one.
+    let mut reasons = injections.iter().filter_map(|it| it["unproved"].as_str());
+    assert!(reasons.all(|it| it.starts_with("the trial ended")), "{injections:?}");
 }
