@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::analysis::window::Window;
 use crate::history::event::Nanos;
 use crate::history::injection::Injection;
+use crate::stats::intervals::union;
 
 /// Acquisitions before, during and after faults.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -68,14 +69,8 @@ impl Phases {
         all.retain(|(from, _)| window.holds(*from));
         all.sort_unstable();
         let first = all.first()?.0;
-        let mut at_work: Vec<(Nanos, Nanos)> = Vec::with_capacity(all.len());
-        for (from, to) in all {
-            let to = to.min(window.end);
-            match at_work.last_mut() {
-                Some(last) if from <= last.1 => last.1 = last.1.max(to),
-                _ => at_work.push((from, to)),
-            }
-        }
+        let clipped = all.into_iter().map(|(from, to)| (from, to.min(window.end)));
+        let at_work: Vec<(Nanos, Nanos)> = union(clipped).collect();
         let before = first - window.start;
         let during = at_work.iter().map(|(from, to)| to - from).sum();
         let phase = |ns| Phase { grants: 0, ns };
