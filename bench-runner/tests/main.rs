@@ -11,6 +11,8 @@ mod installed;
 mod readme;
 #[rustfmt::skip]
 mod released_paths;
+#[rustfmt::skip]
+mod released_shapes;
 mod runs;
 mod selftest;
 mod support;

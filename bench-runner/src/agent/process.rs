@@ -52,6 +52,7 @@ pub(crate) struct AgentProcess {
 
 /// How one agent ended.
 #[derive(Debug, Clone, PartialEq, serde::Serialize, serde::Deserialize)]
+#[non_exhaustive]
 pub struct AgentEnd {
     /// What the judge needs to know about it.
     pub facts: AgentFacts,

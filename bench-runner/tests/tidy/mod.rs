@@ -4,6 +4,7 @@ mod catalogues;
 mod crates;
 mod folders;
 mod loops;
+mod open_types;
 mod pages;
 mod sources;
 mod test_modules;
