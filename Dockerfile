@@ -2,6 +2,8 @@
 FROM rust:1.95-bookworm AS build
 WORKDIR /source
 COPY . .
+# The commit, which runs record: --build-arg LOCKBENCH_REVISION="$(git rev-parse --short=12 HEAD)".
+ARG LOCKBENCH_REVISION=""
 RUN cargo build --release --locked --bin lockbench
 
 FROM debian:bookworm-slim

@@ -11,6 +11,7 @@ use nix::sched::{CpuSet, sched_setaffinity};
 use nix::unistd::Pid;
 use procfs::{CpuInfo, Current, LoadAverage, Meminfo};
 use serde::Serialize;
+use serde_json::Value;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 
@@ -85,6 +86,13 @@ impl Environment {
         let mut warnings = environment.warnings;
         warnings.extend(networks.iter().flat_map(NetworkFacts::warnings));
         Ok(Self { transport, networks, processes, warnings, ..environment })
+    }
+
+    /// As `run.json` has it, with the source revision if the build knows it.
+    pub(crate) fn saved(&self) -> Result<Value> {
+        let mut saved = serde_json::to_value(self)?;
+        saved["revision"] = Some(env!("LOCKBENCH_REVISION")).filter(|it| !it.is_empty()).into();
+        Ok(saved)
     }
 
     /// Reads the machine, and adds what is known about the servers.

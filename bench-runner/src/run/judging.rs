@@ -139,7 +139,7 @@ impl<'a> Ledger<'a> {
             run: journal.run.clone(),
             warnings: [plan.warnings.clone(), environment.warnings.clone()].concat(),
             cores: environment.cpu_count.map(|cores| cores as f64),
-            environment: serde_json::to_value(environment)?,
+            environment: environment.saved()?,
             processes: environment.processes.clone(),
             trials: BTreeMap::new(),
             stale: BTreeMap::new(),

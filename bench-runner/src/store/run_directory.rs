@@ -118,6 +118,13 @@ impl RunDirectory {
         let mut plan = plan.clone();
         plan.default_gates = saved["default_gates"] == true;
         plan.effective = saved["effective"].clone();
+        let current = env!("CARGO_PKG_VERSION");
+        if let Some(first) = plan.effective["lockbench"].as_str().filter(|it| *it != current) {
+            let note = format!(
+                "this run was started by lockbench {first} and resumed by {current}; use a new run as a baseline"
+            );
+            plan.warnings.insert(0, note);
+        }
         for (index, cell) in plan.cells.iter_mut().enumerate() {
             cell.counted = Vec::deserialize(&saved["cells"][index]["counted"])
                 .with_context(|| format!("plan.json: invalid `counted` of {}", cell.head.id))?;

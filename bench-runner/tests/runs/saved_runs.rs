@@ -139,3 +139,65 @@ fn a_distributed_run_is_checked_again_from_its_saved_probes() {
             .contains("proved by")
     );
 }
+
+/// `finished`, `interrupted` and `capacity`, with their scenarios, saved by commit 97fe437.
+fn second_release() -> Bench {
+    unpacked("run-format-1-97fe437")
+}
+
+#[test]
+fn runs_of_97fe437_open_whole() {
+    let bench = second_release();
+    for (run, gate) in [("finished", 0), ("interrupted", 4), ("capacity", 0)] {
+        for format in ["text", "markdown", "csv", "junit", "openmetrics", "prometheus", "html"] {
+            assert!(output(&bench, &["report", run, "--format", format], 0).contains("redisson-"));
+        }
+        let report = output(&bench, &["report", run, "--format", "json"], 0);
+        let saved = json(&bench.folder.path().join(run).join("run.json"));
+        assert_kept(&saved, &serde_json::from_str(&report).unwrap(), run);
+        assert!(output(&bench, &["gate", run], gate).contains("violations == 0"));
+    }
+    let trace = output(&bench, &["history", "finished", PAUSED, "--violation", "1"], 0);
+    assert!(trace.contains("mutual-exclusion"), "{trace}");
+    let comparison = output(&bench, &["compare", "finished", "interrupted", "--format", "json"], 1);
+    let comparison: Value = serde_json::from_str(&comparison).unwrap();
+    assert_eq!(comparison["differences"], json!([]));
+    assert_eq!(comparison["cells"].as_array().unwrap().len(), 12);
+}
+
+#[test]
+fn runs_of_97fe437_are_checked_again_with_the_same_results() {
+    let bench = second_release();
+    for (run, cells) in [("finished", 12), ("capacity", 1)] {
+        let saved = || json(&bench.folder.path().join(run).join("run.json"));
+        let before = saved();
+        output(&bench, &["judge", run], 0);
+        let after = saved();
+        for index in 0..cells {
+            let [before, after] = [&before, &after].map(|run| &run["cells"][index]);
+            assert!(before["verdict"].is_string(), "{run}: {index}");
+            for field in ["verdict", "damage", "throughput", "goodput", "outcomes", "response_us"] {
+                assert_kept(&before[field], &after[field], field);
+            }
+        }
+        assert_eq!(before["capacity"][0]["rate"], after["capacity"][0]["rate"]);
+    }
+}
+
+#[test]
+fn a_run_of_97fe437_resumes_with_a_note_and_is_no_baseline() {
+    let bench = second_release();
+    let summary = output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
+    assert!(summary.contains("started by lockbench 0.1.0 and resumed by"), "{summary}");
+    let run = json(&bench.folder.path().join("interrupted/run.json"));
+    assert_eq!(run["partial"], false);
+    assert_eq!(run["cells"].as_array().unwrap().iter().filter(|it| it["trials"] == 1).count(), 12);
+    assert_eq!(run["environment"]["lockbench"], env!("CARGO_PKG_VERSION"));
+    assert_eq!(run["environment"]["revision"].as_str().unwrap_or(""), env!("LOCKBENCH_REVISION"));
+    let refusal = bench.command(&["compare", "finished", "interrupted"]).ends();
+    assert_eq!(refusal.code, Some(2));
+    assert!(
+        refusal.stderr.contains(r#"environment.lockbench: "0.1.0" in the base"#),
+        "{refusal:?}"
+    );
+}

@@ -45,11 +45,18 @@ pub fn differences(base: &RunResult, candidate: &RunResult) -> Vec<String> {
         Some(Value::from_iter(machines))
     });
     differ("environment.hosts", one.as_ref(), other.as_ref(), &mut found);
-    // Older runs did not record it.
-    if let [one @ Some(_), other @ Some(_)] =
-        [base, candidate].map(|run| run.environment.get("filesystem"))
-    {
-        differ("environment.filesystem", one, other, &mut found);
+    // Not every run records these.
+    for part in ["filesystem", "revision"] {
+        if let [one @ Some(_), other @ Some(_)] =
+            [base, candidate].map(|run| run.environment.get(part).filter(|it| !it.is_null()))
+        {
+            differ(&format!("environment.{part}"), one, other, &mut found);
+        }
+    }
+    // A resumed run keeps the version that started it in its scenario.
+    if base.environment["lockbench"] == candidate.environment["lockbench"] {
+        let [one, other] = [base, candidate].map(|run| run.scenario.get("lockbench"));
+        differ("scenario.lockbench", one, other, &mut found);
     }
     let scenario = |run: &RunResult| {
         let mut scenario = run.scenario.clone();
@@ -157,6 +164,20 @@ mod tests {
         candidate.environment["servers"]["redis"]["role"] = json!("leader");
         candidate.scenario["name"] = json!("another");
         assert_eq!(differences(&base, &candidate), Vec::<String>::new());
+    }
+
+    #[test]
+    fn another_build_is_a_difference_if_both_revisions_are_known() {
+        let built = |revision: Option<&str>| {
+            let mut run = run();
+            run.environment["revision"] = revision.into();
+            run
+        };
+        assert_eq!(
+            differences(&built(Some("a1")), &built(Some("b2"))),
+            [r#"environment.revision: "a1" in the base, "b2" in the candidate"#]
+        );
+        assert_eq!(differences(&built(None), &built(Some("b2"))), Vec::<String>::new());
     }
 
     #[test]

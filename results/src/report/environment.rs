@@ -32,7 +32,7 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
     let mut warmups = entries("server_warmup")
         .filter_map(|(name, it)| Some(format!("{name} {:.1}s", it["seconds"].as_f64()?)));
     let mut facts = vec![
-        ("lockbench", text("lockbench").unwrap_or_default()),
+        ("lockbench", [text("lockbench"), text("revision")].into_iter().flatten().join(", ")),
         (
             if saved["hosts"].is_null() {
                 lang.pick("Host", "主机")
