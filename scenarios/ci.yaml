@@ -24,9 +24,9 @@ keep: violations           # a run without violations keeps only its metrics
 gates:
   - violations == 0
   - error-share < 0.1%
-  - goodput >= 95% where load == constant
+  - slo-attainment >= 95% where load == constant
   - response.p99 < 250ms where load == constant
   - versus: { variant: base }
-    throughput: -5%
+    served: -5%
     response.p50: +10%
     response.p99: +25%

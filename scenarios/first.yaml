@@ -39,7 +39,7 @@ warmup: 1s
 measure: 5s
 trials: 3
 controls: true             # also run locks with a known verdict, to validate the checkers
-slo: { response: 100ms }   # target for SLO attainment (goodput)
+slo: { response: 100ms }   # target for SLO attainment
 # network: { rtt: 1ms, jitter: 100us }        # added latency to the servers
 # neighbour: { rate: 100/s }                  # measures plain GET latency on the lock's server
 prefix: lockbench          # prefix of every key on every server

@@ -15,6 +15,10 @@ page.on("pageerror", (error) => problems.push(error.message));
 page.on("request", (request) => request.url() === url || problems.push(request.url()));
 await page.goto(url);
 const count = (selector) => page.locator(selector).count();
+const firstScreen = await page.evaluate(() => ({
+  matrixTop: document.querySelector("#matrix")?.getBoundingClientRect().top,
+  best: [...document.querySelectorAll(".best")].map((value) => `${value.closest("a").dataset.name} ${value.textContent}`),
+}));
 
 // Axes and shading are grey, so a saturated pixel belongs to a series.
 await page.evaluate(() => document.querySelectorAll("details").forEach((details) => (details.open = true)));
@@ -54,4 +58,4 @@ await page.waitForFunction(() => document.documentElement.scrollWidth <= 375);
 assert.equal(await count("img"), 0, "text became markup");
 assert.deepEqual(problems, []);
 await browser.close();
-console.log(JSON.stringify(shown));
+console.log(JSON.stringify({ ...firstScreen, ...shown }));

@@ -61,6 +61,8 @@ pub(crate) struct Launch {
     pub(super) allow_exec: bool,
     pub(super) hosts: Option<u32>,
     pub(super) broker: Option<BrokerArgs>,
+    /// The broker's flags as typed, except those with a secret.
+    pub(super) broker_flags: Vec<String>,
 }
 
 pub(super) fn launch(matches: &ArgMatches) -> Result<Launch, clap::Error> {
@@ -77,7 +79,12 @@ pub(super) fn launch(matches: &ArgMatches) -> Result<Launch, clap::Error> {
             format!("--{} needs --hosts N\n", flag.get_long().unwrap_or_default()),
         ));
     }
+    let as_typed = |flag: Arg| {
+        let value = command.get_raw(flag.get_id().as_str())?.next()?.to_str()?;
+        (!value.contains(['@', '?'])).then_some(format!("--{}={value}", flag.get_long()?))
+    };
     Ok(Launch {
+        broker_flags: broker().into_iter().filter(typed).filter_map(as_typed).collect(),
         allow_exec: command.get_flag("allow-exec"),
         hosts,
         broker: hosts.and(Some(BrokerArgs::from_arg_matches(command)?)),

@@ -70,7 +70,12 @@ impl Gates {
         let saved = |gate: &Gate| matches!(gate.base(), Some(Base::Baseline(_)));
         let mut rules = self.rules;
         if !rules.iter().any(saved) {
-            rules.extend(Self::read(AGAINST_ANY)?.rules);
+            // Runs of 0.1.0 did not measure it.
+            let served = self::baseline(baseline)
+                .is_ok_and(|run| run.cells.iter().any(|cell| cell.served().is_some()))
+                .then_some("served -5% versus baseline RUN");
+            let usual = AGAINST_ANY.into_iter().chain(served);
+            rules.extend(usual.map(Gate::parse).collect::<Result<Vec<_>, _>>()?);
         }
         let moved = |gate: Gate| gate.against(baseline).unwrap_or(gate);
         Ok(Self::of(rules.into_iter().map(moved).collect()))

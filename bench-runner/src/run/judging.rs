@@ -41,11 +41,12 @@ pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<Judgement>>
     if !folder.join(RESULT_FILE).exists() {
         return Ok(None);
     }
+    let recorded = fs::read_dir(folder)?
+        .flatten()
+        .any(|it| it.file_name().to_string_lossy().starts_with("history-"));
     let judgement = match judgement::load(folder) {
+        Ok(saved) if recorded && saved.result.is_outdated() => judge(folder)?,
         Err(error) if !matches!(error, judgement::JudgeError::Format { .. }) => {
-            let recorded = fs::read_dir(folder)?
-                .flatten()
-                .any(|it| it.file_name().to_string_lossy().starts_with("history-"));
             let remedy = if recorded {
                 "rebuilding it from the history"
             } else {

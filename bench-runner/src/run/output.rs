@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use results::fs::atomic_file;
-use results::report::hosts::hosts_flag;
+use results::report::commands;
 use results::report::html;
 use results::report::model::{Report, View};
 use results::report::reporters::REPORTERS;
@@ -43,12 +43,7 @@ pub(crate) fn present(run: &RunResult, folder: &Path, view: View) -> Result<()> 
         );
     }
     if run.partial {
-        let command = if run.scenario["capacity"].is_null() { "run" } else { "capacity" };
-        step(
-            "Resume:  ",
-            "继续：",
-            format!("lockbench {command} SCENARIO --resume {quoted}{}", hosts_flag(&run.scenario)),
-        );
+        step("Resume:  ", "继续：", commands::resume(&run.scenario, run.place()));
     }
     Ok(terminal::print(&format!("{}\n{}", String::from_utf8_lossy(&text), steps.concat()))?)
 }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow};
 use results::fs::{atomic_file, regular_file};
+use results::report::commands::INVOCATION;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -242,7 +243,7 @@ fn inputs(mut plan: Value) -> Value {
         }
     }
     remove(&mut plan, "", &["warnings", "default_gates", "server_warmup"]);
-    remove(&mut plan, "/effective", &["lockbench"]);
+    remove(&mut plan, "/effective", &["lockbench", INVOCATION]);
     for (list, cell) in [("cells", ""), ("controls", "/cell")] {
         for entry in plan.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
             remove(entry, cell, &["counted", "history_bytes"]);

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use results::check::judgement::{RESULT_FILE, TRIAL_FILE};
 use results::history::trial::TrialFacts;
+use results::report::commands;
 use results::run::file as run_file;
 use results::run::{FORMAT, RunResult};
 use results::text::escape::shell;
@@ -135,9 +136,9 @@ impl SavedRun {
             let remedy = if self.has_trials()? {
                 format!("`lockbench judge {path}` rebuilds it from the saved trials")
             } else {
-                format!(
-                    "the run ended before its first trial; continue with `lockbench run SCENARIO --resume {path}`"
-                )
+                let resume =
+                    commands::resume(&self.plan["effective"], &self.path.to_string_lossy());
+                format!("the run ended before its first trial; continue with `{resume}`")
             };
             return Err(Misuse(format!("{path} has no {RUN_FILE}: {remedy}")).into());
         }

@@ -3,14 +3,12 @@
 use anyhow::{Context, Result};
 use results::check::judgement;
 use results::history::verdict::Violation;
-use results::report::hosts::hosts_flag;
+use results::report::commands;
 use results::report::model::{Picture, Report};
 use results::run::finding_summary::Place;
-use results::text::escape::shell;
 use results::trace::testimony::lanes;
 use results::trace::{Subject, Trace};
 
-use crate::store::run_directory::SCENARIO_FILE;
 use crate::store::saved_run::{SavedRun, SavedTrial};
 
 impl SavedRun {
@@ -64,8 +62,7 @@ fn replay(run: &SavedRun, cell: &str, trial: u32) -> Option<String> {
     }
     let cells = run.plan().get("cells")?.as_array()?;
     cells.iter().find(|known| known.pointer("/head/id").is_some_and(|id| id == cell))?;
-    let scenario = run.path().join(SCENARIO_FILE);
-    let (scenario, seed) = (shell(scenario.display()), run.plan().get("seed")?);
-    let hosts = hosts_flag(&run.plan()["effective"]);
-    Some(format!("lockbench run {scenario} --only '{cell}' --trial {trial}{hosts}  # seed {seed}"))
+    let (folder, seed) = (run.path().display().to_string(), run.plan().get("seed")?);
+    let command = commands::reproduce(&run.plan()["effective"], &folder, cell, Some(trial));
+    Some(format!("{command}  # seed {seed}"))
 }

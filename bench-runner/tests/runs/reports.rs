@@ -1,7 +1,6 @@
 //! The terminal summary and the HTML report of real runs.
 
 use std::fs;
-use std::process::Command;
 
 use serde_json::Value;
 
@@ -37,10 +36,7 @@ fn a_run_ends_in_a_short_summary_and_a_page_with_charts_and_timelines() {
     // The printed paths and commands work in a shell.
     let paste = |before: &str, label| {
         let printed = ended.stdout.lines().find_map(|line| line.strip_prefix(label)).unwrap();
-        let script = format!("lockbench() {{ \"$0\" \"$@\"; }}; {before} {printed}");
-        let mut shell = Command::new("sh");
-        shell.args(["-c", &script, env!("CARGO_BIN_EXE_lockbench")]).current_dir(&bench.folder);
-        String::from_utf8(shell.output().unwrap().stdout).unwrap()
+        bench.paste(&format!("{before} {printed}")).stdout
     };
     assert!(paste("", "Details:").contains("recovery max"));
     let page = browse(&paste("cat", "Report:"));
@@ -83,9 +79,9 @@ fn sweeps_are_curves_and_pages_can_be_chinese() {
     };
 
     let page = chinese(&["report"]);
-    assert_shows(&page, &["结论", "加锁次数/秒 随 clients.workers 的变化", MARKUP]);
+    assert_shows(&page, &["结论", "处理请求/秒 随 clients.workers 的变化", MARKUP]);
     assert!(page["charts"].as_u64() >= Some(10), "{}", page["charts"]);
-    assert_eq!(page["sorted"].as_array().unwrap().len(), 2);
+    assert_eq!(page["sorted"].as_array().unwrap().len(), 4);
     assert_shows(
         &chinese(&["compare", "--variants=base,slow"]),
         &["基线", "throughput", "无法判定"],

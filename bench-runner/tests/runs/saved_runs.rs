@@ -185,6 +185,20 @@ fn runs_of_97fe437_are_checked_again_with_the_same_results() {
 }
 
 #[test]
+fn requests_served_are_estimated_until_the_printed_command_computes_them() {
+    let bench = second_release();
+    let estimate = output(&bench, &["report", "finished", "--details"], 0);
+    let command =
+        estimate.split_once("served/s is estimated").unwrap().1.split('`').nth(1).unwrap();
+    assert_eq!(bench.paste(command).code, Some(0));
+    assert!(!output(&bench, &["report", "finished"], 0).contains("estimated"));
+    let run = json(&bench.folder.path().join("finished/run.json"));
+    let id = "redis-lua.rate-limit.closed.naive.none.none";
+    let cell = run["cells"].as_array().unwrap().iter().find(|it| it["id"] == id).unwrap();
+    assert_eq!([&cell["served"]["median"], &cell["throughput"]["median"]], [124.0, 20.0]);
+}
+
+#[test]
 fn a_run_of_97fe437_resumes_with_a_note_and_is_no_baseline() {
     let bench = second_release();
     let summary = output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
@@ -192,6 +206,7 @@ fn a_run_of_97fe437_resumes_with_a_note_and_is_no_baseline() {
     let run = json(&bench.folder.path().join("interrupted/run.json"));
     assert_eq!(run["partial"], false);
     assert_eq!(run["cells"].as_array().unwrap().iter().filter(|it| it["trials"] == 1).count(), 12);
+    assert!(run["cells"].as_array().unwrap().iter().all(|it| it["slo_attainment"].is_number()));
     assert_eq!(run["environment"]["lockbench"], env!("CARGO_PKG_VERSION"));
     assert_eq!(run["environment"]["revision"].as_str().unwrap_or(""), env!("LOCKBENCH_REVISION"));
     let refusal = bench.command(&["compare", "finished", "interrupted"]).ends();

@@ -406,7 +406,7 @@ fn a_full_disk_stops_the_run_and_what_was_finished_is_whole() {
     command.args(["--mount", "sh", "-c", &script, "sh"]);
     let ended = bench.start(&mut command, &["--quiet"]).ends();
     assert_eq!(ended.code, Some(4), "{ended:?}");
-    assert!(ended.stdout.contains("acq/s") && ended.stdout.contains("--resume"), "{ended:?}");
+    assert!(ended.stdout.contains("served/s") && ended.stdout.contains("--resume"), "{ended:?}");
     let kept = bench.folder.path().join("kept");
     let whole: Vec<PathBuf> = results(&kept);
     assert!(!whole.is_empty(), "some trials fit: {:?}", files(&kept));

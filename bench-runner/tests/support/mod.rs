@@ -72,6 +72,12 @@ impl Bench {
         self.spawn(lockbench().args(arguments))
     }
 
+    /// A command line that lockbench printed, pasted into a shell.
+    pub(crate) fn paste(&self, line: &str) -> Ended {
+        let script = format!("lockbench() {{ \"$0\" \"$@\"; }}; {line}");
+        self.spawn(Command::new("sh").args(["-c", &script, env!("CARGO_BIN_EXE_lockbench")])).ends()
+    }
+
     pub(crate) fn spawn(&self, command: &mut Command) -> Running {
         let errors = fs::File::create(self.folder.path().join("stderr")).unwrap();
         let output = fs::File::create(self.folder.path().join("stdout")).unwrap();

@@ -66,7 +66,7 @@ pub struct Figures<'a> {
     reads: Reads,
     latencies: LatencySet,
     neighbour: Option<&'a NeighbourFacts>,
-    series: Series,
+    pub(super) series: Series,
     crowd: Crowd,
     phases: Option<Phases>,
     reentry: Option<Reentry>,
@@ -118,12 +118,7 @@ impl<'a> Figures<'a> {
     pub fn operation(&mut self, operation: &Operation) {
         self.finished += u64::from(operation.finished != 0);
         self.turned_away += u64::from(operation.flags & flags::STALE != 0);
-        let answered = if operation.acquire_return == 0 {
-            operation.finished
-        } else {
-            operation.acquire_return
-        };
-        self.series.count(operation.outcome, answered);
+        self.series.count(operation);
         self.untold += u64::from(untold(&self.facts.injections, operation));
         if operation.told_of_loss != 0 {
             let notice = notice(&self.facts.injections, operation);
@@ -159,12 +154,7 @@ impl<'a> Figures<'a> {
     }
 
     fn wait(&mut self, operation: &Operation) {
-        let until = operation.acquire_return.max(if operation.acquire_return == 0 {
-            operation.finished
-        } else {
-            0
-        });
-        if let Some(wait) = between(operation.acquire_call, until) {
+        if let Some(wait) = between(operation.acquire_call, operation.counted_at()) {
             self.longest_wait = self.longest_wait.max(Some(wait));
         }
     }

@@ -11,6 +11,7 @@ use crate::analysis::checker::History;
 use crate::analysis::tally::UNCONTENDED;
 use crate::check::attribution;
 use crate::check::consistency::{false_grants, imbalance, is_contradiction, strangers};
+use crate::check::failures;
 use crate::check::figures::{Figures, FiguresError};
 use crate::check::hdr_log::{self, HdrLogError};
 use crate::check::hosts::{self, HostTally};
@@ -125,7 +126,9 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
     if let Some(neighbour) = &neighbour {
         figures.neighbour(neighbour);
     }
-    let mut service = ServiceTally::new(&facts);
+    let lapse = aftermath.admissions.iter().flatten().any(|user| user.lapse);
+    figures.series.lapse = lapse;
+    let mut service = ServiceTally::new(&facts, lapse);
     let mut losses = Vec::new();
     let mut by_host = HostTally::new(&facts);
     let mut history = assemble_by_host(directory, &facts, aftermath, &mut |operation, host| {
@@ -133,9 +136,7 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
         contradictions += u64::from(is_contradiction(operation));
         figures.operation(operation);
         losses.extend(Loss::of(operation));
-        if let Some(service) = &mut service {
-            service.count(operation);
-        }
+        service.count(operation);
     })?;
     let by_host = by_host.finish(&history);
     if let Some(failure) = facts.driver.as_ref().and_then(|it| it.failure.clone()) {
@@ -154,7 +155,8 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
         bound_chances(finding, met);
     }
     let (mut figures, latencies) = figures.finish(&history);
-    figures.service = service.map(|service| service.finish(figures.offered));
+    figures.service = Some(service.finish(figures.offered));
+    failures::explain(&history, &figures, &mut findings);
     let requests =
         facts.agents.iter().try_fold(0, |sum: u64, agent| sum.checked_add(agent.requests?));
     figures.requests = requests.map(|requests| (requests, history.holds.len() as u64));

@@ -2,7 +2,8 @@
 
 mod attribution;
 mod consistency;
-pub(crate) mod fairness;
+pub(crate) mod failures;
+mod fairness;
 pub mod figures;
 pub(crate) mod hand_over;
 pub mod hdr_log;

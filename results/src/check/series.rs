@@ -3,6 +3,7 @@
 use crate::analysis::window::{SECOND, Window};
 use crate::history::event::{Nanos, Outcome};
 use crate::history::injection::Injection;
+use crate::history::operation::Operation;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::Finding;
 use crate::run::{Activity, TrialSeries};
@@ -13,6 +14,8 @@ pub(crate) struct Series {
     counts: TrialSeries,
     step: Nanos,
     activity: Activity,
+    /// Whether the lock itself is the rate limiter.
+    pub(super) lapse: bool,
 }
 
 impl Series {
@@ -34,24 +37,24 @@ impl Series {
             served: (0..steps).map(|_| 0).collect(),
             faults_us: Vec::new(),
         };
-        let mut series = Self { window, counts, step, activity };
+        let mut series = Self { window, counts, step, activity, lapse: false };
         for (from, to) in facts.injections.iter().filter_map(Injection::at_work) {
             series.fault(from, to);
         }
         series
     }
 
-    /// Counts an operation that was answered or ended at `at`.
     #[inline]
-    pub(crate) fn count(&mut self, outcome: Outcome, at: Nanos) {
+    pub(crate) fn count(&mut self, operation: &Operation) {
+        let at = operation.counted_at();
         let second = self.second(at);
-        let column = match outcome {
+        let column = match operation.outcome {
             Outcome::Granted => &mut self.counts.granted,
             Outcome::Denied => &mut self.counts.denied,
             _ => &mut self.counts.other,
         };
         add(column, second);
-        if second.is_some() && matches!(outcome, Outcome::Granted | Outcome::Refused) {
+        if second.is_some() && operation.was_served(self.lapse) {
             add(
                 &mut self.activity.served,
                 usize::try_from((at - self.window.start) / self.step).ok(),

@@ -47,6 +47,11 @@ pub struct TrialResult {
 }
 
 impl TrialResult {
+    /// Whether it lacks metrics that checking its histories again would add.
+    pub fn is_outdated(&self) -> bool {
+        self.figures.served_per_second().is_none()
+    }
+
     /// The breaches that were put into words, each with its number: from 1, check by check, those that count first.
     ///
     /// The numbers are those of footnotes, of `places` in run.json, and of `lockbench history --violation`.
@@ -191,7 +196,7 @@ pub struct TrialFigures {
     /// The window in steps for a chart.
     #[serde(default)]
     pub activity: Option<Activity>,
-    /// How an open-loop trial met its SLO.
+    /// The requests served; in results of 0.1.0, only for open-loop trials with an SLO.
     #[serde(default)]
     pub service: Option<Service>,
     /// What woke callers before they were granted a lock, whole trial; `None` if an agent died.
@@ -203,4 +208,11 @@ pub struct TrialFigures {
     /// The longest timeout of a session; `None` for a lock that does not live by any.
     #[serde(default)]
     pub session_timeout: Option<SessionTimeout>,
+}
+
+impl TrialFigures {
+    /// `None` in results of 0.1.0.
+    pub(crate) fn served_per_second(&self) -> Option<f64> {
+        Some(self.service?.served? as f64 / (self.window_ns as f64 / 1e9))
+    }
 }

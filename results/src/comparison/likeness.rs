@@ -24,7 +24,7 @@ const ENVIRONMENT: [&str; 9] = [
 const MOMENTARY: [&str; 3] = ["ready_ms", "role", "warnings"];
 
 /// Parts of the scenario that change nothing about what is measured.
-const INDIFFERENT: [&str; 5] = ["name", "gates", "keep", "prefix", "lockbench"];
+const INDIFFERENT: [&str; 6] = ["name", "gates", "keep", "prefix", "lockbench", "invocation"];
 
 /// Settings of every lock that has none of its own; what each strategy was given of them is written down with it as well.
 const COMMON: &str = "scenario.lock.";

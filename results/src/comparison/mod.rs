@@ -7,6 +7,7 @@
 
 mod apart;
 mod column;
+mod gate_metrics;
 mod likeness;
 pub mod table;
 pub mod trend;
@@ -14,6 +15,7 @@ pub mod trend;
 use serde::Serialize;
 
 use crate::run::metric::Metric;
+use crate::run::serving::SLO_ATTAINMENT;
 use crate::run::{CellResult, RunResult};
 use crate::text::quantity::quantity;
 
@@ -54,8 +56,16 @@ pub struct CellChange {
     pub candidate: String,
     /// Violations.
     pub violations: SafetyChange,
-    /// Figures, in the order of [`FIGURES`].
+    /// Metrics, in the order of [`gated`], and then those that only a threshold uses.
     pub figures: Vec<Change>,
+}
+
+impl CellChange {
+    /// The metrics that decide the outcome. `goodput` falls when a faster lock rejects more, so `slo-attainment` replaces it.
+    fn decisive(&self) -> impl Iterator<Item = &Change> {
+        let replaced = self.figures.iter().any(|it| it.figure == SLO_ATTAINMENT && it.p.is_some());
+        self.figures.iter().filter(move |it| !replaced || it.figure != "goodput")
+    }
 }
 
 /// Two runs, or two variants of one, side by side.
@@ -91,7 +101,7 @@ impl Comparison {
 
     /// The worst of all outcomes; a comparison of nothing has no data.
     pub fn outcome(&self) -> Outcome {
-        let figures = self.cells.iter().flat_map(|cell| cell.figures.iter().map(|one| one.outcome));
+        let figures = self.cells.iter().flat_map(|cell| cell.decisive().map(|one| one.outcome));
         let safety = self.cells.iter().map(|cell| cell.violations.outcome);
         let unpaired = if self.unpaired.is_empty() { Outcome::Same } else { Outcome::NoData };
         let blank = if self.has_figures() { Outcome::Same } else { Outcome::NoData };
@@ -121,6 +131,9 @@ pub fn compare(
     let mut cells = changes(&pairs);
     if apart {
         cells.iter_mut().flat_map(|cell| &mut cell.figures).for_each(apart::take_back);
+    }
+    for (cell, pair) in cells.iter_mut().zip(pairs) {
+        cell.figures.extend(gate_metrics::changes([base, candidate], pair.into()));
     }
     Comparison {
         format: 1,
@@ -205,7 +218,7 @@ fn changes(pairs: &[(&CellResult, &CellResult)]) -> Vec<CellChange> {
         .iter()
         .map(|(base, candidate)| [base, candidate].map(|cell| Trials::all(cell)))
         .collect();
-    for figure in &FIGURES {
+    for figure in gated() {
         for (cell, change) in cells.iter_mut().zip(column(figure, &all)) {
             cell.figures.push(change);
         }

@@ -2,8 +2,11 @@
 
 use std::io;
 
-use crate::comparison::{CellChange, Change, Comparison, FIGURES, Outcome, Side};
-use crate::run::metric::Metric;
+use itertools::Itertools;
+
+use crate::comparison::{Better, CellChange, Change, Comparison, Outcome, Side, gated};
+use crate::run::measure::Measure;
+use crate::run::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::wording::{DASH, NO_DATA};
 use crate::text::escape::{markdown, plain};
 use crate::text::grid::{grid, markdown_grid};
@@ -20,7 +23,7 @@ pub(crate) const fn columns(lang: Lang) -> [&'static str; 6] {
 pub(crate) const fn legend(lang: Lang) -> [&'static str; 3] {
     [
 lang.pick("Base and candidate are medians of the trials; the change is their ratio, with a bootstrap interval.", "基线与候选均为各轮中位数；变化为二者之比，附 bootstrap 置信区间。"),
-lang.pick("Worse or better: significant at 5% (Mann-Whitney over the trials, Holm-corrected for the number of cells). Same: no significant change.", "变差或变好：在 5% 水平上显著（对各轮做 Mann-Whitney 检验，按单元数做 Holm 校正）。持平：无显著变化。"),
+lang.pick("Worse or better: significant at 5% (Mann-Whitney over the trials, Holm-corrected for the number of cells). Same: not significant, and the interval is within ±10%. Inconclusive: neither is shown.", "变差或变好：在 5% 水平上显著（对各轮做 Mann-Whitney 检验，按单元数做 Holm 校正）。持平：不显著，且置信区间在 ±10% 以内。无法判定：两者均未证实。"),
 lang.pick("One more counted violation is worse, whatever the speed.", "计入判定的违规只要增加即为变差，与速度无关。"),
 ]
 }
@@ -151,16 +154,19 @@ pub(crate) fn rows(cell: &CellChange, lang: Lang) -> Vec<Vec<String>> {
         String::new(),
         word(safety.outcome, lang).to_owned(),
     ]];
-    // In the order of the figures, as the comparison was made.
-    rows.extend(
-        FIGURES.iter().zip(&cell.figures).map(|(figure, change)| row(figure.metric, change, lang)),
-    );
+    rows.extend(in_order(cell).map(|change| row(change, lang)));
     rows
 }
 
-fn row(metric: Metric, change: &Change, lang: Lang) -> Vec<String> {
+/// The metrics of `cell` as tables list them.
+pub(crate) fn in_order(cell: &CellChange) -> impl Iterator<Item = &Change> {
+    cell.figures.iter().sorted_by_key(|it| ![SERVED, SLO_ATTAINMENT].contains(&it.figure))
+}
+
+fn row(change: &Change, lang: Lang) -> Vec<String> {
+    let metric = Measure::named(change.figure);
     let value = |value: Option<f64>| match (value, change.outcome) {
-        (Some(value), _) => metric.show(value),
+        (Some(value), _) => metric.map_or_else(|| value.to_string(), |it| it.show(value)),
         (None, Outcome::NotMeasured) => DASH.to_owned(),
         (None, _) => NO_DATA.to_owned(),
     };
@@ -184,6 +190,7 @@ fn shown(change: &Change, lang: Lang) -> String {
     match (change.outcome, change.p_adjusted) {
         (Outcome::NotMeasured, _) => DASH.to_owned(),
         (outcome @ (Outcome::Worse | Outcome::Better | Outcome::Same), Some(p)) => {
+            let outcome = if change.is_inconclusive() { Outcome::NoData } else { outcome };
             format!("{} ({})", word(outcome, lang), chance(p))
         }
         (outcome, _) => word(outcome, lang).to_owned(),
@@ -214,6 +221,11 @@ pub(crate) fn notes(cell: &CellChange) -> Vec<String> {
             notes.push(note);
         }
     }
+    let outcome = |name| cell.figures.iter().find(|it| it.figure == name).map(|it| it.outcome);
+    if cell.decisive().count() < cell.figures.len() && outcome("goodput") != outcome(SLO_ATTAINMENT)
+    {
+        notes.push("goodput: counts rejected requests as failures; slo-attainment decides".into());
+    }
     notes
 }
 
@@ -232,12 +244,12 @@ pub(crate) fn conclusion(comparison: &Comparison, lang: Lang) -> String {
     let of = |outcome: Outcome| {
         let has = |cell: &&CellChange| {
             cell.violations.outcome == outcome
-                || cell.figures.iter().any(|change| change.outcome == outcome)
+                || cell.decisive().any(|change| change.outcome == outcome)
         };
         comparison.cells.iter().filter(has).count()
     };
     let looks_worse =
-        |cell: &&CellChange| cell.figures.iter().any(|change| change.looks == Some(Outcome::Worse));
+        |cell: &&CellChange| cell.decisive().any(|change| change.looks == Some(Outcome::Worse));
     let doubtful = comparison.cells.iter().filter(looks_worse).count();
     let (worse, unclear, cells) =
         (of(Outcome::Worse), of(Outcome::NoData), quantity(comparison.cells.len(), "cell"));
@@ -262,6 +274,25 @@ pub(crate) fn conclusion(comparison: &Comparison, lang: Lang) -> String {
             "inconclusive: {unclear} of {cells} cannot be compared in full",
             "无法判定：{all} 个单元中有 {unclear} 个无法完整对比"
         ),
-        _ => tr!(lang, "no regression detected in {cells}", "{all} 个单元均未检出退化"),
+        _ => match unresolved(comparison).join(", ") {
+            names if names.is_empty() => {
+                tr!(lang, "no regression detected in {cells}", "{all} 个单元均未检出退化")
+            }
+            names => tr!(
+                lang,
+                "no regression detected in {cells}, but inconclusive for {names}: the trials vary too much to rule one out; add trials",
+                "{all} 个单元均未检出退化，但 {names} 无法判定：各轮波动过大，不能排除退化，请增加轮数"
+            ),
+        },
     }
+}
+
+/// The metrics whose interval allows a large regression that is not significant.
+pub(crate) fn unresolved(comparison: &Comparison) -> Vec<&'static str> {
+    let changes = comparison.cells.iter().flat_map(CellChange::decisive);
+    let open = changes.filter(|change| {
+        let better = gated().find(|it| it.name == change.figure).map(|it| it.better);
+        change.may_hide(if better == Some(Better::More) { Better::Less } else { Better::More })
+    });
+    open.map(|change| change.figure).unique().collect()
 }

@@ -254,3 +254,56 @@ fn the_table_does_not_blame_a_lock_for_the_machine() {
     super::table::text(&of(&with(&CALM), &slow), &mut out).unwrap();
     insta::assert_snapshot!(String::from_utf8(out).unwrap());
 }
+
+fn table(comparison: &Comparison) -> String {
+    let mut text = Vec::new();
+    crate::comparison::table::text(comparison, &mut text).unwrap();
+    String::from_utf8(text).unwrap()
+}
+
+fn row<'t>(table: &'t str, metric: &str) -> &'t str {
+    table.lines().find(|line| line.starts_with(&format!("{metric} "))).expect(table)
+}
+
+#[test]
+fn a_large_change_that_is_not_significant_reads_inconclusive() {
+    let noisy = of(&with(&CALM), &with(&[50.0, 55.0, 54.0, 110.0, 120.0]));
+    assert_eq!((throughput(&noisy).outcome, noisy.outcome()), (Outcome::Same, Outcome::Same));
+    let text = table(&noisy);
+    let line = row(&text, "throughput");
+    assert!(line.contains("-45.0%") && line.contains("inconclusive (p"), "{text}");
+    assert!(text.contains("but inconclusive for throughput"), "{text}");
+    let calm = table(&of(&with(&CALM), &with(&CALM)));
+    assert!(row(&calm, "throughput").contains("same (p"), "{calm}");
+    assert!(calm.ends_with("no regression detected in 1 cell\n"), "{calm}");
+}
+
+#[test]
+fn a_faster_rate_limiter_is_not_worse_for_rejecting_more() {
+    let limiter = |served: f64| {
+        let mut run = with(&CALM);
+        let trials = |factor: f64| CALM.map(|it| Some(it * factor)).to_vec();
+        run.cells[0].per_trial.extend([
+            ("served".to_owned(), trials(served)),
+            ("goodput".to_owned(), trials(0.001 / served)),
+            ("slo-attainment".to_owned(), vec![Some(1.0); 5]),
+        ]);
+        run
+    };
+    let faster = of(&limiter(2.0), &limiter(8.0));
+    assert_eq!(faster.outcome(), Outcome::Better);
+    assert!(table(&faster).contains("slo-attainment decides"));
+    assert_eq!(of(&limiter(8.0), &limiter(2.0)).outcome(), Outcome::Worse);
+}
+
+#[test]
+fn the_metrics_of_thresholds_are_shown_without_a_test() {
+    let (mut base, mut candidate) = (with(&CALM), with(&CALM));
+    base.gates[0].rule = "error-share<1%".to_owned();
+    let outcomes = candidate.cells[0].outcomes.as_mut().unwrap();
+    (outcomes.granted, outcomes.denied, outcomes.error) = (95, 0, 5);
+    let comparison = of(&base, &candidate);
+    assert_eq!(comparison.outcome(), Outcome::Same);
+    let text = table(&comparison);
+    assert!(row(&text, "error-share").contains("5.000%"), "{text}");
+}

@@ -1,6 +1,7 @@
 //! What gates can ask about, in words, for `lockbench list gates` and `lockbench explain`.
 
 use crate::run::meanings;
+use crate::run::measure::Measure;
 use crate::run::metric::{Latency, Metric};
 
 /// A name that gates understand, or the form of several.
@@ -29,13 +30,23 @@ pub fn metric_words() -> Vec<MetricWord> {
     SINGLE.into_iter().map(word).chain(latencies).collect()
 }
 
+/// The name of every metric that gates and trends accept.
+pub fn metric_names() -> Vec<String> {
+    Measure::names()
+}
+
+/// Whether gates and trends accept the metric `name`.
+pub fn is_metric(name: &str) -> bool {
+    Measure::named(name).is_some()
+}
+
 /// The name under which `metric` is explained: `response` for `response.p99`, `leak` for `leak.trials`.
 pub fn explained_as(metric: &str) -> Option<&str> {
     let (name, _) = metric.split_once('.')?;
     Metric::named(metric).map(|_| name)
 }
 
-const SINGLE: [(&str, &str, &str); 14] = [
+const SINGLE: [(&str, &str, &str); 16] = [
     ("violations", "violations of all kinds that count for the cell", "violations == 0"),
     ("KIND", "violations of one kind, such as mutual-exclusion or oversell", "oversell == 0"),
     (
@@ -63,6 +74,8 @@ const SINGLE: [(&str, &str, &str); 14] = [
         "the longest time with requests but no acquisition under a server fault; under isolate-leader, on the majority side",
         "outage < 5s where fault == kill-leader",
     ),
+    ("served", meanings::SERVED, "served >= 800/s"),
+    ("slo-attainment", meanings::SLO_ATTAINMENT, "slo-attainment >= 99%"),
     ("throughput", meanings::THROUGHPUT, "throughput >= 800/s"),
     (
         "capacity",
@@ -95,7 +108,7 @@ mod tests {
     #[test]
     fn every_metric_of_a_gate_is_explained() {
         let words = metric_words();
-        for name in Metric::names() {
+        for name in metric_names() {
             let base = explained_as(&name).unwrap_or(&name);
             let kind =
                 crate::history::verdict::ViolationKind::ALL.iter().any(|kind| kind.name() == base);

@@ -4,7 +4,7 @@ pub(crate) mod metric_words;
 pub mod rule;
 pub mod versus;
 
-use crate::gate::rule::{Comparison, Rule};
+use crate::gate::rule::{Comparison, Threshold};
 use crate::gate::versus::{Base, Baselines, Subject, Versus};
 use crate::run::finding_summary::Place;
 use crate::run::metric::Metric;
@@ -12,7 +12,9 @@ use crate::run::metric::Unit;
 use crate::run::{CellResult, GateDetail, GateOutcome, GateResult, RunResult};
 use crate::text::quantity::quantity;
 
-pub use crate::gate::metric_words::{MetricWord, explained_as, metric_words};
+pub use crate::gate::metric_words::{
+    MetricWord, explained_as, is_metric, metric_names, metric_words,
+};
 pub use crate::gate::rule::GateError;
 
 /// A rule, as written and as understood.
@@ -41,7 +43,7 @@ impl Gate {
         let meaning = if versus::is_meant(text) {
             Meaning::Versus(versus::parse(text)?)
         } else {
-            Meaning::Limit(Limit { rule: rule::parse(text)?, implicit: false })
+            Meaning::Limit(Limit { rule: rule::threshold(text)?, implicit: false })
         };
         Ok(Self { text: text.to_owned(), meaning })
     }
@@ -134,7 +136,7 @@ impl Gate {
 /// A limit for every cell by itself.
 #[derive(Debug, Clone, PartialEq)]
 struct Limit {
-    rule: Rule,
+    rule: Threshold,
     /// Whether it is the default of a scenario without gates.
     implicit: bool,
 }
@@ -157,12 +159,12 @@ impl Limit {
 
     /// Why `cell` does not pass; `None` if it does.
     fn complaint(&self, run: &RunResult, cell: &CellResult) -> Option<GateDetail> {
-        let (outcome, measured) = if self.rule.metric == Metric::Capacity {
+        let (outcome, measured) = if *self.rule.metric == Metric::Capacity {
             self.capacity(run, cell)
         } else {
             self.judge(cell)
         }?;
-        let Rule { metric, comparison, value, .. } = self.rule;
+        let Threshold { metric, comparison, value, .. } = self.rule;
         let allowed = format!("{} {}", comparison.symbol(), metric.show(value));
         let command = self.closer_look(run, cell, outcome);
         let cell = cell.head.id.clone();

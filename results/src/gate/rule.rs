@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::run::cell::CellHead;
+use crate::run::measure::Measure;
 use crate::run::metric::{Metric, Unit};
 use crate::text::duration;
 use crate::text::nearest::nearest;
@@ -23,6 +24,16 @@ pub struct Rule {
     pub conditions: Vec<Condition>,
     /// The fewest exposures that make a count mean anything: a cell with fewer has no data.
     pub exposures_min: Option<u64>,
+}
+
+/// A [`Rule`] about any metric.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Threshold {
+    pub(crate) metric: Measure,
+    pub(crate) comparison: Comparison,
+    pub(crate) value: f64,
+    pub(crate) conditions: Vec<Condition>,
+    pub(crate) exposures_min: Option<u64>,
 }
 
 /// How two values are compared.
@@ -173,18 +184,22 @@ impl fmt::Display for Remedy<'_> {
     }
 }
 
-/// Reads a rule.
-///
-/// # Errors
-///
-/// [`GateError`] for the first thing that is not understood.
+/// Reads a rule about a [`Metric`]. [`Gate::parse`](crate::gate::Gate::parse) reads all rules.
 pub fn parse(text: &str) -> Result<Rule, GateError> {
+    let Threshold { metric, comparison, value, conditions, exposures_min } = threshold(text)?;
+    let Measure::Released(metric) = metric else {
+        return Err(error(0, "only `Gate::parse` reads this metric", None));
+    };
+    Ok(Rule { metric, comparison, value, conditions, exposures_min })
+}
+
+pub(crate) fn threshold(text: &str) -> Result<Threshold, GateError> {
     let mut reader = Reader::open(text)?;
     let metric = reader.metric()?;
     let comparison = reader.comparison()?;
     let value = reader.value(metric.unit())?;
     let (conditions, exposures_min) = reader.conditions()?;
-    Ok(Rule { metric, comparison, value, conditions, exposures_min })
+    Ok(Threshold { metric, comparison, value, conditions, exposures_min })
 }
 
 pub(crate) fn error(
@@ -234,10 +249,10 @@ impl<'a> Reader<'a> {
         self.word().ok_or_else(|| error(self.text.len(), format!("{what} is missing"), None))
     }
 
-    fn metric(&mut self) -> Result<Metric, GateError> {
+    fn metric(&mut self) -> Result<Measure, GateError> {
         let (offset, word) = self.expect_word("a metric")?;
-        Metric::named(word).ok_or_else(|| {
-            let names = Metric::names();
+        Measure::named(word).ok_or_else(|| {
+            let names = Measure::names();
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
             let guess = nearest(word, &names)
                 .map_or_else(|| "see `lockbench list gates`".to_owned(), did_you_mean);

@@ -111,6 +111,23 @@ impl Operation {
         !self.gave_up && self.flags & flags::STALE == 0
     }
 
+    /// Whether the request was answered: it succeeded, or the workload rejected it. If the lock itself is the rate limiter
+    /// (`lapse`), a denied acquire is such a rejection.
+    pub(crate) const fn was_served(&self, lapse: bool) -> bool {
+        let answered = match self.outcome {
+            Outcome::Granted => self.was_carried_out(),
+            Outcome::Refused => true,
+            Outcome::Denied => lapse,
+            _ => false,
+        };
+        answered && !self.only_release_failed()
+    }
+
+    /// The time by which rates count it: the return of acquire, or its end if there was none.
+    pub(crate) const fn counted_at(&self) -> Nanos {
+        if self.acquire_return == 0 { self.finished } else { self.acquire_return }
+    }
+
     /// The same operation, with what it had to do with another lock taken into account.
     pub(crate) fn beside(&self, other: &Self) -> Self {
         if self.acquire_call == 0 {

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::stats::median::median;
 use crate::stats::percentiles::Percentiles;
 
 /// A per-trial metric with its median and range.
@@ -16,6 +17,15 @@ pub struct Spread {
     pub max: f64,
     /// In the order of the trials.
     pub per_trial: Vec<f64>,
+}
+
+impl Spread {
+    /// `None` without any value.
+    pub(crate) fn of(per_trial: Vec<f64>) -> Option<Self> {
+        let min = per_trial.iter().copied().min_by(f64::total_cmp)?;
+        let max = per_trial.iter().copied().max_by(f64::total_cmp)?;
+        Some(Self { median: median(per_trial.clone())?, min, max, per_trial })
+    }
 }
 
 /// Handoff counts for exclusive keys.

@@ -1,12 +1,13 @@
-//! How an open-loop trial met its SLO, over all offered operations.
+//! The requests that a trial served, and how they met its SLO, over all offered operations.
 
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::window::Window;
-use crate::history::event::{Nanos, Outcome};
+use crate::history::event::Nanos;
 use crate::history::operation::Operation;
 use crate::history::trial::TrialFacts;
 use crate::metrics::latency::Latencies;
+use crate::metrics::saturation::cores;
 use crate::stats::percentiles::Percentiles;
 
 /// A backlog grows if latency rises by more than this share of the time that passes.
@@ -17,7 +18,10 @@ const RISE_MIN_NS: f64 = 25e6;
 /// A request is served if it succeeded or the workload rejected it.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Service {
-    /// Operations served within the SLO.
+    /// Operations served in the window; `None` in results of 0.1.0.
+    #[serde(default)]
+    pub(crate) served: Option<u64>,
+    /// Operations scheduled in the window and served within the SLO; 0 without an SLO.
     pub(crate) in_time: u64,
     /// Response times; an operation that was not served ranks last.
     pub(crate) response: Percentiles,
@@ -25,12 +29,21 @@ pub struct Service {
     pub(crate) backlog_grew: bool,
     /// The mean number of workers in an operation.
     pub(crate) busy_workers: f64,
+    /// The same as a share of all workers.
+    #[serde(default)]
+    pub(crate) worker_utilisation: Option<f64>,
+    /// The share of the window that the busiest lock server spent on one core or in fsync.
+    #[serde(default)]
+    pub(crate) server_utilisation: Option<f64>,
 }
 
 pub(crate) struct ServiceTally {
     window: Window,
-    slo: Nanos,
+    slo: Option<Nanos>,
     workers: u32,
+    lapse: bool,
+    server_busy_us: Option<u64>,
+    in_window: u64,
     in_time: u64,
     served: Latencies,
     busy_ns: f64,
@@ -39,22 +52,26 @@ pub(crate) struct ServiceTally {
 }
 
 impl ServiceTally {
-    /// `None` without an SLO or a schedule.
-    pub(crate) fn new(facts: &TrialFacts) -> Option<Self> {
-        let slo = facts.slo_response_ns.filter(|_| facts.open_load)?;
-        let window = Window { start: facts.window_start, end: facts.window_end };
-        Some(Self {
-            window,
-            slo,
+    /// With `lapse`, the lock itself is the rate limiter.
+    pub(crate) fn new(facts: &TrialFacts, lapse: bool) -> Self {
+        let servers = facts.servers.iter().filter(|(name, _)| *name != "witness");
+        Self {
+            window: Window { start: facts.window_start, end: facts.window_end },
+            slo: facts.slo_response_ns,
             workers: facts.workers,
+            lapse,
+            server_busy_us: servers.filter_map(|(_, it)| it.cpu_us.max(it.sync_us)).max(),
+            in_window: 0,
             in_time: 0,
             served: Latencies::new(),
             busy_ns: 0.0,
             quarters: Default::default(),
-        })
+        }
     }
 
     pub(crate) fn count(&mut self, operation: &Operation) {
+        let served = operation.was_served(self.lapse);
+        self.in_window += u64::from(served && self.window.holds(operation.counted_at()));
         if !self.window.holds(operation.intended) {
             return;
         }
@@ -66,11 +83,9 @@ impl ServiceTally {
             self.busy_ns +=
                 operation.finished.saturating_sub(operation.taken.max(operation.intended)) as f64;
         }
-        let answered = operation.outcome == Outcome::Refused
-            || operation.outcome == Outcome::Granted && operation.was_carried_out();
-        if answered && !operation.only_release_failed() {
+        if served {
             self.served.record(response);
-            self.in_time += u64::from(response <= self.slo);
+            self.in_time += u64::from(Some(response) <= self.slo);
         }
     }
 
@@ -78,6 +93,7 @@ impl ServiceTally {
         let [first, second, third, last] = self.quarters.map(|(sum, count)| sum / count);
         let length = self.window.length().max(1) as f64;
         Service {
+            served: Some(self.in_window),
             in_time: self.in_time,
             response: self
                 .served
@@ -87,6 +103,8 @@ impl ServiceTally {
             backlog_grew: (third - first).min(last - second)
                 > RISE_MIN_NS.max(BACKLOG_SLOPE * length / 2.0),
             busy_workers: self.busy_ns / length,
+            worker_utilisation: Some(self.busy_ns / length / f64::from(self.workers.max(1))),
+            server_utilisation: self.server_busy_us.map(|us| cores(us, self.window.length())),
         }
     }
 }
@@ -94,6 +112,7 @@ impl ServiceTally {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::history::event::Outcome;
 
     const MS: Nanos = 1_000_000;
 
@@ -102,7 +121,10 @@ mod tests {
         let window = Window { start: 0, end: 1000 * MS };
         let mut tally = ServiceTally {
             window,
-            slo: 50 * MS,
+            slo: Some(50 * MS),
+            lapse: false,
+            server_busy_us: None,
+            in_window: 0,
             workers: 1,
             in_time: 0,
             served: Latencies::new(),

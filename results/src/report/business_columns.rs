@@ -23,6 +23,23 @@ fn writer_wait(cell: &CellResult) -> Value {
     Value::ranked(cell, LatencyKind::WriterWait, wait, Percentile::P99)
 }
 
+/// What each workload achieved, and what went wrong: the columns that summaries show.
+pub(super) fn outcome_columns() -> impl Iterator<Item = &'static Column> {
+    const NAMES: [[&str; 2]; 10] = [
+        ["sold", "oversold"],
+        ["admitted", "over limit"],
+        ["rebuilds", "duplicate rebuilds"],
+        ["numbers drawn", "out of order"],
+        ["ticks run", "run twice"],
+        ["transitions", "stale transitions"],
+        ["transfers", "overwritten"],
+        ["writes/s", "torn reads"],
+        ["peak concurrency", "permit limit"],
+        ["re-entered", "self-blocked"],
+    ];
+    BUSINESS.iter().filter(|column| NAMES.as_flattened().contains(&column.name[0]))
+}
+
 pub(super) const BUSINESS: &[Column] = &[
     Column {
         name: ["sold", "售出"],

@@ -93,7 +93,7 @@ fn answer(found: &Capacity, lang: Lang) -> String {
     )
 }
 
-const fn bottleneck(limit: Bottleneck, lang: Lang) -> &'static str {
+pub(super) const fn bottleneck(limit: Bottleneck, lang: Lang) -> &'static str {
     match limit {
         Bottleneck::HotKey => lang.pick("the hottest key", "热点键"),
         Bottleneck::ServerCpu => lang.pick("server CPU", "服务端 CPU"),

@@ -16,6 +16,15 @@ impl Column {
         lang.pick(self.name[0], self.name[1])
     }
 
+    /// Its name where space is short.
+    pub(crate) fn short_name(&self, lang: Lang) -> &'static str {
+        match self.name(lang) {
+            "SLO attainment" => "in SLO",
+            "duplicate rebuilds" => "duplicates",
+            name => name,
+        }
+    }
+
     pub(crate) const fn meaning(&self, lang: Lang) -> &'static str {
         lang.pick(self.meaning[0], self.meaning[1])
     }

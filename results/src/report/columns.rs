@@ -40,7 +40,7 @@ pub fn renamed(name: &str) -> Option<&'static str> {
     Some(match name {
         "let in" => "admitted",
         "refused wrongly" => "wrongly rejected",
-        "of them double" => "duplicate rebuilds",
+        "of them double" | "duplicates" => "duplicate rebuilds",
         "stale steps" => "stale transitions",
         "reader wait" => "reader wait p99",
         "writer wait" => "writer wait p99",
@@ -49,14 +49,14 @@ pub fn renamed(name: &str) -> Option<&'static str> {
         "let in again" => "re-entered",
         "waited for itself" => "self-blocked",
         "second grant" => "re-entry p50",
-        "grants/s" | "grants" | "acq/s" => "acquisitions/s",
+        "grants/s" | "grants" | "acq/s" | "acquisitions/s" => "successes under lock/s",
+        "in SLO" => "SLO attainment",
         "service" | "response" => "p99",
         "cmds/grant" | "cmds" | "grant" => "commands",
         "violations/exposures" | "exposures" => "opportunities",
         "stale writes taken" => "stale writes accepted",
         "stale turned away" => "fenced off",
         "recovery" => "recovery max",
-        "goodput" => "SLO attainment",
         "hand-over" => "handoff p50",
         "key ceiling" => "per-key limit",
         _ => return None,
@@ -80,19 +80,44 @@ fn handoff(cell: &CellResult) -> Value {
     Value::percentile(cell.hand_over_us.filter(|_| serial), Percentile::P50)
 }
 
-fn recovery(cell: &CellResult) -> Value {
-    if cell.injections.is_some_and(|it| it.stuck > 0) {
-        Value::Censored
-    } else {
-        Value::percentile(cell.recovery_us, Percentile::Max)
-    }
+/// `time`, unless a key never recovered.
+fn unless_stuck(cell: &CellResult, time: Value) -> Value {
+    if cell.injections.is_some_and(|it| it.stuck > 0) { Value::Never } else { time }
 }
 
+fn outage(cell: &CellResult) -> Value {
+    let span = cell.impact.and_then(|it| it.outage);
+    span.map_or(Value::NoData, |_| unless_stuck(cell, Value::span(span)))
+}
+
+/// Without rejections, the `goodput` of a run that lacks SLO attainment is the same.
+fn slo_attainment(cell: &CellResult) -> Value {
+    Value::share(cell.slo_attainment().or(cell.goodput.filter(|_| cell.rejected() == 0)))
+}
+
+pub(crate) const SERVED: Column = Column {
+    name: ["served/s", "处理请求/秒"],
+    meaning: [
+        meanings::SERVED,
+        "每秒得到答复的请求数，取各轮中位数；含业务拒绝（售罄、限流）和缓存命中，不含超时和错误。",
+    ],
+    read: |cell| Value::number(cell.served_or_estimate().map(|it| it.median)),
+};
+
+pub(crate) const SLO_ATTAINMENT: Column = Column {
+    name: ["SLO attainment", "SLO 达标率"],
+    meaning: [
+        meanings::SLO_ATTAINMENT,
+        "所有请求中在 SLO 内得到答复的比例；及时的业务拒绝也算达标。",
+    ],
+    read: slo_attainment,
+};
+
 pub(crate) const THROUGHPUT: Column = Column {
-    name: ["acquisitions/s", "加锁次数/秒"],
+    name: ["successes under lock/s", "锁内成功/秒"],
     meaning: [
         meanings::THROUGHPUT,
-        "每秒加锁成功的操作数，取各轮中位数；不含加锁后被业务拒绝（售罄、限流）的请求。",
+        "每秒加锁成功且未被业务拒绝的请求数，取各轮中位数；不含缓存命中，也不会超过限流额度。",
     ],
     read: |cell| Value::number(cell.throughput.as_ref().map(|it| it.median)),
 };
@@ -142,7 +167,7 @@ pub(super) const RECOVERY: Column = Column {
         meanings::latency(Latency::Recovery),
         "从故障发生（或之后首次有人请求）到当时被持有的键再次加锁成功。",
     ],
-    read: recovery,
+    read: |cell| unless_stuck(cell, Value::percentile(cell.recovery_us, Percentile::Max)),
 };
 
 pub(super) const FSYNCS: Column = Column {
@@ -157,7 +182,7 @@ pub(super) const OUTAGE: Column = Column {
         "The longest time with requests but no acquisition under a server fault; in a partition, on the majority side.",
         "服务端故障下有请求却无人加锁成功的最长时间；分区时取多数派一侧。",
     ],
-    read: |cell| Value::span(cell.impact.and_then(|it| it.outage)),
+    read: outage,
 };
 
 pub(super) const WAITING: Column = Column {
@@ -168,9 +193,6 @@ pub(super) const WAITING: Column = Column {
     ],
     read: |cell| Value::number(cell.commands_per_waiting_second),
 };
-
-/// The columns of the summary.
-pub(crate) const HEADLINE: &[Column] = &[THROUGHPUT, P50, P99, ROUND_TRIPS, COMMANDS];
 
 const SAFETY: &[Column] = &[
     Column {
@@ -231,26 +253,36 @@ const SAFETY: &[Column] = &[
 ];
 
 const SPEED: &[Column] = &[
-    THROUGHPUT,
+    SERVED,
+    SLO_ATTAINMENT,
     P50,
     P99,
     Column {
         name: ["slowest trial", "最慢一轮"],
-        meaning: ["Acquisitions per second in the slowest trial.", "最慢一轮的每秒加锁次数。"],
-        read: |cell| Value::number(cell.throughput.as_ref().map(|it| it.min)),
+        meaning: ["Requests served per second in the slowest trial.", "最慢一轮每秒处理的请求数。"],
+        read: |cell| Value::number(cell.served_or_estimate().map(|it| it.min)),
     },
     Column {
         name: ["fastest trial", "最快一轮"],
-        meaning: ["Acquisitions per second in the fastest trial.", "最快一轮的每秒加锁次数。"],
-        read: |cell| Value::number(cell.throughput.as_ref().map(|it| it.max)),
+        meaning: ["Requests served per second in the fastest trial.", "最快一轮每秒处理的请求数。"],
+        read: |cell| Value::number(cell.served_or_estimate().map(|it| it.max)),
     },
     Column {
-        name: ["SLO attainment", "SLO 达标率"],
+        name: ["offered/s", "发起请求/秒"],
         meaning: [
-            meanings::GOODPUT,
-            "所有操作中在 SLO 内成功完成的比例；被业务拒绝的请求不算达标。",
+            "Requests scheduled per second by an open-loop load.",
+            "开环负载每秒计划发起的请求数。",
         ],
-        read: |cell| Value::share(cell.goodput),
+        read: |cell| Value::number(cell.offered.filter(|_| cell.head.load != "closed")),
+    },
+    THROUGHPUT,
+    Column {
+        name: ["served without lock", "无需加锁"],
+        meaning: [
+            "Share of the served requests that never asked for the lock, such as cache hits.",
+            "已处理的请求中未请求锁的比例，如缓存命中。",
+        ],
+        read: |cell| Value::share(cell.unlocked_share().filter(|share| *share > 0.0)),
     },
     Column {
         name: ["timeouts", "加锁超时"],
@@ -259,7 +291,7 @@ const SPEED: &[Column] = &[
             "未能按时加锁的操作比例。",
         ],
         read: |cell| {
-            Value::share(cell.outcomes.map(|it| it.denied as f64 / it.total().max(1) as f64))
+            Value::share(cell.outcomes.map(|it| cell.timeouts() as f64 / it.total().max(1) as f64))
         },
     },
     HANDOFF,

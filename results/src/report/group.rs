@@ -58,12 +58,16 @@ impl<'r> Group<'r> {
         groups
     }
 
+    /// Whether any of its cells has a value in `column`.
+    pub(crate) fn has(&self, column: &Column) -> bool {
+        self.cells.iter().any(|cell| column.value(cell) != Value::NoData)
+    }
+
     /// The columns for which any of its cells has a value, by topic.
     pub(crate) fn topics(&self, lang: Lang) -> Vec<(&'static str, Vec<&'static Column>)> {
-        let known =
-            |column: &&Column| self.cells.iter().any(|cell| column.value(cell) != Value::NoData);
-        let topics = topics(lang)
-            .map(|(title, columns)| (title, columns.iter().filter(known).collect_vec()));
+        let topics = topics(lang).map(|(title, columns)| {
+            (title, columns.iter().filter(|it| self.has(it)).collect_vec())
+        });
         topics.into_iter().filter(|(_, columns)| !columns.is_empty()).collect()
     }
 

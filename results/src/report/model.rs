@@ -3,11 +3,13 @@
 use itertools::Itertools;
 
 use crate::history::verdict::ViolationKind;
+use crate::report::business_columns::outcome_columns;
 use crate::report::capacity;
 use crate::report::column::Column;
-use crate::report::columns::HEADLINE;
+use crate::report::columns::{P50, P99, ROUND_TRIPS, SERVED, SLO_ATTAINMENT};
+use crate::report::commands;
 use crate::report::conclusion::conclusion;
-use crate::report::decision::decide;
+use crate::report::decision;
 use crate::report::findings::findings;
 use crate::report::group::{self, Group};
 use crate::report::hosts;
@@ -54,6 +56,13 @@ pub(crate) struct Gate<'r> {
     pub(crate) outcome: &'static str,
     pub(crate) rule: &'r str,
     pub(crate) notes: Vec<Note>,
+}
+
+/// A part of the summary.
+pub(crate) struct Table<'a> {
+    pub(crate) head: Vec<&'static str>,
+    /// The title and the rows of each group.
+    pub(crate) groups: Vec<(&'a str, Vec<Vec<String>>)>,
 }
 
 /// A sentence, and the command that goes with it.
@@ -104,7 +113,7 @@ impl<'r> Report<'r> {
                 .collect(),
             warnings: warnings::warnings(run, &groups, lang),
             gates: run.gates.iter().map(|result| gate(run, result, lang)).collect(),
-            decision: decide(run, &groups, lang),
+            decision: decision::shown(run, &groups, lang),
             environment: environment::facts(run, lang),
             groups,
             timelines: Vec::new(),
@@ -133,17 +142,38 @@ impl<'r> Report<'r> {
             + if warnings::caveats(cell, self.lang).is_empty() { "" } else { " *" }
     }
 
-    pub(crate) fn summary_head(&self) -> Vec<&'static str> {
-        let names = [self.lang.pick("strategy", "策略"), self.lang.pick("verdict", "判定")];
-        names.into_iter().chain(HEADLINE.iter().map(|column| column.name(self.lang))).collect()
-    }
-
-    pub(crate) fn summary_row(&self, cell: &CellResult) -> Vec<String> {
-        let names = [cell.head.strategy_label().to_owned(), self.verdict(cell)];
-        names
-            .into_iter()
-            .chain(HEADLINE.iter().map(|column| column.value(cell).show(self.lang)))
-            .collect()
+    /// The tables of the summary. Consecutive groups with the same columns share one.
+    pub(crate) fn summary(&self) -> Vec<Table<'_>> {
+        let lang = self.lang;
+        let mut tables: Vec<Table<'_>> = Vec::new();
+        for group in &self.groups {
+            // Under a fault, the verdict needs the room of the cost.
+            let healthy = group.cells[0].head.fault == "none";
+            let optional = [&SLO_ATTAINMENT].into_iter().filter(|it| group.has(it));
+            let columns = [&SERVED]
+                .into_iter()
+                .chain(optional)
+                .chain([&P50, &P99])
+                .chain(healthy.then_some(&ROUND_TRIPS))
+                .chain(outcome_columns().filter(|it| group.has(it)))
+                .collect_vec();
+            let names = [lang.pick("strategy", "策略"), lang.pick("verdict", "判定")];
+            let head =
+                names.into_iter().chain(columns.iter().map(|it| it.short_name(lang))).collect();
+            let row = |cell: &&CellResult| {
+                let names = [cell.head.strategy_label().to_owned(), self.verdict(cell)];
+                names
+                    .into_iter()
+                    .chain(columns.iter().map(|it| it.value(cell).show(lang)))
+                    .collect()
+            };
+            let part = (group.title.as_str(), group.cells.iter().map(row).collect());
+            match tables.last_mut().filter(|table| table.head == head) {
+                Some(table) => table.groups.push(part),
+                None => tables.push(Table { head, groups: vec![part] }),
+            }
+        }
+        tables
     }
 
     /// A heading row, and a row for each metric of `group` with the values of these `cells`.
@@ -187,16 +217,10 @@ impl<'r> Report<'r> {
             hosts::notes(cell, lang),
         ]
         .concat();
-        let (run, id) = (self.run.place(), shell(&cell.head.id));
         let command =
             |en, zh, command| Note { text: lang.pick(en, zh).to_owned(), command: Some(command) };
         let evidence = self.evidence(cell).map(|it| command("evidence:", "查看证据：", it));
-        let verb = if self.run.scenario["capacity"].is_null() { "run" } else { "capacity" };
-        let hosts = hosts::hosts_flag(&self.run.scenario);
-        let again = format!(
-            "lockbench {verb} {} --only {id}{hosts}",
-            shell(format!("{run}/scenario.yaml"))
-        );
+        let again = commands::reproduce(&self.run.scenario, self.run.place(), &cell.head.id, None);
         texts
             .into_iter()
             .map(Note::from)

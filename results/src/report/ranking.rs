@@ -3,12 +3,15 @@
 use itertools::Itertools;
 
 use crate::history::verdict::Verdict;
-use crate::report::columns::{P99, THROUGHPUT};
+use crate::report::column::Column;
+use crate::report::columns::{P99, SERVED};
+use crate::report::pace::Pace;
 use crate::report::value::Value;
 use crate::report::warnings::many_failed;
 use crate::run::CellResult;
 use crate::stats::change_points::level::Level;
 use crate::stats::change_points::t_test;
+use crate::text::lang::Lang;
 
 pub(super) const TRIALS_MIN: usize = 3;
 /// A smaller ratio is no lead, however steady the trials.
@@ -34,18 +37,15 @@ pub(super) enum Ranking<'r> {
 }
 
 impl Basis {
-    /// Latency where the schedule or the workload, not the lock, sets the rate of acquisitions.
-    fn of(cell: &CellResult) -> Self {
-        let paced = cell.head.load != "closed"
-            || cell.admission.is_some()
-            || cell.cache.is_some()
-            || cell.business.runs.is_some();
+    /// Latency where the scenario, not the lock, sets the rate.
+    fn of(cells: &[&CellResult]) -> Self {
+        let paced = cells.iter().filter_map(|cell| Pace::of(cell)).any(Pace::hides_the_lock);
         if paced { Self::Latency } else { Self::Throughput }
     }
 
     pub(super) fn value(self, cell: &CellResult) -> Value {
         match self {
-            Self::Throughput => THROUGHPUT.value(cell),
+            Self::Throughput => SERVED.value(cell),
             Self::Latency => P99.value(cell),
         }
     }
@@ -56,9 +56,12 @@ impl Basis {
     }
 
     fn trials(self, cell: &CellResult) -> Vec<f64> {
-        let name = if self == Self::Throughput { "throughput" } else { "response.p99" };
-        let values = cell.per_trial.get(name).into_iter().flatten().flatten();
-        values.map(|value| self.score(*value)).filter(|score| score.is_finite()).collect()
+        let values = match self {
+            Self::Throughput => cell.served_or_estimate().map(|it| it.per_trial),
+            Self::Latency => Some(cell.trial_values("response.p99")),
+        };
+        let scores = values.into_iter().flatten().map(|value| self.score(value));
+        scores.filter(|score| score.is_finite()).collect()
     }
 }
 
@@ -72,14 +75,14 @@ pub(super) fn eligible(cell: &CellResult) -> bool {
 /// `None` if the eligible `cells` cannot be compared.
 pub(super) fn rank<'r>(cells: &[&'r CellResult]) -> Option<Ranking<'r>> {
     let cells = cells.iter().copied().filter(|cell| eligible(cell)).collect_vec();
-    let basis = Basis::of(cells.get(1)?);
+    let basis = Basis::of(&cells);
     let conditions = |cell: &&'r CellResult| {
         ["workload", "load", "clients", "network"].map(|key| &cell.head.options[key])
     };
     let saturated = |cell: &&CellResult| {
         cell.saturated.is_some_and(|it| it.generator == Some(true) || it.witness == Some(true))
     };
-    if !cells.iter().map(conditions).all_equal() || cells.iter().any(saturated) {
+    if cells.len() < 2 || !cells.iter().map(conditions).all_equal() || cells.iter().any(saturated) {
         return None;
     }
     if cells.iter().any(|cell| (cell.trials as usize) < TRIALS_MIN) {
@@ -101,6 +104,26 @@ pub(super) fn rank<'r>(cells: &[&'r CellResult]) -> Option<Ranking<'r>> {
     Some(match close.map(|(.., cell)| *cell).collect_vec() {
         tied if tied.len() > 1 => Ranking::Tie(basis, tied),
         _ => Ranking::Winner { basis, best, next: scored[1].2 },
+    })
+}
+
+/// Whether `cell` has the best value of `column` among the `cells` without violations, and the worst is clearly behind. For a
+/// duration, less is better. Values that read the same share the mark.
+pub(super) fn is_best(cells: &[&CellResult], column: &Column, cell: &CellResult) -> bool {
+    let score = |cell: &CellResult| {
+        let clean = cell.verdict == Some(Verdict::Valid) || cell.uncontended;
+        match column.value(cell) {
+            _ if !clean || cell.head.strategy.starts_with("control-") => None,
+            Value::Micros(micros) => (!many_failed(cell)).then(|| 1.0 / micros),
+            Value::AtLeastMicros(_) => None,
+            value => value.magnitude(),
+        }
+    };
+    let scored = cells.iter().filter_map(|cell| Some((score(cell)?, *cell)));
+    let range = scored.minmax_by(|a, b| a.0.total_cmp(&b.0)).into_option();
+    let shown = |cell| column.value(cell).show(Lang::En);
+    range.is_some_and(|(worst, best)| {
+        best.0 > worst.0 * LEAD_MIN && score(cell).is_some() && shown(cell) == shown(best.1)
     })
 }
 

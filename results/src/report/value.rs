@@ -18,6 +18,8 @@ pub(crate) enum Value {
     TooFewSamples,
     /// It did not finish within the trial.
     Censored,
+    /// A recovery that did not happen.
+    Never,
     NoData,
 }
 
@@ -96,6 +98,7 @@ impl Value {
             Self::AtLeastMicros(micros) => format!("≥{}", wording::duration(micros)),
             Self::TooFewSamples => lang.pick(wording::FEW, "样本不足").to_owned(),
             Self::Censored => lang.pick("censored", "删失").to_owned(),
+            Self::Never => lang.pick("never recovered", "始终未恢复").to_owned(),
             Self::NoData => wording::DASH.to_owned(),
         }
     }

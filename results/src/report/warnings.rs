@@ -6,7 +6,8 @@ use crate::history::event::Outcome;
 use crate::history::verdict::Verdict;
 use crate::metrics::saturation;
 use crate::report::group::Group;
-use crate::run::{CellResult, RunResult};
+use crate::run::{CellResult, GateResult, RunResult};
+use crate::text::escape::shell;
 use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
 
@@ -59,21 +60,27 @@ pub(super) fn caveats(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
 /// Latency leaves out failed operations, so it flatters a cell with many.
 pub(super) fn many_failed(cell: &CellResult) -> bool {
     cell.outcomes.is_some_and(|it| {
-        it.denied.saturating_add(it.error).saturating_add(it.unknown) > it.total() / 100
+        cell.timeouts().saturating_add(it.error).saturating_add(it.unknown) > it.total() / 100
     })
 }
 
-/// The warnings of a run, those about single cells last.
+/// The warnings of a run: first why verdicts are unknown, last the errors of single cells.
 pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     let cells =
         || groups.iter().flat_map(|group| group.cells.iter().map(move |cell| (group, *cell)));
-    let mut all = Vec::from_iter(ungated(run, lang));
+    let mut all = unknown(cells(), lang);
+    let idle = cells().filter(|it| it.1.uncontended).map(|it| it.0.name(it.1)).collect_vec();
+    let idle = lang.list(&idle.iter().map(String::as_str).collect_vec());
+    all.extend(run.unexercised().map(|notice| format!("{notice}: {idle}")));
+    all.extend(ungated(run, lang));
+    all.extend(blind_gates(run, lang));
+    all.extend(estimated(run, lang));
     let caveats = cells().flat_map(|(_, cell)| caveats(cell, lang)).sorted().dedup_with_count();
     all.extend(caveats.map(|(count, caveat)| {
         let cells = quantity(count, "cell");
         tr!(lang, "{caveat} in {cells} (marked *)", "{caveat}：{count} 个单元（标有 *）")
     }));
-    all.extend(run.warnings.iter().cloned().chain(run.unexercised()));
+    all.extend(run.warnings.iter().cloned());
     all.extend(run.left_out.iter().map(crate::run::LeftOut::words));
     let drivers = run.cells.iter().filter_map(|cell| cell.driver.as_ref()).map(|it| {
         let (library, version, kinds) =
@@ -93,20 +100,66 @@ pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec
             "{names}：使用 Rust 客户端，速度与原版客户端库不同"
         ));
     }
-    for (group, cell) in cells() {
+    // Under a fault, failed requests are expected.
+    for (group, cell) in cells().filter(|(_, cell)| cell.injections.is_none()) {
         let name = group.name(cell);
-        if cell.verdict == Some(Verdict::Unknown) && !cell.uncontended {
-            let why = cell.counted.iter().find_map(|kind| cell.finding(*kind)?.reason.as_ref());
-            all.extend(
-                why.map(|why| tr!(lang, "{name} is unknown: {why}", "{name} 无法判定：{why}")),
-            );
-        }
-        // Under a fault, failed requests are expected.
-        if cell.injections.is_none() {
-            all.extend(cell.request_errors.lines().iter().map(|line| format!("{name}: {line}")));
-        }
+        all.extend(cell.request_errors.lines().iter().map(|line| format!("{name}: {line}")));
     }
     all
+}
+
+/// Each reason for an `unknown` verdict once, with its cells.
+fn unknown<'a>(
+    cells: impl Iterator<Item = (&'a Group<'a>, &'a CellResult)>,
+    lang: Lang,
+) -> Vec<String> {
+    let open =
+        cells.filter(|(_, cell)| cell.verdict == Some(Verdict::Unknown) && !cell.uncontended);
+    let reasons = open
+        .map(|(group, cell)| {
+            let why = cell.counted.iter().find_map(|kind| cell.finding(*kind)?.reason.as_deref());
+            (why.unwrap_or("not every kind of violation was checked"), group.name(cell))
+        })
+        .collect_vec();
+    let line = |why: &str| {
+        let names = reasons.iter().filter(|it| it.0 == why).map(|it| it.1.as_str()).collect_vec();
+        let (are, names) = (if names.len() > 1 { "are" } else { "is" }, lang.list(&names));
+        tr!(lang, "{names} {are} unknown: {why}", "{names} 无法判定：{why}")
+    };
+    reasons.iter().map(|it| it.0).unique().map(line).collect()
+}
+
+/// Gates on `throughput` or `goodput` where those leave out or penalise most requests.
+fn blind_gates(run: &RunResult, lang: Lang) -> Vec<String> {
+    let distorted = |cell: &CellResult| {
+        cell.outcomes.is_some_and(|it| cell.rejected() > it.granted) || cell.cache.is_some()
+    };
+    let warning = |gate: &GateResult| {
+        let rule = gate.rule.trim();
+        let pairs = [("throughput", "served"), ("goodput", "slo-attainment")];
+        let (old, new) = pairs.into_iter().find(|it| rule.starts_with(it.0))?;
+        let mut cells = run.cells.iter().filter(|cell| gate.cells.contains(&cell.head.id));
+        let cell = cells.find(|it| distorted(it) && (old == "throughput" || it.cache.is_none()))?;
+        let workload = &cell.head.workload;
+        Some(tr!(
+            lang,
+            "`{rule}`: under {workload}, {old} leaves out rejections or cache hits and does not show the speed of the lock; use {new}",
+            "`{rule}`：在 {workload} 下，{old} 不计业务拒绝或缓存命中，不能反映锁的速度；请改用 {new}"
+        ))
+    };
+    run.gates.iter().filter_map(warning).collect()
+}
+
+fn estimated(run: &RunResult, lang: Lang) -> Option<String> {
+    let mut rates = run.cells.iter().filter_map(CellResult::served_or_estimate);
+    let place = shell(run.place());
+    rates.any(|it| it.per_trial.is_empty()).then(|| {
+        tr!(
+            lang,
+            "served/s is estimated, because an earlier version checked this run; `lockbench judge {place}` computes it from the histories",
+            "处理请求/秒为估计值，因为本次运行由旧版本校验；`lockbench judge {place}` 可根据历史记录重新计算"
+        )
+    })
 }
 
 /// Passing gates do not speak for violated cells that they do not match.

@@ -24,9 +24,12 @@ pub struct Candidate {
     pub strategy: String,
     /// Its worst safety result.
     pub safety: Safety,
-    /// Acquisitions per second in the first throughput row.
+    /// The `throughput` of its cell in the first throughput row.
     pub throughput: Option<f64>,
-    /// Its longest time in the recovery rows that all strategies ran.
+    /// The requests served per second in that cell.
+    #[serde(default)]
+    pub served: Option<f64>,
+    /// Its longest time in the recovery rows that all strategies ran; `null` if a key never recovered.
     pub recovery: Option<Span>,
     /// Whether it meets all gates; `null` if none concerns it.
     pub requirements: Option<GateOutcome>,

@@ -2,11 +2,13 @@
 
 use crate::run::metric::Latency;
 
-/// Grants per second.
-pub(crate) const THROUGHPUT: &str = "Acquisitions per second, median of the trials. Excludes requests rejected after acquiring the lock (sold out, rate limited).";
+pub(crate) const SERVED: &str = "Requests answered per second, median of the trials. Includes business rejections (sold out, rate limited) and cache hits; excludes timeouts and errors.";
 
-/// The share of good operations.
-pub(crate) const GOODPUT: &str = "Share of all operations that succeeded within the SLO. Requests that the workload rejected count against it.";
+pub(crate) const SLO_ATTAINMENT: &str = "Share of all offered requests that were served within the SLO. A timely business rejection counts as served.";
+
+pub(crate) const THROUGHPUT: &str = "Requests per second that acquired the lock and were not rejected, median of the trials. Excludes cache hits, and cannot exceed a rate limit.";
+
+pub(crate) const GOODPUT: &str = "Share of all requests that succeeded within the SLO. Business rejections count against it, so it falls when a faster lock rejects more.";
 
 /// The price of a lock.
 pub(crate) const COMMANDS: &str = "Commands that the lock's servers executed per acquisition. Redis also counts those inside a script.";

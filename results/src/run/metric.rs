@@ -291,6 +291,11 @@ impl Metric {
         if self == Self::Outage && cell.impact?.outage?.at_least {
             return Some("the lock was still unavailable when the trial ended".to_owned());
         }
+        if self == Self::Outage
+            && let Some(why) = Latency::Recovery.endless(Percentile::Max, cell)
+        {
+            return Some(why);
+        }
         if self == Self::DoubleGrants && cell.causes().is_some_and(|it| it.unattributed.count > 0) {
             return Some(
                 "holds overlapped, and the history does not show whether a lease had expired"

@@ -14,15 +14,17 @@ mod findings;
 pub(crate) mod gate_result;
 pub mod left_out;
 pub(crate) mod meanings;
+pub(crate) mod measure;
 pub mod metric;
 #[cfg(test)]
 pub(crate) mod sample;
+pub(crate) mod serving;
 pub(crate) mod wording;
 
 use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 
 use crate::history::injection::Injections;
@@ -76,6 +78,8 @@ pub struct RunResult {
     /// The scenario with every default.
     pub scenario: Value,
     /// One entry per point of the matrix.
+    #[serde(serialize_with = "save_cells")]
+    #[schemars(with = "Vec<SavedCell<'static>>")]
     pub cells: Vec<CellResult>,
     /// One entry per control and workload.
     pub controls: Vec<ControlResult>,
@@ -160,15 +164,16 @@ pub struct CellResult {
     /// Conclusive trials with a counted violation; `null` if no trial was conclusive.
     #[serde(default)]
     pub broken_trials: Option<Rate>,
-    /// Per-trial values of the metrics used to compare runs.
+    /// Per-trial values of the metrics used to compare runs. Also `requests`, the number offered, and `utilisation.workers` and
+    /// `utilisation.server`, as fractions.
     #[serde(default)]
     pub per_trial: BTreeMap<String, Vec<Option<f64>>>,
     /// Operations in the measured windows, by outcome.
     pub outcomes: Option<PerOutcome<u64>>,
-    /// Acquisitions per second, whether or not the lease outlasted the work. Excludes requests rejected after acquiring the lock. Like
-    /// the other rates, it uses only complete trials; `null` without any.
+    /// Acquisitions per second, whether or not the lease outlasted the work. Unlike `served`, it excludes rejected requests and cache
+    /// hits. Like the other rates, it uses only complete trials; `null` without any.
     pub throughput: Option<Spread>,
-    /// SLO attainment: the fraction of offered operations that acquired the lock and completed within the SLO.
+    /// The fraction of offered operations that succeeded within the SLO. Unlike in `slo_attainment`, rejected requests count against it.
     pub goodput: Option<f64>,
     /// Offered operations per second: scheduled, or started by a closed-loop load.
     pub offered: Option<f64>,
@@ -281,6 +286,26 @@ pub struct CellResult {
     /// Notes about this cell.
     #[serde(default)]
     pub notes: Vec<String>,
+}
+
+/// Results of one cell, over all trials.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "CellResult")]
+struct SavedCell<'c> {
+    #[serde(flatten)]
+    cell: &'c CellResult,
+    /// Requests answered per second, including business rejections and cache hits, over complete trials.
+    served: Option<Spread>,
+    /// The fraction of offered requests that were served within the SLO; `null` without an SLO.
+    slo_attainment: Option<f64>,
+}
+
+fn save_cells<S: Serializer>(cells: &[CellResult], out: S) -> Result<S::Ok, S::Error> {
+    out.collect_seq(cells.iter().map(|cell| SavedCell {
+        cell,
+        served: cell.served(),
+        slo_attainment: cell.slo_attainment(),
+    }))
 }
 
 impl CellResult {

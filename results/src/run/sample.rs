@@ -5,6 +5,7 @@ use serde_json::json;
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::cell::CellHead;
 use crate::run::finding_summary::{FindingSummary, Place};
+use crate::run::serving::{REQUESTS, SERVED, SLO_ATTAINMENT};
 use crate::run::{
     CellResult, ControlResult, Cost, FORMAT, Fairness, GateDetail, GateOutcome, GateResult,
     HandOvers, PerOutcome, RunResult, Saturation, SerialCeiling, Spread,
@@ -78,6 +79,13 @@ fn measured(strategy: &str, load: &str, count: u64, verdict: Verdict) -> CellRes
         per_trial: vec![388.0, 402.5, 410.0],
     });
     cell.goodput = Some(0.9756);
+    cell.per_trial = [
+        (SERVED, [388.0, 402.5, 410.0]),
+        (SLO_ATTAINMENT, [0.97, 0.98, 0.99]),
+        (REQUESTS, [4100.0; 3]),
+    ]
+    .map(|(name, trials)| (name.to_owned(), trials.map(Some).to_vec()))
+    .into();
     cell.offered = Some(410.0);
     let latency = Some(PerOutcome {
         granted: Some(points(12_000, 1_834.0)),
@@ -101,6 +109,7 @@ fn measured(strategy: &str, load: &str, count: u64, verdict: Verdict) -> CellRes
 fn cells() -> Vec<CellResult> {
     let mut lost = measured("redis-owner-check", "closed", 0, Verdict::Unknown);
     lost.goodput = None;
+    lost.per_trial.remove(SLO_ATTAINMENT);
     lost.notes = vec!["trial 2 is partial: agent 1 was killed".to_owned()];
     let mut saturated = measured("redis-lua", "constant", 0, Verdict::Valid);
     saturated.saturated = Some(Saturation { generator: Some(true), witness: None });

@@ -23,8 +23,8 @@ use crate::run::{
     CellResult, Cost, Fairness, HandOvers, LatencyByOutcome, NeighbourLatency, PerOutcome,
     Saturation, SerialCeiling, Spread, TimeSplit,
 };
-use crate::stats::median::median;
 use crate::summary::cell_verdict;
+use crate::summary::serving;
 use crate::summary::steadiness;
 use crate::summary::trial_costs::add_counts;
 use crate::text::quantity::quantity;
@@ -89,7 +89,8 @@ impl<'a> CellSummary<'a> {
             std::slice::from_ref(&trial),
             &latencies,
         );
-        for figure in gated() {
+        let serving = serving::of_trial(&trial.result);
+        for figure in gated().filter(|it| !serving.iter().any(|(name, _)| *name == it.name)) {
             self.per_trial
                 .entry(figure.name.to_owned())
                 .or_default()
@@ -97,6 +98,10 @@ impl<'a> CellSummary<'a> {
             if alone.lower_bounds.iter().flatten().any(|name| name == figure.name) {
                 self.per_trial_bounds.insert(format!("{PER_TRIAL}{}", figure.name));
             }
+        }
+        for (name, value) in serving {
+            let value = value.filter(|_| self.head.applicable);
+            self.per_trial.entry(name.to_owned()).or_default().push(value);
         }
         self.latencies.merge(&latencies);
         self.trials.push(trial);
@@ -206,7 +211,7 @@ fn measure(cell: &mut CellResult, figures: &[&TrialFigures]) {
 fn rate_by_time(cell: &mut CellResult, whole: &[&TrialFigures]) {
     let seconds: f64 = whole.iter().map(|f| f.window_ns as f64 / 1e9).sum();
     let offered = saturating_sum(whole.iter().map(|f| f.offered));
-    cell.throughput = spread(whole.iter().map(|f| f.throughput).collect());
+    cell.throughput = Spread::of(whole.iter().map(|f| f.throughput).collect());
     cell.offered = (seconds > 0.0).then(|| offered as f64 / seconds);
     cell.time_split = time_split(whole);
     cell.ceiling = ceiling(whole);
@@ -374,12 +379,6 @@ fn saturating_sum(values: impl Iterator<Item = u64>) -> u64 {
 fn mean(values: impl Iterator<Item = f64>) -> Option<f64> {
     let values: Vec<f64> = values.collect();
     (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)
-}
-
-fn spread(per_trial: Vec<f64>) -> Option<Spread> {
-    let min = per_trial.iter().copied().min_by(f64::total_cmp)?;
-    let max = per_trial.iter().copied().max_by(f64::total_cmp)?;
-    Some(Spread { median: median(per_trial.clone())?, min, max, per_trial })
 }
 
 #[cfg(test)]

@@ -2,5 +2,6 @@
 
 pub mod cell_summary;
 pub(crate) mod cell_verdict;
+mod serving;
 pub(crate) mod steadiness;
 pub(crate) mod trial_costs;

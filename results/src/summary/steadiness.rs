@@ -54,13 +54,14 @@ const DRIFT_MIN_SINGLE: f64 = 1.0 / 3.0;
 /// Trials with fewer acquisitions differ by chance.
 const GRANTS_MIN: u64 = 100;
 
-/// A remark if throughput moved in one direction across the trials: the first and the last third do not overlap, and
+/// A remark if the served rate moved in one direction across the trials: the first and the last third do not overlap, and
 /// their medians are far apart.
 pub(crate) fn drift(head: &CellHead, trials: &[&TrialFigures]) -> Option<String> {
     if head.fault != "none" || trials.iter().all(|trial| trial.grants < GRANTS_MIN) {
         return None;
     }
-    let rates: Vec<f64> = trials.iter().map(|trial| trial.throughput).collect();
+    let rates: Vec<f64> =
+        trials.iter().map(|trial| trial.served_per_second().unwrap_or(trial.throughput)).collect();
     let (first, rest) = rates.split_at(rates.len() / 3);
     let (middle, last) = rest.split_at(rest.len() - first.len());
     let (early, late) = (median(first.to_vec())?, median(last.to_vec())?);

@@ -139,7 +139,7 @@ fn in_words(error: &Error) -> String {
         ),
         (
             "permission denied",
-            "the user has no write permission; `lockbench plan --acl` prints the required permissions",
+            "the user has no write permission; `lockbench plan --acl SCENARIO` prints the required permissions",
         ),
         (
             "space exceeded",

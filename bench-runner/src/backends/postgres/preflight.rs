@@ -109,7 +109,7 @@ fn no_connection(error: &Error) -> String {
         (SqlState::INVALID_CATALOG_NAME, "end the address with the name of an existing database"),
         (
             SqlState::INSUFFICIENT_PRIVILEGE,
-            "`lockbench plan --acl` prints the required permissions",
+            "`lockbench plan --acl SCENARIO` prints the required permissions",
         ),
         (SqlState::TOO_MANY_CONNECTIONS, "raise its max_connections, or lower clients"),
         (SqlState::CANNOT_CONNECT_NOW, "retry when the server is ready"),

@@ -120,7 +120,7 @@ impl Candidate<'_> {
         match error.code() {
             Some("NOAUTH") => "password required (NOAUTH); add it to the address: redis://user:${PASSWORD}@host:port".to_owned(),
             Some("WRONGPASS") => "wrong user or password (WRONGPASS); correct them in the address".to_owned(),
-            Some("NOPERM") => format!("permission denied (NOPERM): {}; `lockbench plan --acl` prints the required permissions", self.details(error)),
+            Some("NOPERM") => format!("permission denied (NOPERM): {}; `lockbench plan --acl SCENARIO` prints the required permissions", self.details(error)),
             Some("READONLY") => REPLICA.to_owned(),
             Some("MASTERDOWN") => "the server is a replica whose master is down (MASTERDOWN); use the address of a running master".to_owned(),
             Some("LOADING") => "the server is still loading its data (LOADING); retry when it is ready".to_owned(),
@@ -285,13 +285,13 @@ impl Candidate<'_> {
         }
         if !missing.is_empty() {
             return Err(self.refuse(&format!(
-                "the user may not run {}, which this run needs (NOPERM); `lockbench plan --acl` prints the minimal ACL",
+                "the user may not run {}, which this run needs (NOPERM); `lockbench plan --acl SCENARIO` prints the minimal ACL",
                 missing.join(", ")
             )));
         }
         if keys {
             return Err(self.refuse(&format!(
-                "the user has no access to the keys of this run, such as {} (NOPERM); `lockbench plan --acl` prints the minimal ACL",
+                "the user has no access to the keys of this run, such as {} (NOPERM); `lockbench plan --acl SCENARIO` prints the minimal ACL",
                 self.probe_key
             )));
         }

@@ -35,7 +35,7 @@ pub(crate) async fn check(server: &mut RedisServer, plan: &Plan, key: &str) -> R
             Some("NOSCRIPT") => {}
             Some("NOPERM") => {
                 return Err(Failure::environment(anyhow!(
-                    "{} at {}: the user has no access to the {kind} {name} (NOPERM); `lockbench plan --acl` prints the minimal ACL",
+                    "{} at {}: the user has no access to the {kind} {name} (NOPERM); `lockbench plan --acl SCENARIO` prints the minimal ACL",
                     server.name,
                     server.address
                 )));

@@ -171,7 +171,7 @@ async fn try_out(client: &Client, probe: &str) -> Result<(), ZooKeeperError> {
 fn no_node(error: &ZooKeeperError) -> String {
     match error {
         ZooKeeperError::NoAuth => {
-            "the user may not create nodes; correct the credentials in the address; `lockbench plan --acl` prints the required permissions".to_owned()
+            "the user may not create nodes; correct the credentials in the address; `lockbench plan --acl SCENARIO` prints the required permissions".to_owned()
         }
         ZooKeeperError::NoNode => {
             "the chroot path in the address does not exist; create it".to_owned()

@@ -68,7 +68,7 @@ pub enum CompareFormat {
 /// What `trend` takes.
 #[derive(Debug, Clone, Args)]
 pub struct TrendArgs {
-    /// The metric, as named in gates: throughput, goodput, response.p99, cost.commands, ...
+    /// The metric, as named in gates: served, slo-attainment, response.p99, cost.commands, ...
     pub metric: String,
     /// The run directories, oldest first.
     #[arg(required = true, num_args = 2..)]

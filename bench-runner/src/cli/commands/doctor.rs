@@ -62,7 +62,7 @@ pub fn run() -> anyhow::Result<Exit> {
     text.push_str(if lacking {
         "\nthe quickstart cannot run yet\n"
     } else {
-        "\nthe quickstart can run: lockbench run scenarios/quickstart.yaml\n"
+        "\nthe quickstart can run: lockbench init --from quickstart quickstart.yaml && lockbench run quickstart.yaml\n"
     });
     print(&text)?;
     Ok(if lacking { Exit::Environment } else { Exit::Pass })

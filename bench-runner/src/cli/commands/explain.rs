@@ -5,8 +5,8 @@ use crate::cli::docs::glossary::{all, find};
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
 use crate::os::terminal::print;
+use results::gate::metric_names;
 use results::report::columns::renamed;
-use results::run::metric::Metric;
 use results::text::nearest::nearest;
 
 /// Prints the page.
@@ -16,7 +16,7 @@ pub fn run(args: &ExplainArgs) -> anyhow::Result<Exit> {
     found.extend(renamed(&name).into_iter().flat_map(find));
     if found.is_empty() {
         let words = all().into_iter().map(|word| word.name);
-        let words: Vec<String> = words.chain(Metric::names()).collect();
+        let words: Vec<String> = words.chain(metric_names()).collect();
         let names: Vec<&str> = words.iter().map(String::as_str).collect();
         let hint = nearest(&name, &names).map_or_else(
             || "`lockbench list` shows every name".to_owned(),

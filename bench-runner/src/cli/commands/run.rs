@@ -1,7 +1,9 @@
 //! `lockbench run`.
 
 use anyhow::{Context, anyhow};
+use results::report::commands::INVOCATION;
 use results::report::model::View;
+use serde_json::Value;
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
 
@@ -78,9 +80,22 @@ pub(super) fn start(
     }
     respect_ceilings(&plan, source)?;
     plan.server_warmup = args.server_warmup.map_or(plan.server_warmup, Into::into);
+    let scenario = secrets::removed(&source.text);
+    let original = args.scenario.to_str().filter(|it| *it != "-" && scenario != source.text);
+    let invocation = [
+        ("scenario", original.map(Value::from)),
+        ("trial", args.trial.map(Value::from)),
+        ("allow-exec", plan.executes().map(|_| true.into())),
+        ("flags", (!launch.broker_flags.is_empty()).then(|| launch.broker_flags.clone().into())),
+    ];
+    for (key, value) in invocation {
+        if let Some(value) = value {
+            plan.effective[INVOCATION][key] = value;
+        }
+    }
     let order = Order {
         plan: &plan,
-        scenario: &secrets::removed(&source.text),
+        scenario: &scenario,
         out: args.out.as_deref(),
         resume: args.resume.as_deref(),
         metrics: args.metrics_address,

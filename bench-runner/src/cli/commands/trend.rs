@@ -3,7 +3,7 @@
 use results::comparison::trend::picture::svg;
 use results::comparison::trend::story::text;
 use results::comparison::trend::trend;
-use results::run::metric::Metric;
+use results::gate::{is_metric, metric_names};
 use results::text::nearest::nearest;
 
 use crate::cli::arguments::{TrendArgs, TrendFormat};
@@ -15,7 +15,7 @@ use crate::store::saved_run::SavedRun;
 /// Prints the trend. It is no gate: whatever it shows, it ends well.
 pub fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
     // Before the runs are read: there may be hundreds.
-    if Metric::named(&args.metric).is_none() {
+    if !is_metric(&args.metric) {
         return Err(unknown(&args.metric).into());
     }
     let runs: anyhow::Result<Vec<_>> =
@@ -31,7 +31,7 @@ pub fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
 }
 
 fn unknown(name: &str) -> Misuse {
-    let names = Metric::names();
+    let names = metric_names();
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
     let hint = nearest(name, &names).map(|near| format!("did you mean `{near}`? "));
     let hint = hint.unwrap_or_default();

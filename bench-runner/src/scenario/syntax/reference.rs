@@ -227,7 +227,7 @@ static KEYS: &[Key] = &[
         "slo.response",
         Form::Duration,
         "none",
-        "response time limit for `goodput` (SLO attainment), which is measured only if this is set",
+        "response time limit for `slo-attainment` and `goodput`, which are measured only if this is set",
     ),
     key(
         "slo.percentile",

@@ -34,6 +34,9 @@ fn a_release_without_an_owner_check_fails() {
     assert!(exits(&bench, 1, "driver check .").stdout.contains("removed another client's lock"));
     exits(&bench, 1, "run scenario.yaml --allow-exec --only *paused");
     assert!(count(&bench.run_json()["cells"][0], "non-owner-release") > 0);
+    let details = exits(&bench, 0, "report runs/latest --details").stdout;
+    let reproduce = details.lines().find(|line| line.trim().starts_with("lockbench run")).unwrap();
+    assert_eq!(bench.paste(reproduce).code, Some(1), "{reproduce}");
 }
 
 #[test]

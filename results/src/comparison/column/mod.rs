@@ -14,6 +14,7 @@ use serde::Serialize;
 
 use crate::run::CellResult;
 use crate::run::metric::{Latency, Metric};
+use crate::run::serving::{SERVED, SLO_ATTAINMENT};
 use crate::stats::median::median;
 use crate::stats::percentiles::Percentile;
 use crate::text::quantity::quantity;
@@ -26,7 +27,7 @@ pub const LEVEL: f64 = 0.05;
 pub struct Figure {
     /// Its name, as gates write it.
     pub name: &'static str,
-    /// What it is.
+    /// What it is. For `served` and `slo-attainment`, which [`Metric`] lacks, the metric with the same unit.
     pub metric: Metric,
     /// Which way it is better.
     pub better: Better,
@@ -50,13 +51,16 @@ pub const FIGURES: [Figure; 7] = [
     Figure { name: "cost.commands", metric: Metric::CostCommands, better: Better::Less },
 ];
 
-/// What a gate can set against a base: [`FIGURES`], and a metric that runs of 0.1.0 lack.
+/// What comparisons have in addition to [`FIGURES`].
+const ADDED: [Figure; 3] = [
+    Figure { name: "cost.round-trips", metric: Metric::RoundTrips, better: Better::Less },
+    Figure { name: SERVED, metric: Metric::Throughput, better: Better::More },
+    Figure { name: SLO_ATTAINMENT, metric: Metric::Goodput, better: Better::More },
+];
+
+/// Every metric that is compared, and that a gate can compare with a base. It starts with [`FIGURES`].
 pub fn gated() -> impl Iterator<Item = &'static Figure> {
-    FIGURES.iter().chain([&Figure {
-        name: "cost.round-trips",
-        metric: Metric::RoundTrips,
-        better: Better::Less,
-    }])
+    FIGURES.iter().chain(&ADDED)
 }
 
 const fn latency(name: &'static str, latency: Latency, point: Percentile) -> Figure {
@@ -122,6 +126,47 @@ pub struct Change {
     pub why: Option<String>,
 }
 
+/// A change within this share is too small to matter.
+const NEGLIGIBLE: f64 = 0.1;
+
+impl Change {
+    /// Two values, before any test.
+    pub(super) const fn untested(
+        figure: &'static str,
+        base: Option<f64>,
+        candidate: Option<f64>,
+    ) -> Self {
+        Self {
+            figure,
+            trials: [0; 2],
+            base,
+            candidate,
+            ratio: None,
+            interval: None,
+            p: None,
+            p_adjusted: None,
+            outcome: Outcome::NotMeasured,
+            looks: None,
+            why: None,
+        }
+    }
+
+    /// Whether no change is significant, although the interval allows a large one in the direction `way`.
+    pub(super) fn may_hide(&self, way: Better) -> bool {
+        let ratios = self.interval.or(self.ratio.map(|ratio| (ratio, ratio)));
+        self.outcome == Outcome::Same
+            && ratios.is_some_and(|(low, high)| match way {
+                Better::More => high > 1.0 + NEGLIGIBLE,
+                Better::Less => low < 1.0 - NEGLIGIBLE,
+            })
+    }
+
+    /// Whether "no significant change" does not mean "about the same".
+    pub(crate) fn is_inconclusive(&self) -> bool {
+        self.may_hide(Better::More) || self.may_hide(Better::Less)
+    }
+}
+
 /// Some of the trials of a cell.
 #[derive(Debug, Clone)]
 pub struct Trials<'r> {
@@ -149,17 +194,8 @@ pub fn column(figure: &Figure, pairs: &[[Trials<'_>; 2]]) -> Vec<Change> {
 fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2]) -> Change {
     let (before, after) = (per_trial(figure, base), per_trial(figure, candidate));
     let mut change = Change {
-        figure: figure.name,
         trials: [before.values.len(), after.values.len()],
-        base: median(before.values.clone()),
-        candidate: median(after.values.clone()),
-        ratio: None,
-        interval: None,
-        p: None,
-        p_adjusted: None,
-        outcome: Outcome::NotMeasured,
-        looks: None,
-        why: None,
+        ..Change::untested(figure.name, median(before.values.clone()), median(after.values.clone()))
     };
     if before.values.is_empty() && after.values.is_empty() {
         change.why = before.scarcity.and(after.scarcity);

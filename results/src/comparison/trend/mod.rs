@@ -6,6 +6,7 @@ pub mod story;
 use serde::Serialize;
 
 use crate::comparison::differences;
+use crate::run::measure::Measure;
 use crate::run::metric::Metric;
 use crate::run::{CellResult, RunResult};
 use crate::stats::change_points::change_points;
@@ -25,7 +26,7 @@ pub struct Trend {
     /// In what a run is not like the one before it.
     pub breaks: Vec<Break>,
     #[serde(skip)]
-    figure: Option<Metric>,
+    figure: Option<Measure>,
 }
 
 /// A cell over the runs.
@@ -65,7 +66,7 @@ pub struct Break {
 
 /// The trend of the figure called `metric` over `runs`; `None` if there is no such figure.
 pub fn trend(metric: &str, runs: &[RunResult]) -> Option<Trend> {
-    let figure = Metric::named(metric)?;
+    let figure = Measure::named(metric)?;
     let mut ids: Vec<&str> = Vec::new();
     for cell in runs.iter().flat_map(|run| &run.cells) {
         if cell.head.applicable && !ids.contains(&cell.head.id.as_str()) {
@@ -99,16 +100,17 @@ impl Trend {
 }
 
 impl Series {
-    fn of(figure: Metric, id: &str, runs: &[RunResult]) -> Self {
+    fn of(figure: Measure, id: &str, runs: &[RunResult]) -> Self {
         let value = |run: &RunResult| {
             let cell = run.cells.iter().find(|cell| cell.head.id == id)?;
-            measured(figure, cell).filter(|value| run.trusted && value.is_finite())
+            measured(figure, run, cell).filter(|value| run.trusted && value.is_finite())
         };
         let values: Vec<Option<f64>> = runs.iter().map(value).collect();
         let known: Vec<(usize, f64)> =
             values.iter().enumerate().filter_map(|(run, value)| Some((run, (*value)?))).collect();
         let levels: Vec<f64> = known.iter().map(|(_, value)| *value).collect();
-        let more_is_better = matches!(figure, Metric::Throughput | Metric::Goodput);
+        let more_is_better =
+            matches!(*figure, Metric::Throughput | Metric::Goodput | Metric::Capacity);
         let changes = change_points(&levels).into_iter().map(|point| Shift {
             run: known[point.index].0,
             before: point.before,
@@ -121,9 +123,9 @@ impl Series {
 }
 
 /// What `cell` says, if that can be believed.
-fn measured(figure: Metric, cell: &CellResult) -> Option<f64> {
+fn measured(figure: Measure, run: &RunResult, cell: &CellResult) -> Option<f64> {
     let doubted = figure.distrust(cell).is_some() || figure.doubt(cell).is_some();
-    figure.measure(cell).filter(|_| !doubted)
+    figure.measure_in(run, cell).filter(|_| !doubted)
 }
 
 impl Shift {

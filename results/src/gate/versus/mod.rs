@@ -10,7 +10,9 @@ mod counts;
 mod sides;
 mod syntax;
 
-use crate::comparison::{APART, Better, Change, Figure, Outcome, SafetyChange, column, safety};
+use crate::comparison::{
+    APART, Better, Change, Figure, Outcome, SafetyChange, column, differences, safety,
+};
 use crate::run::cell::CellHead;
 use crate::run::{GateDetail, GateOutcome, RunResult};
 use crate::text::escape::shell;
@@ -48,6 +50,20 @@ impl Versus {
         run: &RunResult,
         baselines: &Baselines,
     ) -> (Vec<String>, Vec<GateDetail>) {
+        let (cells, mut details) = self.decide(run, baselines);
+        // Without the flag, `compare` refuses runs that differ.
+        if let Base::Baseline(name) = &self.base
+            && let Some(Ok(base)) = baselines.get(name)
+            && !differences(base, run).is_empty()
+        {
+            for detail in &mut details {
+                detail.command.push_str(" --anyway");
+            }
+        }
+        (cells, details)
+    }
+
+    fn decide(&self, run: &RunResult, baselines: &Baselines) -> (Vec<String>, Vec<GateDetail>) {
         let meant = |head: &CellHead| head.applicable && self.matches(head);
         match Sides::of(self, run, baselines) {
             Ok(sides) => {

@@ -1,5 +1,6 @@
 //! The decision matrix: the strategies of a run side by side, and which of them meet its gates.
 
+mod answer;
 mod requirements;
 mod rows;
 mod safety;
@@ -9,9 +10,11 @@ mod tests;
 
 use itertools::Itertools as _;
 
+use crate::report::column::Column;
+use crate::report::columns::SERVED;
 use crate::report::group::Group;
 use crate::run::RunResult;
-use crate::run::decision::{Candidate, Decision, Safety};
+use crate::run::decision::{Candidate, Decision, Row, Safety};
 use crate::text::lang::Lang;
 
 /// Brings `run.decision` up to date with its cells and gates.
@@ -19,8 +22,26 @@ pub fn attach(run: &mut RunResult) {
     run.decision = decide(run, &Group::all(&run.cells), Lang::En);
 }
 
+/// The matrix for people, without the rows that repeat the summary.
+pub(super) fn shown(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Option<Decision> {
+    let mut decision = decide(run, groups, lang)?;
+    let repeats = |row: &Row| {
+        let clean = row.entries.iter().all(|it| it.safety <= Some(Safety::Valid));
+        row.topic == "throughput" || (row.topic == "consistency" && clean && row.is_fault_free(run))
+    };
+    decision.rows.retain(|row| !repeats(row));
+    Some(decision)
+}
+
+impl Row {
+    pub(super) fn is_fault_free(&self, run: &RunResult) -> bool {
+        let mut healthy = run.cells.iter().filter(|cell| cell.head.fault == "none");
+        healthy.any(|cell| self.entries.iter().any(|it| it.cell.as_ref() == Some(&cell.head.id)))
+    }
+}
+
 /// `None` unless the run is trusted, and has several strategies and a fault.
-pub(super) fn decide(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Option<Decision> {
+fn decide(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Option<Decision> {
     let names = run.cells.iter().map(|cell| cell.head.strategy_label()).unique().collect_vec();
     if !run.trusted || names.len() < 2 || run.cells.iter().all(|cell| cell.head.fault == "none") {
         return None;
@@ -28,13 +49,16 @@ pub(super) fn decide(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Optio
     let conditions =
         groups.iter().map(|group| (condition(group, groups, lang), group)).collect_vec();
     let rows = rows::all(&conditions, &names, lang);
-    let throughput = rows.iter().find(|row| row.topic == "throughput");
+    let first = |column: &Column, index: usize| {
+        rows.iter().find(|row| row.metric == column.name(lang))?.entries[index].value
+    };
     let strategies = names.iter().enumerate().map(|(index, name)| {
         let cells = run.cells.iter().filter(|cell| cell.head.strategy_label() == *name);
         let mut candidate = Candidate {
             strategy: (*name).to_owned(),
             safety: cells.map(safety::classify).max().unwrap_or(Safety::Unknown),
-            throughput: throughput.and_then(|row| row.entries[index].value),
+            throughput: first(&rows::ACQUISITIONS, index),
+            served: first(&SERVED, index),
             recovery: rows::worst_recovery(&conditions, &names, name),
             requirements: None,
             unmet: Vec::new(),

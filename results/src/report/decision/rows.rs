@@ -5,7 +5,8 @@ use itertools::Itertools as _;
 use crate::metrics::impact::Span;
 use crate::report::column::Column;
 use crate::report::columns::{
-    FSYNCS, HANDOFF, OUTAGE, P99, RECOVERY, ROUND_TRIPS, THROUGHPUT, WAITING,
+    FSYNCS, HANDOFF, OUTAGE, P99, RECOVERY, ROUND_TRIPS, SERVED, SLO_ATTAINMENT, THROUGHPUT,
+    WAITING,
 };
 use crate::report::decision::safety;
 use crate::report::group::Group;
@@ -20,6 +21,9 @@ pub(super) type Condition<'a> = (String, &'a Group<'a>);
 
 /// The faults after which another server takes over.
 const FAILOVERS: [&str; 4] = ["kill-leader", "isolate-leader", "failover", "split-brain"];
+
+/// `throughput`, under the name that the rows of `run.json` have for it.
+pub(super) const ACQUISITIONS: Column = Column { name: ["acquisitions/s"; 2], ..THROUGHPUT };
 
 struct Table<'a> {
     rows: Vec<Row>,
@@ -59,9 +63,7 @@ impl Table<'_> {
 
     /// A row for each of `columns` in which any strategy has a value.
     fn metrics(&mut self, topic: &str, columns: &[Column], condition: &Condition<'_>) {
-        for column in columns.iter().filter(|column| {
-            condition.1.cells.iter().any(|cell| column.value(cell) != Value::NoData)
-        }) {
+        for column in columns.iter().filter(|column| condition.1.has(column)) {
             // The topic already names the side.
             let name = column.name(self.lang).rsplit([':', '：']).next().unwrap_or_default().trim();
             self.add(topic, name, condition, |cell, lang| {
@@ -97,9 +99,10 @@ pub(super) fn all(conditions: &[Condition<'_>], strategies: &[&str], lang: Lang)
     if let Some(first) = healthy.first() {
         table.metrics("mechanism", &[ROUND_TRIPS, FSYNCS], first);
     }
-    for (topic, columns) in [("throughput", [THROUGHPUT, P99]), ("wake-up", [HANDOFF, WAITING])] {
+    let speed = [ACQUISITIONS, P99, SERVED, SLO_ATTAINMENT];
+    for (topic, columns) in [("throughput", &speed[..]), ("wake-up", &[HANDOFF, WAITING])] {
         for condition in &healthy {
-            table.metrics(topic, &columns, condition);
+            table.metrics(topic, columns, condition);
         }
     }
     for condition in conditions {
@@ -129,11 +132,7 @@ pub(super) fn all(conditions: &[Condition<'_>], strategies: &[&str], lang: Lang)
 
 /// A server fault ends with its outage, a client fault when the client's keys are acquired again.
 fn recovery(group: &Group<'_>) -> Column {
-    if group.cells.iter().any(|cell| OUTAGE.value(cell) != Value::NoData) {
-        OUTAGE
-    } else {
-        RECOVERY
-    }
+    if group.has(&OUTAGE) { OUTAGE } else { RECOVERY }
 }
 
 /// The longest recovery of `strategy` under the conditions that all `strategies` ran.
@@ -146,13 +145,16 @@ pub(super) fn worst_recovery(
     let shared = conditions.iter().filter(|it| {
         strategies.iter().all(|name| it.1.cell_of(name).is_some_and(|cell| cell.trials > 0))
     });
-    let spans = shared.filter_map(|(_, group)| {
-        let value = Some(recovery(group).value(group.cell_of(strategy)?))
-            .filter(|it| *it != Value::NoData)?;
-        Some(Span {
-            us: value.magnitude().unwrap_or_default() as u64,
-            at_least: !matches!(value, Value::Micros(_)),
-        })
+    let values = shared
+        .filter_map(|(_, group)| Some(recovery(group).value(group.cell_of(strategy)?)))
+        .filter(|value| *value != Value::NoData)
+        .collect_vec();
+    if values.contains(&Value::Never) {
+        return None;
+    }
+    let spans = values.into_iter().map(|value| Span {
+        us: value.magnitude().unwrap_or_default() as u64,
+        at_least: !matches!(value, Value::Micros(_)),
     });
     spans.reduce(Span::worst).filter(|span| span.us > 0)
 }

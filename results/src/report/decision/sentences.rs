@@ -1,9 +1,6 @@
-//! The headings and the answer of the decision matrix, for every format.
+//! The headings of the decision matrix, for every format.
 
-use itertools::Itertools as _;
-
-use crate::run::GateOutcome;
-use crate::run::decision::{Decision, Row, Safety, Unmet};
+use crate::run::decision::{Decision, Row, Safety};
 use crate::text::lang::{Lang, tr};
 
 pub(crate) const fn title(lang: Lang) -> &'static str {
@@ -43,54 +40,11 @@ impl Decision {
             })
             .collect()
     }
-
-    /// Which strategies meet all gates, then what stands against each of the others. Empty without gates.
-    pub(crate) fn answer(&self, lang: Lang) -> Vec<String> {
-        if self.strategies.iter().all(|it| it.requirements.is_none()) {
-            return Vec::new();
-        }
-        let meeting =
-            self.strategies.iter().filter(|it| it.requirements == Some(GateOutcome::Pass));
-        let names = meeting
-            .map(|it| match (&it.strategy, it.untested.join(", ")) {
-                (name, faults) if faults.is_empty() => name.clone(),
-                (name, faults) => tr!(
-                    lang,
-                    "{name} (not tested under {faults})",
-                    "{name}（未在 {faults} 下测试）"
-                ),
-            })
-            .join(lang.pick(", ", "、"));
-        let mut sentences = vec![if names.is_empty() {
-            tr!(lang, "No strategy is shown to meet all gates.", "没有策略被证实满足全部门禁。")
-        } else {
-            tr!(lang, "All gates are met by {names}.", "满足全部门禁的策略：{names}。")
-        }];
-        for candidate in &self.strategies {
-            let name = &candidate.strategy;
-            let decisive =
-                candidate.unmet.iter().filter(|it| Some(it.outcome) == candidate.requirements);
-            let why =
-                decisive.map(|Unmet { rule, reason, .. }| format!("{rule} ({reason})")).join("; ");
-            sentences.push(match candidate.requirements {
-                Some(GateOutcome::Pass) => continue,
-                Some(GateOutcome::Fail) => {
-                    tr!(lang, "{name} is ruled out by {why}.", "{name} 被排除：{why}。")
-                }
-                Some(GateOutcome::NoData) => {
-                    tr!(lang, "{name} is not shown to meet {why}.", "{name} 未被证实满足：{why}。")
-                }
-                None => tr!(lang, "No gate concerns {name}.", "没有适用于 {name} 的门禁。"),
-            });
-        }
-        sentences
-    }
 }
 
 fn topic(topic: &str, lang: Lang) -> &str {
     match topic {
         "mechanism" => lang.pick("Mechanism, and cost per acquisition", "底层机制与每次加锁的开销"),
-        "throughput" => lang.pick("Throughput", "吞吐"),
         "wake-up" => lang.pick("Blocking and wake-up", "阻塞与唤醒"),
         "consistency" => lang.pick("Consistency: violations", "一致性：违规"),
         "failover" => lang.pick("Lock loss on failover: double grants", "故障切换时丢锁：重复授予"),

@@ -3,6 +3,7 @@ use crate::gate::Gate;
 use crate::gate::versus::Baselines;
 use crate::history::injection::Injections;
 use crate::history::verdict::ViolationKind;
+use crate::metrics::impact::{Impact, Span};
 use crate::run::sample;
 
 /// A valid, a violated and an unknown strategy under ten leader crashes.
@@ -26,8 +27,9 @@ fn decided(mut run: RunResult) -> Option<Decision> {
     run.decision
 }
 
-fn answer(run: RunResult) -> Vec<String> {
-    decided(run).unwrap().answer(Lang::En)
+fn answer(mut run: RunResult) -> Vec<String> {
+    attach(&mut run);
+    run.decision.as_ref().unwrap().answer(&run, Lang::En)
 }
 
 #[test]
@@ -40,6 +42,38 @@ fn the_answer_names_what_stands_against_each_strategy() {
             "redis-owner-check is not shown to meet double-grants == 0 (kill-leader: mutual-exclusion is unknown: agent 1 was killed).",
         ]
     );
+}
+
+#[test]
+fn a_strategy_that_passes_is_named_with_its_violations() {
+    assert_eq!(
+        answer(run(&["throughput >= 1/s"])),
+        [
+            "All gates are met by redis-lua.",
+            "redis-owner-check: no gate failed, but safety is unknown (kill-leader).",
+            "redis-set-nx: no gate failed, but violations occurred (kill-leader).",
+        ]
+    );
+    let mut default = run(&["violations == 0 where fault == none"]);
+    default.cells[0].head.fault = "none".to_owned();
+    assert_eq!(answer(default), Vec::<String>::new());
+}
+
+#[test]
+fn a_key_that_never_recovered_has_no_recovery_time() {
+    let mut run = run(&[]);
+    for cell in &mut run.cells {
+        cell.impact =
+            Some(Impact { outage: Some(Span::of(990_000_000, false)), ..Impact::default() });
+    }
+    run.cells[0].injections.as_mut().unwrap().stuck = 1;
+    let gate = Gate::parse("outage < 5s").unwrap().evaluate(&run, &Baselines::new());
+    assert_eq!(gate.details[0].measured, "at least 990.00ms; keys that never recovered: 1");
+    let decision = decided(run).unwrap();
+    let row = decision.rows.iter().find(|row| row.topic == "recovery").unwrap();
+    assert_eq!((&*row.entries[0].text, row.entries[0].value), ("never recovered", None));
+    assert_eq!(row.entries[1].text, "990ms");
+    assert_eq!(decision.strategies[0].recovery, None);
 }
 
 #[test]

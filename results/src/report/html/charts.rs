@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use crate::capacity::Settings;
 use crate::report::column::Column;
-use crate::report::columns::{P99, THROUGHPUT, response};
+use crate::report::columns::{P99, SERVED, response};
 use crate::report::group::Group;
 use crate::report::model::Report;
 use crate::report::value::Value;
@@ -148,7 +148,7 @@ fn seconds(
     Some(points.collect())
 }
 
-/// Throughput and p99 over the first swept key, with a line for each strategy and value of the other keys.
+/// Requests served and p99 over the first swept key, with a line for each strategy and value of the other keys.
 pub(super) fn sweeps(report: &Report<'_>) -> Vec<Chart> {
     let cells = report
         .groups
@@ -181,7 +181,7 @@ pub(super) fn sweeps(report: &Report<'_>) -> Vec<Chart> {
                     .map(|tick| at(tick).map_or(Value::NoData, |(.., cell)| column.value(cell))),
             )
         };
-        for (column, latency) in [(&THROUGHPUT, false), (&P99, true)] {
+        for (column, latency) in [(&SERVED, false), (&P99, true)] {
             let lines = points()
                 .map(|(_, line, ..)| line)
                 .unique()

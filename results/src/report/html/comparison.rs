@@ -48,12 +48,15 @@ pub fn comparison(comparison: &Comparison, lang: Lang, out: &mut dyn io::Write) 
 
 impl Page<'_> {
     fn status(&self) -> &'static str {
-        status(self.comparison.outcome())
+        let open = !table::unresolved(self.comparison).is_empty();
+        status(self.comparison.outcome().max(if open { Outcome::NoData } else { Outcome::Same }))
     }
 
     fn rows(&self, cell: &CellChange) -> Vec<Row> {
         let position = |ratio: f64| (50.0 + 50.0 * (ratio - 1.0) / RANGE).clamp(0.0, 100.0);
-        let figures = cell.figures.iter().map(|it| (it.outcome, it.ratio, it.interval));
+        let figures = table::in_order(cell).map(|it| {
+            (if it.is_inconclusive() { Outcome::NoData } else { it.outcome }, it.ratio, it.interval)
+        });
         let changes = [(cell.violations.outcome, None, None)].into_iter().chain(figures);
         let rows = table::rows(cell, self.lang).into_iter().zip(changes);
         rows.map(|(texts, (outcome, ratio, interval))| Row {

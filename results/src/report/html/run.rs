@@ -5,20 +5,25 @@ use std::io;
 use askama::Template;
 use itertools::Itertools;
 
+use crate::report::business_columns::outcome_columns;
 use crate::report::column::Column;
-use crate::report::columns::{P99, THROUGHPUT};
+use crate::report::columns::{P99, SERVED, SLO_ATTAINMENT};
 use crate::report::decision::sentences;
 use crate::report::group::Group;
 use crate::report::html::charts;
 use crate::report::html::page;
 use crate::report::html::scatter::Scatter;
 use crate::report::model::Report;
+use crate::report::ranking::is_best;
+use crate::report::value::Value;
 use crate::run::{CellResult, wording};
 use crate::text::lang::Lang;
 use crate::trace::swim_lanes::style;
 
-/// With more groups than this, the matrix has them as rows and their sections start collapsed.
-const GROUPS_ACROSS: usize = 5;
+/// With more groups than this, their sections start collapsed.
+const GROUPS_OPEN: usize = 5;
+/// With more strategies than this, the matrix has them as rows, unless there are even more groups.
+const STRATEGIES_ACROSS: usize = 6;
 
 #[derive(Template)]
 #[template(path = "run.html", whitespace = "minimize")]
@@ -47,7 +52,7 @@ impl<'a> Page<'a> {
         let names = run.cells.iter().map(|cell| cell.head.strategy_label()).unique().collect_vec();
         let entry = |index: usize, name: &str| Some((index, groups[index].cell_of(name)?));
         let titles = groups.iter().map(|group| group.title.as_str());
-        if groups.len() > GROUPS_ACROSS.max(names.len()) {
+        if names.len() <= STRATEGIES_ACROSS.max(groups.len()) {
             let rows = titles.enumerate().map(|(index, title)| {
                 (title, names.iter().map(|name| entry(index, name)).collect())
             });
@@ -67,6 +72,20 @@ impl<'a> Page<'a> {
         }
     }
 
+    /// Whether the matrix marks this value of `cell`, which is in the group at `index`.
+    #[expect(clippy::trivially_copy_pass_by_ref, reason = "templates pass references")]
+    fn is_best(&self, index: &usize, column: &Column, cell: &CellResult) -> bool {
+        self.report.run.trusted && is_best(&self.report.groups[*index].cells, column, cell)
+    }
+
+    /// The business result of `cell`, such as "sold 100, oversold 0".
+    fn outcome(&self, cell: &CellResult) -> String {
+        let known = outcome_columns().filter(|it| it.value(cell) != Value::NoData);
+        known
+            .map(|it| format!("{} {}", it.short_name(self.lang), self.show(it, cell)))
+            .join(self.lang.pick(", ", "，"))
+    }
+
     fn show(&self, column: &Column, cell: &CellResult) -> String {
         column.value(cell).show(self.lang)
     }
@@ -80,12 +99,11 @@ fn sort_key(column: &Column, cell: &CellResult) -> String {
     column.value(cell).magnitude().map(|it| format!("{it:.6e}")).unwrap_or_default()
 }
 
-/// The median throughput of `cell` and that of each trial, in percent of the group's highest.
+/// The median served rate of `cell` and that of each trial, in percent of the group's highest.
 fn spread(group: &Group<'_>, cell: &CellResult) -> Option<(f64, Vec<f64>)> {
-    let all = group.cells.iter().filter_map(|cell| Some(cell.throughput.as_ref()?.max));
+    let all = group.cells.iter().filter_map(|cell| Some(cell.served_or_estimate()?.max));
     let top = all.fold(f64::MIN_POSITIVE, f64::max);
     let percent = |value: &f64| (1e3 * value / top).round() / 10.0;
-    cell.throughput
-        .as_ref()
+    cell.served_or_estimate()
         .map(|it| (percent(&it.median), it.per_trial.iter().map(percent).collect()))
 }

@@ -1,4 +1,4 @@
-//! Throughput against recovery time, with one mark for each strategy.
+//! Requests served against recovery time, with one mark for each strategy.
 
 use itertools::Itertools as _;
 
@@ -27,7 +27,7 @@ impl<'a> Scatter<'a> {
         let points = decision
             .strategies
             .iter()
-            .filter_map(|it| Some((it.recovery?.us as f64, it.throughput?, it)))
+            .filter_map(|it| Some((it.recovery?.us as f64, it.served?, it)))
             .collect_vec();
         let (width, x_ticks) =
             axis(points.iter().map(|it| it.0).reduce(f64::max)?, wording::duration);

@@ -81,6 +81,7 @@ impl RowOf<'_> {
         self.latencies(&mut fields);
         self.kinds(&mut fields);
         self.caveats(&mut fields);
+        self.serving(&mut fields);
         fields
     }
 
@@ -148,6 +149,17 @@ impl RowOf<'_> {
             ("host_cpu_percent", count(cell.and_then(|cell| cell.host_cpu_percent))),
         ];
         fields.extend(values.map(|(name, value)| (name.to_owned(), value.unwrap_or_default())));
+    }
+
+    fn serving(&self, fields: &mut Fields) {
+        let served = self.cell.and_then(CellResult::served);
+        let values = [
+            ("served_median", served.as_ref().map(|it| it.median)),
+            ("served_min", served.as_ref().map(|it| it.min)),
+            ("served_max", served.as_ref().map(|it| it.max)),
+            ("slo_attainment", self.cell.and_then(CellResult::slo_attainment)),
+        ];
+        fields.extend(values.map(|(name, it)| (name.to_owned(), number(it).unwrap_or_default())));
     }
 
     fn kinds(&self, fields: &mut Fields) {

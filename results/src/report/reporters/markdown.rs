@@ -10,7 +10,6 @@ use crate::report::reporter::{Entry, Readable};
 use crate::run::decision::Decision;
 use crate::text::escape::{code, markdown};
 use crate::text::grid::markdown_grid;
-use crate::text::lang::Lang;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "markdown",
@@ -28,14 +27,14 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     for sentence in &report.conclusion {
         writeln!(out, "- {}", markdown(sentence))?;
     }
-    let head = [vec![lang.pick("workload", "负载")], report.summary_head()].concat();
-    let rows = report.groups.iter().flat_map(|group| {
-        group
-            .cells
-            .iter()
-            .map(|cell| [vec![group.title.clone()], report.summary_row(cell)].concat())
-    });
-    writeln!(out, "\n{}\n", markdown_grid(&head, &rows.collect_vec()))?;
+    writeln!(out)?;
+    for table in report.summary() {
+        let head = [vec![lang.pick("workload", "负载")], table.head].concat();
+        let rows = table.groups.into_iter().flat_map(|(title, rows)| {
+            rows.into_iter().map(move |row| [vec![title.to_owned()], row].concat())
+        });
+        writeln!(out, "{}\n", markdown_grid(&head, &rows.collect_vec()))?;
+    }
     for gate in &report.gates {
         writeln!(
             out,
@@ -49,7 +48,7 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     for warning in &report.warnings {
         writeln!(out, "- {}{}", lang.pick("warning: ", "警告："), markdown(warning))?;
     }
-    report.decision.iter().try_for_each(|it| decision(it, lang, out))?;
+    report.decision.iter().try_for_each(|it| decision(report, it, out))?;
     for group in &report.groups {
         let rows = report.metric_rows(group, &group.cells);
         writeln!(
@@ -71,9 +70,10 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     report.legend().iter().try_for_each(|(name, meaning)| writeln!(out, "- {name}: {meaning}"))
 }
 
-fn decision(decision: &Decision, lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
+fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -> io::Result<()> {
+    let lang = report.lang;
     writeln!(out, "\n## {}\n", sentences::title(lang))?;
-    for sentence in decision.answer(lang) {
+    for sentence in decision.answer(report.run, lang) {
         writeln!(out, "- {}", markdown(&sentence))?;
     }
     let head =

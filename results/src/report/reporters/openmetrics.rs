@@ -29,7 +29,7 @@ struct Family {
     value: fn(&CellResult) -> Option<f64>,
 }
 
-const FAMILIES: [Family; 9] = [
+const FAMILIES: [Family; 11] = [
     Family {
         name: "lockbench_violations",
         unit: "",
@@ -43,15 +43,27 @@ const FAMILIES: [Family; 9] = [
         value: |cell| cell.exposures().map(|count| count as f64),
     },
     Family {
+        name: "lockbench_served",
+        unit: "",
+        help: "Requests answered per second, including business rejections and cache hits; median of the trials.",
+        value: |cell| Some(cell.served()?.median),
+    },
+    Family {
+        name: "lockbench_slo_attainment_ratio",
+        unit: "ratio",
+        help: "Share of the offered requests that were served within the SLO.",
+        value: CellResult::slo_attainment,
+    },
+    Family {
         name: "lockbench_throughput",
         unit: "",
-        help: "Grants per second, median of the trials.",
+        help: "Requests per second that acquired the lock and were not rejected; median of the trials.",
         value: |cell| cell.throughput.as_ref().map(|spread| spread.median),
     },
     Family {
         name: "lockbench_goodput_ratio",
         unit: "ratio",
-        help: "Share of the offered operations that were granted and carried out within the service level.",
+        help: "Share of the offered requests that succeeded within the SLO; rejections count against it.",
         value: |cell| cell.goodput,
     },
     Family {

@@ -6,6 +6,7 @@ use itertools::Itertools;
 use textwrap::core::display_width;
 use textwrap::{Options, WordSeparator, WordSplitter};
 
+use crate::report::columns::ROUND_TRIPS;
 use crate::report::decision::sentences;
 use crate::report::model::{Note, Report};
 use crate::report::reporter::{Entry, Readable};
@@ -69,20 +70,14 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
 fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -> io::Result<()> {
     const COLUMNS_MAX: usize = 5;
     let lang = report.lang;
-    // In a run that is mostly about speed, the rows without faults would repeat the summary at length.
-    let healthy = report
-        .run
-        .cells
-        .iter()
-        .filter(|cell| cell.head.fault == "none")
-        .map(|cell| &cell.head.id)
-        .collect_vec();
+    // In a run that is mostly about speed, the rows without faults are details.
+    let healthy = report.run.cells.iter().filter(|cell| cell.head.fault == "none").count();
     let mut decision = decision.clone();
-    if !report.details && 2 * healthy.len() > report.run.cells.len() {
-        decision.rows.retain(|row| {
-            !row.entries.iter().flat_map(|it| &it.cell).any(|id| healthy.contains(&id))
-        });
+    if !report.details && 2 * healthy > report.run.cells.len() {
+        decision.rows.retain(|row| !row.is_fault_free(report.run));
     }
+    // The summary has them.
+    decision.rows.retain(|row| row.metric != ROUND_TRIPS.name(lang));
     writeln!(out, "\n{}", sentences::title(lang))?;
     for (index, strategies) in decision.strategies.chunks(COLUMNS_MAX).enumerate() {
         let head = [""].into_iter().chain(strategies.iter().map(|it| &*it.strategy));
@@ -105,7 +100,10 @@ fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -
     writeln!(out)?;
     paragraph(report, sentences::legend(lang), out)?;
     writeln!(out)?;
-    decision.answer(lang).iter().try_for_each(|sentence| paragraph(report, sentence, out))
+    decision
+        .answer(report.run, lang)
+        .iter()
+        .try_for_each(|sentence| paragraph(report, sentence, out))
 }
 
 fn rule(title: &str, width: usize) -> String {
@@ -123,7 +121,13 @@ fn paragraph(report: &Report<'_>, text: &str, out: &mut dyn io::Write) -> io::Re
         .break_words(false)
         .word_separator(WordSeparator::AsciiSpace)
         .word_splitter(WordSplitter::NoHyphenation);
-    writeln!(out, "{}", textwrap::fill(&plain(text), options))
+    // A command in backticks stays on one line, to be copied. `plain` leaves no control character.
+    let text = plain(text);
+    let mut parts = (text.split('`').enumerate())
+        .map(|(index, part)| part.replace(' ', if index % 2 == 1 { "\x1f" } else { " " }));
+    let closed = text.matches('`').count().is_multiple_of(2);
+    let joined = if closed { parts.join("`") } else { text.clone() };
+    writeln!(out, "{}", textwrap::fill(&joined, options).replace('\x1f', " "))
 }
 
 fn note(report: &Report<'_>, note: &Note, out: &mut dyn io::Write) -> io::Result<()> {
@@ -131,28 +135,23 @@ fn note(report: &Report<'_>, note: &Note, out: &mut dyn io::Write) -> io::Result
     note.command.iter().try_for_each(|command| writeln!(out, "    {}", plain(command)))
 }
 
-/// One table for all groups, so that their columns line up.
 fn matrix(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
-    let cells = report.groups.iter().flat_map(|group| &group.cells);
-    let rows = cells.map(|cell| report.summary_row(cell)).collect_vec();
-    let head =
-        report.summary_head().iter().map(|it| it.replace("acquisitions", "acq")).collect_vec();
-    let table = grid(&head, &rows, 2);
-    let mut lines = table.lines();
-    let head = lines.next().unwrap_or_default();
-    writeln!(out, "\n{head}")?;
-    for group in &report.groups {
-        writeln!(out, "{}", rule(&group.title, display_width(head)))?;
-        lines.by_ref().take(group.cells.len()).try_for_each(|line| writeln!(out, "{line}"))?;
+    for table in report.summary() {
+        let rows = table.groups.iter().flat_map(|(_, rows)| rows.clone()).collect_vec();
+        let text = grid(&table.head, &rows, 2);
+        let mut lines = text.lines();
+        let head = lines.next().unwrap_or_default();
+        writeln!(out, "\n{head}")?;
+        for (title, rows) in &table.groups {
+            writeln!(out, "{}", rule(title, display_width(head)))?;
+            lines.by_ref().take(rows.len()).try_for_each(|line| writeln!(out, "{line}"))?;
+        }
     }
-    writeln!(
-        out,
-        "\n{}",
-        report.lang.pick(
-            "acq/s: acquisitions per second. Round trips and server commands are per acquisition.",
-            "网络往返与服务端命令均按每次加锁计。"
-        )
-    )?;
+    let legend = report.lang.pick(
+        "served/s includes business rejections and cache hits. Latency covers successful requests.\nRound trips are per acquisition. Counts cover all trials, with their warm-up.",
+        "处理请求/秒含业务拒绝和缓存命中。延迟只统计成功的请求。\n网络往返按每次加锁计。计数为所有轮次（含预热）之和。",
+    );
+    writeln!(out, "\n{legend}")?;
     if report.run.cells.iter().any(|cell| cell.head.load == "closed") {
         writeln!(
             out,

@@ -1,12 +1,15 @@
 //! What a run shows, in a few sentences.
 
+mod gaps;
+
 use itertools::Itertools;
 
 use crate::capacity::Settings;
 use crate::history::verdict::Verdict;
 use crate::report::capacity;
-use crate::report::columns::{P99, THROUGHPUT};
+use crate::report::columns::{P99, SERVED};
 use crate::report::group::Group;
+use crate::report::pace::{Pace, shortfall};
 use crate::report::ranking::{Basis, Ranking, TRIALS_MIN, eligible, rank};
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
@@ -36,10 +39,15 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
             sentences.extend(safety(&tr!(lang, "Under {fault}", "注入 {fault} 时"), &cells, lang));
         }
     }
+    sentences.extend(gaps::missed_injections(groups, lang));
+    sentences.extend(gaps::ended_sales(groups, lang));
     if let Some(settings) = Settings::of(&run.scenario) {
         sentences.extend(capacity::conclusion(run, groups, &settings, lang));
-    } else if !run.partial {
-        sentences.extend(speed(groups, lang));
+    } else {
+        sentences.extend(gaps::unserved_load(groups, lang));
+        if !run.partial {
+            sentences.extend(speed(groups, lang));
+        }
     }
     if sentences.is_empty() {
         sentences.push(lang.pick("Nothing was measured.", "没有测量结果。").to_owned());
@@ -123,13 +131,21 @@ fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
 /// The speed of a cell that has nothing to be compared with.
 fn alone(group: &Group<'_>, lang: Lang) -> Option<String> {
     let cell = group.cells.iter().exactly_one().ok().filter(|cell| eligible(cell))?;
-    let (name, rate, p99) =
-        (group.name(cell), THROUGHPUT.value(cell).show(lang), P99.value(cell).show(lang));
+    let (rate, p99) = (SERVED.value(cell), P99.value(cell));
+    let explained = gaps::sale_ended_early(cell) || shortfall(cell).is_some();
+    rate.magnitude().filter(|rate| *rate > 0.0 && !explained)?;
+    let (name, rate, p99, pace) =
+        (group.name(cell), rate.show(lang), p99.show(lang), pace(cell, lang));
     Some(tr!(
         lang,
-        "{name} made {rate} acquisitions/s (p99: {p99}).",
-        "{name} 每秒加锁 {rate} 次（p99：{p99}）。"
+        "{name} served {rate} requests/s (p99: {p99}).{pace}",
+        "{name} 每秒处理 {rate} 个请求（p99：{p99}）。{pace}"
     ))
+}
+
+/// What sets the rate of `cell`, if the lock does not.
+fn pace(cell: &CellResult, lang: Lang) -> String {
+    Pace::of(cell).map(|pace| pace.sentence(lang)).unwrap_or_default()
 }
 
 fn sentence(group: &Group<'_>, ranking: &Ranking<'_>, lang: Lang) -> String {
@@ -149,28 +165,29 @@ fn sentence(group: &Group<'_>, ranking: &Ranking<'_>, lang: Lang) -> String {
             let metric = if *basis == Basis::Latency {
                 lang.pick("p99", "p99 延迟")
             } else {
-                lang.pick("throughput", "吞吐")
+                lang.pick("requests served", "处理的请求数")
             };
-            let names = strategies(cells, lang);
+            let (names, pace) = (strategies(cells, lang), pace(cells[0], lang));
             tr!(
                 lang,
-                "{title}: no clear winner in {metric}; within noise: {names}.",
-                "{title}：{metric}没有明显的领先者，{names} 的差异在噪声范围内。"
+                "{title}: no clear winner in {metric}; within noise: {names}.{pace}",
+                "{title}：{metric}没有明显的领先者，{names} 的差异在噪声范围内。{pace}"
             )
         }
         Ranking::Winner { basis, best, next } => {
+            let pace = pace(best, lang);
             let [(best, value), (next, other)] =
                 [best, next].map(|cell| (cell.head.strategy_label(), basis.value(cell).show(lang)));
             match basis {
                 Basis::Throughput => tr!(
                     lang,
-                    "{title}: {best} has the highest throughput, {value}/s against {other}/s for {next}.",
-                    "{title}：{best} 吞吐最高，为 {value}/s；其次是 {next}，为 {other}/s。"
+                    "{title}: {best} served the most requests, {value}/s against {other}/s for {next}.{pace}",
+                    "{title}：{best} 处理的请求最多，为 {value}/s；其次是 {next}，为 {other}/s。{pace}"
                 ),
                 Basis::Latency => tr!(
                     lang,
-                    "{title}: {best} has the lowest p99, {value} against {other} for {next}.",
-                    "{title}：{best} 的 p99 最低，为 {value}；其次是 {next}，为 {other}。"
+                    "{title}: {best} has the lowest p99, {value} against {other} for {next}.{pace}",
+                    "{title}：{best} 的 p99 最低，为 {value}；其次是 {next}，为 {other}。{pace}"
                 ),
             }
         }
@@ -210,7 +227,7 @@ mod tests {
     fn a_clear_lead_is_named() {
         assert_eq!(
             text(&run(CLEAR)),
-            "Without faults, no violation was found in 3 cells. seckill: a has the highest throughput, 900/s against 500/s for b."
+            "Without faults, no violation was found in 3 cells. seckill: a served the most requests, 900/s against 500/s for b."
         );
     }
 
@@ -219,7 +236,10 @@ mod tests {
         // Overlapping trials; too small a lead; too wide a spread.
         for other in [[500.0, 510.0, 895.0], [870.0, 871.0, 872.0], [400.0, 700.0, 880.0]] {
             let text = text(&run(&[CLEAR[0], &other, CLEAR[2]]));
-            assert!(text.ends_with("no clear winner in throughput; within noise: a, b."), "{text}");
+            assert!(
+                text.ends_with("no clear winner in requests served; within noise: a, b."),
+                "{text}"
+            );
         }
         assert!(text(&run(&[&[900.0, 901.0], &[100.0, 101.0]])).ends_with("at least 3 trials."));
     }
@@ -231,7 +251,7 @@ mod tests {
             run.cells[0].verdict = Some(verdict);
             let text = text(&run);
             assert!(
-                text.contains("among valid locks: b has the highest")
+                text.contains("among valid locks: b served the most")
                     && !text.contains("no violation"),
                 "{text}"
             );
@@ -251,7 +271,7 @@ mod tests {
         for doubt in doubts {
             let mut run = run(CLEAR);
             doubt(&mut run);
-            assert!(!text(&run).contains("highest"), "{}", text(&run));
+            assert!(!text(&run).contains("the most"), "{}", text(&run));
         }
     }
 
@@ -260,6 +280,7 @@ mod tests {
         let mut run = run(CLEAR);
         for cell in &mut run.cells {
             cell.head.load = "constant".into();
+            cell.offered = Some(200.0);
             cell.per_trial.insert("response.p99".into(), cell.per_trial["throughput"].clone());
             cell.response_us.as_mut().unwrap().granted.as_mut().unwrap().p99 =
                 cell.per_trial["throughput"][1];

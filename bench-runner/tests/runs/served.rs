@@ -1,0 +1,205 @@
+//! Requests served, SLO attainment, and what a report says when the scenario sets the rate.
+
+use serde_json::Value;
+use test_servers::{RedisServer, eventually};
+
+use crate::support::Bench;
+use crate::support::browser::browse;
+use crate::support::single::{assert_reported, run, scenario};
+
+fn number(cell: &Value, pointer: &str) -> f64 {
+    cell.pointer(pointer).and_then(Value::as_f64).unwrap_or_else(|| panic!("no {pointer}: {cell}"))
+}
+
+fn report(bench: &Bench, format: &str) -> String {
+    bench.command(&["report", "runs/latest", "--format", format]).ends().stdout
+}
+
+#[test]
+fn rejections_and_cache_hits_are_served() {
+    let (bench, _) = run(
+        0,
+        &[
+            "workloads:
+  - rate-limit: { users: 2, limit: 2, window: 200ms, work: 1ms }
+  - cache-rebuild: { keys: 2, expire-after: 200ms, rebuild: 10ms }
+  - rate-limit: { users: 2, limit: 1, window: 200ms, mode: lapse, algorithm: sliding-log }",
+            "slo: { response: 10s }",
+            "measure: 2s",
+            "gates: [served > 30/s, throughput < 30/s where workload == rate-limit, slo-attainment >= 99%]",
+        ],
+    );
+    let result = bench.run_json();
+    for cell in result["cells"].as_array().unwrap() {
+        assert!(
+            number(cell, "/served/median") > 2.0 * number(cell, "/throughput/median"),
+            "{cell}"
+        );
+        assert_eq!(cell["served"]["per_trial"].as_array().unwrap().len(), 1);
+    }
+    let limiter = &result["cells"][0];
+    assert!(number(limiter, "/goodput") < 0.5, "{limiter}");
+    let served = number(limiter, "/served/median");
+    for (format, expected) in [
+        ("text", "admitted  over limit".to_owned()),
+        ("text", "rebuilds  duplicates".to_owned()),
+        ("markdown", "does not show the speed of the lock; use served".to_owned()),
+        ("markdown", "| served/s | in SLO |".to_owned()),
+        ("csv", "served_median,served_min,served_max,slo_attainment\n".to_owned()),
+        ("csv", format!(",{served},{served},{served},")),
+        ("openmetrics", "lockbench_slo_attainment_ratio{".to_owned()),
+    ] {
+        assert!(report(&bench, format).contains(&expected), "{format} lacks {expected}");
+    }
+    let trend = bench
+        .command(&["trend", "served", "runs/latest", "runs/latest", "--format", "json"])
+        .ends();
+    let trend: Value = serde_json::from_str(&trend.stdout).unwrap();
+    assert_eq!(trend["cells"][0]["values"][0], served);
+}
+
+#[test]
+fn the_matrix_is_on_the_first_screen_and_marks_the_faster_rate_limiter() {
+    // The added latency makes the lock with more round trips slower on any machine.
+    let (bench, _) = run(
+        0,
+        &[
+            "strategies: [redis-lua, redis-owner-check]",
+            "workloads: [rate-limit: { users: 1, limit: 1, window: 10s, work: 1ms }]",
+            "clients: { instances: 1, workers: 1 }",
+            "network: { rtt: 40ms }",
+            "faults: [none, flush-scripts: { at: 500ms }]",
+            "measure: 2s",
+            "gates: []",
+        ],
+    );
+    let page = browse(&report(&bench, "html"));
+    assert!(number(&page, "/matrixTop") < 500.0, "{page}");
+    let best = page["best"][0].as_str().unwrap();
+    assert!(best.starts_with("redis-lua.rate-limit") && best.ends_with("/s"), "{page}");
+    assert!(page["text"].as_str().unwrap().contains("admitted 1, over limit 0"), "{page}");
+}
+
+#[test]
+fn every_workload_shows_its_business_result() {
+    let expected = [
+        ("lock-only", "round trips\n"),
+        ("seckill", "sold  oversold\n"),
+        ("rate-limit", "admitted  over limit\n"),
+        ("cache-rebuild", "rebuilds  duplicates\n"),
+        ("serial-number", "numbers drawn  out of order\n"),
+        ("scheduled-job", "ticks run  run twice\n"),
+        ("order-states", "transitions  stale transitions\n"),
+        ("transfer", "transfers  overwritten\n"),
+        ("read-mostly", "writes/s  torn reads\n"),
+        ("concurrency-limit", "peak concurrency  permit limit\n"),
+        ("reentrant", "re-entered  self-blocked\n"),
+    ];
+    let names = expected.map(|it| it.0).join(", ").replace("seckill", "seckill: { stock: 2 }");
+    let (bench, _) = run(
+        0,
+        &[
+            "strategies: [redisson-lock]",
+            &format!("workloads: [{}]", names.replace("concurrency-limit, ", "")),
+            "variants: { locks: {}, permits: { strategies: [redisson-semaphore], workloads: [concurrency-limit] } }",
+            "measure: 700ms",
+            "gates: []",
+        ],
+    );
+    let summary = report(&bench, "text");
+    for (workload, columns) in expected {
+        assert!(summary.contains(&format!("{columns}── {workload} ")), "{workload}: {summary}");
+    }
+}
+
+#[test]
+fn a_rate_that_the_scenario_sets_is_named() {
+    for (line, sentence) in [
+        ("workloads: [lock-only: { pick: own, hold: 400ms }]", "The hold time sets the rate."),
+        ("load: [closed: { think: 400ms }]", "The think time sets the rate."),
+        ("load: [constant: { rate: 10/s }]", "The offered load sets the rate."),
+        ("workloads: [scheduled-job: { every: 1s }]", "of the requests needed no lock."),
+    ] {
+        let (bench, _) = run(0, &[line, "measure: 2s", "gates: []"]);
+        assert_reported(&bench, "text", sentence);
+    }
+}
+
+#[test]
+fn unserved_load_is_reported_with_both_rates_and_its_limit() {
+    for (keys, workers, most, limit) in
+        [(1000, 4, 81.0, "too few workers: all 4 were busy"), (1, 64, 21.0, "the hottest key")]
+    {
+        let (bench, cell) = run(
+            0,
+            &[
+                &format!("workloads: [lock-only: {{ keys: {keys}, hold: 50ms }}]"),
+                &format!("clients: {{ instances: 1, workers: {workers} }}"),
+                "load: [constant: { rate: 200/s, arrivals: uniform }]",
+                "warmup: 500ms",
+                "measure: 3s",
+                "gates: []",
+            ],
+        );
+        let served = number(&cell, "/served/median");
+        assert!(served < most, "{served}");
+        let sentence =
+            format!("served only {served:.1} of 200 offered requests/s, limited by {limit}");
+        assert_reported(&bench, "text", &sentence);
+    }
+}
+
+#[test]
+fn a_sale_that_ended_in_the_warm_up_is_explained() {
+    let (bench, _) = run(
+        0,
+        &[
+            "strategies: [redisson-lock]",
+            "workloads: [seckill: { stock: 10, rounds: 1, work: 5ms }]",
+            "load: [closed: { think: 10ms }]",
+            "warmup: 3s",
+            "gates: []",
+        ],
+    );
+    assert_reported(&bench, "text", "the stock sold out during the warm-up");
+    assert!(!report(&bench, "text").contains("requests/s (p99"));
+}
+
+#[test]
+fn a_run_without_an_acquisition_names_the_errors_first() {
+    let server = RedisServer::start(&[]);
+    let backends = format!("backends: {{ redis: '{}' }}", server.url());
+    let bench = Bench::new(&scenario(&[&backends, "trials: 2", "load: [closed: { think: 10ms }]"]));
+    let running = bench.run(&[]);
+    eventually("the load runs", || server.calls_of("evalsha") > 10);
+    server.ask::<()>(&["CONFIG", "SET", "maxmemory", "1"]);
+    assert_eq!(running.ends().code, Some(1));
+    let details = bench.command(&["report", "runs/latest", "--details"]).ends().stdout;
+    let first = details.lines().find(|line| line.starts_with("warning: ")).unwrap();
+    assert!(first.contains("no lock was acquired") && first.contains("OOM"), "{details}");
+    assert!(!details.contains("too little contention"), "{details}");
+}
+
+#[test]
+fn a_stuck_key_has_no_recovery_time_in_the_decision_matrix() {
+    let (bench, _) = run(
+        0,
+        &[
+            "strategies: [redis-pubsub-lock, redisson-lock]",
+            "workloads: [lock-only: { hold: 50ms }]",
+            "load: [closed: { think: 10ms }]",
+            "faults: [out-of-memory: { at: 500ms, for: 1s }]",
+            "warmup: 500ms",
+            "measure: 4s",
+            "gates: []",
+        ],
+    );
+    let result = bench.run_json();
+    let rows = result["decision"]["rows"].as_array().unwrap();
+    let entries = &rows.iter().find(|row| row["topic"] == "recovery").unwrap()["entries"];
+    assert_eq!(result["cells"][1]["injections"]["stuck"], 1, "{}", report(&bench, "text"));
+    assert_eq!(entries[1]["text"], "never recovered");
+    assert!(
+        entries[1]["value"].is_null() && result["decision"]["strategies"][1]["recovery"].is_null()
+    );
+}

@@ -1,0 +1,32 @@
+//! Names failed requests as the reason for `unknown`, where they left nothing to check.
+
+use crate::analysis::checker::History;
+use crate::analysis::tally::UNCONTENDED;
+use crate::check::trial_result::TrialFigures;
+use crate::history::verdict::{Finding, Verdict};
+use crate::text::quantity::quantity;
+
+/// Replaces "too little contention" and the like in a trial in which no acquire succeeded.
+pub(super) fn explain(history: &History, figures: &TrialFigures, findings: &mut [Finding]) {
+    let outcomes = figures.outcomes;
+    let failed = outcomes.error.saturating_add(outcomes.unknown);
+    if figures.locks != Some(0) || history.truncated.is_some() {
+        return;
+    }
+    let cause = match (failed, outcomes.denied) {
+        (0, 0) => return,
+        (0, denied) => format!("{} timed out or were denied", quantity(denied, "acquire")),
+        _ => {
+            let errors = figures.request_errors.by_request();
+            let worst = errors.iter().max_by_key(|it| (it.request == "acquire", it.count));
+            let reason = worst.map(|it| format!(", most often: {}", it.reason));
+            format!("{} failed{}", quantity(failed, "request"), reason.unwrap_or_default())
+        }
+    };
+    for finding in findings.iter_mut().filter(|it| it.verdict == Verdict::Unknown && !it.untried) {
+        let vacuous = history.holds.is_empty() && finding.exposures == 0;
+        if vacuous || finding.reason.as_ref().is_some_and(|it| it.ends_with(UNCONTENDED)) {
+            finding.reason = Some(format!("no lock was acquired: {cause}"));
+        }
+    }
+}

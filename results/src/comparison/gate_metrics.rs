@@ -1,0 +1,36 @@
+//! The metrics that thresholds use and that have no per-trial values. A comparison shows them without a test.
+
+use std::sync::LazyLock;
+
+use itertools::Itertools;
+
+use crate::comparison::column::{Change, gated};
+use crate::run::measure::Measure;
+use crate::run::{CellResult, RunResult};
+
+static NAMES: LazyLock<Vec<String>> = LazyLock::new(Measure::names);
+
+/// Those that the gates of `runs` use, from the base to the candidate of `cells`.
+pub(super) fn changes(runs: [&RunResult; 2], cells: [&CellResult; 2]) -> Vec<Change> {
+    let used = runs.iter().flat_map(|run| &run.gates).filter_map(|gate| {
+        Measure::named(gate.rule.trim_start().split([' ', '<', '>', '=']).next()?)
+    });
+    let named = used.filter_map(|metric| {
+        Some((NAMES.iter().find(|name| Measure::named(name) == Some(metric))?.as_str(), metric))
+    });
+    let shown = |name: &str| name == "violations" || gated().any(|it| it.name == name);
+    let change = |(name, metric): (&'static str, Measure)| {
+        let [before, after] = [0, 1].map(|side| {
+            let value = metric.measure_in(runs[side], cells[side]);
+            value.filter(|_| metric.doubt(cells[side]).is_none())
+        });
+        let why = "measured over all trials together, so the change is not tested";
+        Change {
+            trials: cells.map(|cell| cell.trials as usize),
+            ratio: after.zip(before).map(|(a, b)| a / b).filter(|it| it.is_finite()),
+            why: before.or(after).map(|_| why.to_owned()),
+            ..Change::untested(name, before, after)
+        }
+    };
+    named.unique_by(|it| it.0).filter(|it| !shown(it.0)).map(change).collect()
+}

@@ -1,0 +1,51 @@
+//! The commands that repeat or resume a saved run, with every flag that they need.
+//!
+//! They take the effective `scenario` of the run, and its `folder`.
+
+use serde_json::Value;
+
+use crate::report::hosts::hosts_flag;
+use crate::text::escape::shell;
+
+/// The key of the effective scenario for how the run was started: `scenario`, the original file if the saved copy lacks its
+/// secrets; `trial`; `allow-exec`; and the `flags` of the broker. It does not affect what is measured.
+pub const INVOCATION: &str = "invocation";
+
+/// Runs `cell` again, or only one `trial` of it.
+pub fn reproduce(scenario: &Value, folder: &str, cell: &str, trial: Option<u32>) -> String {
+    // A run of a single trial saves it as its first.
+    let trial = scenario[INVOCATION]["trial"].as_u64().or(trial.map(u64::from));
+    let target = scenario["capacity"]["target"].as_f64().map(|rate| format!(" --target {rate}/s"));
+    let flags = format!("--only {}{}", shell(cell), target.unwrap_or_default());
+    command(scenario, folder, &flags, trial)
+}
+
+/// Finishes the run.
+pub fn resume(scenario: &Value, folder: &str) -> String {
+    let flags = format!("--resume {}", shell(folder));
+    command(scenario, folder, &flags, scenario[INVOCATION]["trial"].as_u64())
+}
+
+fn command(scenario: &Value, folder: &str, flags: &str, trial: Option<u64>) -> String {
+    let verb = if scenario["capacity"].is_null() { "run" } else { "capacity" };
+    let (invocation, copy) = (&scenario[INVOCATION], format!("{folder}/scenario.yaml"));
+    let file = shell(invocation["scenario"].as_str().unwrap_or(&copy));
+    let mut words = vec![format!("lockbench {verb} {file} {flags}{}", hosts_flag(scenario))];
+    words.extend(trial.map(|trial| format!("--trial {trial}")));
+    let broker = invocation["flags"].as_array().into_iter().flatten();
+    words.extend(broker.filter_map(Value::as_str).map(shell));
+    let exec = invocation["allow-exec"] == true || executes(scenario);
+    words.extend(exec.then(|| "--allow-exec".to_owned()));
+    words.join(" ")
+}
+
+/// Whether the scenario or a variant runs its own code, for runs that did not save their invocation.
+fn executes(scenario: &Value) -> bool {
+    let mut strategies = scenario["strategies"].as_array().into_iter().flatten();
+    let mut backends = scenario["backends"].as_object().into_iter().flatten();
+    let mut variants = scenario["variants"].as_object().into_iter().flatten();
+    let custom = |it: &Value| !it["binary"].is_null() || !it["config"].is_null();
+    strategies.any(|it| !it["external"].is_null())
+        || backends.any(|(name, it)| name == "custom" || custom(it) || custom(&it["managed"]))
+        || variants.any(|(_, variant)| executes(variant))
+}

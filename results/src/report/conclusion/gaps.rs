@@ -1,0 +1,133 @@
+//! Where a run did less than its scenario asked for.
+
+use itertools::Itertools;
+
+use crate::metrics::saturation;
+use crate::report::capacity::bottleneck;
+use crate::report::group::Group;
+use crate::report::pace::{SATURATED, permit_utilisation, shortfall, workers};
+use crate::run::CellResult;
+use crate::run::capacity::Bottleneck;
+use crate::run::serving::{SERVER_UTILISATION, WORKER_UTILISATION};
+use crate::run::wording::number;
+use crate::text::lang::{Lang, tr};
+
+/// The most cells whose unserved load gets a sentence.
+const CELLS_MAX: usize = 3;
+
+fn named<'r>(groups: &[Group<'r>]) -> Vec<(String, &'r CellResult)> {
+    groups
+        .iter()
+        .flat_map(|group| group.cells.iter().map(|cell| (group.name(cell), *cell)))
+        .collect()
+}
+
+fn list(items: &[String], lang: Lang) -> Option<String> {
+    (!items.is_empty()).then(|| lang.list(&items.iter().map(String::as_str).collect_vec()))
+}
+
+pub(super) fn missed_injections(groups: &[Group<'_>], lang: Lang) -> Option<String> {
+    let missed = named(groups).into_iter().filter_map(|(name, cell)| {
+        let counts = cell.injections.filter(|it| it.proved < it.planned)?;
+        let (proved, planned) = (counts.proved, counts.planned);
+        Some(tr!(
+            lang,
+            "{name} received {proved} of {planned}",
+            "{name} 计划 {planned} 次，实际 {proved} 次"
+        ))
+    });
+    let cells = list(&missed.collect_vec(), lang)?;
+    Some(tr!(
+        lang,
+        "Not all planned injections happened: {cells}.",
+        "部分计划的注入没有发生：{cells}。"
+    ))
+}
+
+/// Whether some trial sold its whole stock before its measured window.
+pub(super) fn sale_ended_early(cell: &CellResult) -> bool {
+    cell.sale.is_some_and(|sale| sale.sold > 0 && sale.refused_before_lock > Some(0))
+        && cell.head.options["workload"]["rounds"] != "unlimited"
+        && cell.throughput.as_ref().is_some_and(|it| it.min <= 0.0)
+}
+
+pub(super) fn ended_sales(groups: &[Group<'_>], lang: Lang) -> Option<String> {
+    let ended = named(groups).into_iter().filter(|(_, cell)| sale_ended_early(cell));
+    let cells = list(&ended.map(|(name, _)| name).collect_vec(), lang)?;
+    Some(tr!(
+        lang,
+        "{cells}: the stock sold out during the warm-up, so the rate is that of rejected buyers and says nothing about the lock. Set `warmup: 0s`, or raise `stock` or `rounds`.",
+        "{cells}：库存在预热期间已售罄，测得的速率只是拒绝买家的速率，与锁无关。请设置 `warmup: 0s`，或增大 `stock` 或 `rounds`。"
+    ))
+}
+
+/// A sentence for each of the cells that fell furthest behind their open-loop load, those without faults first.
+pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
+    let behind = named(groups)
+        .into_iter()
+        .filter_map(|(name, cell)| Some((name, cell, shortfall(cell)?)))
+        .sorted_by(|a, b| (a.2.1 / a.2.0).total_cmp(&(b.2.1 / b.2.0)))
+        .sorted_by_key(|(_, cell, _)| cell.head.fault != "none")
+        .collect_vec();
+    let sentences = behind.iter().take(CELLS_MAX).map(|(name, cell, (offered, served))| {
+        let (offered, served) = (number(*offered), number(*served));
+        let why = if cell.head.fault == "none" {
+            let limit = limit(cell, lang);
+            tr!(lang, ", limited by {limit}", "，瓶颈是{limit}")
+        } else {
+            tr!(lang, " under its fault", "（有故障注入）")
+        };
+        tr!(
+            lang,
+            "{name} served only {served} of {offered} offered requests/s{why}.",
+            "{name} 每秒收到 {offered} 个请求，只处理了 {served} 个{why}。"
+        )
+    });
+    let more = behind.len().saturating_sub(CELLS_MAX);
+    let rest = tr!(
+        lang,
+        "The offered load was not served in {more} more of the cells.",
+        "另有 {more} 个单元未能处理全部负载。"
+    );
+    sentences.chain((more > 0).then_some(rest)).collect()
+}
+
+/// Causes come before their symptoms: a slow server keeps keys busy, and a hot key keeps workers waiting.
+fn limit(cell: &CellResult, lang: Lang) -> String {
+    let outcomes = cell.outcomes.unwrap_or_default();
+    let failed = [outcomes.error, outcomes.unknown, cell.failed_releases.unwrap_or(0)];
+    if failed.into_iter().fold(0, u64::saturating_add) > outcomes.total() / 20 {
+        return lang.pick("errors", "错误").to_owned();
+    }
+    let busy = |share: Option<f64>| share >= Some(SATURATED);
+    let saturated = cell.saturated.unwrap_or_default();
+    let key = cell.time_split.map(|it| 1.0 - it.idle).or_else(|| permit_utilisation(cell));
+    // A key that readers share has no utilisation.
+    let [wait, hold] = [cell.wait_us, cell.hold_us].map(|it| it?.granted?.p50);
+    let known = |limit| bottleneck(limit, lang).to_owned();
+    if saturated.witness == Some(true) {
+        known(Bottleneck::ResourceStore)
+    } else if busy(cell.trial_median(SERVER_UTILISATION)) {
+        lang.pick("the lock server", "锁服务器").to_owned()
+    } else if busy(key) || (cell.business.reading.is_some() && key.is_none() && wait > hold) {
+        known(Bottleneck::HotKey)
+    } else if saturated.generator == Some(true) && !busy(cell.trial_median(WORKER_UTILISATION)) {
+        known(Bottleneck::Generator)
+    } else if busy(cell.trial_median(WORKER_UTILISATION)) {
+        let count = workers(cell).unwrap_or_default();
+        let cpu = if saturation::host(cell.host_cpu_percent) {
+            lang.pick(", on a saturated host", "，且主机 CPU 已饱和")
+        } else {
+            ""
+        };
+        tr!(
+            lang,
+            "too few workers: all {count} were busy{cpu}",
+            "并发 worker 不足：{count} 个全部繁忙{cpu}"
+        )
+    } else if cell.timeouts() > outcomes.total() / 20 {
+        lang.pick("acquire timeouts", "加锁超时").to_owned()
+    } else {
+        known(Bottleneck::Slo)
+    }
+}

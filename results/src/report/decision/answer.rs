@@ -1,0 +1,103 @@
+//! Which strategies meet the requirements that the gates state.
+
+use itertools::Itertools as _;
+
+use crate::run::decision::{Candidate, Decision, Safety, Unmet};
+use crate::run::{GateOutcome, RunResult};
+use crate::text::lang::{Lang, tr};
+
+/// The gate of a scenario that has none. It states no requirement about faults.
+const DEFAULT_GATE: &str = "violations == 0 where fault == none";
+
+impl Decision {
+    /// [`Self::headline`], then what stands against each of the other strategies.
+    pub(crate) fn answer(&self, run: &RunResult, lang: Lang) -> Vec<String> {
+        [self.headline(run, lang), self.exclusions(run, lang)].concat()
+    }
+
+    fn has_requirements(&self, run: &RunResult) -> bool {
+        self.strategies.iter().any(|it| it.requirements.is_some())
+            && !matches!(&run.gates[..], [gate] if gate.rule == DEFAULT_GATE)
+    }
+
+    /// The strategies that meet all gates, each with what the gates leave open. Empty without requirements.
+    pub(crate) fn headline(&self, run: &RunResult, lang: Lang) -> Vec<String> {
+        if !self.has_requirements(run) {
+            return Vec::new();
+        }
+        let meeting = (self.strategies.iter().enumerate())
+            .filter(|(_, it)| it.requirements == Some(GateOutcome::Pass))
+            .map(|(index, it)| (self.reservations(index, lang), name(it, lang)))
+            .sorted_by(|a, b| a.0.cmp(&b.0))
+            .collect_vec();
+        if meeting.is_empty() {
+            return vec![tr!(
+                lang,
+                "No strategy is shown to meet all gates.",
+                "没有策略被证实满足全部门禁。"
+            )];
+        }
+        let sentence = |same: &[(String, String)]| {
+            let names = same.iter().map(|it| &it.1).join(lang.pick(", ", "、"));
+            match &same[0].0 {
+                but if but.is_empty() => {
+                    tr!(lang, "All gates are met by {names}.", "满足全部门禁的策略：{names}。")
+                }
+                but => tr!(
+                    lang,
+                    "{names}: no gate failed, but {but}.",
+                    "{names}：没有门禁失败，但{but}。"
+                ),
+            }
+        };
+        meeting.chunk_by(|a, b| a.0 == b.0).map(sentence).collect()
+    }
+
+    /// The conditions under which the strategy at `index` had violations, or was not decided.
+    fn reservations(&self, index: usize, lang: Lang) -> String {
+        let under = |wanted: fn(Safety) -> bool| {
+            let rows = self.rows.iter().filter(|row| {
+                row.topic == "consistency" && row.entries[index].safety.is_some_and(wanted)
+            });
+            Some(rows.map(|row| &row.condition).join(lang.pick("; ", "；")))
+                .filter(|it| !it.is_empty())
+        };
+        let violated = under(|it| it > Safety::Unknown)
+            .map(|it| tr!(lang, "violations occurred ({it})", "出现了违规（{it}）"));
+        let unknown = under(|it| it == Safety::Unknown)
+            .map(|it| tr!(lang, "safety is unknown ({it})", "安全性无法判定（{it}）"));
+        violated.into_iter().chain(unknown).join(lang.pick(" and ", "，且"))
+    }
+
+    /// What stands against each strategy that does not meet all gates.
+    pub(crate) fn exclusions(&self, run: &RunResult, lang: Lang) -> Vec<String> {
+        let sentence = |candidate: &Candidate| {
+            let name = &candidate.strategy;
+            let decisive =
+                candidate.unmet.iter().filter(|it| Some(it.outcome) == candidate.requirements);
+            let why =
+                decisive.map(|Unmet { rule, reason, .. }| format!("{rule} ({reason})")).join("; ");
+            Some(match candidate.requirements {
+                Some(GateOutcome::Pass) => return None,
+                Some(GateOutcome::Fail) => {
+                    tr!(lang, "{name} is ruled out by {why}.", "{name} 被排除：{why}。")
+                }
+                Some(GateOutcome::NoData) => {
+                    tr!(lang, "{name} is not shown to meet {why}.", "{name} 未被证实满足：{why}。")
+                }
+                None => tr!(lang, "No gate concerns {name}.", "没有适用于 {name} 的门禁。"),
+            })
+        };
+        let strategies = self.strategies.iter().filter(|_| self.has_requirements(run));
+        strategies.filter_map(sentence).collect()
+    }
+}
+
+fn name(candidate: &Candidate, lang: Lang) -> String {
+    match (&candidate.strategy, candidate.untested.join(", ")) {
+        (name, faults) if faults.is_empty() => name.clone(),
+        (name, faults) => {
+            tr!(lang, "{name} (not tested under {faults})", "{name}（未在 {faults} 下测试）")
+        }
+    }
+}

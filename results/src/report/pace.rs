@@ -1,0 +1,90 @@
+//! What sets the rate of a cell, where it is not the speed of the lock.
+
+use crate::run::serving::WORKER_UTILISATION;
+use crate::run::{CellResult, wording};
+use crate::text::lang::{Lang, tr};
+
+/// From this utilisation on, a resource is the limit.
+pub(super) const SATURATED: f64 = 0.9;
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) enum Pace {
+    /// An open-loop load that was served in full.
+    Schedule,
+    /// Closed-loop workers that think most of the time.
+    ThinkTime,
+    /// This share of the requests was rejected before the lock.
+    PreCheck(f64),
+    /// This share of the requests was served from a cache.
+    CacheHits(f64),
+    /// The key, the permits or the workers are occupied by holds nearly all the time.
+    HoldTime,
+}
+
+impl Pace {
+    pub(super) fn of(cell: &CellResult) -> Option<Self> {
+        if cell.head.load != "closed" {
+            return shortfall(cell).is_none().then_some(Self::Schedule);
+        }
+        if cell.trial_median(WORKER_UTILISATION).is_some_and(|busy| busy < 0.5) {
+            return Some(Self::ThinkTime);
+        }
+        if let Some(share) = cell.unlocked_share().filter(|share| *share > 0.5) {
+            let cached = cell.cache.is_some();
+            return Some(if cached { Self::CacheHits(share) } else { Self::PreCheck(share) });
+        }
+        let workers = holders(cell).zip(workers(cell)).map(|(busy, all)| busy / all);
+        let held = [cell.time_split.map(|it| it.work), permit_utilisation(cell), workers];
+        held.into_iter().flatten().any(|share| share >= SATURATED).then_some(Self::HoldTime)
+    }
+
+    /// Whether a slower lock would serve about as many requests, so that only latency compares locks.
+    pub(super) const fn hides_the_lock(self) -> bool {
+        matches!(self, Self::Schedule | Self::ThinkTime | Self::PreCheck(_))
+    }
+
+    pub(super) fn sentence(self, lang: Lang) -> String {
+        match self {
+            Self::Schedule => {
+                tr!(lang, " The offered load sets the rate.", "速率由施加的负载决定。")
+            }
+            Self::ThinkTime => tr!(lang, " The think time sets the rate.", "速率由思考时间决定。"),
+            Self::HoldTime => tr!(lang, " The hold time sets the rate.", "速率由持锁时间决定。"),
+            Self::PreCheck(share) | Self::CacheHits(share) => {
+                let share = wording::percentage(share);
+                tr!(lang, " {share} of the requests needed no lock.", "{share} 的请求无需加锁。")
+            }
+        }
+    }
+}
+
+/// The offered and the served rate of an open-loop cell that fell behind.
+pub(super) fn shortfall(cell: &CellResult) -> Option<(f64, f64)> {
+    /// This many requests of a trial can be in flight across the edges of its window.
+    const EDGE: f64 = 3.0;
+    let offered = cell.offered.filter(|_| cell.head.load != "closed")?;
+    let spread = cell.served_or_estimate()?;
+    // The offered rate is a mean, and random arrivals differ between trials.
+    let mean = spread.per_trial.iter().sum::<f64>() / spread.per_trial.len() as f64;
+    let served = if mean.is_finite() { mean } else { spread.median };
+    let requests = cell.outcomes?.total() as f64 / f64::from(cell.trials.max(1));
+    let missing = 1.0 - served / offered;
+    (missing > 0.05 && missing * requests > EDGE).then_some((offered, served))
+}
+
+/// The number of workers in all instances.
+pub(super) fn workers(cell: &CellResult) -> Option<f64> {
+    let clients = &cell.head.options["clients"];
+    Some(clients["instances"].as_f64()? * clients["workers"].as_f64()?)
+}
+
+/// The share of all permits that is in use.
+pub(super) fn permit_utilisation(cell: &CellResult) -> Option<f64> {
+    let resources = cell.head.options["workload"]["resources"].as_f64()?;
+    Some(holders(cell)? / (resources * cell.business.permits?.limit as f64))
+}
+
+/// The mean number of clients that hold a lock, by Little's law.
+fn holders(cell: &CellResult) -> Option<f64> {
+    Some(cell.throughput.as_ref()?.median * cell.hold_us?.granted?.p50? / 1e6)
+}

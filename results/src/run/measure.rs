@@ -1,0 +1,58 @@
+//! Every metric of gates and trends. It succeeds [`Metric`], which is a released enum and cannot gain variants.
+
+use std::ops::Deref;
+
+use crate::run::metric::Metric;
+use crate::run::serving::{SERVED, SLO_ATTAINMENT};
+use crate::run::{CellResult, RunResult};
+
+/// Dereferences to the [`Metric`] that has its unit and its caveats.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Measure {
+    Released(Metric),
+    Served,
+    SloAttainment,
+}
+
+impl Deref for Measure {
+    type Target = Metric;
+
+    fn deref(&self) -> &Metric {
+        match self {
+            Self::Released(metric) => metric,
+            Self::Served => &Metric::Throughput,
+            Self::SloAttainment => &Metric::Goodput,
+        }
+    }
+}
+
+const ADDED: [(&str, Measure); 2] =
+    [(SERVED, Measure::Served), (SLO_ATTAINMENT, Measure::SloAttainment)];
+
+impl Measure {
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        let added = ADDED.into_iter().find(|(known, _)| *known == name);
+        added.map(|(_, it)| it).or_else(|| Metric::named(name).map(Self::Released))
+    }
+
+    pub(crate) fn names() -> Vec<String> {
+        ADDED.into_iter().map(|(name, _)| name.to_owned()).chain(Metric::names()).collect()
+    }
+
+    /// Its value in `cell`; `None` if it was not measured.
+    pub(crate) fn measure(self, cell: &CellResult) -> Option<f64> {
+        match self {
+            Self::Released(metric) => metric.measure(cell),
+            Self::Served => Some(cell.served()?.median),
+            Self::SloAttainment => cell.slo_attainment(),
+        }
+    }
+
+    /// Like [`Self::measure`], but also finds an exact capacity, which is kept in the run.
+    pub(crate) fn measure_in(self, run: &RunResult, cell: &CellResult) -> Option<f64> {
+        if *self != Metric::Capacity {
+            return self.measure(cell);
+        }
+        run.capacity.iter().find(|it| it.cell == cell.head.id && !it.at_least).map(|it| it.rate)
+    }
+}

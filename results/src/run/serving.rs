@@ -1,0 +1,88 @@
+//! Requests served and SLO attainment.
+//!
+//! [`CellResult`] is a released type and cannot gain fields. It keeps the values of each trial in `per_trial`, and `run.json`
+//! also gets their summaries.
+
+use crate::run::{CellResult, Spread};
+use crate::stats::median::median;
+
+/// Keys of `per_trial`.
+pub(crate) const SERVED: &str = "served";
+pub(crate) const SLO_ATTAINMENT: &str = "slo-attainment";
+pub(crate) const REQUESTS: &str = "requests";
+pub(crate) const WORKER_UTILISATION: &str = "utilisation.workers";
+pub(crate) const SERVER_UTILISATION: &str = "utilisation.server";
+
+impl CellResult {
+    /// Requests answered per second, including business rejections and cache hits. `None` without a complete trial, or if
+    /// version 0.1.0 checked one.
+    pub fn served(&self) -> Option<Spread> {
+        let rates = self.trial_values(SERVED);
+        Spread::of(rates).filter(|it| {
+            self.throughput.as_ref().is_some_and(|all| all.per_trial.len() == it.per_trial.len())
+        })
+    }
+
+    /// The fraction of offered requests that were served within the SLO. `None` without an SLO.
+    pub fn slo_attainment(&self) -> Option<f64> {
+        let trials = self.per_trial.get(REQUESTS)?.iter().zip(self.per_trial.get(SLO_ATTAINMENT)?);
+        let (mut offered, mut in_time) = (0.0, 0.0);
+        for (requests, share) in trials {
+            let requests = (*requests)?;
+            if requests > 0.0 {
+                offered += requests;
+                in_time += ((*share)? * requests).round();
+            }
+        }
+        (offered > 0.0).then(|| in_time / offered)
+    }
+
+    /// [`Self::served`], or for a run of 0.1.0 what its other metrics imply. An estimate has no `per_trial` values.
+    pub(crate) fn served_or_estimate(&self) -> Option<Spread> {
+        self.served().or_else(|| {
+            let throughput = self.throughput.as_ref()?;
+            if self.rejected() == 0 && self.cache.is_none() {
+                return Some(throughput.clone());
+            }
+            let outcomes = self.outcomes?;
+            let answered = outcomes.granted.saturating_add(self.rejected());
+            let rate = self.offered? * answered as f64 / outcomes.total().max(1) as f64;
+            Some(Spread { median: rate, min: rate, max: rate, per_trial: Vec::new() })
+        })
+    }
+
+    /// Whether the lock itself is the rate limiter, so that a denied acquire is a rejection and not a timeout.
+    fn lapses(&self) -> bool {
+        self.head.options["workload"]["mode"] == "lapse"
+    }
+
+    /// Requests that the workload rejected.
+    pub(crate) fn rejected(&self) -> u64 {
+        self.outcomes.map_or(0, |it| it.refused.saturating_add(it.denied - self.timeouts()))
+    }
+
+    /// Requests that did not acquire the lock in time.
+    pub(crate) fn timeouts(&self) -> u64 {
+        self.outcomes.filter(|_| !self.lapses()).map_or(0, |it| it.denied)
+    }
+
+    /// The fraction of the answered requests that never called acquire.
+    pub(crate) fn unlocked_share(&self) -> Option<f64> {
+        let outcomes = self.outcomes?;
+        let answered = outcomes.granted.saturating_add(self.rejected());
+        let waits = self.wait_us.iter().flat_map(|it| [it.granted, it.refused]).flatten();
+        let locked =
+            waits.fold(outcomes.denied - self.timeouts(), |sum, it| sum.saturating_add(it.count));
+        (answered > 0).then(|| answered.saturating_sub(locked) as f64 / answered as f64)
+    }
+
+    /// The median over the trials of the `per_trial` entry `name`.
+    pub(crate) fn trial_median(&self, name: &str) -> Option<f64> {
+        median(self.trial_values(name))
+    }
+
+    /// The values of the `per_trial` entry `name`, for the trials that have one.
+    pub(crate) fn trial_values(&self, name: &str) -> Vec<f64> {
+        self.per_trial.get(name).into_iter().flatten().flatten().copied().collect()
+    }
+}
