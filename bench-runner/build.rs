@@ -1,4 +1,4 @@
-//! Records the source revision in `LOCKBENCH_REVISION`, from that variable or from git.
+//! Records the source revision in `BUILT_REVISION`, from `LOCKBENCH_REVISION` or from git.
 
 use std::env;
 use std::path::Path;
@@ -18,7 +18,7 @@ const SOURCES: [&str; 7] = [
 fn main() {
     println!("cargo::rerun-if-env-changed=LOCKBENCH_REVISION");
     let given = env::var("LOCKBENCH_REVISION").ok().filter(|it| !it.is_empty());
-    println!("cargo::rustc-env=LOCKBENCH_REVISION={}", given.or_else(checkout).unwrap_or_default());
+    println!("cargo::rustc-env=BUILT_REVISION={}", given.or_else(checkout).unwrap_or_default());
 }
 
 /// The commit of the checkout, with `-dirty` if its sources are modified.

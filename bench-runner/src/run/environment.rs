@@ -91,7 +91,7 @@ impl Environment {
     /// As `run.json` has it, with the source revision if the build knows it.
     pub(crate) fn saved(&self) -> Result<Value> {
         let mut saved = serde_json::to_value(self)?;
-        saved["revision"] = Some(env!("LOCKBENCH_REVISION")).filter(|it| !it.is_empty()).into();
+        saved["revision"] = Some(env!("BUILT_REVISION")).filter(|it| !it.is_empty()).into();
         Ok(saved)
     }
 

@@ -208,7 +208,7 @@ fn a_run_of_97fe437_resumes_with_a_note_and_is_no_baseline() {
     assert_eq!(run["cells"].as_array().unwrap().iter().filter(|it| it["trials"] == 1).count(), 12);
     assert!(run["cells"].as_array().unwrap().iter().all(|it| it["slo_attainment"].is_number()));
     assert_eq!(run["environment"]["lockbench"], env!("CARGO_PKG_VERSION"));
-    assert_eq!(run["environment"]["revision"].as_str().unwrap_or(""), env!("LOCKBENCH_REVISION"));
+    assert_eq!(run["environment"]["revision"].as_str().unwrap_or(""), env!("BUILT_REVISION"));
     let refusal = bench.command(&["compare", "finished", "interrupted"]).ends();
     assert_eq!(refusal.code, Some(2));
     assert!(

@@ -52,13 +52,17 @@ fn a_disconnected_host_stops_and_rejoins() {
     let rig = Rig::private(3);
     let running = under_load(&rig);
     rig.shell("ip link set h2 down");
-    exits(running, 4, "host h2 was lost");
+    let report = exits(running, 4, "host h2 was lost");
     assert_partial(&rig);
     eventually("its load has stopped", || {
         rig.hosts[2].output().contains("the controller was lost")
     });
     rig.shell("ip link set h2 up");
-    assert_resumes(&rig);
+    // The printed command has every flag but the URL, which contains a password.
+    let resume = report.lines().find_map(|line| line.strip_prefix("Resume:")).unwrap();
+    rig.shell(&format!("LOCKBENCH_NATS={} {resume}", rig.nats().rsplit(' ').next().unwrap()));
+    let run = rig.bench.run_json();
+    assert!(run["partial"] == false && run["cells"][0]["verdict"] == "valid");
 }
 
 #[test]
