@@ -13,7 +13,7 @@ use results::history::verdict::Violation;
 use results::trace::swim_lanes;
 use results::trace::testimony::lanes;
 use results::trace::text as trace_text;
-use results::trace::{Subject, Trace};
+use results::trace::{LeaseTerm, Subject, Trace};
 use serde::Deserialize;
 
 use crate::facts;
@@ -42,10 +42,14 @@ fn names() -> BTreeSet<String> {
     entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect()
 }
 
+fn golden(name: &str) -> Golden {
+    let text = std::fs::read_to_string(directory().join(name)).unwrap();
+    serde_json::from_str(text.lines().next().unwrap()).unwrap()
+}
+
 /// What a golden history says of itself, and the violations in it.
 fn judged(name: &str) -> (String, Vec<Violation>) {
-    let text = std::fs::read_to_string(directory().join(name)).unwrap();
-    let golden: Golden = serde_json::from_str(text.lines().next().unwrap()).unwrap();
+    let golden = golden(name);
     let facts = facts::of(&[name], golden.workers);
     let history = assemble(&directory(), &facts, golden.aftermath, &mut |_| {}).unwrap();
     let findings = all_findings(&golden.checks, &history);
@@ -64,8 +68,8 @@ fn traced_with<T>(
     injections: &[Injection],
     look: impl FnOnce(&Trace<'_>) -> T,
 ) -> T {
-    let facts = facts::of(&[name], 2);
-    let lanes = lanes(&directory(), &facts, violation).unwrap();
+    let mut facts = facts::of(&[name], 2);
+    (facts.checks, facts.injections) = (golden(name).checks, injections.to_vec());
     let cell = name.trim_end_matches(".jsonl");
     let subject = Subject {
         run: "golden",
@@ -77,7 +81,7 @@ fn traced_with<T>(
         violation,
         replay: Some(REPLAY),
     };
-    look(&Trace::of(subject, lanes, injections))
+    look(&Trace::read(subject, &directory(), &facts, LeaseTerm::Endless).unwrap())
 }
 
 fn drawn(name: &str) -> String {
@@ -93,7 +97,8 @@ fn every_violation_is_told_in_few_lines() {
         for violation in &violations {
             let text = traced(&name, violation, trace_text::text);
             let lines = text.lines().count();
-            assert!(lines <= 25, "{name}: {lines} lines\n{text}");
+            let further = traced(&name, violation, |trace| trace.lanes.len().saturating_sub(2));
+            assert!(lines <= 25 + 4 * further, "{name}: {lines} lines\n{text}");
             writeln!(told, "--- {name}: {about}\n{text}").unwrap();
         }
     }
@@ -149,6 +154,20 @@ fn the_faults_that_led_to_an_overlap_are_told_and_drawn() {
     let text = traced_with(name, &violations[0], &injections, trace_text::text);
     insta::assert_snapshot!(text);
     insta::assert_snapshot!(traced_with(name, &violations[0], &injections, swim_lanes::svg));
+}
+
+#[test]
+fn a_fault_that_had_ended_is_told_and_drawn() {
+    let name = "two_holders_after_ttl.jsonl";
+    let ended: Injection = serde_json::from_str(
+        r#"{"fault":"jump-clock","target":"redis","planned":1,"begun":1,"ended":2,"proof":"seen"}"#,
+    )
+    .unwrap();
+    traced_with(name, &judged(name).1[0], &[ended], |trace| {
+        let (text, picture) = (trace_text::text(trace), swim_lanes::svg(trace));
+        assert!(text.contains("The last fault before it was jump-clock on redis."), "{text}");
+        assert!(text.contains("jump-clock ends") && picture.contains("jump-clock: redis, from"));
+    });
 }
 
 #[test]

@@ -1,14 +1,19 @@
 //! The violations of a saved run, traced from its histories.
 
+use std::time::Duration;
+
 use anyhow::{Context, Result};
 use results::check::judgement;
+use results::history::trial::TrialFacts;
 use results::history::verdict::Violation;
 use results::report::commands;
 use results::report::model::{Picture, Report};
 use results::run::finding_summary::Place;
-use results::trace::testimony::lanes;
-use results::trace::{Subject, Trace};
+use results::trace::{LeaseTerm, Subject, Trace};
+use strategies::strategy::BackendKind;
 
+use crate::plan::Cell;
+use crate::plan::session_length::asked;
 use crate::store::saved_run::{SavedRun, SavedTrial};
 
 impl SavedRun {
@@ -33,9 +38,37 @@ impl SavedRun {
             violation,
             replay: replay.as_deref(),
         };
-        let lanes = lanes(&trial.folder, &trial.facts, violation)?;
-        let trace = Trace::of(subject, lanes, &trial.facts.injections);
-        Ok(show(&trace))
+        let term = self.lease_term(&trial.facts).unwrap_or_default();
+        Ok(show(&Trace::read(subject, &trial.folder, &trial.facts, term)?))
+    }
+
+    /// How the locks of a trial expire; `None` if this build does not know its cell.
+    fn lease_term(&self, facts: &TrialFacts) -> Option<LeaseTerm> {
+        let controls = self.planned("controls").ok()?.iter().map(|control| &control["cell"]);
+        let mut cells = self.planned("cells").ok()?.iter().chain(controls);
+        let cell = cells.find(|cell| cell["head"]["id"] == facts.cell)?;
+        let cell = serde_json::from_value::<Cell>(cell.clone()).ok()?.resolve().ok()?;
+        let granted = facts.agents.iter().filter_map(|agent| agent.session_timeout).max();
+        let driver = cell.strategy.driver().is_some();
+        // The trial has a lease for every driver whose backend has no sessions.
+        let sessions = driver && facts.renewed_lease_ns.is_none()
+            || cell.entry.needs.iter().any(|kind| {
+                matches!(kind, BackendKind::ZooKeeper | BackendKind::Etcd | BackendKind::Postgres)
+            });
+        let length = facts.renewed_lease_ns.map_or(cell.lock.lease, Duration::from_nanos);
+        let renews = cell.lock.renewed && cell.entry.renews && !driver;
+        Some(if sessions {
+            let granted = granted.map(|it| Duration::from_micros(it.granted_us));
+            LeaseTerm::Session(granted.or_else(|| asked(&*cell.strategy)))
+        } else if !(cell.strategy.lapses() || renews) || cell.entry.needs.is_empty() {
+            LeaseTerm::Endless
+        } else if cell.lock.renewed {
+            LeaseTerm::Renewed(length)
+        } else if driver {
+            LeaseTerm::Fixed(length)
+        } else {
+            LeaseTerm::Unknown
+        })
     }
 
     /// Adds a timeline for each kind of violation to `report`, or the reason why there is none.

@@ -152,7 +152,7 @@ impl ViolationKind {
             Self::DuplicateRebuild => {
                 "An expired value must be rebuilt only once, by the lock holder"
             }
-            Self::OverAdmission => "A rate limiter must not admit more requests than its limit",
+            Self::OverAdmission => "A rate or concurrency limit must not be exceeded",
             Self::FifoInversion => "Queued clients must be served in arrival order",
             Self::ReaderWriterOverlap => "A writer must have exclusive access",
             Self::PermitOverIssue => {

@@ -5,6 +5,8 @@ use crate::history::hold::UNIT;
 use crate::history::verdict::{Proof, Violation, ViolationKind};
 use crate::trace::lane::{Lane, collision, harmful};
 
+pub(super) const OVERCROWDED: &str = "one client too many";
+
 /// When, and in a few words what was wrong from then on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Breach {
@@ -22,6 +24,16 @@ impl Breach {
     /// Whether what happened `at` an instant in a lane is the breach itself. Evidence keeps times to about a microsecond.
     pub fn is(&self, at: Nanos, lane: usize) -> bool {
         self.lane == lane && at.abs_diff(self.from) <= UNIT
+    }
+
+    /// When the last of the named `lanes` entered a resource that was full.
+    pub(super) fn of_overcrowding(lanes: &[Lane]) -> Option<Self> {
+        let named = lanes.iter().enumerate().filter(|(_, lane)| lane.named);
+        let entries = named.filter_map(|(place, lane)| {
+            Some((place, lane.events.iter().find(|event| event.kind == EventKind::Enter)?))
+        });
+        let (lane, entry) = entries.max_by_key(|(_, entry)| entry.seq)?;
+        Some(Self { from: entry.at, to: entry.at, lane, words: OVERCROWDED })
     }
 
     /// When `violation`, of which `lanes` are the operations, came about; `None` if it is no matter of an instant.
@@ -71,7 +83,7 @@ fn overlap(evidence: &[Event], lanes: &[Lane]) -> Option<Breach> {
     let end = ends.map(|event| event.at).min().unwrap_or(later.at);
     let lane = |op| lanes.iter().position(|lane| lane.op == op);
     if end > later.at {
-        let words = "two definite holders";
+        let words = if lanes.len() > 2 { "too many holders" } else { "two definite holders" };
         return Some(Breach { from: later.at, to: end, lane: lane(later.op)?, words });
     }
     let place = lane(earlier.op)?;

@@ -19,6 +19,27 @@ pub(crate) fn because(
     }
 }
 
+/// Why it is a violation that more than `limit` clients were inside a resource.
+pub(super) fn overcrowded(limit: u32, lanes: &[Lane], breach: Option<&Breach>) -> String {
+    let here = breach.map(|it| {
+        format!("; {} entered while it was in use by {}", letter(it.lane), others(lanes, it))
+    });
+    format!(
+        "A resource must not have more concurrent clients than its limit of {limit}{}.",
+        here.unwrap_or_default()
+    )
+}
+
+/// The letters of all lanes but the accused one.
+fn others(lanes: &[Lane], breach: &Breach) -> String {
+    let others = (0..lanes.len()).filter(|place| *place != breach.lane);
+    match others.map(letter).collect::<Vec<_>>().split_last() {
+        None => "others".to_owned(),
+        Some((last, [])) => last.clone(),
+        Some((last, rest)) => format!("{} and {last}", rest.join(", ")),
+    }
+}
+
 /// What was so instead.
 fn here(
     violation: &Violation,
@@ -34,7 +55,10 @@ fn here(
     let victim = other().map_or_else(|| "another".to_owned(), |(place, _)| letter(place));
     Some(match violation.kind {
         ViolationKind::PermitOverIssue => {
-            format!("{accused} exceeded the holder limit while {victim} was still a holder")
+            format!(
+                "{accused} exceeded the holder limit while {} still held a permit",
+                others(lanes, breach)
+            )
         }
         kind if kind.is_overlap() && violation.proof == Some(Proof::Sequence) => format!(
             "the resource store served {victim} and {accused} alternately while both held the lock; times across hosts are estimates"

@@ -22,27 +22,40 @@ pub struct FaultWindow {
 impl FaultWindow {
     /// Those of `injections` that were at work within `span` and hit a server, or somebody in `lanes`.
     pub(crate) fn of(injections: &[Injection], lanes: &[Lane], span: (Nanos, Nanos)) -> Vec<Self> {
-        injections.iter().filter_map(|injection| Self::one(injection, lanes, span)).collect()
+        let at_work = |it: &&Injection| {
+            it.at_work().is_some_and(|(from, over)| from <= span.1 && span.0 <= over)
+        };
+        let windows = injections.iter().filter(at_work).filter_map(|it| Self::one(it, lanes));
+        windows.filter(Self::concerns_a_lane).collect()
     }
 
-    fn one(injection: &Injection, lanes: &[Lane], (first, last): (Nanos, Nanos)) -> Option<Self> {
-        let (from, over) = injection.at_work()?;
-        let hit = injection.workers.as_ref().map(|ranges| {
-            let hit = |lane: &Lane| {
-                let worker = lane.op.worker();
-                ranges.iter().any(|(from, to)| (*from..=*to).contains(&worker))
-            };
-            (0..lanes.len()).filter(|place| hit(&lanes[*place])).collect::<Vec<usize>>()
-        });
-        let at_work = from <= last && first <= over;
-        let concerns = hit.as_ref().is_none_or(|lanes| !lanes.is_empty());
-        (at_work && concerns).then(|| Self {
+    /// The last of `injections` that began by `at`, if possible one that hit a server or somebody in `lanes`.
+    /// Its effect may outlast it: a lost key, a moved clock, an extra permit.
+    pub(crate) fn last(injections: &[Injection], lanes: &[Lane], at: Nanos) -> Option<Self> {
+        let windows = injections.iter().filter_map(|it| Self::one(it, lanes));
+        windows.filter(|it| it.from <= at).max_by_key(|it| (it.concerns_a_lane(), it.from))
+    }
+
+    fn one(injection: &Injection, lanes: &[Lane]) -> Option<Self> {
+        let hit = |place: &usize| injection.concerns(lanes[*place].op.worker());
+        Some(Self {
             fault: injection.fault.clone(),
             target: injection.target.clone(),
-            from,
+            from: injection.struck()?,
             to: injection.ended,
-            lanes: hit,
+            lanes: injection.workers.as_ref().map(|_| (0..lanes.len()).filter(hit).collect()),
         })
+    }
+
+    fn concerns_a_lane(&self) -> bool {
+        self.lanes.as_ref().is_none_or(|lanes| !lanes.is_empty())
+    }
+
+    /// Whether it hit `lane` for some time between the two instants.
+    pub(super) fn held_up(&self, lane: usize, from: Nanos, to: Nanos) -> bool {
+        self.lanes.as_ref().is_none_or(|lanes| lanes.contains(&lane))
+            && self.from < to
+            && self.to.is_some_and(|end| end > from.max(self.from))
     }
 
     /// Whether it was something of an instant.
@@ -105,5 +118,8 @@ mod tests {
         for injection in elsewhere {
             assert_eq!(told(injection), []);
         }
+        let earlier = [injection(None, 10, Some(20)), injection(Some(vec![(4, 5)]), 30, Some(40))];
+        let last = |injections| FaultWindow::last(injections, &lanes, 100).map(|it| it.from);
+        assert_eq!([last(&earlier), last(&earlier[1..]), last(&[])], [Some(10), Some(30), None]);
     }
 }

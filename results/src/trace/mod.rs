@@ -1,26 +1,33 @@
 //! A violation told from its beginning to its end: who was there, what happened, and why it is one.
 
 pub(crate) mod breach;
+mod causes;
 pub(crate) mod explanation;
 pub mod fault_window;
 pub mod lane;
+mod lease_term;
 pub(crate) mod moment;
 pub mod ruler;
 pub mod swim_lanes;
 pub mod testimony;
 pub mod text;
 
+use std::path::Path;
+
+use crate::history::HistoryError;
 use crate::history::event::Nanos;
 use crate::history::injection::Injection;
+use crate::history::trial::TrialFacts;
 use crate::history::verdict::Violation;
 use crate::text::escape::{plain, shell};
-use crate::trace::explanation::because;
+use crate::trace::explanation::{because, overcrowded};
 use crate::trace::fault_window::FaultWindow;
 use crate::trace::lane::Lane;
 use crate::trace::moment::moments;
 use crate::trace::ruler::Ruler;
 
 pub use crate::trace::breach::Breach;
+pub use crate::trace::lease_term::LeaseTerm;
 pub use crate::trace::moment::{Moment, Sign};
 
 /// Which violation.
@@ -51,7 +58,7 @@ pub struct Trace<'a> {
     pub subject: Subject<'a>,
     /// The operations that it is about, in the order of their grants.
     pub lanes: Vec<Lane>,
-    /// The faults that were at work meanwhile and hit somebody in it, in the order in which they were due.
+    /// The faults that hit somebody in it from the first request on, or else the last fault before it.
     pub faults: Vec<FaultWindow>,
     /// What happened, in order of time.
     pub moments: Vec<Moment>,
@@ -68,20 +75,74 @@ pub struct Trace<'a> {
 impl<'a> Trace<'a> {
     /// The story of `subject`, of which `lanes` are the operations, in a trial with these `injections`.
     pub fn of(subject: Subject<'a>, lanes: Vec<Lane>, injections: &[Injection]) -> Self {
-        let breach = Breach::of(subject.violation, &lanes);
+        Self::with(subject, lanes, injections, LeaseTerm::Unknown, None)
+    }
+
+    /// The story of `subject`, out of the trial in `directory`. `term` describes leases whose end is not recorded.
+    ///
+    /// # Errors
+    ///
+    /// [`HistoryError`] as for reading the events of the trial.
+    pub fn read(
+        subject: Subject<'a>,
+        directory: &Path,
+        facts: &TrialFacts,
+        term: LeaseTerm,
+    ) -> Result<Self, HistoryError> {
+        let (lanes, omitted) = testimony::involved(directory, facts, subject.violation)?;
+        let limit = testimony::resource_limit(facts, subject.violation);
+        let mut trace = Self::with(subject, lanes, &facts.injections, term, limit);
+        if omitted > 0 {
+            trace.why = format!("{} Holders not shown: {omitted}.", trace.why);
+        }
+        Ok(trace)
+    }
+
+    /// `limit` is that of a resource that too many clients entered.
+    fn with(
+        subject: Subject<'a>,
+        lanes: Vec<Lane>,
+        injections: &[Injection],
+        term: LeaseTerm,
+        limit: Option<u32>,
+    ) -> Self {
+        let breach = match limit {
+            Some(_) => Breach::of_overcrowding(&lanes),
+            None => Breach::of(subject.violation, &lanes),
+        };
         let span = span(subject.violation, &lanes, breach.as_ref());
-        let faults = FaultWindow::of(injections, &lanes, span);
+        let requests = lanes.iter().filter_map(|lane| lane.asked(lane.events.first()?.key));
+        let mut faults =
+            FaultWindow::of(injections, &lanes, (requests.fold(span.0, Nanos::min), span.1));
         let zero = lanes.iter().map(Lane::begin).min().unwrap_or(span.0);
         let ruler = Ruler::new(zero, span.1 - span.0);
-        let mut moments = moments(&lanes, &ruler, span.1);
+        let mut moments = moments(&lanes, &ruler, span.1, term);
         if let Some(unmarked) =
             breach.filter(|breach| moments.iter().all(|moment| !breach.is(moment.at, moment.lane)))
         {
             moments.push(Moment::of_breach(&unmarked, subject.violation));
             moments.sort_by_key(|moment| (moment.at, moment.lane));
         }
-        let why = because(subject.violation, &lanes, breach.as_ref(), &ruler);
+        let mut why = match limit {
+            Some(limit) => overcrowded(limit, &lanes, breach.as_ref()),
+            None => because(subject.violation, &lanes, breach.as_ref(), &ruler),
+        };
+        let at = breach.map_or(if lanes.is_empty() { Nanos::MAX } else { span.1 }, |it| it.to);
+        if faults.iter().all(|fault| fault.from > at)
+            && let Some(last) = FaultWindow::last(injections, &lanes, at)
+        {
+            why += &causes::earlier(&last);
+            faults.insert(0, last);
+        }
+        why.extend(causes::late_replies(&mut moments, &lanes, &faults, &ruler, term));
         Self { subject, lanes, faults, moments, breach, span, ruler, why }
+    }
+
+    /// Why `lane` is shown although the violation does not name it.
+    fn role(&self, lane: &Lane) -> Option<&'static str> {
+        let holder = self.subject.violation.kind.is_overlap()
+            || self.breach.is_some_and(|it| it.words == breach::OVERCROWDED);
+        (!lane.named).then_some(if holder { "also held the lock" } else { "intervened" })
     }
 
     /// What it is called: `violation 3: leak`.

@@ -4,6 +4,7 @@ use crate::history::event::{Event, EventKind, Nanos, Outcome, Released, StepOutc
 use crate::history::verdict::{Violation, ViolationKind};
 use crate::trace::breach::Breach;
 use crate::trace::lane::Lane;
+use crate::trace::lease_term::LeaseTerm;
 use crate::trace::ruler::Ruler;
 
 /// What a moment looks like in a picture.
@@ -67,12 +68,12 @@ impl Moment {
 }
 
 /// What happened in `lanes`, in order of time, up to `last`.
-pub(crate) fn moments(lanes: &[Lane], ruler: &Ruler, last: Nanos) -> Vec<Moment> {
+pub(crate) fn moments(lanes: &[Lane], ruler: &Ruler, last: Nanos, term: LeaseTerm) -> Vec<Moment> {
     let mut moments = Vec::new();
     for (place, lane) in lanes.iter().enumerate() {
         for (number, event) in lane.events.iter().enumerate() {
             let (before, rest) = lane.events.split_at(number);
-            let told = Told { event, before, after: &rest[1..], ruler };
+            let told = Told { event, before, after: &rest[1..], ruler, term };
             moments.extend(told.moment(place));
         }
         moments.extend(lease_ends(lane, place, last));
@@ -108,6 +109,7 @@ struct Told<'a> {
     before: &'a [Event],
     after: &'a [Event],
     ruler: &'a Ruler,
+    term: LeaseTerm,
 }
 
 impl Told<'_> {
@@ -125,7 +127,13 @@ impl Told<'_> {
             _ => self.of_others()?,
         };
         let (at, key) = (self.event.at, self.event.key);
-        Some(Moment { at, lane, key, sign, words, label: label.to_owned(), weight })
+        // The picture has no end of the lease to draw, so the label describes it.
+        let label = if sign == Sign::Granted && self.event.seq == 0 {
+            format!("{label} with {}", self.term.words())
+        } else {
+            label.to_owned()
+        };
+        Some(Moment { at, lane, key, sign, words, label, weight })
     }
 
     fn of_lock(&self) -> Option<(Sign, u8, &'static str, String)> {
@@ -160,13 +168,17 @@ impl Told<'_> {
     fn granted(&self) -> String {
         let Event { at, key, seq: until, .. } = *self.event;
         let lease = match until {
-            0 => "with no expiry".to_owned(),
+            0 => format!("with {}", self.term.words()),
             until if until > at => {
                 format!("with {} of its lease left", self.ruler.length(until - at))
             }
             until => format!("{} after its lease had expired", self.ruler.length(at - until)),
         };
-        format!("acquires key {key}, {lease}")
+        match self.event.flags {
+            mode if mode & flags::PERMIT != 0 => format!("acquires a permit of key {key}, {lease}"),
+            mode if mode & flags::SHARED != 0 => format!("acquires key {key} as a reader, {lease}"),
+            _ => format!("acquires key {key}, {lease}"),
+        }
     }
 
     fn of_register(&self) -> Option<(Sign, u8, &'static str, String)> {

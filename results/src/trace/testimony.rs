@@ -4,21 +4,22 @@ use std::collections::HashMap;
 use std::path::Path;
 
 use crate::history::HistoryError;
-use crate::history::event::{Event, OpId};
-use crate::history::trial::TrialFacts;
+use crate::history::event::{Event, EventKind, OpId};
+use crate::history::hold::Hold;
+use crate::history::trial::{Check, TrialFacts};
 use crate::history::trial_files::readers;
-use crate::history::verdict::Violation;
+use crate::history::verdict::{Proof, Violation, ViolationKind};
 use crate::trace::lane::{Lane, Stretch, collision, writers};
 
 /// Operations that are shown at most.
-const LANES_MAX: usize = 6;
+const LANES_MAX: usize = 26;
 
 /// Takes the events of an operation, with its agent and instance.
 type Each<'a> = dyn FnMut((u32, u32), &[Event]) + 'a;
 
 /// The operations behind `violation`, in the order of their grants, out of the histories in `directory`.
 ///
-/// Where harm was done to the register and nobody who is named explains it, the operation is among them whose write came
+/// Where there were too many holders, all of them are among these. Where harm was done to the register and nobody who is named explains it, the operation is among them whose write came
 /// between what one that is named had read and what it wrote, if possible the last: what it wrote was made from what was no longer so.
 ///
 /// # Errors
@@ -29,6 +30,25 @@ pub fn lanes(
     facts: &TrialFacts,
     violation: &Violation,
 ) -> Result<Vec<Lane>, HistoryError> {
+    Ok(involved(directory, facts, violation)?.0)
+}
+
+/// The limit of concurrent clients, if `violation` is about that and not about a rate.
+pub(super) fn resource_limit(facts: &TrialFacts, violation: &Violation) -> Option<u32> {
+    facts.checks.iter().find_map(|check| match check {
+        Check::Overcrowding { limit } if violation.kind == ViolationKind::OverAdmission => {
+            Some(*limit)
+        }
+        _ => None,
+    })
+}
+
+/// The [`lanes`], and how many more there would be.
+pub(super) fn involved(
+    directory: &Path,
+    facts: &TrialFacts,
+    violation: &Violation,
+) -> Result<(Vec<Lane>, usize), HistoryError> {
     let named: Vec<OpId> = violation.evidence.iter().map(|event| event.op).collect();
     let mut lanes = Vec::new();
     each_operation(directory, facts, &mut |who, events| {
@@ -36,7 +56,18 @@ pub fn lanes(
             lanes.extend(Lane::of(who, true, events.to_vec()));
         }
     })?;
-    let harmful = if violation.kind.is_damage() { writers(&lanes) } else { Vec::new() };
+    let overcrowded = resource_limit(facts, violation).is_some();
+    if overcrowded || violation.kind.is_overlap() {
+        let by_sequence = overcrowded || violation.proof == Some(Proof::Sequence);
+        let key = violation.evidence.first().map(|event| event.key);
+        let holds = lanes.iter().flat_map(|lane| &lane.holds).filter(|it| Some(it.key) == key);
+        let last = holds.max_by_key(|it| if by_sequence { it.entered.into() } else { it.start });
+        if let Some(last) = last.copied() {
+            lanes.extend(holders(directory, facts, &named, &last, by_sequence)?);
+        }
+    }
+    let damage = violation.kind.is_damage() && !overcrowded;
+    let harmful = if damage { writers(&lanes) } else { Vec::new() };
     if harmful.iter().all(|place| collision(&lanes, *place).is_none()) {
         for place in harmful {
             let stretches: Vec<Stretch> = lanes[place].stretches().collect();
@@ -46,9 +77,42 @@ pub fn lanes(
             }
         }
     }
-    lanes.sort_by_key(|lane| (lane.begin(), lane.op));
+    let omitted = lanes.len().saturating_sub(LANES_MAX);
+    lanes.sort_by_key(|lane| (!lane.named, lane.begin(), lane.op));
     lanes.truncate(LANES_MAX);
-    Ok(lanes)
+    lanes.sort_by_key(|lane| (lane.begin(), lane.op));
+    Ok((lanes, omitted))
+}
+
+/// The operations besides the `named` ones that held the key when `last` acquired it, or that were inside when it entered.
+fn holders(
+    directory: &Path,
+    facts: &TrialFacts,
+    named: &[OpId],
+    last: &Hold,
+    by_sequence: bool,
+) -> Result<Vec<Lane>, HistoryError> {
+    let mut found = Vec::new();
+    each_operation(directory, facts, &mut |who, events| {
+        let of_key = || events.iter().filter(|event| event.key == last.key);
+        let went_on = if by_sequence {
+            let access = |it: &&Event| {
+                matches!(it.kind, EventKind::Read | EventKind::Write | EventKind::Exit)
+            };
+            of_key().filter(access).any(|event| event.seq > last.entered.into())
+        } else {
+            events[0].at <= last.start && of_key().next().is_some()
+        };
+        if !went_on || named.contains(&events[0].op) {
+            return;
+        }
+        let held = |hold: &Hold| match hold.key == last.key {
+            true if by_sequence => (1..last.entered).contains(&hold.entered),
+            same => same && (hold.start..hold.end()).contains(&last.start),
+        };
+        found.extend(Lane::of(who, false, events.to_vec()).filter(|it| it.holds.iter().any(held)));
+    })?;
+    Ok(found)
 }
 
 /// The operation that was the first to write within one of `stretches`.

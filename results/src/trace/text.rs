@@ -1,13 +1,16 @@
-//! A trace as text, for a terminal: at most 25 lines.
+//! A trace as text, for a terminal: at most 25 lines, and a few more for each further holder.
+
+use itertools::Itertools;
 
 use crate::history::event::Nanos;
 use crate::history::verdict::Violation;
 use crate::text::escape::plain;
 use crate::trace::lane::letter;
-use crate::trace::{Moment, Trace};
+use crate::trace::{Moment, Sign, Trace};
 
-/// Lines of a trace at most.
+/// Lines of a trace with two operations at most, and how many each further one adds.
 const LINES_MAX: usize = 25;
+const LINES_PER_LANE: usize = 4;
 /// Faults that are told at most.
 const FAULTS_MAX: usize = 3;
 
@@ -20,7 +23,8 @@ pub fn text(trace: &Trace<'_>) -> String {
     let replay = subject.replay.map(|command| format!("replay: {}", plain(command)));
     let closing: Vec<String> =
         [String::new(), format!("why: {}", trace.why)].into_iter().chain(replay).collect();
-    let room = LINES_MAX - lines.len() - closing.len() - 2;
+    let most = LINES_MAX + LINES_PER_LANE * trace.lanes.len().saturating_sub(2);
+    let room = most - lines.len() - closing.len() - 2;
     lines.extend(story(trace, room));
     lines.extend(closing);
     lines.join("\n") + "\n"
@@ -43,7 +47,7 @@ fn people(trace: &Trace<'_>) -> Vec<String> {
                 lane.op.worker(),
                 lane.agent,
                 lane.instance,
-                if lane.named { "" } else { ", which intervened" }
+                trace.role(lane).map(|role| format!(", which {role}")).unwrap_or_default()
             )
         })
         .collect();
@@ -91,7 +95,10 @@ fn story(trace: &Trace<'_>, room: usize) -> Vec<String> {
 
 /// What was done on purpose, and when it was undone.
 fn faults(trace: &Trace<'_>) -> Vec<Told> {
-    let told = trace.faults.iter().take(FAULTS_MAX).flat_map(|window| {
+    // Those that began last before the violation come first.
+    let at = trace.breach.map_or(trace.span.1, |breach| breach.from);
+    let nearest = trace.faults.iter().sorted_by_key(|it| (it.from > at, it.from.abs_diff(at)));
+    let told = nearest.take(FAULTS_MAX).flat_map(|window| {
         let line = |at, words| Told { at, who: "!".to_owned(), words };
         let undone = window.to.filter(|_| !window.is_instant());
         let over = undone.map(|at| line(at, format!("{} ends", window.fault)));
@@ -106,7 +113,9 @@ fn weightiest<'t>(trace: &'t Trace<'_>, most: usize) -> Vec<&'t Moment> {
     let mut places: Vec<usize> = (0..trace.moments.len()).collect();
     places.sort_by_key(|&place| {
         let moment = &trace.moments[place];
-        (!is_breach(trace, moment), !trace.lanes[moment.lane].named, u8::MAX - moment.weight)
+        let aside = !trace.lanes[moment.lane].named
+            && !matches!(moment.sign, Sign::Granted | Sign::LeaseEnd);
+        (!is_breach(trace, moment), aside, u8::MAX - moment.weight)
     });
     places.truncate(most);
     places.sort_unstable();

@@ -25,7 +25,10 @@ impl Bars<'_> {
         let over = hold.release_return().unwrap_or(hold.valid_until().max(hold.last_seen()));
         self.bar("perhaps", (begun, over), top);
         self.bar("certain", (hold.start, hold.end()), top);
-        self.lease(hold, top + BAR + 6.0);
+        // Nobody knows how long a lease was valid whose end is not recorded.
+        if hold.valid_until() != Nanos::MAX {
+            self.lease(hold, top + BAR + 6.0);
+        }
     }
 
     /// A wait for the lock `key` that ended at `until`.
@@ -38,7 +41,9 @@ impl Bars<'_> {
         }
         let words = format!("waiting since {}", self.ruler.instant(asked));
         if !self.frame.shows(asked) && width_of(&words) < to - from {
-            self.svg.text("label faint", (LEFT, level + 16.0), &words);
+            // A driver's possible hold covers its whole wait.
+            let covered = self.lane.holds.iter().any(|it| it.valid_until() == Nanos::MAX);
+            self.svg.text("label faint", (LEFT, level + if covered { 24.0 } else { 16.0 }), &words);
         }
     }
 
@@ -60,10 +65,7 @@ impl Bars<'_> {
         if ends {
             self.svg.line("lease-end", (to, level - 6.0), (to, level + 6.0));
         }
-        let words = match over {
-            Nanos::MAX => "no expiry".to_owned(),
-            until => format!("lease until {}", self.ruler.instant(until)),
-        };
+        let words = format!("lease until {}", self.ruler.instant(over));
         if ends && to + 6.0 + width_of(&words) <= RIGHT {
             self.svg.text("lease-word", (to + 6.0, level + 4.0), &words);
         } else {

@@ -3,6 +3,7 @@
 use crate::text::svg::Svg;
 use crate::trace::Trace;
 use crate::trace::fault_window::FaultWindow;
+use crate::trace::ruler::Ruler;
 
 use super::frame::{Frame, LEFT, MARGIN, RIGHT, WIDTH, width_of};
 
@@ -34,14 +35,21 @@ pub(super) fn ground(svg: &mut Svg, trace: &Trace<'_>, top: f64) {
 pub(super) fn rows(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, mut top: f64) {
     for window in &trace.faults {
         top += ROW;
-        row(svg, window, frame, top - 4.0);
+        row(svg, window, (frame, &trace.ruler), top - 4.0);
     }
 }
 
-fn row(svg: &mut Svg, window: &FaultWindow, frame: &Frame, level: f64) {
+fn row(svg: &mut Svg, window: &FaultWindow, (frame, ruler): (&Frame, &Ruler), level: f64) {
     let (from, width) = extent(window, frame);
     svg.rect("fault", (from, level - BAR + 4.0), (width, BAR), 2);
-    let words = format!("{}: {}", window.fault, window.target);
+    let when = match window.to {
+        _ if frame.span().0 <= window.from => String::new(),
+        Some(to) if !window.is_instant() => {
+            format!(", from {} to {}", ruler.instant(window.from), ruler.instant(to))
+        }
+        _ => format!(", at {}", ruler.instant(window.from)),
+    };
+    let words = format!("{}: {}{when}", window.fault, window.target);
     let room = width_of(&words) * 1.1;
     let after = from + width + 8.0;
     if after + room <= RIGHT {
@@ -55,7 +63,7 @@ fn row(svg: &mut Svg, window: &FaultWindow, frame: &Frame, level: f64) {
 
 /// Shades the lanes that a fault hit; `lanes` are the top and the height of each.
 pub(super) fn shades(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, lanes: &[(f64, f64)]) {
-    for window in &trace.faults {
+    for window in trace.faults.iter().filter(|it| it.to.is_none_or(|to| to >= frame.span().0)) {
         let (from, width) = extent(window, frame);
         for (place, (top, height)) in lanes.iter().enumerate() {
             if window.lanes.as_ref().is_none_or(|hit| hit.contains(&place)) {

@@ -86,7 +86,8 @@ fn head(svg: &mut Svg, trace: &Trace<'_>, y: f64) -> f64 {
 /// Why it is a violation, and the commands that tell it and repeat its trial; the height of the picture.
 fn foot(svg: &mut Svg, trace: &Trace<'_>, y: f64) -> f64 {
     svg.text("why strong", (MARGIN, y), "Why this is a violation");
-    let y = lines(svg, "why", (y + 2.0, LINE), &trace.why);
+    let sentences = trace.why.split_inclusive(". ");
+    let y = sentences.fold(y + 2.0, |y, words| lines(svg, "why", (y, LINE), words.trim_end()));
     let mut y = lines(svg, "command", (y + 6.0, SMALL_LINE), &trace.command());
     if let Some(replay) = trace.subject.replay {
         y = lines(svg, "command", (y, SMALL_LINE), replay);

@@ -32,7 +32,7 @@ impl<'t> Strip<'t> {
     ) -> Self {
         let lane = &trace.lanes[place];
         let moments = trace.moments.iter().filter(|moment| moment.lane == place);
-        Self { place, lane, signs: Signs::of(frame, moments, avoid), name: name(lane) }
+        Self { place, lane, signs: Signs::of(frame, moments, avoid), name: name(trace, lane) }
     }
 
     /// Where its first bar begins.
@@ -87,7 +87,7 @@ impl<'t> Strip<'t> {
 }
 
 /// Whose lane it is.
-fn name(lane: &Lane) -> Vec<(&'static str, String)> {
+fn name(trace: &Trace<'_>, lane: &Lane) -> Vec<(&'static str, String)> {
     let mut lines = vec![
         ("strong", format!("worker {}", lane.op.worker())),
         ("plain", format!("operation {}", lane.op.sequence())),
@@ -97,8 +97,6 @@ fn name(lane: &Lane) -> Vec<(&'static str, String)> {
     if !keys.is_empty() {
         lines.push(("faint", format!("key {}", keys.join(", "))));
     }
-    if !lane.named {
-        lines.push(("faint", "intervened".to_owned()));
-    }
+    lines.extend(trace.role(lane).map(|role| ("faint", role.to_owned())));
     lines
 }
