@@ -14,7 +14,7 @@ SLO = 0.1
 SCENARIO = """name: capacity-accuracy
 seed: {seed}
 strategies: [postgres-advisory-lock]
-workloads: [lock-only: {{ keys: 1, hold: 4ms }}]
+workloads: [{workload}]
 load: [constant: {{ rate: 1/s, arrivals: {arrivals} }}]
 clients: {{ instances: 1, workers: 16 }}
 lock: {{ acquire-timeout: 1s }}
@@ -26,8 +26,10 @@ gates: []
 
 def search(arrivals: str, seed: int, *flags: str) -> tuple[dict[str, Any], float]:
     """Returns the capacity of a FIFO lock, and its hold plus handoff in seconds."""
+    # Only stock can be split to reach a target.
+    workload = "seckill: { stock: 1000000, work: 4ms }" if flags else "lock-only: { keys: 1, hold: 4ms }"
     with tempfile.TemporaryDirectory() as folder:
-        Path(folder, "s.yaml").write_text(SCENARIO.format(seed=seed, arrivals=arrivals, slo=SLO))
+        Path(folder, "s.yaml").write_text(SCENARIO.format(seed=seed, arrivals=arrivals, slo=SLO, workload=workload))
         start = time.monotonic()
         command = [sys.argv[1], "capacity", f"{folder}/s.yaml", "--quiet", "--out", folder, *flags]
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
@@ -52,12 +54,12 @@ def simulated(service: float) -> float:
 def main() -> None:
     found, service = search("uniform", 1)
     print(f"uniform against 1 / (hold + handoff): {found['rate'] * service:.3f}")
-    runs = [search("poisson", seed) for seed in range(1, 5)] + [search("poisson", 5, "--target", "2000/s")]
+    runs = [search("poisson", seed) for seed in range(1, 6)]
     rates = [found["rate"] for found, _ in runs]
     median = statistics.median(rates)
     print(f"Poisson against the simulation: {median / simulated(statistics.median(s for _, s in runs)):.3f}")
     print(f"five searches against their median: {min(rates) / median:.3f} to {max(rates) / median:.3f}")
-    print("target:", runs[-1][0]["target"])
+    print("target:", search("poisson", 5, "--target", "2000/s")[0]["target"])
 
 
 if __name__ == "__main__":

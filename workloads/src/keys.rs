@@ -1,18 +1,36 @@
 //! Which lock key an arrival asks for: bound to its number, so that every strategy meets the same traffic.
 
+use std::sync::Arc;
+
 use rand::SeedableRng;
 use rand_distr::{Distribution, Zipf};
 use rand_xoshiro::SplitMix64;
 
-use crate::workload::Pick;
+/// Makes the choice of a segment independent of the choice of its item.
+const SEGMENT: u64 = 0x0073_6567_6d65_6e74;
+
+/// How arrivals choose their lock key.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub enum Pick {
+    /// Each worker has a key of its own.
+    Own,
+    /// Every key is as likely.
+    Uniform,
+    /// Key `k` (from 1) has a share proportional to `k` to the power of minus `exponent`.
+    Zipf {
+        /// Above 0; 1 is the classic.
+        exponent: f64,
+    },
+}
 
 /// Chooses keys. The same seed and arrival give the same key, in whatever order and process they are asked.
-/// It keeps nothing per key, however many there are.
 #[derive(Debug, Clone)]
 pub struct KeyPicker {
     keys: u32,
     seed: u64,
     rule: Rule,
+    /// If choices are split into segments: the first key of each, followed by the number of keys.
+    first_keys: Option<Arc<[u32]>>,
 }
 
 #[derive(Debug, Clone)]
@@ -32,19 +50,28 @@ impl KeyPicker {
                 Zipf::new(f64::from(keys.max(1)), exponent).map_or(Rule::Uniform, Rule::Zipf)
             }
         };
-        Self { keys: keys.max(1), seed, rule }
+        Self { keys: keys.max(1), seed, rule, first_keys: None }
+    }
+
+    /// Spreads the arrivals of choice `k` evenly over the keys from `first_keys[k]` up to `first_keys[k + 1]`.
+    pub(crate) fn split(self, first_keys: Arc<[u32]>) -> Self {
+        let split = first_keys.last() != Some(&self.keys);
+        Self { first_keys: split.then_some(first_keys), ..self }
     }
 
     /// The key of the `arrival`-th operation of the cell; `worker` is the one that carries it out.
     pub fn pick(&self, arrival: u64, worker: u32) -> u32 {
-        match &self.rule {
+        let choice = match &self.rule {
             Rule::Own => worker % self.keys,
             Rule::Uniform => scale(mix(self.seed, arrival), self.keys),
             Rule::Zipf(zipf) => {
                 let mut random = SplitMix64::seed_from_u64(mix(self.seed, arrival));
                 rank(zipf.sample(&mut random)).min(self.keys - 1)
             }
-        }
+        };
+        let Some(first_keys) = &self.first_keys else { return choice };
+        let (first, next) = (first_keys[choice as usize], first_keys[choice as usize + 1]);
+        first + scale(mix(self.seed ^ SEGMENT, arrival), next - first)
     }
 }
 
@@ -79,8 +106,7 @@ pub(crate) fn lot(seed: u64, arrival: u64) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use super::KeyPicker;
-    use crate::workload::Pick;
+    use super::{KeyPicker, Pick};
 
     fn counts(pick: Pick, keys: u32) -> Vec<u32> {
         let picker = KeyPicker::new(pick, keys, 42);
@@ -108,6 +134,21 @@ mod tests {
         // 1, 1/2, 1/3, 1/4 over their sum 25/12.
         for (count, share) in counts.iter().zip([4800, 2400, 1600, 1200]) {
             assert!(count.abs_diff(share) < 200, "{counts:?}");
+        }
+    }
+
+    #[test]
+    fn segments_share_the_arrivals_of_their_item() {
+        let items = KeyPicker::new(Pick::Zipf { exponent: 1.0 }, 3, 42);
+        let segments = items.clone().split([0, 3, 5, 6].into());
+        let mut counts = [0_u32; 6];
+        for arrival in 0..11_000 {
+            let key = segments.pick(arrival, 0) as usize;
+            assert_eq!([0, 0, 0, 1, 1, 2][key], items.pick(arrival, 0));
+            counts[key] += 1;
+        }
+        for (count, share) in counts.iter().zip([2000, 2000, 2000, 1500, 1500, 2000]) {
+            assert!(count.abs_diff(share) < 150, "{counts:?}");
         }
     }
 

@@ -10,25 +10,13 @@ use results::history::trial::Check;
 use serde_json::Value;
 use strategies::strategy::OptionError;
 
+use crate::keys::KeyPicker;
+pub use crate::keys::Pick;
 pub use crate::op::Op;
 use crate::register::RegisterError;
 pub use crate::register::RegisterSetup;
 use crate::register::guard::Guard;
 use crate::session::Session;
-
-/// How arrivals choose their lock key.
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub enum Pick {
-    /// Each worker has a key of its own.
-    Own,
-    /// Every key is as likely.
-    Uniform,
-    /// Key `k` (from 1) has a share proportional to `k` to the power of minus `exponent`.
-    Zipf {
-        /// Above 0; 1 is the classic.
-        exponent: f64,
-    },
-}
 
 /// How the operations of a workload want their lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -55,6 +43,11 @@ pub trait Workload {
 
     /// How arrivals choose among them.
     fn pick(&self) -> Pick;
+
+    /// The key of each arrival in a trial with this `seed`.
+    fn picker(&self, workers: u32, seed: u64) -> KeyPicker {
+        KeyPicker::new(self.pick(), self.keys(workers), seed)
+    }
 
     /// The longest time it means to work under the lock, for the check against the lease.
     fn work(&self) -> Duration;

@@ -12,7 +12,7 @@ fn search(bench: &Bench, more: &[&str]) -> Running {
 }
 
 #[test]
-fn a_hot_key_limits_the_rate_and_more_keys_reach_the_target() {
+fn a_hot_key_limits_the_rate_and_segments_reach_the_target() {
     let bench = Bench::new(&scenario(&[
         "strategies: [redisson-lock]",
         "workloads: [seckill: { items: 1, stock: 100000, work: 50ms }]",
@@ -31,6 +31,8 @@ fn a_hot_key_limits_the_rate_and_more_keys_reach_the_target() {
     let last = found["probes"].as_array().unwrap().last().unwrap();
     assert!(last["stage"] == "target" && last["keys"].as_u64() >= Some(2), "{found}");
     assert_eq!(found["target"]["verified"], last["passed"]);
+    assert_eq!(found["target"]["segments"], last["keys"], "the one item stays one item");
+    assert!(ended.stdout.contains(&format!("`segments: {}`", last["keys"])), "{ended:?}");
 
     assert_eq!(bench.command(&["judge", "runs/latest"]).ends().code, Some(1));
     assert_eq!(bench.run_json()["capacity"], run["capacity"]);

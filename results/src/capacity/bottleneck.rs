@@ -2,7 +2,7 @@
 
 use crate::capacity::settings::Shape;
 use crate::check::trial_result::TrialFigures;
-use crate::history::trial::{ServerFacts, TrialFacts};
+use crate::history::trial::{Check, ServerFacts, TrialFacts};
 use crate::metrics::saturation::cores;
 use crate::run::capacity::Bottleneck;
 
@@ -10,6 +10,8 @@ pub(super) const SATURATED: f64 = 0.9;
 /// Queueing breaks an SLO well before saturation, but a resource below this utilisation is not blamed.
 const BUSY: f64 = 0.4;
 const HELD: f64 = 0.75;
+/// A run that uses less of a core than this mostly sleeps, so other programs on its host do not limit it.
+const AWAKE: f64 = 0.15;
 
 pub(super) fn bottleneck(
     facts: &TrialFacts,
@@ -34,20 +36,47 @@ pub(super) fn bottleneck(
     let busy = figures.service.map(|it| it.busy_workers);
     // More CPUs would not help a key that is held most of the time.
     let held = shape.skew.and(figures.time_split).is_some_and(|it| it.work >= HELD);
+    let own =
+        facts.agents.iter().map(|it| it.cpu_us).chain(facts.servers.values().map(|it| it.cpu_us));
+    let asleep = utilisation(own.chain([facts.driver_cpu_us]).flatten().sum()) < AWAKE;
     // Causes come before their symptoms: a slow server keeps keys busy, and a hot key keeps workers waiting.
     let limit = busiest(&[
         (Bottleneck::Generator, agents.reduce(f64::max)),
         (Bottleneck::ResourceStore, servers(true, |it| it.cpu_us)),
         (Bottleneck::ServerCpu, server_cpu),
         (Bottleneck::Fsync, servers(false, |it| it.sync_us)),
-        (Bottleneck::HostCpu, host.filter(|_| !held)),
-        (Bottleneck::HotKey, shape.skew.and(figures.time_split).map(|it| 1.0 - it.idle)),
+        (Bottleneck::HostCpu, host.filter(|_| !held && !asleep)),
+        (Bottleneck::HotKey, shape.skew.and(key_busy(facts, figures))),
         (Bottleneck::Connections, busy.zip(shape.pool).map(|(busy, pool)| busy / pool as f64)),
         (Bottleneck::Workers, busy.map(|busy| busy / f64::from(facts.workers))),
     ]);
     let late =
         figures.latencies.get("pacer-lag").and_then(|it| it.p99.or(it.max)) > Some(slo_us / 2.0);
     if late && limit.1 < Some(SATURATED) { (Bottleneck::Generator, None) } else { limit }
+}
+
+/// The utilisation of the busiest key. Readers and permits have no time split, so theirs is estimated.
+pub(super) fn key_busy(facts: &TrialFacts, figures: &TrialFigures) -> Option<f64> {
+    if let Some(split) = figures.time_split.filter(|it| it.work > 0.0) {
+        return Some(1.0 - split.idle);
+    }
+    let holds = figures.latencies.get("hold.granted")?.count as f64;
+    let turn_us = median_us(figures, "hold.granted") + 2.0 * median_us(figures, "release.granted");
+    let holders = holds * turn_us * 1e3 / figures.window_ns.max(1) as f64;
+    let keys = f64::from(facts.keys.max(1));
+    let permits = facts.checks.iter().find_map(|check| match check {
+        Check::PermitOverIssue { limit } => Some(holders / keys / f64::from(*limit)),
+        _ => None,
+    });
+    // An M/M/1 queue with utilisation u has u² / (1 - u) waiters.
+    let waiters = (figures.service?.busy_workers - holders).max(0.0) / keys;
+    let queue = ((waiters * (waiters + 4.0)).sqrt() - waiters) / 2.0;
+    Some(queue.max(permits.unwrap_or(0.0)).min(1.0))
+}
+
+/// The median of a latency; 0 without samples.
+pub(super) fn median_us(figures: &TrialFigures, latency: &str) -> f64 {
+    figures.latencies.get(latency).and_then(|it| it.p50.or(it.max)).unwrap_or(0.0)
 }
 
 /// The first saturated resource, or else the busiest.

@@ -1,6 +1,7 @@
 //! Capacity search. The next probe and the answer are pure functions of the saved probes.
 
 mod bottleneck;
+mod demand;
 mod probe;
 mod saved;
 mod search;
@@ -8,8 +9,8 @@ mod settings;
 mod sizing;
 mod usl;
 
-pub use probe::PROBE_FILE;
-pub use saved::{attach, next_probe};
+pub use probe::{NextProbe, PROBE_FILE};
+pub use saved::{attach, next_probe, next_trial};
 pub use settings::{Lease, Settings, Shape, WORKERS_MAX};
 
 #[cfg(test)]

@@ -2,15 +2,31 @@
 
 use std::path::Path;
 
-use crate::capacity::bottleneck::bottleneck;
+use crate::capacity::bottleneck::{bottleneck, key_busy, median_us};
 use crate::capacity::settings::{Settings, Shape};
 use crate::check::judgement::{self, JudgeError, RESULT_FILE, TRIAL_FILE};
 use crate::history::trial::TrialFacts;
-use crate::run::capacity::{Bottleneck, ProbeResult};
+use crate::run::capacity::{Bottleneck, ProbeResult, ProbeSpec};
 use crate::run::wording::LONGEST_US;
 
 /// The load of a probe, in the folder of its trial.
 pub const PROBE_FILE: &str = "probe.json";
+
+/// The probe that a search needs next.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct NextProbe {
+    /// Its load.
+    pub spec: ProbeSpec,
+    /// The option of the workload that it changes, and the new value.
+    pub option: Option<(String, serde_json::Value)>,
+}
+
+impl From<ProbeSpec> for NextProbe {
+    fn from(spec: ProbeSpec) -> Self {
+        Self { spec, option: None }
+    }
+}
 
 pub(super) struct Probe {
     pub(super) result: ProbeResult,
@@ -18,6 +34,11 @@ pub(super) struct Probe {
     pub(super) limit: (Bottleneck, Option<f64>),
     pub(super) busy_workers: f64,
     pub(super) longest_hold_us: f64,
+    /// The medians of a hold and of a release.
+    pub(super) hold_us: f64,
+    pub(super) round_trip_us: f64,
+    /// The share of offered operations that the workload rejected.
+    pub(super) refused: f64,
     /// The utilisation of the busiest key.
     pub(super) key_busy: Option<f64>,
 }
@@ -71,6 +92,9 @@ fn one(folder: &Path, settings: &Settings, shape: &Shape) -> Result<Option<Probe
         },
         busy_workers: service.map_or(0.0, |it| it.busy_workers),
         longest_hold_us: holds.filter_map(|(_, it)| it.max).fold(0.0, f64::max),
-        key_busy: figures.time_split.map(|it| 1.0 - it.idle),
+        hold_us: median_us(figures, "hold.granted"),
+        round_trip_us: median_us(figures, "release.granted"),
+        refused: figures.outcomes.refused as f64 / offered.max(1) as f64,
+        key_busy: key_busy(&facts, figures),
     }))
 }

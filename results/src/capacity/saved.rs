@@ -5,10 +5,11 @@ use std::path::Path;
 use itertools::Itertools;
 
 use crate::capacity::bottleneck::SATURATED;
-use crate::capacity::probe::{self, Probe};
+use crate::capacity::demand::Demand;
+use crate::capacity::probe::{self, NextProbe, Probe};
 use crate::capacity::search::{Bracket, Replay};
 use crate::capacity::settings::{Settings, Shape};
-use crate::capacity::sizing;
+use crate::capacity::sizing::{self, Target};
 use crate::capacity::usl::fit;
 use crate::check::judgement::{self, JudgeError};
 use crate::run::capacity::{Bottleneck, Capacity, ProbeSpec, Stage};
@@ -16,24 +17,35 @@ use crate::run::cell::CellHead;
 use crate::run::{CellResult, RunResult};
 use crate::summary::cell_summary::CellSummary;
 
-/// The trial number and load of the next probe of a cell of the run in `directory`; `None` when its search is finished.
+/// [`next_trial`], without the changed option.
 pub fn next_probe(
     directory: &Path,
     settings: &Settings,
     head: &CellHead,
 ) -> Result<Option<(u32, ProbeSpec)>, JudgeError> {
+    Ok(next_trial(directory, settings, head)?.map(|(trial, next)| (trial, next.spec)))
+}
+
+/// The trial number and the next probe of a cell of the run in `directory`; `None` when its search is finished.
+pub fn next_trial(
+    directory: &Path,
+    settings: &Settings,
+    head: &CellHead,
+) -> Result<Option<(u32, NextProbe)>, JudgeError> {
     let Some(shape) = settings.cells.get(&head.id) else { return Ok(None) };
     let probes = probe::load(&directory.join("cells").join(&head.id), settings, shape)?;
     let trial = probes.last().map_or(0, |probe| probe.result.trial) + 1;
-    Ok(conclude(&probes, settings, shape, head).err().map(|spec| (trial, spec)))
+    Ok(conclude(&probes, settings, shape, head, true).err().map(|next| (trial, next)))
 }
 
+/// The answer, or the probe that is missing. Without `verify`, a target is only predicted.
 pub(super) fn conclude(
     probes: &[Probe],
     settings: &Settings,
     shape: &Shape,
     head: &CellHead,
-) -> Result<Capacity, ProbeSpec> {
+    verify: bool,
+) -> Result<Capacity, NextProbe> {
     let mut replay = Replay(probes.iter());
     let Bracket { low, high } = replay.search(shape)?;
     let (limited_by, utilisation) = match high {
@@ -43,10 +55,13 @@ pub(super) fn conclude(
     };
     let target = low
         .zip(settings.target)
-        .map(|(best, rate)| sizing::size(&mut replay, shape, best, limited_by, rate))
+        .map(|(best, rate)| {
+            Target { rate, shape, demand: Demand::of(head), best, limit: limited_by }
+                .size(verify.then_some(&mut replay))
+        })
         .transpose()?;
     if shape.closed_loop {
-        replay.probe(ProbeSpec {
+        Replay(probes.iter()).probe(ProbeSpec {
             stage: Stage::ClosedLoop,
             rate: 0.0,
             keys: shape.keys,
@@ -76,12 +91,16 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), JudgeError> {
     let Some(settings) = Settings::of(&run.scenario) else { return Ok(()) };
     let cores = run.environment["cpu_count"].as_f64();
     let mut sweeps = Vec::new();
-    run.capacity.clear();
+    let before = std::mem::take(&mut run.capacity);
     for cell in &mut run.cells {
         let Some(shape) = settings.cells.get(&cell.head.id) else { continue };
         let folder = directory.join("cells").join(&cell.head.id);
         let probes = probe::load(&folder, &settings, shape)?;
-        let Ok(capacity) = conclude(&probes, &settings, shape, &cell.head) else {
+        // A search that an earlier version finished may have verified other advice. It stays finished.
+        let finished = before.iter().any(|it| it.cell == cell.head.id);
+        let found = conclude(&probes, &settings, shape, &cell.head, true)
+            .or_else(|_| conclude(&probes, &settings, shape, &cell.head, !finished));
+        let Ok(capacity) = found else {
             run.partial = true;
             continue;
         };
@@ -92,7 +111,8 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), JudgeError> {
                 && !(it.limit.0 == Bottleneck::Generator && it.limit.1 >= Some(SATURATED))
         };
         let point = probes
-            .last()
+            .iter()
+            .rfind(|it| it.result.spec.stage == Stage::ClosedLoop)
             .filter(sound)
             .map(|it| (f64::from(shape.workers), it.result.served_per_second));
         sweeps.extend(sweep(&cell.head).map(|key| (key, (run.capacity.len(), point))));

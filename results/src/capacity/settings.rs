@@ -21,7 +21,7 @@ pub struct Settings {
     pub probe_us: f64,
     /// The pause that a suggested lease allows for.
     pub pause_us: f64,
-    /// The rate to size keys and workers for.
+    /// The rate to size the workload for.
     pub target: Option<f64>,
     /// The cells to search, by id.
     pub cells: BTreeMap<String, Shape>,

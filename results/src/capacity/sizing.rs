@@ -1,103 +1,171 @@
-//! The keys, workers and lease that a target needs.
+//! The segments, workers, hold time and lease that a target needs. The demand stays as the scenario has it.
 
-use crate::capacity::probe::Probe;
+use crate::capacity::bottleneck::SATURATED;
+use crate::capacity::demand::{Demand, whole};
+use crate::capacity::probe::{NextProbe, Probe};
 use crate::capacity::search::Replay;
 use crate::capacity::settings::{Lease, Settings, Shape, WORKERS_MAX};
-use crate::run::capacity::{Bottleneck, LeaseAdvice, ProbeSpec, Sizing, Stage};
+use crate::run::capacity::Bottleneck::{self, Ceiling, Generator, HotKey, Slo, Workers};
+use crate::run::capacity::{LeaseAdvice, ProbeSpec, ShorterHold, Sizing, Stage};
+use crate::workload::segments::Segments;
 
-/// The most keys that a workload can have.
-const KEYS_MAX: u32 = 1_000_000;
 /// The utilisation assumed to be safe for a key that was not the limit.
 const KEY_BUSY: f64 = 0.5;
-/// How often keys and workers are raised when probes reject them, and by how much.
-const ATTEMPTS: u32 = 4;
-const GROWTH: f64 = 1.12;
+/// The configurations that are tried at most, and how much more relief each gives the hottest key.
+const ATTEMPTS: u32 = 5;
+const GROWTH: f64 = 1.2;
+/// A rise in the share of rejected buyers that is worth a warning.
+const SOLD_OUT_RISE: f64 = 0.05;
 
-/// The share of the traffic that the hottest key gets among 1, 2, 3, ... keys.
-fn hot_shares(skew: f64) -> impl Iterator<Item = (u32, f64)> {
-    (1..=KEYS_MAX).scan(0.0, move |sum, keys| {
-        *sum += f64::from(keys).powf(-skew);
-        Some((keys, 1.0 / *sum))
-    })
+/// A target rate for one cell.
+pub(super) struct Target<'a> {
+    pub(super) rate: f64,
+    pub(super) shape: &'a Shape,
+    pub(super) demand: Demand,
+    /// The probe that confirmed the capacity.
+    pub(super) best: &'a Probe,
+    /// What limited the capacity.
+    pub(super) limit: Bottleneck,
 }
 
-/// The keys among which the hottest is as loaded at `factor` times the rate as it is among `keys` now.
-pub(super) fn keys_for(keys: u32, skew: f64, factor: f64) -> Option<u32> {
-    let (_, now) = hot_shares(skew).take(keys as usize).last()?;
-    hot_shares(skew).find(|(_, share)| share * factor <= now * (1.0 + 1e-9)).map(|(keys, _)| keys)
-}
+impl Target<'_> {
+    /// Predicts what the rate needs, and verifies that with the probes of `replay` where this machine can.
+    pub(super) fn size(&self, replay: Option<&mut Replay<'_>>) -> Result<Sizing, NextProbe> {
+        let (mut relief, mut headroom) = (self.relief(), 1.0);
+        let mut sizing = self.predict(relief, headroom);
+        if self.factor() <= 1.0 {
+            return Ok(Sizing { workers: self.shape.workers, verified: true, ..sizing });
+        }
+        let Some(replay) = replay else { return Ok(sizing) };
+        let predicted_keys = sizing.keys;
+        sizing.limited_by = Some(self.limit);
+        if !matches!(self.limit, HotKey | Workers | Slo) {
+            return Ok(sizing);
+        }
+        loop {
+            if sizing.workers > self.shape.target_workers_max {
+                let capped = self.shape.target_workers_max < WORKERS_MAX;
+                let limited_by = Some(if capped { Ceiling } else { Generator });
+                return Ok(Sizing { limited_by, attempts: 0, ..sizing });
+            }
+            let next = self.probe(&sizing);
+            let probe = replay.vote(next.spec, &mut 2).map_err(|_| next)?;
+            sizing.attempts += 1;
+            if probe.result.passed {
+                return Ok(self.confirmed(sizing, probe));
+            }
+            let limit = probe.limit.0;
+            sizing.limited_by = Some(limit);
+            let no_work_left = sizing.shorter_hold.as_ref().is_some_and(|it| it.work_us <= 0.0);
+            match limit {
+                _ if sizing.attempts == ATTEMPTS => return Ok(sizing),
+                Workers => headroom *= 2.0,
+                Slo if relief <= 1.0 => return Ok(sizing),
+                HotKey | Slo if self.shape.skew.is_some() && !no_work_left => {
+                    relief = self.more(relief, &sizing);
+                }
+                _ => return Ok(sizing),
+            }
+            let Sizing { attempts, limited_by, .. } = sizing;
+            let raised = self.predict(relief, headroom);
+            sizing = Sizing { predicted_keys, limited_by, attempts, ..raised };
+        }
+    }
 
-/// Predicts from the confirmed probe `best` what `rate` needs, and verifies that where this machine can.
-pub(super) fn size(
-    replay: &mut Replay<'_>,
-    shape: &Shape,
-    best: &Probe,
-    limit: Bottleneck,
-    rate: f64,
-) -> Result<Sizing, ProbeSpec> {
-    use Bottleneck::{Ceiling, Generator, HotKey, Slo, Workers};
-    let factor = rate / best.result.spec.rate;
-    let slack =
-        best.key_busy.filter(|_| limit != HotKey).map_or(1.0, |busy| (busy / KEY_BUSY).min(1.0));
-    let predict = |margin: f64| {
+    fn factor(&self) -> f64 {
+        self.rate / self.best.result.spec.rate
+    }
+
+    /// By what factor the load of the hottest key must fall; at most 1 if it need not.
+    fn relief(&self) -> f64 {
+        let expected = self.best.key_busy.unwrap_or(0.0) * self.factor();
+        match self.limit {
+            _ if self.shape.skew.is_none() || self.factor() <= 1.0 => 1.0,
+            HotKey => self.factor(),
+            // Waiters that poll can miss the SLO long before their key is busy.
+            Slo if expected >= KEY_BUSY => self.factor(),
+            _ if expected >= SATURATED => (expected / KEY_BUSY).min(self.factor()),
+            _ => 1.0,
+        }
+    }
+
+    /// The next relief that changes the configuration that `failed`. Segments are whole numbers, so one step may not.
+    fn more(&self, relief: f64, failed: &Sizing) -> f64 {
+        let mut relief = relief * GROWTH;
+        while failed.keys.is_some() && self.predict(relief, 1.0).keys == failed.keys {
+            relief *= GROWTH;
+        }
+        relief
+    }
+
+    fn predict(&self, relief: f64, headroom: f64) -> Sizing {
+        let Shape { skew, instances, .. } = *self.shape;
+        let split = skew.filter(|_| relief > 1.0).map(|skew| self.demand.split(skew, relief));
+        let shorter_hold = matches!(split, Some(None)).then(|| self.shorter_hold(relief));
+        let shortened = if shorter_hold.is_some() { relief } else { 1.0 };
         // Little's law gives the mean. Twice that, and some for bursts, keeps arrivals from waiting for a worker.
-        let mean = best.busy_workers * factor * margin / f64::from(shape.instances);
-        let workers = whole(2.0 * mean + 4.0 * mean.sqrt()).saturating_mul(shape.instances);
-        (
-            shape
-                .skew
-                .map_or(Some(workers), |skew| keys_for(shape.keys, skew, factor * slack * margin)),
-            workers,
-        )
-    };
-    if factor <= 1.0 && limit != HotKey {
-        let keys = Some(shape.keys);
-        return Ok(Sizing {
-            rate,
+        let mean = self.best.busy_workers * self.factor() / shortened / f64::from(instances);
+        let least = f64::from(self.shape.workers / instances);
+        let workers =
+            whole((2.0 * mean + 4.0 * mean.sqrt()).max(least) * headroom).saturating_mul(instances);
+        let keys = match &split {
+            Some(counts) => counts.as_ref().map(|counts| counts.iter().sum()),
+            None if skew.is_none() && self.factor() > 1.0 => Some(workers),
+            None => Some(self.shape.keys),
+        };
+        Sizing {
+            rate: self.rate,
             predicted_keys: keys,
             keys,
-            workers: shape.workers,
-            verified: true,
-            limited_by: None,
-        });
-    }
-    let (keys, workers) = predict(1.0);
-    let mut sizing = Sizing {
-        rate,
-        predicted_keys: keys,
-        keys,
-        workers,
-        verified: false,
-        limited_by: Some(limit),
-    };
-    for attempt in 0..ATTEMPTS {
-        let (Some(keys), workers) = predict(GROWTH.powf(attempt.into())) else { break };
-        if !matches!(sizing.limited_by, Some(HotKey | Workers | Slo)) {
-            break;
-        }
-        if workers > shape.target_workers_max {
-            sizing.limited_by =
-                Some(if shape.target_workers_max < WORKERS_MAX { Ceiling } else { Generator });
-            break;
-        }
-        let more = u32::from(attempt > 0 && sizing.limited_by == Some(HotKey));
-        let keys = keys.max(sizing.keys.unwrap_or(0) + more).min(KEYS_MAX);
-        let probe = replay.vote(ProbeSpec { stage: Stage::Target, rate, keys, workers }, &mut 2)?;
-        let verified = probe.result.passed;
-        sizing = Sizing {
-            keys: Some(keys),
             workers,
-            verified,
-            limited_by: (!verified).then_some(probe.limit.0),
-            ..sizing
-        };
+            verified: false,
+            limited_by: None,
+            attempts: 0,
+            segments: split.flatten().as_deref().map(Segments::shortest),
+            sold_out: None,
+            shorter_hold,
+        }
     }
-    Ok(sizing)
-}
 
-#[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
-fn whole(count: f64) -> u32 {
-    (count.ceil() as u32).max(1)
+    /// Only the work shrinks: resource accesses and the handoff, at least a round trip, take as long as before.
+    fn shorter_hold(&self, relief: f64) -> ShorterHold {
+        let Demand { work_option, work_us, works_per_hold, .. } = self.demand;
+        let current_hold_us = self.best.hold_us.max(work_us * works_per_hold);
+        let accesses = current_hold_us - work_us * works_per_hold;
+        let turn = (current_hold_us + self.best.round_trip_us) / relief;
+        let work_us = (turn - self.best.round_trip_us - accesses) / works_per_hold;
+        // Two significant digits, rounded down.
+        let step = 10_f64.powf((work_us.max(10.0).log10() - 1.0).floor());
+        let work_us = (work_us.max(0.0) / step).floor() * step;
+        ShorterHold {
+            option: work_option.to_owned(),
+            work_us,
+            hold_us: work_us * works_per_hold + accesses,
+            current_hold_us,
+            verified: false,
+        }
+    }
+
+    fn probe(&self, sizing: &Sizing) -> NextProbe {
+        let Sizing { rate, keys, workers, segments, shorter_hold, .. } = sizing.clone();
+        let stage = if shorter_hold.is_some() { Stage::ShorterHold } else { Stage::Target };
+        let work = shorter_hold.map(|it| (it.option, format!("{}us", it.work_us).into()));
+        let segments = segments.map(|it| ("segments".to_owned(), serde_json::json!(it)));
+        NextProbe {
+            spec: ProbeSpec { stage, rate, keys: keys.unwrap_or(self.shape.keys), workers },
+            option: work.or(segments),
+        }
+    }
+
+    fn confirmed(&self, mut sizing: Sizing, probe: &Probe) -> Sizing {
+        if let Some(hold) = &mut sizing.shorter_hold {
+            hold.verified = true;
+            return Sizing { limited_by: Some(HotKey), ..sizing };
+        }
+        let easier = sizing.segments.is_some() && probe.refused > self.best.refused + SOLD_OUT_RISE;
+        let sold_out = easier.then_some(probe.refused);
+        Sizing { verified: true, limited_by: None, sold_out, ..sizing }
+    }
 }
 
 pub(super) fn lease(probes: &[Probe], settings: &Settings, shape: &Shape) -> Option<LeaseAdvice> {

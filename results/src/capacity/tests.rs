@@ -1,16 +1,34 @@
 use proptest::prelude::*;
+use serde_json::{Value, json};
 
 use super::bottleneck::busiest;
+use super::demand::Demand;
 use super::probe::Probe;
 use super::saved::conclude;
-use super::sizing::keys_for;
 use super::usl::fit;
 use super::*;
 use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Scalability, Stage};
+use crate::run::cell::CellHead;
 use crate::run::sample::head;
+use crate::workload::segments::Segments;
+
+fn workload(options: &Value) -> CellHead {
+    CellHead { options: json!({ "workload": options }), ..head("a", "constant", "none") }
+}
 
 /// Searches a simulated lock whose keys take `limit` per second each. `disturb` may change any probe.
 fn search(
+    limit: f64,
+    max_rate: f64,
+    target: Option<f64>,
+    disturb: impl Fn(&mut ProbeResult),
+) -> Capacity {
+    let sale = workload(&json!({ "items": 1, "stock": 100_000, "work": "4ms" }));
+    search_in(&sale, limit, max_rate, target, disturb)
+}
+
+fn search_in(
+    head: &CellHead,
     limit: f64,
     max_rate: f64,
     target: Option<f64>,
@@ -37,9 +55,9 @@ fn search(
     };
     let mut probes = Vec::new();
     for trial in 1..60 {
-        let spec = match conclude(&probes, &settings, &shape, &head("a", "constant", "none")) {
+        let spec = match conclude(&probes, &settings, &shape, head, true) {
             Ok(capacity) => return capacity,
-            Err(spec) => spec,
+            Err(next) => next.spec,
         };
         let passed = spec.rate <= limit * f64::from(spec.keys);
         let mut result = ProbeResult {
@@ -60,6 +78,9 @@ fn search(
             limit: (limit, None),
             busy_workers: 2.0,
             longest_hold_us: 1.5e5,
+            hold_us: 4500.0,
+            round_trip_us: 100.0,
+            refused: if spec.keys > 50 { 0.2 } else { 0.0 },
             key_busy: Some(0.8),
         });
     }
@@ -117,8 +138,47 @@ fn a_rejected_prediction_is_raised_until_it_is_verified() {
 }
 
 #[test]
-fn skew_needs_more_keys_or_cannot_be_helped() {
-    assert_eq!([0.0, 1.0, 2.0].map(|skew| keys_for(1, skew, 4.0)), [Some(4), Some(31), None]);
+fn only_the_items_that_need_it_are_split() {
+    let split = |options: Value, skew, factor| {
+        let counts = Demand::of(&workload(&options)).split(skew, factor)?;
+        Some(Segments::shortest(&counts).to_string())
+    };
+    let shop = json!({ "items": 50, "stock": 1000 });
+    // The first item gets 67/s of 300/s, and one key carries 30/s.
+    assert_eq!(split(shop.clone(), 1.0, 67.0 / 30.0).unwrap(), "[3, 2]");
+    assert_eq!(split(shop.clone(), 0.0, 4.0).unwrap(), "4");
+    assert_eq!(split(shop, 1.0, 1001.0), None, "a segment needs a unit");
+    let already = json!({ "items": 50, "stock": 1000, "segments": [3, 2] });
+    assert_eq!(split(already, 1.0, 2.0).unwrap(), "[6, 3, 2, 2, 2]");
+    assert_eq!(split(json!({ "users": 50 }), 0.0, 2.0), None);
+}
+
+#[test]
+fn segments_that_sell_out_early_are_reported() {
+    let sold_out = |rate| search(200.0, 1e7, Some(rate), |_| {}).target.unwrap().sold_out;
+    assert_eq!([sold_out(2e3), sold_out(12e3)], [None, Some(0.2)]);
+}
+
+#[test]
+fn a_key_that_cannot_be_split_needs_a_shorter_hold() {
+    let series = workload(&json!({ "series": 1, "work": "4ms" }));
+    let size = |rate, passes| {
+        let found = search_in(&series, 200.0, 1e7, Some(rate), |probe| {
+            assert_eq!(probe.spec.keys, 1);
+            probe.passed |= passes && probe.spec.stage == Stage::ShorterHold;
+        });
+        found.target.unwrap()
+    };
+    let sizing = size(400.0, true);
+    assert_eq!((sizing.keys, sizing.verified), (None, false));
+    // Half of 4.6 ms, less 0.5 ms of accesses and a round trip.
+    let hold = sizing.shorter_hold.unwrap();
+    assert_eq!((hold.work_us, hold.hold_us, hold.verified), (1700.0, 2200.0, true));
+    let hopeless = size(4e3, false);
+    let hold = hopeless.shorter_hold.unwrap();
+    assert_eq!((hold.work_us, hold.verified, hopeless.attempts), (0.0, false, 1));
+    let within = size(100.0, false);
+    assert_eq!((within.keys, within.verified, within.shorter_hold), (Some(1), true, None));
 }
 
 #[test]

@@ -1,12 +1,15 @@
 //! The answers of a capacity search, in words.
 
+mod sizing;
+
 use crate::capacity::Settings;
 use crate::report::group::Group;
 use crate::report::value::Value;
 use crate::run::RunResult;
-use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Scalability, Sizing, Stage};
+use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Scalability, Stage};
 use crate::run::wording::{duration, number, percentage};
 use crate::text::lang::{Lang, tr};
+pub(super) use sizing::bottleneck;
 
 pub(super) fn conclusion(
     run: &RunResult,
@@ -34,9 +37,10 @@ pub(super) fn conclusion(
             );
             continue;
         };
-        let sizing =
-            found.target.as_ref().map(|it| target(it, &found.probes, lang)).unwrap_or_default();
-        lines.push(format!("{name}{}{}{sizing}", lang.pick(": ", "："), answer(found, lang)));
+        lines.push(format!("{name}{}{}", lang.pick(": ", "："), answer(found, lang)));
+        if let Some((sizing, shape)) = found.target.as_ref().zip(settings.cells.get(&found.cell)) {
+            lines.extend(sizing::advice(sizing, shape, lang));
+        }
         let (strategy, family) = (cell.head.strategy_label(), &group.family);
         lines.extend(
             found
@@ -93,53 +97,6 @@ fn answer(found: &Capacity, lang: Lang) -> String {
     )
 }
 
-pub(super) const fn bottleneck(limit: Bottleneck, lang: Lang) -> &'static str {
-    match limit {
-        Bottleneck::HotKey => lang.pick("the hottest key", "热点键"),
-        Bottleneck::ServerCpu => lang.pick("server CPU", "服务端 CPU"),
-        Bottleneck::Fsync => lang.pick("fsync", "刷盘"),
-        Bottleneck::Workers => lang.pick("too few workers", "并发 worker 不足"),
-        Bottleneck::Connections => lang.pick("too few connections", "连接数不足"),
-        Bottleneck::ResourceStore => lang.pick("the resource store", "资源存储"),
-        Bottleneck::Generator => lang.pick("the load generator", "施压端"),
-        Bottleneck::HostCpu => lang.pick("this host's CPUs", "本机 CPU"),
-        Bottleneck::Ceiling => lang.pick("the declared ceiling", "声明的负载上限"),
-        Bottleneck::Violation => lang.pick("a violation", "出现违规"),
-        Bottleneck::Slo => lang.pick(
-            "latency or errors, with no measured resource busy",
-            "延迟或错误，所测资源均不繁忙",
-        ),
-    }
-}
-
-fn target(sizing: &Sizing, probes: &[ProbeResult], lang: Lang) -> String {
-    let (rate, workers) = (number(sizing.rate), sizing.workers);
-    let Some(keys) = sizing.keys else {
-        return tr!(
-            lang,
-            " Even a million keys do not reach {rate}/s with this skew (extrapolated); split the hottest key.",
-            "在此倾斜度下，一百万个键也达不到 {rate}/s（外推）；请拆分最热的键。"
-        );
-    };
-    match sizing.limited_by.map(|it| bottleneck(it, lang)) {
-        None => tr!(
-            lang,
-            " For {rate}/s: keys {keys}, workers {workers}, verified.",
-            "{rate}/s 需要 {keys} 个键、{workers} 个 worker，已验证。"
-        ),
-        Some(limit) if probes.iter().any(|it| it.spec.stage == Stage::Target) => tr!(
-            lang,
-            " For {rate}/s: the extrapolated keys {keys}, workers {workers} failed here, limited by {limit}.",
-            "按外推的 {keys} 个键、{workers} 个 worker 未能在本机达到 {rate}/s，受限于{limit}。"
-        ),
-        Some(limit) => tr!(
-            lang,
-            " For {rate}/s: keys {keys}, workers {workers}, extrapolated and not verified; limited here by {limit}.",
-            "{rate}/s 需要 {keys} 个键、{workers} 个 worker，此为外推，未经验证；本次受限于{limit}。"
-        ),
-    }
-}
-
 fn scalability(fit: &Scalability, lang: Lang) -> String {
     match fit {
         Scalability::Refused(why) => {
@@ -176,6 +133,9 @@ pub(super) fn probe(probe: &ProbeResult, lang: Lang) -> String {
         Stage::Confirm => lang.pick("confirm", "确认").to_owned(),
         Stage::Target => {
             tr!(lang, "keys {keys}, workers {workers}", "{keys} 个键，{workers} 个 worker")
+        }
+        Stage::ShorterHold => {
+            tr!(lang, "shorter hold, workers {workers}", "缩短持锁时间，{workers} 个 worker")
         }
         Stage::ClosedLoop => {
             let rate = number(probe.served_per_second);

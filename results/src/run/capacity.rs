@@ -3,6 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::workload::segments::Segments;
+
 /// The highest arrival rate at which one cell meets the SLO.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
@@ -73,10 +75,12 @@ pub enum Stage {
     Search,
     /// A longer probe at the candidate rate.
     Confirm,
-    /// A longer probe at the target rate, with other keys and workers.
+    /// A longer probe at the target rate, with more segments and workers.
     Target,
     /// Closed-loop load, for the scalability fit.
     ClosedLoop,
+    /// A longer probe at the target rate, with less work under the lock.
+    ShorterHold,
 }
 
 /// The load of one probe.
@@ -135,9 +139,9 @@ pub struct LeaseAdvice {
 pub struct Sizing {
     /// The target.
     pub rate: f64,
-    /// The keys predicted from the capacity; `null` if no number is enough.
+    /// The lock keys predicted from the capacity, segments included; `null` if the hottest key cannot be split enough.
     pub predicted_keys: Option<u32>,
-    /// The keys of the last attempt to verify it, or else the prediction.
+    /// The lock keys of the last attempt to verify it, or else the prediction; `null` if the target is out of reach.
     pub keys: Option<u32>,
     /// Workers of all instances.
     pub workers: u32,
@@ -145,6 +149,34 @@ pub struct Sizing {
     pub verified: bool,
     /// What prevented the verification.
     pub limited_by: Option<Bottleneck>,
+    /// The configurations that were run at the target rate.
+    #[serde(default)]
+    pub attempts: u32,
+    /// The `segments` that `seckill` needs; `null` if it needs no more than it has.
+    #[serde(default)]
+    pub segments: Option<Segments>,
+    /// The share of buyers rejected as sold out, if small segments raised it and so made the verification easier.
+    #[serde(default)]
+    pub sold_out: Option<f64>,
+    /// The hold time that would reach a target that is out of reach.
+    #[serde(default)]
+    pub shorter_hold: Option<ShorterHold>,
+}
+
+/// Less work under a lock whose key cannot be split.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct ShorterHold {
+    /// The option of the workload that sets the work.
+    pub option: String,
+    /// Its value in the last attempt, or else the prediction.
+    pub work_us: f64,
+    /// The hold time with that work, resource accesses included.
+    pub hold_us: f64,
+    /// The hold time with the work of the scenario.
+    pub current_hold_us: f64,
+    /// Whether probes at the target rate confirmed it.
+    pub verified: bool,
 }
 
 /// The Universal Scalability Law, fitted to closed-loop throughput. Coefficients are the estimate and its 95% interval.

@@ -18,13 +18,13 @@ const NANOS_PER_MICRO: f64 = 1e3;
 pub struct Sale {
     /// Distinct orders stored in the resource.
     pub sold: u64,
-    /// Stocks that were opened: items times rounds.
+    /// Stocks that were opened: items, or their segments, times rounds.
     pub rounds: u64,
     /// Orders placed per second of the window; buyers that detected a lost lock placed none.
     pub orders_per_second: Option<f64>,
     /// Median time from first read to sell-out, over the stocks that sold out.
     pub sell_out_us: Option<f64>,
-    /// Units left unsold although buyers were rejected.
+    /// Units left unsold in a stock or segment that rejected buyers.
     pub undersold: u64,
     /// Orders stored more than once.
     pub duplicates: u64,

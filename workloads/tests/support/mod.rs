@@ -15,7 +15,6 @@ use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
 use test_servers::RedisServer;
 use tokio::task::{JoinSet, LocalSet};
 use workloads::caller::Caller;
-use workloads::keys::KeyPicker;
 use workloads::op::{Attempt, Op};
 use workloads::perform::{Cancel, perform};
 use workloads::register::guard::Guard;
@@ -177,7 +176,7 @@ async fn work(
 ) {
     let mut ticking = JoinSet::new();
     ticking.spawn_local(Rc::clone(&around.timer).drive());
-    let keys = KeyPicker::new(workload.pick(), workload.keys(trial.workers), 1);
+    let keys = workload.picker(trial.workers, 1);
     let cancel = Stop::new(trial.workers);
     let mut loops = Vec::new();
     for slot in 0..trial.workers {

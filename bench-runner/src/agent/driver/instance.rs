@@ -13,7 +13,6 @@ use strategies::connecting::together;
 use strategies::lock::LockInstance;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-use workloads::keys::KeyPicker;
 use workloads::op::Op;
 use workloads::perform::cancelled;
 use workloads::session::Session;
@@ -143,11 +142,7 @@ impl Instance {
             let plan = Timetable::of(assignment, start);
             let workers = assignment.clients.workers;
             let shift = Rc::new(Shift {
-                keys: KeyPicker::new(
-                    workload.pick(),
-                    workload.keys(assignment.clients.total()),
-                    assignment.seed,
-                ),
+                keys: workload.picker(assignment.clients.total(), assignment.seed),
                 workload,
                 // The last slot is the pacer's.
                 closing: Stop::new(workers + 1),

@@ -20,7 +20,7 @@ pub struct CapacityArgs {
     /// Search only the cells whose id matches this pattern (`*` and `?`).
     #[arg(long, value_name = "GLOB")]
     pub(crate) only: Option<String>,
-    /// Size keys and workers for this rate, such as 20000/s.
+    /// Find the segments, workers or hold time for this rate, such as 20000/s.
     #[arg(long, value_name = "RATE", value_parser = rate)]
     pub(crate) target: Option<f64>,
     /// The client pause that the suggested lease allows for; 1s by default.

@@ -5,8 +5,9 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::{Context, anyhow};
-use results::capacity::{Settings, next_probe};
+use results::capacity::{NextProbe, Settings, next_trial};
 use results::run::capacity::{ProbeSpec, Stage};
+use serde_json::Value;
 
 use crate::failure::Failure;
 use crate::plan::resolved::ResolvedCell;
@@ -26,19 +27,21 @@ pub(crate) fn next(
     directory: &Path,
 ) -> Result<Option<TrialSpec>, Failure> {
     for (number, cell) in plan.cells.iter().enumerate() {
-        let Some((trial, probe)) =
-            next_probe(directory, settings, &cell.head).context("could not read the probes")?
+        let Some((trial, NextProbe { spec: probe, option, .. })) =
+            next_trial(directory, settings, &cell.head).context("could not read the probes")?
         else {
             continue;
         };
-        let cell = with_load(cell, probe)?;
+        // From the work of the scenario, so that a shorter hold does not shorten its probe.
+        let work = cell.resolve()?.workload.work();
+        let cell = with_load(cell, probe, option)?;
         if !allows(plan, &cell) {
             return Err(Failure::usage(anyhow!(
                 "a probe of {} would exceed a ceiling",
                 cell.head.id
             )));
         }
-        let unit = (settings.probe_us / 1e6).max(10.0 * cell.workload.work().as_secs_f64());
+        let unit = (settings.probe_us / 1e6).max(10.0 * work.as_secs_f64());
         // A low rate gets up to four times as long, to reach the samples that the percentile needs.
         let samples = settings.percentile().samples_needed() as f64;
         let seconds = match probe.stage {
@@ -61,7 +64,11 @@ pub(crate) fn next(
     Ok(None)
 }
 
-fn with_load(cell: &Cell, probe: ProbeSpec) -> Result<ResolvedCell, Failure> {
+fn with_load(
+    cell: &Cell,
+    probe: ProbeSpec,
+    option: Option<(String, Value)>,
+) -> Result<ResolvedCell, Failure> {
     let mut cell = cell.clone();
     cell.load = match cell.load {
         Load::Constant { arrivals, .. } if probe.stage != Stage::ClosedLoop => {
@@ -70,24 +77,8 @@ fn with_load(cell: &Cell, probe: ProbeSpec) -> Result<ResolvedCell, Failure> {
         _ => CLOSED,
     };
     cell.clients.workers = probe.workers / cell.clients.instances;
-    let resolved = cell.resolve()?;
-    let has_keys = |it: &ResolvedCell| it.workload.keys(probe.workers) == probe.keys;
-    if has_keys(&resolved) {
-        return Ok(resolved);
+    if let Some((name, value)) = option {
+        cell.workload.options[name] = value;
     }
-    // Each workload has its own name for its keys: items, users, accounts.
-    let options = resolved.workload.options();
-    let changed = |name: &String| {
-        let mut cell = cell.clone();
-        cell.workload.options[name] = probe.keys.into();
-        cell.resolve().ok().filter(has_keys)
-    };
-    let found = options.as_object().and_then(|options| options.keys().find_map(changed));
-    found.ok_or_else(|| {
-        Failure::usage(anyhow!(
-            "{} cannot run with {} keys; choose another --target",
-            cell.workload.name,
-            probe.keys
-        ))
-    })
+    cell.resolve()
 }

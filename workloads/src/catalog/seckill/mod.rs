@@ -11,7 +11,7 @@ use strategies::clock::Moment;
 use strategies::options;
 use strategies::strategy::OptionError;
 
-use crate::keys::lot;
+use crate::keys::{KeyPicker, lot};
 use crate::op::{Attempt, Op};
 use crate::range::within;
 use crate::register::guard::Guard;
@@ -19,9 +19,11 @@ use crate::register::{RegisterError, RegisterSetup};
 use crate::session::{Held, Session, Standing};
 use crate::workload::{Entry, Pick, Workload};
 
+mod layout;
 mod sale;
 mod settings;
 
+use layout::Layout;
 use sale::STEPS;
 use settings::{Choice, Options};
 
@@ -35,7 +37,8 @@ pub(super) static ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-Each operation is one buyer ordering one unit of an item. The arrival determines the item, whose number is the lock key.
+Each operation is one buyer ordering one unit of an item. The arrival determines the item, whose number is the lock key
+unless it has `segments`.
 
 1. **Pre-check** the stock without the lock. If it is sold out, the buyer is rejected (**refused**) and the item's next round
    opens with full stock, unless `rounds` is exhausted.
@@ -63,7 +66,12 @@ worker under open-loop load, or back to back under closed-loop load. Both submis
 The ID is checked under the lock, so it can be stored twice only if two critical sections overlap. With `rounds: 1`,
 continued load also measures the period after the sale, when the pre-check rejects all buyers.
 
-**Invariant**, per item and round, after the load ends: there are at most `stock` distinct orders (otherwise *oversell*), and
+**Segments.** `segments: 4` splits the stock of every item evenly over four lock keys; `segments: [3, 2]` splits only the first
+two items, which are the most popular under `pick: zipf`. Demand per item does not change. A hash of the order ID selects the
+segment, so retries and duplicates use the same one. Each segment has its own rounds, and a buyer who finds it sold out does
+not try another. Keys are numbered by item, then segment. `lockbench capacity --target` finds the segments that a rate needs.
+
+**Invariant**, per item or segment and round, after the load ends: there are no more distinct orders than units (otherwise *oversell*), and
 every confirmed order is stored and deducted from the stock (otherwise *lost-update*).
 
 `sale` in the results counts units sold, orders stored twice, retries, duplicate submissions, and buyers rejected by the
@@ -73,6 +81,7 @@ pre-check.
 |---|---|---|
 | `items` | `1` | number of items, each with its own lock |
 | `stock` | `100` | units per item and round |
+| `segments` | `1` | locks that an item's stock is split over: a number for every item, or a list for the first items |
 | `work` | `1ms` | work time under the lock |
 | `rounds` | `unlimited` | number of sale rounds before an item stays sold out |
 | `pick` | `uniform` | item distribution: `uniform`, or `zipf` (the k-th item has a share proportional to 1/k) |
@@ -86,6 +95,7 @@ const CLICKS: u64 = 0x636c_6963_6b73;
 
 struct Seckill {
     options: Options,
+    layout: Layout,
 }
 
 /// Number of the buyer's order: that of the arrival, which is below 2^63.
@@ -104,7 +114,7 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
             message: format!("{} is out of range: use a number from 0 to 1", options.duplicates),
         });
     }
-    Ok(Box::new(Seckill { options }))
+    Ok(Box::new(Seckill { layout: Layout::new(&options)?, options }))
 }
 
 #[async_trait(?Send)]
@@ -118,7 +128,11 @@ impl Workload for Seckill {
     }
 
     fn keys(&self, _workers: u32) -> u32 {
-        self.options.items
+        self.layout.keys()
+    }
+
+    fn picker(&self, _workers: u32, seed: u64) -> KeyPicker {
+        KeyPicker::new(self.pick(), self.options.items, seed).split(self.layout.first_keys.clone())
     }
 
     fn pick(&self) -> Pick {
@@ -143,12 +157,12 @@ impl Workload for Seckill {
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        sale::open(setup, &self.options).await
+        sale::open(setup, &self.layout).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
-        let Options { stock, rounds, .. } = self.options;
-        let shop = [op.key, rounds.0.unwrap_or(0), stock].map(i64::from);
+        let rounds = self.options.rounds.0.unwrap_or(0);
+        let shop = [op.key, rounds, self.layout.stock(op.key)].map(i64::from);
         let look = match session.look(op, &STEPS.look, &shop).await {
             Ok(look) => look,
             Err(outcome) => return outcome,
@@ -170,12 +184,12 @@ impl Workload for Seckill {
     }
 
     async fn aftermath(&self, setup: &RegisterSetup) -> Result<Aftermath, RegisterError> {
-        let pools = sale::pools(setup, &self.options).await?;
+        let pools = sale::pools(setup, &self.layout).await?;
         Ok(Aftermath { pools: Some(pools), ..Aftermath::default() })
     }
 
     async fn clear(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        sale::clear(setup, &self.options).await
+        sale::clear(setup, &self.layout).await
     }
 
     fn doubles(&self, arrival: u64, seed: u64) -> bool {

@@ -4,7 +4,7 @@
 //! `stock:<item>:<round>`, `orders:<item>:<round>` (ids of operations, each with the number of its order behind a colon),
 //! `numbers:<item>:<round>` (the set of these numbers), `pool:<item>:<round>` (hash: `first` look,
 //! sold `out`, both in microseconds of the witness's clock; `turned` away), `present:<item>` (who is in
-//! the section), `fence:<item>` (the highest token).
+//! the section), `fence:<item>` (the highest token). Here an item is a lock key: each segment counts as one.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -13,7 +13,7 @@ use redis::{Pipeline, Value, pipe};
 use results::history::books::Pool;
 use results::history::event::OpId;
 
-use super::settings::Options;
+use super::layout::Layout;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
 /// How many pools are read in one round trip.
@@ -132,16 +132,16 @@ return answer(true, true, 0, 0, round)
 ";
 
 /// Lays out the first round of each item.
-pub(super) async fn open(setup: &RegisterSetup, options: &Options) -> Result<(), RegisterError> {
+pub(super) async fn open(setup: &RegisterSetup, layout: &Layout) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
     for step in STEPS.all() {
         register.load(step).await?;
     }
-    for items in batches(0..options.items) {
+    for items in batches(0..layout.keys()) {
         let mut pipe = pipe();
         for item in items {
             pipe.set(format!("{}:round:{item}", setup.prefix), 1).ignore();
-            pipe.set(format!("{}:stock:{item}:1", setup.prefix), options.stock).ignore();
+            pipe.set(format!("{}:stock:{item}:1", setup.prefix), layout.stock(item)).ignore();
         }
         register.query::<()>(&pipe).await?;
     }
@@ -154,11 +154,11 @@ type Found = (Option<i64>, Vec<String>, HashMap<String, String>);
 /// Reads all pools.
 pub(super) async fn pools(
     setup: &RegisterSetup,
-    options: &Options,
+    layout: &Layout,
 ) -> Result<Vec<Pool>, RegisterError> {
     let register = Register::connect(setup).await?;
     let mut pools = Vec::new();
-    for places in batches(places(&register, options).await?) {
+    for places in batches(places(&register, layout).await?) {
         let mut pipe = pipe();
         for place in &places {
             ask(&mut pipe, register.prefix(), *place);
@@ -168,16 +168,16 @@ pub(super) async fn pools(
         for place in places {
             let three: Vec<_> = answers.by_ref().take(3).collect();
             let found: Found = register.read(&Value::Array(three))?;
-            pools.push(pool(place, found, options));
+            pools.push(pool(place, found, layout));
         }
     }
     Ok(pools)
 }
 
 /// All items with all rounds that were opened.
-async fn places(register: &Register, options: &Options) -> Result<Vec<(u32, u32)>, RegisterError> {
+async fn places(register: &Register, layout: &Layout) -> Result<Vec<(u32, u32)>, RegisterError> {
     let mut places = Vec::new();
-    for items in batches(0..options.items) {
+    for items in batches(0..layout.keys()) {
         let mut pipe = pipe();
         for item in &items {
             pipe.get(format!("{}:round:{item}", register.prefix()));
@@ -196,13 +196,13 @@ fn ask(pipe: &mut Pipeline, prefix: &str, (item, round): (u32, u32)) {
     pipe.hgetall(format!("{prefix}:pool:{item}:{round}"));
 }
 
-fn pool((item, round): (u32, u32), (stock, orders, notes): Found, options: &Options) -> Pool {
+fn pool((item, round): (u32, u32), (stock, orders, notes): Found, layout: &Layout) -> Pool {
     let (takings, orders) = orders.iter().filter_map(|order| taking(order)).unzip();
     let micros = |note: &str| notes.get(note).and_then(|text| text.parse::<u64>().ok());
     Pool {
-        name: format!("item {item}, round {round}"),
+        name: format!("{}, round {round}", layout.name(item)),
         key: item,
-        initial: i64::from(options.stock),
+        initial: i64::from(layout.stock(item)),
         remaining: stock.unwrap_or(0),
         exhausted: notes.contains_key("turned"),
         takings,
@@ -221,10 +221,10 @@ fn taking(text: &str) -> Option<(OpId, u64)> {
 }
 
 /// Deletes everything that [`open`] and the steps made.
-pub(super) async fn clear(setup: &RegisterSetup, options: &Options) -> Result<(), RegisterError> {
+pub(super) async fn clear(setup: &RegisterSetup, layout: &Layout) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
     let prefix = register.prefix();
-    for places in batches(places(&register, options).await?) {
+    for places in batches(places(&register, layout).await?) {
         let mut pipe = pipe();
         for (item, round) in places {
             for kind in ["stock", "orders", "numbers", "pool"] {
@@ -233,7 +233,7 @@ pub(super) async fn clear(setup: &RegisterSetup, options: &Options) -> Result<()
         }
         register.query::<()>(&pipe).await?;
     }
-    for items in batches(0..options.items) {
+    for items in batches(0..layout.keys()) {
         let mut pipe = pipe();
         pipe.unlink(format!("{prefix}:seq")).ignore();
         for item in items {

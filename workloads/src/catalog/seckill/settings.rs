@@ -2,12 +2,13 @@
 
 use std::borrow::Cow;
 
+use results::workload::segments::Segments;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{self, Deserializer, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
 use strategies::units::Period;
 
-#[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Options {
     /// Number of items, each with its own lock.
@@ -16,6 +17,9 @@ pub(super) struct Options {
     /// Units per item and round.
     #[schemars(range(min = 1))]
     pub(super) stock: u32,
+    /// Splits an item's stock over this many locks: a number for every item, or a list for the first items. Default: 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) segments: Option<Segments>,
     /// Work time under the lock.
     pub(super) work: Period,
     /// Number of sale rounds before an item stays sold out.
@@ -47,6 +51,7 @@ impl Default for Options {
         Self {
             items: 1,
             stock: 100,
+            segments: None,
             work: Period::millis(1),
             rounds: Rounds(None),
             pick: Choice::Uniform,

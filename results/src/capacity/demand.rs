@@ -1,0 +1,61 @@
+//! The user's demand, which sizing must keep, and what may change under it: segments and work.
+
+use serde::Deserialize;
+
+use crate::run::cell::CellHead;
+use crate::text::duration;
+use crate::workload::segments::Segments;
+
+/// The most keys that a workload can have.
+const KEYS_MAX: f64 = 1e6;
+
+pub(super) struct Demand {
+    /// The option that sets the work under the lock.
+    pub(super) work_option: &'static str,
+    pub(super) work_us: f64,
+    /// How often one hold does that work.
+    pub(super) works_per_hold: f64,
+    /// Only stock can be split. A user's quota, an account or a series needs its one lock.
+    stock: Option<Stock>,
+}
+
+#[derive(Deserialize)]
+struct Stock {
+    items: u32,
+    #[serde(rename = "stock")]
+    units: u32,
+    segments: Option<Segments>,
+}
+
+impl Demand {
+    pub(super) fn of(head: &CellHead) -> Self {
+        let options = &head.options["workload"];
+        let work = |name| Some((name, duration::read(options[name].as_str()?)?.0 / 1e3));
+        let (work_option, work_us) =
+            ["work", "hold", "rebuild"].into_iter().find_map(work).unwrap_or(("work", 0.0));
+        Self {
+            work_option,
+            work_us,
+            works_per_hold: if head.workload == "reentrant" { 2.0 } else { 1.0 },
+            stock: Stock::deserialize(options).ok(),
+        }
+    }
+
+    /// The segments of each item with which no key, at `factor` times the rate, gets more than the hottest does now.
+    /// `None` if the workload has no stock, or too little of it.
+    pub(super) fn split(&self, skew: f64, factor: f64) -> Option<Vec<u32>> {
+        let Stock { items, units, segments } = self.stock.as_ref()?;
+        let now = |item| f64::from(segments.as_ref().map_or(1, |it| it.of(item)));
+        let weight = |item: u32| f64::from(item + 1).powf(-skew);
+        let hottest = (0..*items).map(|item| weight(item) / now(item)).reduce(f64::max)?;
+        let needed = |item| (weight(item) * factor / hottest - 1e-9).max(now(item));
+        let counts: Vec<u32> = (0..*items).map(|item| whole(needed(item))).collect();
+        let keys: f64 = counts.iter().copied().map(f64::from).sum();
+        (keys <= KEYS_MAX && counts.iter().all(|count| count <= units)).then_some(counts)
+    }
+}
+
+#[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
+pub(super) fn whole(count: f64) -> u32 {
+    (count.ceil() as u32).max(1)
+}

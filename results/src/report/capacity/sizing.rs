@@ -1,0 +1,149 @@
+//! What a target rate needs, in words and in settings to paste into the scenario.
+
+use crate::capacity::Shape;
+use crate::run::capacity::{Bottleneck, ShorterHold, Sizing};
+use crate::run::wording::{duration, number, percentage};
+use crate::text::lang::{Lang, tr};
+use crate::workload::segments::Segments;
+
+/// A longer list of segments would be cut off in a report.
+const SETTING_MAX: usize = 200;
+
+pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> {
+    let rate = number(sizing.rate);
+    let (workers, each) = (sizing.workers, sizing.workers / shape.instances.max(1));
+    let clients = format!("`clients: {{ instances: {}, workers: {each} }}`", shape.instances);
+    if let Some(hold) = &sizing.shorter_hold {
+        return out_of_reach(sizing, hold, &clients, lang);
+    }
+    let status = status(sizing, sizing.verified, lang);
+    let Some(segments) = &sizing.segments else {
+        return vec![if shape.skew.is_some() && sizing.keys != Some(shape.keys) {
+            tr!(
+                lang,
+                "An earlier version sized {rate}/s by changing the number of keys, and so the demand; resume the search to size it again.",
+                "旧版本通过改变键的数量来估算 {rate}/s，这改变了业务需求；请继续该搜索以重新估算。"
+            )
+        } else if sizing.verified && sizing.attempts == 0 && workers == shape.workers {
+            tr!(lang, "{rate}/s is within that capacity.", "{rate}/s 在该容量之内。")
+        } else {
+            tr!(
+                lang,
+                "For {rate}/s, use {workers} workers: {clients} ({status}).",
+                "{rate}/s 需要 {workers} 个 worker：{clients}（{status}）。"
+            )
+        }];
+    };
+    let which = which(segments, lang);
+    let setting = Some(format!("`segments: {segments}`"))
+        .filter(|it| it.len() <= SETTING_MAX)
+        .unwrap_or_else(|| {
+            tr!(lang, "`target.segments` of run.json", "run.json 的 `target.segments`")
+        });
+    let mut lines = vec![
+        tr!(
+            lang,
+            "For {rate}/s, split the stock of {which}, and use {workers} workers ({status}).",
+            "{rate}/s 需要拆分库存：{which}，并使用 {workers} 个 worker（{status}）。"
+        ),
+        tr!(
+            lang,
+            "Set {setting} in seckill, and {clients}.",
+            "请在 seckill 中设置 {setting}，并设置 {clients}。"
+        ),
+    ];
+    lines.extend(sizing.sold_out.map(percentage).map(|share| {
+        tr!(
+            lang,
+            "Segments this small rejected {share} of the buyers as sold out, which lightened the load; raise `stock` and search again.",
+            "分段过小，{share} 的买家因售罄被拒绝，负载因此偏轻；请增大 `stock` 后重新搜索。"
+        )
+    }));
+    lines
+}
+
+fn which(segments: &Segments, lang: Lang) -> String {
+    match segments {
+        Segments::Each(count) => {
+            tr!(lang, "each item into {count} segments", "每个商品 {count} 段")
+        }
+        Segments::First(counts) => {
+            let split = counts.iter().enumerate().filter(|(_, count)| **count > 1);
+            let items: Vec<String> = split
+                .map(|(item, count)| {
+                    tr!(lang, "item {item} into {count} segments", "商品 {item} 分 {count} 段")
+                })
+                .collect();
+            lang.list(&items.iter().map(String::as_str).collect::<Vec<_>>())
+        }
+    }
+}
+
+fn out_of_reach(sizing: &Sizing, hold: &ShorterHold, clients: &str, lang: Lang) -> Vec<String> {
+    let (rate, option) = (number(sizing.rate), &hold.option);
+    let (now, needed) = (duration(hold.current_hold_us), duration(hold.hold_us));
+    let work = match hold.work_us {
+        us if (1.0..1e3).contains(&us) => format!("{us}us"),
+        us => format!("{}ms", us / 1e3),
+    };
+    let status = status(sizing, hold.verified, lang);
+    let remedy = if hold.work_us <= 0.0 && !hold.verified {
+        tr!(
+            lang,
+            "No hold time is short enough: even `{option}: 0ms` leaves too little time for round trips ({status}).",
+            "缩短持锁时间也无法达到：即使 `{option}: 0ms`，留给网络往返的时间也不够（{status}）。"
+        )
+    } else if sizing.attempts > 0 && !hold.verified {
+        tr!(
+            lang,
+            "No shorter hold time was confirmed, down to {needed} with `{option}: {work}` ({status}).",
+            "持锁时间缩短到 {needed}（`{option}: {work}`）仍未通过验证（{status}）。"
+        )
+    } else {
+        tr!(
+            lang,
+            "A hold time of {needed} would reach it: set `{option}: {work}` in the workload, and {clients} ({status}).",
+            "持锁时间缩短到 {needed} 即可达到：请在工作负载中设置 `{option}: {work}`，并设置 {clients}（{status}）。"
+        )
+    };
+    let verdict = tr!(
+        lang,
+        "{rate}/s is out of reach with a hold time of {now}: the hottest key cannot be split further.",
+        "持锁时间为 {now} 时无法达到 {rate}/s：热点键不能再拆分。"
+    );
+    vec![verdict, remedy]
+}
+
+fn status(sizing: &Sizing, verified: bool, lang: Lang) -> String {
+    match sizing.limited_by.map(|it| bottleneck(it, lang)) {
+        _ if verified => lang.pick("verified by a run", "已实测验证").to_owned(),
+        None => lang.pick("extrapolated, not verified", "外推，未经验证").to_owned(),
+        Some(limit) if sizing.attempts > 0 => {
+            tr!(lang, "failed in a run, limited by {limit}", "实测未通过，受限于{limit}")
+        }
+        Some(limit) => tr!(
+            lang,
+            "extrapolated, not verified; limited here by {limit}",
+            "外推，未经验证；本次受限于{limit}"
+        ),
+    }
+}
+
+pub(in crate::report) const fn bottleneck(limit: Bottleneck, lang: Lang) -> &'static str {
+    match limit {
+        Bottleneck::HotKey => lang.pick("the hottest key", "热点键"),
+        Bottleneck::ServerCpu => lang.pick("server CPU", "服务端 CPU"),
+        Bottleneck::Fsync => lang.pick("fsync", "刷盘"),
+        Bottleneck::Workers => lang.pick("too few workers", "并发 worker 不足"),
+        Bottleneck::Connections => lang.pick("too few connections", "连接数不足"),
+        Bottleneck::ResourceStore => lang.pick("the resource store", "资源存储"),
+        Bottleneck::Generator => lang.pick("the load generator", "施压端"),
+        Bottleneck::HostCpu => lang.pick("this host's CPUs", "本机 CPU"),
+        Bottleneck::Ceiling => lang.pick("the declared ceiling", "声明的负载上限"),
+        Bottleneck::Violation => lang.pick("a violation", "出现违规"),
+        Bottleneck::Slo => lang.pick(
+            "latency or errors, with no measured resource busy",
+            "延迟或错误，所测资源均不繁忙",
+        ),
+    }
+}

@@ -1,0 +1,73 @@
+//! The lock keys of a sale: one for each segment of each item, numbered in that order.
+
+use std::sync::Arc;
+
+use results::workload::segments::Segments;
+use strategies::strategy::OptionError;
+
+use super::settings::Options;
+
+const KEYS_MAX: u32 = 1_000_000;
+
+#[derive(Debug)]
+pub(super) struct Layout {
+    /// The first key of each item, followed by the number of keys.
+    pub(super) first_keys: Arc<[u32]>,
+    stock: u32,
+}
+
+impl Layout {
+    pub(super) fn new(options: &Options) -> Result<Self, OptionError> {
+        let Options { items, stock, .. } = *options;
+        let invalid = |message| Err(OptionError { path: "segments".into(), message });
+        let segments = options.segments.as_ref().unwrap_or(&Segments::Each(1));
+        if let Segments::First(counts) = segments
+            && counts.len() > items as usize
+        {
+            return invalid(format!(
+                "the list has {} numbers, but `items` is {items}: write at most one for each item",
+                counts.len()
+            ));
+        }
+        let (mut first_keys, mut keys) = (vec![0], 0_u32);
+        for count in (0..items).map(|item| segments.of(item)) {
+            if !(1..=stock).contains(&count) {
+                return invalid(format!(
+                    "{count} is out of range: each segment needs a unit of the stock, so use a number from 1 to {stock}"
+                ));
+            }
+            keys = keys.saturating_add(count);
+            first_keys.push(keys);
+        }
+        if keys > KEYS_MAX {
+            return invalid(format!(
+                "all items together have more than {KEYS_MAX} segments: split only the first items, as in [3, 2]"
+            ));
+        }
+        Ok(Self { first_keys: first_keys.into(), stock })
+    }
+
+    pub(super) fn keys(&self) -> u32 {
+        self.first_keys.last().copied().unwrap_or(0)
+    }
+
+    /// The item of `key`, which of its segments that is, and how many it has.
+    fn locate(&self, key: u32) -> (usize, u32, u32) {
+        let items = &self.first_keys[..self.first_keys.len() - 1];
+        let item = items.partition_point(|first| *first <= key) - 1;
+        (item, key - items[item], self.first_keys[item + 1] - items[item])
+    }
+
+    /// The units under `key` in each round. The segments of an item add up to its stock.
+    pub(super) fn stock(&self, key: u32) -> u32 {
+        let (_, segment, count) = self.locate(key);
+        self.stock / count + u32::from(segment < self.stock % count)
+    }
+
+    pub(super) fn name(&self, key: u32) -> String {
+        match self.locate(key) {
+            (item, _, 1) => format!("item {item}"),
+            (item, segment, _) => format!("item {item}, segment {segment}"),
+        }
+    }
+}
