@@ -13,6 +13,16 @@ from typing import Any, Literal, NamedTuple, Protocol, TypedDict
 Released = Literal["removed", "not-held", "unverified"]
 
 
+class Number(float):
+    """A decimal in `options`. `str()` gives the digits of the scenario, such as 3.20."""
+
+    def __init__(self, text: str) -> None:
+        self.text = text
+
+    def __repr__(self) -> str:
+        return self.text
+
+
 class Server(TypedDict):
     host: str
     port: int
@@ -99,7 +109,7 @@ def serve(library: str, version: str, open_client: Callable[[Open], Client]) -> 
         with connection, connection.makefile("rb") as lines:
             for line in lines:
                 try:
-                    reply = answer(json.loads(line), held)
+                    reply = answer(json.loads(line, parse_float=Number), held)
                 except Exception as error:
                     reply = {"result": "error", "message": f"{type(error).__name__}: {error}"}
                 connection.sendall(json.dumps(reply).encode() + b"\n")

@@ -33,7 +33,12 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
         }
         Err(error) => {
             // Standard output or standard error is gone; nobody can be told.
-            let _ = error.print();
+            let words = error.to_string();
+            if results::text::escape::for_terminal(&words) == words {
+                let _ = error.print();
+            } else {
+                crate::os::terminal::note(&words);
+            }
             match error.kind() {
                 ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => Exit::Pass,
                 _ => Exit::Usage,

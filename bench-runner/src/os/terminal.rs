@@ -2,8 +2,12 @@
 
 use std::io::{Error, ErrorKind, Write as _};
 
-/// Writes a result to standard output. A reader that went away (`| head`) is no error.
+use results::text::escape::for_terminal;
+
+/// Writes a result to standard output, with control characters and direction marks as escapes. JSON must use its own escapes
+/// for those. A reader that went away (`| head`) is no error.
 pub fn print(text: &str) -> std::io::Result<()> {
+    let text = for_terminal(text);
     let mut output = anstream::stdout().lock();
     let written = output.write_all(text.as_bytes()).and_then(|()| output.flush());
     match written {
@@ -16,6 +20,10 @@ pub fn print(text: &str) -> std::io::Result<()> {
 
 /// Writes a note to standard error. Nobody can be told if that fails.
 pub fn note(text: &str) {
+    styled_note(&for_terminal(text));
+}
+
+fn styled_note(text: &str) {
     let mut output = anstream::stderr().lock();
     // Standard error is where a failure would be reported.
     let _ = output.write_all(text.as_bytes()).and_then(|()| output.flush());
@@ -23,6 +31,7 @@ pub fn note(text: &str) {
 
 /// Writes an error and its causes to standard error.
 pub fn error(error: &anyhow::Error) {
+    let message = for_terminal(&format!("{error:#}"));
     // Removed again where no terminal wants colour.
-    note(&format!("\u{1b}[1;31merror\u{1b}[0m: {error:#}\n"));
+    styled_note(&format!("\u{1b}[1;31merror\u{1b}[0m: {message}\n"));
 }

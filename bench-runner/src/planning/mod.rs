@@ -35,7 +35,7 @@ use crate::planning::matrix::pairs::{Pair, pair};
 use crate::scenario::options::Yardsticks;
 use crate::scenario::syntax::diagnostic::Complaint;
 use crate::scenario::syntax::values::show;
-use crate::scenario::{DEFAULT_TRIALS, Scenario};
+use crate::scenario::{DEFAULT_TRIALS, Scenario, digits};
 use sense::scarce_connections;
 
 /// What a trial takes besides its window, as a guess: connecting, preparing, draining, judging.
@@ -320,6 +320,7 @@ fn warnings(scenario: &Scenario, pairs: &[Vec<Option<Pair>>], matrix: &Matrix) -
                 .into(),
         );
     }
+    warnings.extend(matrix.cells.iter().flat_map(|cell| digits::warnings(&cell.strategy.options)));
     warnings.sort();
     warnings.dedup();
     warnings

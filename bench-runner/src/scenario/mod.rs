@@ -4,6 +4,7 @@ pub mod asked;
 pub mod axes;
 pub mod backends;
 pub(crate) mod builtin;
+pub(crate) mod digits;
 pub mod faults;
 pub mod gates;
 pub mod loads;

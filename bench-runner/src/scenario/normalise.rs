@@ -146,9 +146,17 @@ impl Forms {
                 if let Some(text) = self.0.iter().find_map(|form| respell(scalar, form)) {
                     scalar.text = text;
                 }
+                // Where only text is allowed, `3.20` is text.
+                scalar.plain &=
+                    !(scalar.text.parse::<f64>().is_ok() && self.0.iter().copied().all(is_text));
             }
         }
     }
+}
+
+fn is_text(form: &Value) -> bool {
+    (form["type"] == "string" || form["type"] == json!(["string", "null"]))
+        && ["pattern", "enum", "const", "format"].iter().all(|key| form[key].is_null())
 }
 
 fn respell(Scalar { text, .. }: &Scalar, form: &Value) -> Option<String> {

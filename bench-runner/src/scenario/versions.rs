@@ -227,12 +227,15 @@ fn dimension(pair: &Pair, complaints: &mut Vec<Complaint>) -> Option<Dimension> 
         complaints.push(Complaint::at(pair.value.place, "there is no value to sweep over"));
     }
     let mut choices: Vec<Choice> = Vec::new();
+    // To a driver, 3.2 and 3.20 may be different versions.
+    let verbatim = pair.key.split('.').any(|step| matches!(step, "options" | "version"));
     for item in items {
         let Some(Scalar { text, .. }) = scalar("a swept value", "a single value", item, complaints)
         else {
             continue;
         };
-        if let Some(earlier) = choices.iter().find(|earlier| alike(&earlier.node, item)) {
+        let same = |it: &&Choice| if verbatim { it.text == *text } else { alike(&it.node, item) };
+        if let Some(earlier) = choices.iter().find(same) {
             let written = if earlier.text == *text {
                 String::new()
             } else {

@@ -136,7 +136,11 @@ impl RunDirectory {
     /// Complains when `plan` is not the one that this run was begun with, naming the first difference.
     pub fn must_have_plan(&self, plan: &Value) -> Result<(), Failure> {
         let saved: Value = read_json(&self.path.join("plan.json")).map_err(Failure::usage)?;
-        match difference("", &inputs(saved), &inputs(plan.clone())) {
+        let mut plan = plan.clone();
+        if !saved.to_string().contains(r#""numbers":["#) {
+            round_decimals(&mut plan);
+        }
+        match difference("", &inputs(saved), &inputs(plan)) {
             None => Ok(()),
             Some(what) => Err(Failure::usage(anyhow!(
                 "cannot resume {}: the scenario differs from the saved plan: {what}\nstart a new run, or restore the original scenario",
@@ -251,6 +255,23 @@ fn inputs(mut plan: Value) -> Value {
         }
     }
     plan
+}
+
+/// Writes the decimals in driver options as floats, as releases did that did not list them under `numbers`.
+fn round_decimals(value: &mut Value) {
+    let listed = value.as_object_mut().filter(|map| map.contains_key("command"));
+    if let Some(Value::Array(pointers)) = listed.and_then(|map| map.shift_remove("numbers")) {
+        for pointer in pointers.iter().filter_map(Value::as_str) {
+            if let Some(decimal) = value.pointer_mut(&format!("/options{pointer}")) {
+                *decimal = decimal.as_str().and_then(|it| it.parse::<f64>().ok()).into();
+            }
+        }
+    }
+    match value {
+        Value::Object(map) => map.values_mut().for_each(round_decimals),
+        Value::Array(items) => items.iter_mut().for_each(round_decimals),
+        _ => {}
+    }
 }
 
 fn difference(path: &str, old: &Value, new: &Value) -> Option<String> {

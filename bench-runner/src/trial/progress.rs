@@ -180,7 +180,7 @@ fn bar(trials: usize) -> ProgressBar {
 
 /// Standard error may be closed: then nobody wants to know.
 fn say(text: &str) {
-    let _ = writeln!(io::stderr(), "{text}");
+    let _ = writeln!(io::stderr(), "{}", results::text::escape::for_terminal(text));
 }
 
 #[cfg(test)]

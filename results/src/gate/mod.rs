@@ -3,6 +3,7 @@
 pub(crate) mod metric_words;
 pub mod rule;
 pub mod versus;
+pub mod weakness;
 
 use crate::gate::rule::{Comparison, Threshold};
 use crate::gate::versus::{Base, Baselines, Subject, Versus};

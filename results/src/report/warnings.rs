@@ -2,6 +2,7 @@
 
 use itertools::Itertools;
 
+use crate::gate::weakness::weakness;
 use crate::history::event::Outcome;
 use crate::history::verdict::Verdict;
 use crate::metrics::saturation;
@@ -72,6 +73,7 @@ pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec
     let idle = cells().filter(|it| it.1.uncontended).map(|it| it.0.name(it.1)).collect_vec();
     let idle = lang.list(&idle.iter().map(String::as_str).collect_vec());
     all.extend(run.unexercised().map(|notice| format!("{notice}: {idle}")));
+    all.extend(run.gates.iter().filter_map(|gate| weakness(&gate.rule, &run.scenario, lang)));
     all.extend(ungated(run, lang));
     all.extend(blind_gates(run, lang));
     all.extend(estimated(run, lang));

@@ -97,7 +97,7 @@ pub(crate) fn label(text: &str) -> String {
 }
 
 /// `json`, with every character that is dangerous outside JSON written as an escape. Such characters occur in strings only.
-pub(crate) fn json(json: &str) -> String {
+pub fn json(json: &str) -> String {
     let mut shown = String::with_capacity(json.len());
     let mut units = [0; 2];
     for c in json.chars() {
@@ -124,6 +124,19 @@ fn is_dangerous(c: char) -> bool {
 pub fn shell(word: impl std::fmt::Display) -> String {
     // Only a NUL cannot be quoted, and no argument contains one.
     shlex::try_quote(&word.to_string().replace('\0', "")).unwrap_or_default().into_owned()
+}
+
+/// Output with its line breaks and tabs, and with other dangerous characters as escapes.
+pub fn for_terminal(text: &str) -> String {
+    let mut shown = String::with_capacity(text.len());
+    for (place, c) in text.char_indices() {
+        if is_dangerous(c) && !matches!(c, '\n' | '\t') && !text[place..].starts_with("\r\n") {
+            shown.extend(c.escape_unicode());
+        } else {
+            shown.push(c);
+        }
+    }
+    shown
 }
 
 /// `text` with its line breaks, and with other dangerous characters as escapes.

@@ -49,6 +49,10 @@ struct Options {
     /// Passed to the driver, and saved with the results: no secrets. Default: none.
     #[serde(rename = "options")]
     settings: serde_json::Map<String, Value>,
+    /// JSON pointers to the strings in `options` that are sent as numbers, digit for digit. The planner fills it in.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(skip)]
+    numbers: Vec<String>,
     /// Passed to the driver, for a session or a watchdog. Default: the scenario's lease.
     session_timeout: Period,
     /// How long the command may take to listen. Default: 2m.
@@ -65,6 +69,7 @@ impl Default for Options {
             verifies_release: true,
             objects: vec!["KEY".to_owned()],
             settings: serde_json::Map::new(),
+            numbers: Vec::new(),
             session_timeout: Period::millis(30_000),
             start_timeout: Period::millis(120_000),
         }

@@ -5,6 +5,7 @@ use std::path::Path;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
 
+use crate::driver::digits;
 use crate::driver::protocol::{Reply, Request, VERSION};
 use crate::lock::LockError;
 
@@ -63,6 +64,9 @@ impl Channel {
         self.line.clear();
         serde_json::to_writer(&mut self.line, request)
             .map_err(|_| LockError::Unsupported("the request is not valid JSON"))?;
+        if matches!(request, Request::Open { .. }) {
+            self.line = digits::unquoted(&String::from_utf8_lossy(&self.line)).into_bytes();
+        }
         self.line.push(b'\n');
         self.stream.write_all(&self.line).await.map_err(|_| disconnected())?;
         self.line.clear();

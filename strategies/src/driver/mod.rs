@@ -2,6 +2,7 @@
 
 pub mod channel;
 mod client;
+mod digits;
 pub(crate) mod protocol;
 pub(crate) mod strategy;
 pub(crate) mod version;

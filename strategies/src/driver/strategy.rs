@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use serde_json::Value;
 
 use crate::driver::client::Instance;
+use crate::driver::digits;
 use crate::driver::protocol::Open;
 use crate::lock::{LeasePolicy, LockError, LockInstance, Modes};
 use crate::probe::Probe;
@@ -59,7 +60,7 @@ impl Strategy for DriverStrategy {
         setup: &InstanceSetup,
         _: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
-        let options = self.options.get("options").unwrap_or(&self.options).clone();
+        let options = digits::marked(&self.options);
         let open = Open::new(setup, self.session.unwrap_or_default().1, options)?;
         Ok(Box::new(Instance::open(setup, open, self.driver.tokens).await?))
     }

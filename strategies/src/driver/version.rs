@@ -16,7 +16,7 @@ pub(crate) fn library(library: Library, version: &str) -> Result<Program, Option
     }
     Err(OptionError {
         path: "version".to_owned(),
-        message: "not a version: write one exact release, such as 4.8.0".to_owned(),
+        message: format!("`{version}` is not a version: write one exact release, such as 4.8.0"),
     })
 }
 

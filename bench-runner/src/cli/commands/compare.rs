@@ -88,7 +88,8 @@ fn rendered(comparison: &Comparison, format: CompareFormat, lang: Lang) -> anyho
         CompareFormat::Markdown => table::markdown_text_in(comparison, lang, &mut out)?,
         CompareFormat::Html => html::comparison(comparison, lang, &mut out)?,
         CompareFormat::Json => {
-            serde_json::to_writer_pretty(&mut out, comparison)?;
+            let json = serde_json::to_string_pretty(comparison)?;
+            out.extend(results::text::escape::json(&json).bytes());
             out.push(b'\n');
         }
     }

@@ -1,7 +1,9 @@
 //! `lockbench gate`: the gates of a saved run, evaluated again.
 
+use results::gate::weakness::weakness;
 use results::run::{GateOutcome, GateResult, RunResult};
 use results::text::escape::plain;
+use results::text::lang::Lang;
 use serde_json::Value;
 
 use crate::cli::arguments::GateArgs;
@@ -37,6 +39,9 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     }
     for gate in &result.gates {
         describe(&result, gate, &mut text);
+        if let Some(warning) = weakness(&gate.rule, &result.scenario, Lang::En) {
+            push(&mut text, format_args!("warning: {}\n", plain(&warning)));
+        }
     }
     if let Some(left_out) = left_out {
         push(&mut text, format_args!("{}\n", plain(&left_out.words())));

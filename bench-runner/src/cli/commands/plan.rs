@@ -2,6 +2,9 @@
 
 use bytesize::ByteSize;
 use comfy_table::{ContentArrangement, Table, presets};
+use results::gate::weakness::weakness;
+use results::text::escape;
+use results::text::lang::Lang;
 use results::text::quantity::quantity;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -40,10 +43,13 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
         return plan.parts().iter().try_fold(Exit::Pass, |_, (_, part)| acl(part));
     }
     respect_ceilings(&plan, &source)?;
+    // A report words these in its own language, so they are not part of a saved plan.
+    let weak = plan.gates.iter().filter_map(|rule| weakness(rule, &plan.effective, Lang::En));
+    plan.warnings.extend(weak);
     let text = match args.format {
         PlanFormat::Text => text(&plan),
         PlanFormat::Needs => needs(&plan).into_iter().flat_map(|name| [name, "\n"]).collect(),
-        PlanFormat::Json => format!("{}\n", serde_json::to_string_pretty(&plan)?),
+        PlanFormat::Json => escape::json(&serde_json::to_string_pretty(&plan)?) + "\n",
     };
     print(&text)?;
     if let Some(words) = disk::warning(&plan, disk::usual_folder()) {
@@ -84,7 +90,7 @@ fn text(plan: &Plan) -> String {
     let run = plan.cells.iter().filter(|cell| cell.head.applicable).count();
     let mut text = format!(
         "{}\n\napplicable cells: {run} of {}, {} each{}; {}\nabout {}, {} of it under load; about {} of histories\n",
-        crate::scenario::syntax::diagnostic::printable(&plan.name),
+        escape::plain(&plan.name),
         plan.cells.len(),
         quantity(plan.trials, "trial"),
         plan.repeat.map_or_else(String::new, |repeat| format!(", {repeat} with a fault")),
@@ -94,7 +100,7 @@ fn text(plan: &Plan) -> String {
         ByteSize(plan.history_bytes()).display().iec(),
     );
     let mut line = |words: String| {
-        text.push_str(&words);
+        text.push_str(&escape::for_terminal(&words).replace('\n', "\\u{a}"));
         text.push('\n');
     };
     for (kind, spec) in plan.backends.specs() {

@@ -24,7 +24,9 @@ pub fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
     let shown = match args.format {
         TrendFormat::Text => text(&trend),
         TrendFormat::Svg => svg(&trend),
-        TrendFormat::Json => format!("{}\n", serde_json::to_string_pretty(&trend)?),
+        TrendFormat::Json => {
+            results::text::escape::json(&serde_json::to_string_pretty(&trend)?) + "\n"
+        }
     };
     print(&shown)?;
     Ok(Exit::Pass)

@@ -5,6 +5,7 @@ use strategies::strategy::OptionError;
 
 use crate::planning::refusal::{explain, is_unknown_key};
 use crate::scenario::axes::Wanted;
+use crate::scenario::digits;
 use crate::scenario::options::{Yardsticks, lacks, remove, to_json};
 use crate::scenario::syntax::diagnostic::Complaint;
 
@@ -20,7 +21,13 @@ pub fn build<T>(
 ) -> Option<(Value, T)> {
     let before = complaints.len();
     let options = match &wanted.options {
-        Some(block) => to_json(block, yardsticks, complaints),
+        Some(block) => {
+            let mut json = to_json(block, yardsticks, complaints);
+            if wanted.name == "external" {
+                digits::keep(block, &mut json);
+            }
+            json
+        }
         None => Value::Null,
     };
     // A block that held nothing but keys of the lock is no block for the entry.

@@ -133,6 +133,13 @@ impl Source {
             .next()
             .map_or(1, |piece| piece.trim_end().chars().count())
             .clamp(1, (shown.chars().count() + 1).saturating_sub(column - 1 - skipped).max(1));
+        // Escapes are wider than the characters that they replace.
+        let width = |from, count| {
+            let piece: String = shown.chars().skip(from).take(count).collect();
+            printable(&piece).chars().count().max(count)
+        };
+        let (indent, length) =
+            (width(0, column - 1 - skipped), width(column - 1 - skipped, length));
         let gutter = line.to_string().len();
         push(
             text,
@@ -144,7 +151,6 @@ impl Source {
                 "",
                 "",
                 "^".repeat(length),
-                indent = column - 1 - skipped,
             ),
         );
         push_remedy(complaint, gutter + 1, text);
@@ -167,15 +173,14 @@ fn push_remedy(complaint: &Complaint, indent: usize, text: &mut String) {
     text.push('\n');
 }
 
-/// `text` without control characters, so that a file cannot steer the terminal it is shown on.
+/// `text` without control characters and direction marks, so that a file cannot steer the terminal it is shown on.
 pub fn printable(text: &str) -> String {
-    text.chars()
-        .map(|char| match char {
-            '\t' => ' ',
-            char if char.is_control() => '\u{fffd}',
-            char => char,
-        })
-        .collect()
+    let shown = text.chars().map(|char| match char {
+        '\t' => ' ',
+        char if char.is_control() => '\u{fffd}',
+        char => char,
+    });
+    results::text::escape::for_terminal(&shown.collect::<String>())
 }
 
 #[cfg(test)]

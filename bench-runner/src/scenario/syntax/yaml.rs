@@ -4,6 +4,7 @@
 
 use std::collections::HashMap;
 
+use results::text::escape;
 use serde_saphyr::granit_parser::{self, Event, Parser, ScalarStyle, Span, StrInput};
 
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
@@ -327,5 +328,11 @@ mod tests;
 
 /// `value` as a YAML document.
 pub(crate) fn write(value: &serde_json::Value) -> anyhow::Result<String> {
-    Ok(serde_saphyr::to_string(value)?)
+    let yaml = serde_saphyr::to_string(value)?;
+    // A block scalar cannot escape a direction mark. JSON can, and it is YAML too.
+    Ok(if escape::for_terminal(&yaml) == yaml {
+        yaml
+    } else {
+        escape::json(&format!("{value:#}\n"))
+    })
 }

@@ -1,0 +1,64 @@
+//! Decimals in the free-form `options` of a driver, whose digits a float would lose: `3.20` may be a version.
+
+use serde_json::Value;
+
+use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
+
+/// Puts the text of such decimals in `block` into its `json`, and lists their JSON pointers under `numbers`.
+/// The driver receives them as numbers with these digits.
+pub(crate) fn keep(block: &Node, json: &mut Value) {
+    let found = block.get("options").map(decimals).unwrap_or_default();
+    let mut numbers = Vec::new();
+    for (pointer, text) in found {
+        if let Some(value) = json.pointer_mut(&format!("/options{pointer}")) {
+            *value = text.into();
+            numbers.push(pointer);
+        }
+    }
+    if !numbers.is_empty() {
+        json["numbers"] = numbers.into();
+    }
+}
+
+/// A warning for each decimal that [`keep`] listed, because the driver's JSON parser may still drop its digits.
+pub(crate) fn warnings(json: &Value) -> impl Iterator<Item = String> {
+    json["numbers"].as_array().into_iter().flatten().filter_map(|pointer| {
+        let pointer = pointer.as_str()?;
+        let text = json["options"].pointer(pointer)?.as_str()?;
+        Some(format!(
+            "the driver option `{}` is sent as the number {text}, which a driver may read as {}; if it is text, write \"{text}\"",
+            pointer.get(1..)?,
+            text.parse::<f64>().ok()?
+        ))
+    })
+}
+
+fn decimals(node: &Node) -> Vec<(String, &str)> {
+    let children: Vec<(String, &Node)> = match &node.shape {
+        Shape::Scalar(scalar) if loses_digits(scalar) => {
+            return vec![(String::new(), &scalar.text)];
+        }
+        Shape::Scalar(_) => Vec::new(),
+        Shape::List(items) => {
+            items.iter().enumerate().map(|(index, item)| (index.to_string(), item)).collect()
+        }
+        Shape::Map(pairs) => {
+            let step = |key: &str| key.replace('~', "~0").replace('/', "~1");
+            pairs.iter().map(|pair| (step(&pair.key), &pair.value)).collect()
+        }
+    };
+    let below = children.into_iter().flat_map(|(step, child)| {
+        decimals(child).into_iter().map(move |(rest, text)| (format!("/{step}{rest}"), text))
+    });
+    below.collect()
+}
+
+fn loses_digits(Scalar { text, plain }: &Scalar) -> bool {
+    let digits = |part: &str| !part.is_empty() && part.bytes().all(|it| it.is_ascii_digit());
+    let parts = text.strip_prefix('-').unwrap_or(text).split_once('.');
+    *plain
+        && parts.is_some_and(|(whole, fraction)| digits(whole) && digits(fraction))
+        && text.parse::<f64>().is_ok_and(|number| {
+            ![number.to_string(), Value::from(number).to_string()].contains(text)
+        })
+}

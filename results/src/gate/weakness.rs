@@ -1,0 +1,84 @@
+//! Gates that cannot fail, or only if everything does.
+
+use serde_json::Value;
+
+use crate::gate::rule::Comparison::{AtLeast, AtMost, Below};
+use crate::gate::{Gate, Meaning};
+use crate::run::metric::Unit;
+use crate::text::lang::{Lang, tr};
+
+/// A warning if no measured value can fail `rule`. `scenario` is the effective scenario of its run.
+pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
+    let Meaning::Limit(limit) = Gate::parse(rule).ok()?.meaning else { return None };
+    let (comparison, value) = (limit.rule.comparison, limit.rule.value);
+    let mut words = rule.split(|it: char| it.is_whitespace() || "<>=".contains(it));
+    let mut word = || words.find(|it| !it.is_empty());
+    let (metric, written) = (word()?, word()?);
+    let why = match (limit.rule.metric.unit(), comparison) {
+        (_, AtLeast) if value <= 0.0 => {
+            tr!(lang, "{metric} is never below 0", "{metric} 不会小于 0")
+        }
+        (Unit::Share, Below | AtMost) if value >= 1.0 && !written.ends_with('%') => tr!(
+            lang,
+            "{written} means 100%; did you mean 1%?",
+            "{written} 表示 100%；是否想写 1%？"
+        ),
+        (Unit::Share, Below | AtMost) if value >= 1.0 => {
+            tr!(lang, "a share never exceeds 100%", "比例不会超过 100%")
+        }
+        (Unit::Count, Below | AtMost) if metric.ends_with(".trials") => {
+            let trials = most_trials(scenario).filter(|all| comparison.holds(*all, value))?;
+            tr!(lang, "no cell has more trials than {trials}", "每个单元最多只有 {trials} 轮")
+        }
+        _ => return None,
+    };
+    Some(if limit.rule.metric.unit() == Unit::Share && comparison == Below {
+        tr!(
+            lang,
+            "the gate `{rule}` cannot fail below 100%: {why}",
+            "门禁 `{rule}` 在达到 100% 之前不可能失败：{why}"
+        )
+    } else {
+        tr!(lang, "the gate `{rule}` cannot fail: {why}", "门禁 `{rule}` 不可能失败：{why}")
+    })
+}
+
+/// `None` for a capacity search, which sets the number itself.
+fn most_trials(scenario: &Value) -> Option<f64> {
+    let trials = scenario["trials"].as_f64().filter(|_| scenario["capacity"].is_null())?;
+    Some(trials.max(scenario["repeat"].as_f64().unwrap_or(0.0)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_gates_that_cannot_fail_are_named() {
+        let scenario = serde_json::json!({ "trials": 3, "repeat": 5 });
+        let warning = |rule| weakness(rule, &scenario, Lang::En);
+        for (rule, why) in [
+            ("error-share < 1", "below 100%: 1 means 100%; did you mean 1%?"),
+            ("error-share<=1.0 where fault == none", "fail: 1.0 means 100%; did you mean 1%?"),
+            ("goodput <= 100%", "a share never exceeds 100%"),
+            ("goodput >= 0%", "goodput is never below 0"),
+            ("throughput >= 0/s", "throughput is never below 0"),
+            ("violations >= 0", "violations is never below 0"),
+            ("response.p99 >= 0ms", "response.p99 is never below 0"),
+            ("violations.trials <= 5", "no cell has more trials than 5"),
+        ] {
+            assert!(warning(rule).is_some_and(|it| it.ends_with(why)), "{rule}");
+        }
+        for rule in [
+            "error-share < 1%",
+            "error-share <= 0.99",
+            "goodput >= 1",
+            "throughput > 0/s",
+            "violations < 1",
+            "violations.trials < 5",
+            "throughput -5% versus variant base",
+        ] {
+            assert_eq!(warning(rule), None, "{rule}");
+        }
+    }
+}

@@ -1,0 +1,48 @@
+//! Sends decimals to a driver with the digits of the scenario, which a [`Value`] cannot hold in a number.
+
+use serde_json::Value;
+
+/// Starts a string that stands for a number. YAML text has no reason to start with a NUL.
+const MARK: &str = "\0number:";
+/// The same in JSON, with the opening quote.
+const MARK_IN_JSON: &str = r#""\u0000number:"#;
+
+/// The options for the driver of a strategy with these `options`, with those listed under `numbers` marked.
+pub(super) fn marked(options: &Value) -> Value {
+    let mut own = options.get("options").unwrap_or(options).clone();
+    for pointer in options["numbers"].as_array().into_iter().flatten().filter_map(Value::as_str) {
+        let Some(value) = own.pointer_mut(pointer) else { continue };
+        let Some(text) = value.as_str() else { continue };
+        if text.parse::<serde_json::Number>().is_ok() {
+            *value = format!("{MARK}{text}").into();
+        } else if let Ok(number) = text.parse::<f64>() {
+            // JSON has no leading zeros.
+            *value = number.into();
+        }
+    }
+    own
+}
+
+/// `json` with each marked string as a number.
+pub(super) fn unquoted(json: &str) -> String {
+    let mut pieces = json.split(MARK_IN_JSON);
+    let first = pieces.next().unwrap_or_default().to_owned();
+    pieces.fold(first, |line, piece| line + &piece.replacen('"', "", 1))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_listed_strings_become_numbers() {
+        let options = serde_json::json!({
+            "options": { "a": "3.20", "b": "3.20", "c": ["-0.50", "01.10"], "d": 0.5 },
+            "numbers": ["/a", "/c/0", "/c/1"],
+        });
+        assert_eq!(
+            unquoted(&marked(&options).to_string()),
+            r#"{"a":3.20,"b":"3.20","c":[-0.50,1.1],"d":0.5}"#
+        );
+    }
+}
