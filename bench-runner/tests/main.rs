@@ -8,6 +8,7 @@ mod cli;
 mod compose;
 mod docs;
 mod installed;
+mod misreadings;
 mod readme;
 #[rustfmt::skip]
 mod released_paths;

@@ -1,6 +1,7 @@
 //! Real runs of the whole program against real servers, a file for each capability.
 
 mod agent;
+mod bottlenecks;
 mod business;
 mod capacity;
 mod ci;
@@ -33,12 +34,15 @@ mod saved_runs;
 mod served;
 mod server_variants;
 mod services;
+mod sizing;
 mod staging;
 mod supervisor;
+mod traces;
 mod transport;
 mod verdicts;
 mod versus;
 mod violations;
+mod weak_gates;
 mod whole_path;
 mod zookeeper;
 mod zookeeper_faults;

@@ -91,7 +91,8 @@ fn every_violation_is_told_and_drawn() {
         let (_, told) = history(CELL, &["--violation", &number]);
         assert_eq!(told.code, Some(0), "{told:?}");
         assert!(told.stdout.starts_with(&format!("violation {number}: ")), "{}", told.stdout);
-        assert!(told.stdout.lines().count() <= 25, "{}", told.stdout);
+        let further = told.stdout.matches("(agent ").count().saturating_sub(2);
+        assert!(told.stdout.lines().count() <= 25 + 4 * further, "{}", told.stdout);
         assert!(told.stdout.contains("\nwhy: "), "{}", told.stdout);
         let (folder, drawn) = history(CELL, &["--violation", &number, "--svg", "it.svg"]);
         assert_eq!(drawn.code, Some(0), "{drawn:?}");
@@ -106,7 +107,9 @@ fn every_violation_is_told_and_drawn() {
 #[test]
 fn an_overlap_says_whose_lease_was_over() {
     let (_, told) = history(CELL, &["--violation", "1"]);
-    assert!(told.stdout.contains("<-- two definite holders"), "{}", told.stdout);
+    let more = told.stdout.contains("which also held the lock");
+    let mark = if more { "<-- too many holders" } else { "<-- two definite holders" };
+    assert!(told.stdout.contains(mark), "{}", told.stdout);
     assert!(told.stdout.contains("lease expires"), "{}", told.stdout);
     assert!(told.stdout.contains("write accepted"), "{}", told.stdout);
 }

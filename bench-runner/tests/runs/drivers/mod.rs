@@ -2,7 +2,9 @@
 
 mod failures;
 mod libraries;
+mod options;
 mod own;
+mod traces;
 
 use std::fs;
 use std::path::Path;
