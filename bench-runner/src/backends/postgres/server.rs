@@ -37,9 +37,10 @@ const LOCKED: &str = "SELECT (classid::bigint << 32) | objid::bigint, pid FROM p
 const END_OTHERS: &str = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity
     WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()";
 
-/// Ends the sessions whose callers have these ports, and tells of each that is gone within a second.
+/// Ends the sessions whose callers have these ports, and tells of each that is gone within a second. With `AND` instead of
+/// `CASE`, the planner may call the function before it compares the port.
 const END_FROM: &str = "SELECT pid FROM pg_stat_activity
-    WHERE client_port = ANY($1) AND pg_terminate_backend(pid, 1000)";
+    WHERE CASE WHEN client_port = ANY($1) THEN pg_terminate_backend(pid, 1000) END";
 
 /// Statements so far, looks at them not counted.
 const STATEMENTS: &str = "SELECT coalesce(sum(calls), 0)::bigint FROM pg_stat_statements
