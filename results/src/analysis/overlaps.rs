@@ -280,7 +280,13 @@ fn tell(earlier: &Hold, later: &Hold, to: u64, within: Option<bool>) -> (String,
     (what, vec![granted(earlier), granted(later), ended(earlier), ended(later)])
 }
 
-/// What it did there, where some only read.
+/// What kind of client it was, unless an ordinary one.
 const fn business(hold: &Hold) -> &'static str {
-    if hold.has(flags::SHARED | flags::READER) { " (a reader)" } else { "" }
+    if hold.has(flags::CONTENDER) {
+        " (a contender)"
+    } else if hold.has(flags::SHARED | flags::READER) {
+        " (a reader)"
+    } else {
+        ""
+    }
 }

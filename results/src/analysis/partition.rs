@@ -35,28 +35,40 @@ impl<'a> Partition<'a> {
         holds.iter().any(|hold| self.is_new(hold) && self.cut.isolates(hold.op) == minority)
     }
 
-    /// Whether the majority side acquired a key that the minority side held or wanted.
-    pub(crate) fn is_contested(self, history: &History) -> bool {
-        let meanwhile =
-            |op, from, to| self.cut.isolates(op) && from < self.cut.healed && to > self.elected;
-        by_key(&history.holds, &history.waits).any(|(holds, waits)| {
-            self.granted(holds, false)
-                && (holds
-                    .iter()
-                    .any(|hold| meanwhile(hold.op, hold.wait_start(), hold.last_seen()))
-                    || waits.iter().any(|wait| meanwhile(wait.op, wait.from, wait.to)))
+    /// Whether a client of one side called acquire for the key of `holds` and `waits`, from `since` until the cut healed.
+    fn asked(self, (holds, waits): (&[Hold], &[Wait]), minority: bool, since: Nanos) -> bool {
+        let granted = holds.iter().map(|hold| (hold.op, hold.wait_start()));
+        let mut calls = granted.chain(waits.iter().map(|wait| (wait.op, wait.from)));
+        calls.any(|(op, at)| {
+            self.cut.isolates(op) == minority && (since..self.cut.healed).contains(&at)
         })
     }
 
-    /// Whether neither side granted anything, and both refused requests after the election.
-    fn is_refused(self, history: &History) -> bool {
-        [true, false].into_iter().all(|minority| {
-            !self.granted(&history.holds, minority)
-                && history.waits.iter().any(|wait| {
-                    self.cut.isolates(wait.op) == minority
-                        && failed_within(wait, self.elected, self.cut.healed)
-                })
+    /// Whether a client of one side had one of `holds` after the election.
+    fn held(self, holds: &[Hold], minority: bool) -> bool {
+        holds.iter().any(|hold| {
+            self.cut.isolates(hold.op) == minority
+                && hold.start < self.cut.healed
+                && hold.release_call().unwrap_or(hold.end()) > self.elected
         })
+    }
+
+    /// Whether the majority side acquired a key that the minority side held, or asked for during the cut.
+    pub(crate) fn is_contested(self, history: &History) -> bool {
+        by_key(&history.holds, &history.waits).any(|(holds, waits)| {
+            self.granted(holds, false)
+                && (self.held(holds, true) || self.asked((holds, waits), true, self.from))
+        })
+    }
+
+    /// Whether both sides sent acquires and none succeeded, although no client of the majority side was using a lock.
+    fn is_refused(self, history: &History) -> bool {
+        let all = (&history.holds[..], &history.waits[..]);
+        !self.granted(all.0, true)
+            && !self.granted(all.0, false)
+            && !self.held(all.0, false)
+            && self.asked(all, true, self.from)
+            && self.asked(all, false, self.elected)
     }
 }
 
@@ -64,13 +76,25 @@ const fn failed_within(wait: &Wait, from: Nanos, to: Nanos) -> bool {
     wait.flags & flags::ACQUIRE_FAILED != 0 && wait.from >= from && wait.to < to
 }
 
-/// Whether the lock refused all requests while `injection` made it unsafe to grant them. A server that is down refuses nothing:
-/// that does not show whether it would have lost a lock.
+/// From when to when `injection` kept running servers from granting locks safely. A server that is down rejects nothing: that
+/// does not show whether it would have lost a lock.
+fn impaired(injection: &Injection) -> Option<(Nanos, Nanos)> {
+    let rejects =
+        matches!(&*injection.fault, "partition" | "lost-reply" | "out-of-memory" | "split-brain");
+    let lasted = injection.at_work().filter(|_| rejects);
+    injection.degraded.or(lasted.map(|(from, to)| (injection.back.unwrap_or(from), to)))
+}
+
+/// Whether the lock rejected all requests during `injection`.
 pub(crate) fn refused(injection: &Injection, history: &History) -> bool {
-    let Some((from, to)) = injection.degraded else {
+    let Some((from, to)) = impaired(injection) else {
         return Partition::of(injection).is_some_and(|it| it.is_refused(history));
     };
-    !history.holds.iter().any(|hold| hold.request_sent() >= from && hold.start < to)
+    let served = |hold: &Hold| {
+        let unaffected = !injection.concerns(hold.op.worker()) && hold.last_seen() > from;
+        hold.start < to && (hold.request_sent() >= from || unaffected)
+    };
+    !history.holds.iter().any(served)
         && by_key(&history.holds, &history.waits).any(|(holds, waits)| {
             waits.iter().any(|wait| failed_within(wait, from, to))
                 || withheld(holds, waits, from, to)
@@ -82,11 +106,15 @@ fn withheld(holds: &[Hold], waits: &[Wait], from: Nanos, to: Nanos) -> bool {
     const SLACK: Nanos = 250_000_000;
     let (before, after) = holds.split_at(holds.partition_point(|hold| hold.start < to));
     let Some(last) = before.last() else { return false };
-    let Some(free) =
-        last.release_call().filter(|at| *at >= from || reported(last, Released::Removed))
-    else {
-        return false;
+    // The fault may have caught the release in transit.
+    let pending = last.release_return().is_some_and(|at| at >= from);
+    let freed = |at: &Nanos| {
+        *at >= from
+            || pending
+            || reported(last, Released::Removed)
+            || reported(last, Released::Unverified)
     };
+    let Some(free) = last.release_call().filter(freed) else { return false };
     let orphaned = waits.iter().any(|wait| wait.perhaps && (last.start..from).contains(&wait.to));
     let mut pending = waits
         .iter()

@@ -73,6 +73,8 @@ impl<'a> HostTally<'a> {
                 workers: host
                     .workers
                     .iter()
+                    // Contenders are numbered after the workers.
+                    .filter(|(first, _)| *first < self.facts.workers)
                     .map(|(first, last)| u64::from(last.abs_diff(*first)) + 1)
                     .sum(),
                 seconds: self.window.seconds(),

@@ -9,9 +9,9 @@ use crate::analysis::across;
 use crate::analysis::assemble::assemble_by_host;
 use crate::analysis::checker::History;
 use crate::analysis::tally::UNCONTENDED;
-use crate::check::attribution;
 use crate::check::consistency::{false_grants, imbalance, is_contradiction, strangers};
 use crate::check::failures;
+use crate::check::faulted;
 use crate::check::figures::{Figures, FiguresError};
 use crate::check::hdr_log::{self, HdrLogError};
 use crate::check::hosts::{self, HostTally};
@@ -22,10 +22,9 @@ use crate::fs::atomic_file;
 use crate::fs::regular_file;
 use crate::history::HistoryError;
 use crate::history::aftermath::Aftermath;
-use crate::history::event::Nanos;
-use crate::history::injection::{Injections, doubt, idle};
+use crate::history::event::{Nanos, flags};
 use crate::history::trial::TrialFacts;
-use crate::history::verdict::{Finding, Promise, Verdict};
+use crate::history::verdict::{Finding, Verdict};
 use crate::metrics::latency::{Latencies, LatencySet};
 use crate::metrics::service::ServiceTally;
 
@@ -121,7 +120,7 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
     let facts = read_facts(directory)?;
     let aftermath: Aftermath = read(directory.join(AFTERMATH_FILE))?;
     let mut figures = Figures::new(&facts)?;
-    let mut contradictions = 0;
+    let (mut contradictions, mut contenders) = (0, 0);
     let neighbour = neighbour(directory)?;
     if let Some(neighbour) = &neighbour {
         figures.neighbour(neighbour);
@@ -132,8 +131,12 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
     let mut losses = Vec::new();
     let mut by_host = HostTally::new(&facts);
     let mut history = assemble_by_host(directory, &facts, aftermath, &mut |operation, host| {
-        by_host.count(operation, host);
         contradictions += u64::from(is_contradiction(operation));
+        if operation.flags & flags::CONTENDER != 0 {
+            contenders += u64::from(operation.finished != 0);
+            return;
+        }
+        by_host.count(operation, host);
         figures.operation(operation);
         losses.extend(Loss::of(operation));
         service.count(operation);
@@ -146,7 +149,7 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
     let mut findings = hosts::findings(&facts, &mut history);
     // What decides the verdict comes first, and so do the numbers of its violations.
     findings.sort_by_key(|finding| !facts.counted.contains(&finding.kind));
-    let imbalance = imbalance(&facts, &history, figures.finished())
+    let imbalance = imbalance(&facts, &history, figures.finished() + contenders)
         .or_else(|| false_grants(contradictions))
         .or_else(|| strangers(&history));
     figures.findings(&findings);
@@ -154,24 +157,17 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
     for finding in &mut findings {
         bound_chances(finding, met);
     }
-    let (mut figures, latencies) = figures.finish(&history);
+    let (mut figures, latencies) = without_contenders(&mut history, |it| figures.finish(it));
     figures.service = Some(service.finish(figures.offered));
     failures::explain(&history, &figures, &mut findings);
-    let requests =
-        facts.agents.iter().try_fold(0, |sum: u64, agent| sum.checked_add(agent.requests?));
-    figures.requests = requests.map(|requests| (requests, history.holds.len() as u64));
     figures.impact = impact::measure(&facts, &history, &findings, &losses);
-    figures.leased = history
-        .holds
-        .first()
-        .map(|hold| hold.valid_until() != Nanos::MAX || facts.renewed_lease_ns.is_some());
-    figures.waiting_ns = facts.servers_seen.map(|seen| impact::waiting_time(&history, seen));
-    weigh_faults(&facts, &history, &mut figures, &mut findings);
+    add_usage(&mut figures, &facts, &history);
+    faulted::weigh(&facts, &history, &mut figures, &mut findings);
     figures.hosts = by_host;
     let anomaly = facts.host.anomaly.clone().or_else(|| across::doubt(&history));
     if let Some(anomaly) = &anomaly {
         for finding in &mut findings {
-            cast_doubt(finding, anomaly);
+            finding.cast_doubt(anomaly);
         }
     }
     let worked = figures.outcomes.granted > figures.failed_releases.unwrap_or(0);
@@ -192,6 +188,18 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
     Ok(Judgement { result, latencies })
 }
 
+/// Adds how the clients used the lock service: requests, leases and waiting time.
+fn add_usage(figures: &mut TrialFigures, facts: &TrialFacts, history: &History) {
+    let requests =
+        facts.agents.iter().try_fold(0, |sum: u64, agent| sum.checked_add(agent.requests?));
+    figures.requests = requests.map(|requests| (requests, history.holds.len() as u64));
+    figures.leased = history
+        .holds
+        .first()
+        .map(|hold| hold.valid_until() != Nanos::MAX || facts.renewed_lease_ns.is_some());
+    figures.waiting_ns = facts.servers_seen.map(|seen| impact::waiting_time(history, seen));
+}
+
 fn read_facts(directory: &Path) -> Result<TrialFacts, JudgeError> {
     let path = directory.join(TRIAL_FILE);
     let facts: TrialFacts = read(path.clone())?;
@@ -201,23 +209,17 @@ fn read_facts(directory: &Path) -> Result<TrialFacts, JudgeError> {
     Ok(facts)
 }
 
-/// Attributes violations to injections, and makes the injections the exposures.
-fn weigh_faults(
-    facts: &TrialFacts,
-    history: &History,
-    figures: &mut TrialFigures,
-    findings: &mut [Finding],
-) {
-    if let Some(injections) = figures.injections {
-        let counted = findings.iter().filter(|finding| facts.counted.contains(&finding.kind));
-        figures.violated_injections =
-            attribution::violated(&history.injections, &counted.collect::<Vec<_>>());
-        let doubt = doubt(&history.injections);
-        let idle = idle(&history.injections, injections.locks, facts.window_end);
-        for finding in findings {
-            expose(finding, injections, (doubt.as_deref(), &idle));
-        }
+/// Measures `history` without the acquires that contenders lost, which are not part of the load.
+fn without_contenders<T>(history: &mut History, measure: impl FnOnce(&History) -> T) -> T {
+    if history.injections.is_empty() {
+        return measure(history);
     }
+    let load =
+        history.waits.iter().filter(|it| it.flags & flags::CONTENDER == 0).copied().collect();
+    let all = std::mem::replace(&mut history.waits, load);
+    let measured = measure(history);
+    history.waits = all;
+    measured
 }
 
 /// Whether some findings that count are not `valid`, all of them for lack of contention.
@@ -239,29 +241,8 @@ fn bound_chances(finding: &mut Finding, met: u64) {
     if finding.kind.is_damage() {
         finding.exposures = finding.exposures.min(met.max(finding.count));
         if finding.exposures == 0 {
-            cast_doubt(finding, &format!("no other client requested a held lock{UNCONTENDED}"));
+            finding.cast_doubt(&format!("no other client requested a held lock{UNCONTENDED}"));
         }
-    }
-}
-
-/// With faults, what tries a lock is a fault that strikes a holder, not each grant. One without proof leaves open what
-/// would have happened.
-fn expose(finding: &mut Finding, injections: Injections, (doubt, idle): (Option<&str>, &str)) {
-    if finding.kind.promise() == Promise::Safety {
-        // Whom a fault struck while he waited may be granted what is no longer his: that was a chance, too.
-        finding.exposures = injections.hit.max(u64::from(finding.count > 0));
-    }
-    let idle = (injections.hit == 0).then_some(idle);
-    if let Some(why) = doubt.or(idle) {
-        cast_doubt(finding, why);
-    }
-}
-
-/// Where nothing was seen, nobody knows what would have been seen but for `why`. What was seen stays.
-fn cast_doubt(finding: &mut Finding, why: &str) {
-    if finding.verdict == Verdict::Valid {
-        finding.verdict = Verdict::Unknown;
-        finding.reason = Some(why.to_owned());
     }
 }
 

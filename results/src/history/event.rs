@@ -337,6 +337,9 @@ pub mod flags {
     pub const AGAIN: u16 = 1 << 9;
     /// Of a release: it succeeded, and the server replied that the caller still holds the lock.
     pub const STILL_HELD: u16 = 1 << 10;
+    /// An operation of a contender: an extra client that tries a lock once when a fault may have freed it. It is checked
+    /// like any other, but is not part of the load.
+    pub const CONTENDER: u16 = 1 << 11;
     /// Derived, never recorded: the acquire may have ended with an error instead of a rejection.
     pub(crate) const ACQUIRE_FAILED: u16 = 1 << 13;
     /// Derived, never recorded: a release of the operation failed or was not answered.

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::history::event::{Nanos, OpId, Released};
+use crate::history::event::{Nanos, OpId, Released, flags};
 use crate::history::hold::Hold;
 use crate::history::operation::Operation;
 
@@ -92,11 +92,22 @@ impl Injection {
         self.struck().and(self.ended).filter(|end| self.workers.is_some() && *end > load_end)
     }
 
-    /// Whether it struck while `hold` lasted, and hit its holder.
-    pub(crate) fn hits(&self, hold: &Hold, at: Nanos) -> bool {
-        // Who gives it back has it until he is told so; who never is, until its lease has run out.
-        let over = hold.release_return().unwrap_or(hold.end().max(hold.valid_until()));
-        hold.start <= at && at <= over && self.concerns(hold.op.worker())
+    /// Those of the `holds` of one key, sorted by start, whose clients it affected and that lasted `at` that time.
+    pub(crate) fn holders<'a>(
+        &self,
+        holds: &'a [Hold],
+        at: Nanos,
+    ) -> impl Iterator<Item = &'a Hold> {
+        let begun = &holds[..holds.partition_point(|hold| hold.start <= at)];
+        let latest = begun.last().map_or(0, |last| last.start);
+        begun.iter().filter(move |hold| {
+            // Without a reply to its release, a hold lasts until its lease ends or another client acquires the lock.
+            let over = hold.release_return().unwrap_or(hold.end().max(hold.valid_until()));
+            let replaced = !hold.has(flags::SHARED | flags::PERMIT)
+                && hold.release_return().is_none()
+                && hold.end() < latest;
+            at <= over && !replaced && self.concerns(hold.op.worker())
+        })
     }
 }
 
@@ -107,7 +118,7 @@ pub struct Injections {
     pub planned: u64,
     /// Injections with a confirmed effect.
     pub proved: u64,
-    /// Confirmed injections that affected a holder that could then overlap with another, or during which the lock had to refuse requests: opportunities for a violation.
+    /// Confirmed injections that tested the lock, because another client sent an acquire while it could have been granted: opportunities for a violation.
     pub hit: u64,
     /// Total locks held by the affected clients at injection time.
     #[serde(default)]
@@ -175,33 +186,6 @@ pub(crate) fn doubt(injections: &[Injection]) -> Option<String> {
     })
 }
 
-/// Why nobody was tried, if no fault struck a holder who could then meet another; it struck so many `locks` that were held.
-pub(crate) fn idle(injections: &[Injection], locks: u64, load_end: Nanos) -> String {
-    if injections.iter().any(|it| it.cut.is_some()) {
-        return "the two sides did not compete for a free key during the cut; lengthen `for`, or use more clients per key".to_owned();
-    }
-    let outage = |it: &Injection| Some(it.lets_in()?.saturating_sub(it.struck()?));
-    let away = injections.iter().filter(|it| it.away && it.struck().is_some());
-    if let Some(outage) = away.filter_map(outage).min() {
-        let outage = outage.div_ceil(1_000_000);
-        return format!(
-            "holders finished before acquisitions resumed {outage} ms later, or their locks were uncontended; make the work last longer than that"
-        );
-    }
-    if locks > 0 && injections.iter().any(|it| it.end_after(load_end).is_some()) {
-        return "the fault outlasted the load, and no other client kept waiting for the lock; increase `measure`, or use more clients per key".to_owned();
-    }
-    if locks > 0 {
-        return "affected holders had finished, or their locks were uncontended; make the work last longer, or use more clients per key".to_owned();
-    }
-    let missed = injections.iter().find_map(|injection| injection.missed.as_deref());
-    let why = missed.map(|missed| format!(": {missed}")).unwrap_or_default();
-    let of_servers = injections.iter().any(|it| it.workers.is_none() && it.struck().is_some());
-    let point =
-        if of_servers { "" } else { ", and `point: after-grant` right after an acquisition" };
-    format!("no fault was injected while a lock was held{why}; `every` injects more often{point}")
-}
-
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
@@ -234,17 +218,6 @@ pub(crate) mod tests {
         assert_eq!(doubt(&[pause(10, None)]), None);
         let missed =
             Injection { proof: None, missed: Some("nobody came".into()), ..pause(5, None) };
-        assert_eq!(doubt(std::slice::from_ref(&missed)), None, "it certainly did nothing");
-        assert_eq!(
-            idle(&[missed], 0, Nanos::MAX),
-            "no fault was injected while a lock was held: nobody came; `every` injects more often, and `point: after-grant` right after an acquisition"
-        );
-    }
-
-    #[test]
-    fn a_late_fault_is_named_as_the_reason() {
-        let reason = |load_end| idle(&[pause(100, Some(vec![(0, 1)]))], 1, load_end);
-        assert!(reason(149).contains("outlasted the load"));
-        assert!(reason(150).contains("uncontended"));
+        assert_eq!(doubt(&[missed]), None, "it certainly did nothing");
     }
 }

@@ -290,3 +290,13 @@ pub struct Finding {
     #[serde(skip)]
     pub instants: Vec<Nanos>,
 }
+
+impl Finding {
+    /// Turns `valid` into `unknown` for this `reason`. A proved violation stays.
+    pub(crate) fn cast_doubt(&mut self, reason: &str) {
+        if self.verdict == Verdict::Valid {
+            self.verdict = Verdict::Unknown;
+            self.reason = Some(reason.to_owned());
+        }
+    }
+}

@@ -58,7 +58,7 @@ fn skips_queue(
     next.start - next.wait_start() < margin
         && ahead.any(|wait| {
             wait.op.worker() != hold.op.worker()
-                && wait.flags & flags::OPTIONAL == 0
+                && wait.flags & (flags::OPTIONAL | flags::CONTENDER) == 0
                 && wait.to > released
                 && was_blocked(history, wait)
                 && !hindered(&history.injections, wait.op, wait.from, wait.to)

@@ -2,7 +2,7 @@
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
-use crate::history::event::{Nanos, OpId};
+use crate::history::event::{Nanos, OpId, flags};
 use crate::metrics::impact::Span;
 
 /// The acquires of some clients, over all keys, in the order in which they returned.
@@ -24,7 +24,7 @@ impl Acquires {
             let granted = holds.iter().map(|hold| (hold.wait_start(), hold.start, true));
             let others = waits
                 .iter()
-                .filter(|wait| include(wait.op))
+                .filter(|wait| include(wait.op) && wait.flags & flags::CONTENDER == 0)
                 .map(|wait| (wait.from, wait.to, false));
             all.extend(granted.chain(others).map(|(called, returned, granted)| {
                 // Waiting for one of these clients to finish its work is no outage.

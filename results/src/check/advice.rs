@@ -1,0 +1,104 @@
+//! Why no injection of a trial was an opportunity for a violation, and what to change in the scenario.
+
+use itertools::Itertools as _;
+
+use crate::history::event::Nanos;
+use crate::history::injection::Injection;
+
+/// The faults that accept `point`.
+const WITH_POINT: [&str; 9] = [
+    "pause-client",
+    "kill-client",
+    "partition",
+    "delay",
+    "lost-reply",
+    "kill-leader",
+    "isolate-leader",
+    "lose-quorum",
+    "expire-session",
+];
+
+const LONGER_CUT: &str = "lengthen `for`, or use more clients per key";
+const LONGER_LOAD: &str = "increase `measure`, or use more clients per key";
+const LONGER_WORK: &str = "make the work last longer, or use more clients per key";
+
+/// Every remedy that names an option and that an `unknown` verdict can advise for `fault`.
+pub fn remedies(fault: &str) -> Vec<&'static str> {
+    let cut = (fault == "isolate-leader").then_some(LONGER_CUT);
+    [LONGER_LOAD, aim(fault)].into_iter().chain(cut).collect()
+}
+
+/// How to make `fault` hit a holder.
+fn aim(fault: &str) -> &'static str {
+    match fault {
+        // Each repetition would need another agent.
+        "kill-client" => "`point: after-grant` injects right after an acquisition",
+        "kill-server" => "a short `for` with `every` injects more often",
+        _ if WITH_POINT.contains(&fault) => {
+            "`every` injects more often, and `point: after-grant` right after an acquisition"
+        }
+        _ => "`every` injects more often",
+    }
+}
+
+/// The reason for `unknown` if none of `injections` was an opportunity. They affected so many held `locks`, and no operation
+/// started after `load_end`.
+pub(super) fn untested(injections: &[Injection], locks: u64, load_end: Nanos) -> String {
+    if injections.iter().any(|it| it.cut.is_some()) {
+        return format!("the two sides did not compete for a key during the cut; {LONGER_CUT}");
+    }
+    let outage = |it: &Injection| Some(it.lets_in()?.saturating_sub(it.struck()?));
+    if let Some(outage) = injections.iter().filter(|it| it.away).filter_map(outage).min() {
+        let outage = outage.div_ceil(1_000_000);
+        return format!(
+            "holders finished before acquisitions resumed {outage} ms later, or no other client asked for their locks; make the work last longer than that, within the lease"
+        );
+    }
+    if locks > 0 && injections.iter().any(|it| it.end_after(load_end).is_some()) {
+        return format!(
+            "the fault outlasted the load, and no other client kept asking for the lock; {LONGER_LOAD}"
+        );
+    }
+    if locks > 0 {
+        return format!(
+            "no other client sent an acquire while an affected holder was still working; {LONGER_WORK}"
+        );
+    }
+    let missed = injections.iter().find_map(|injection| injection.missed.as_deref());
+    let why = missed.map(|missed| format!(": {missed}")).unwrap_or_default();
+    // Concurrent faults cannot all wait for a point.
+    let remedy = injections.iter().map(|it| &*it.fault).all_equal_value().map_or(LONGER_WORK, aim);
+    format!("no fault was injected while a lock was held{why}; {remedy}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::injection::tests::pause;
+
+    #[test]
+    fn a_point_is_advised_only_for_a_single_fault_that_accepts_one() {
+        let missed = |fault: &str| Injection {
+            fault: fault.into(),
+            proof: None,
+            missed: Some("nobody came".into()),
+            ..pause(5, None)
+        };
+        assert_eq!(
+            untested(&[missed("delay")], 0, Nanos::MAX),
+            "no fault was injected while a lock was held: nobody came; `every` injects more often, and `point: after-grant` right after an acquisition"
+        );
+        for injections in
+            [vec![missed("slow-client")], vec![missed("delay"), missed("kill-client")]]
+        {
+            assert!(!untested(&injections, 0, Nanos::MAX).contains("point"));
+        }
+    }
+
+    #[test]
+    fn a_late_fault_is_named_as_the_reason() {
+        let reason = |load_end| untested(&[pause(100, Some(vec![(0, 1)]))], 1, load_end);
+        assert!(reason(149).contains("outlasted the load"));
+        assert!(reason(150).contains("no other client sent an acquire"));
+    }
+}

@@ -1,0 +1,56 @@
+//! The findings of a trial with faults, whose opportunities are injections instead of acquisitions.
+
+use itertools::Itertools as _;
+
+use crate::analysis::checker::History;
+use crate::analysis::tally::UNCONTENDED;
+use crate::check::trial_result::TrialFigures;
+use crate::check::{advice, attribution, opportunity};
+use crate::history::event::Nanos;
+use crate::history::injection::doubt;
+use crate::history::trial::TrialFacts;
+use crate::history::verdict::{Finding, Promise, Verdict};
+
+/// Counts the injections that tested the lock and those that broke it. Nothing is `valid` without one that tested it, or with
+/// an unconfirmed one.
+pub(super) fn weigh(
+    facts: &TrialFacts,
+    history: &History,
+    figures: &mut TrialFigures,
+    findings: &mut [Finding],
+) {
+    let Some(injections) = &mut figures.injections else { return };
+    let counted = |finding: &&Finding| facts.counted.contains(&finding.kind);
+    figures.violated_injections =
+        attribution::violated(&history.injections, &findings.iter().filter(counted).collect_vec());
+    // An overlap tests a guard even where it does not decide the verdict.
+    let breaches = findings
+        .iter()
+        .filter(|it| it.kind.is_overlap() || counted(it) && it.kind.promise() == Promise::Safety);
+    let violations = breaches.flat_map(|it| &it.instants).copied().sorted().collect_vec();
+    injections.hit = opportunity::count(history, unrecorded_lease(facts), &violations);
+
+    let doubt = doubt(&history.injections).or_else(|| {
+        (injections.hit == 0)
+            .then(|| advice::untested(&history.injections, injections.locks, facts.window_end))
+    });
+    let rejected = figures.impact.is_some_and(|it| it.refused > 0);
+    for finding in findings {
+        if finding.kind.promise() == Promise::Safety {
+            finding.exposures = injections.hit.max(u64::from(finding.count > 0));
+            // Rejected requests are opportunities even if no two clients ever met at a held lock.
+            if rejected && finding.reason.take_if(|it| it.ends_with(UNCONTENDED)).is_some() {
+                finding.verdict = Verdict::Valid;
+            }
+        }
+        if let Some(why) = &doubt {
+            finding.cast_doubt(why);
+        }
+    }
+}
+
+/// The length of a session, or of a lease whose end the history does not have.
+fn unrecorded_lease(facts: &TrialFacts) -> Option<Nanos> {
+    let session = facts.agents.iter().find_map(|agent| agent.session_timeout);
+    session.map(|it| it.granted_us.saturating_mul(1_000)).or(facts.renewed_lease_ns)
+}

@@ -1,0 +1,187 @@
+//! Which injections tested the lock: another client sent an acquire while the lock could have been granted twice.
+
+#[cfg(test)]
+mod tests;
+
+use crate::analysis::by_key::by_key;
+use crate::analysis::checker::History;
+use crate::analysis::partition::{Partition, refused};
+use crate::history::event::{Nanos, OpId, flags};
+use crate::history::hold::Hold;
+use crate::history::injection::Injection;
+
+/// An acquire that is called later than this before the release may reach the server after it.
+const IN_TRANSIT: Nanos = 1_000_000;
+
+/// How a fault can lead to a violation.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Effect {
+    /// It can silently drop the locks that are held at that moment. Only an answer of the service shows whether it did.
+    Loss,
+    /// It hinders clients or servers while it lasts.
+    Hindrance,
+    /// It changes the conditions of every later operation.
+    Change,
+    /// It drops release notifications, which concerns only waiters.
+    Deafness,
+}
+
+impl Effect {
+    fn of(injection: &Injection) -> Self {
+        match injection.fault.as_str() {
+            _ if injection.away => Self::Loss,
+            "clock-jump" if injection.workers.is_some() => Self::Change,
+            "flush-scripts" => Self::Change,
+            "evict" | "flush-all" | "clock-jump" | "expire-session" | "restart-server" => {
+                Self::Loss
+            }
+            "drop-subscriptions" => Self::Deafness,
+            _ => Self::Hindrance,
+        }
+    }
+}
+
+/// One call of acquire.
+struct Acquire {
+    key: u32,
+    called: Nanos,
+    returned: Nanos,
+    /// Whether the lock granted or denied it, as opposed to an error or no reply.
+    answered: bool,
+    op: OpId,
+    shared: bool,
+}
+
+/// The acquires of a history, by key and by call time.
+struct Acquires<'a> {
+    history: &'a History,
+    all: Vec<Acquire>,
+    /// The length of a renewed lease or session.
+    lease: Option<Nanos>,
+}
+
+/// How many confirmed injections were opportunities for a violation. One that is followed by one of the `violations`, which
+/// are sorted times, always was. `lease` is the length of a lease or session whose end is not recorded.
+pub(super) fn count(history: &History, lease: Option<Nanos>, violations: &[Nanos]) -> u64 {
+    let acquires = Acquires::of(history, lease);
+    let confirmed = history.injections.iter().filter(|it| it.unproved.is_none());
+    let tested = confirmed.filter(|injection| {
+        let Some(at) = injection.struck() else { return false };
+        let same = history.injections.iter().filter(|it| it.fault == injection.fault);
+        let next = same.filter_map(Injection::struck).filter(|it| *it > at).min();
+        let next = next.unwrap_or(Nanos::MAX);
+        violations.get(violations.partition_point(|it| *it < at)).is_some_and(|it| *it < next)
+            || refused(injection, history)
+            || acquires.test(injection, at, next)
+    });
+    tested.count() as u64
+}
+
+impl<'a> Acquires<'a> {
+    fn of(history: &'a History, lease: Option<Nanos>) -> Self {
+        let granted = history.holds.iter().map(|hold| Acquire {
+            key: hold.key,
+            called: hold.wait_start(),
+            returned: hold.start,
+            answered: true,
+            op: hold.op,
+            shared: hold.has(flags::SHARED),
+        });
+        let others = history.waits.iter().map(|wait| Acquire {
+            key: wait.key,
+            called: wait.from,
+            returned: wait.to,
+            answered: !wait.perhaps && wait.flags & flags::ACQUIRE_FAILED == 0,
+            op: wait.op,
+            shared: wait.flags & flags::SHARED != 0,
+        });
+        let mut all: Vec<_> = granted.chain(others).collect();
+        all.sort_unstable_by_key(|it| (it.key, it.called));
+        Self { history, all, lease }
+    }
+
+    /// Whether they tested `injection`, which took effect `at` that time and was repeated at `next`.
+    fn test(&self, injection: &Injection, at: Nanos, next: Nanos) -> bool {
+        let (effect, ended) = (Effect::of(injection), injection.ended.unwrap_or(at));
+        if effect == Effect::Deafness {
+            let waiting = |it: &Acquire| it.called < at && at < it.returned;
+            return self.all.iter().any(|it| waiting(it) && injection.concerns(it.op.worker()));
+        }
+        let partition = Partition::of(injection);
+        if partition.is_some_and(|it| it.is_contested(self.history)) {
+            return true;
+        }
+        let affects_later = |hold: &Hold| match effect {
+            Effect::Hindrance if partition.is_some() => false,
+            // A delayed reply can arrive after the fault has ended.
+            Effect::Hindrance if injection.fault == "delay" => hold.request_sent() < ended,
+            Effect::Hindrance => hold.start < ended,
+            _ => effect == Effect::Change,
+        };
+        by_key(&self.history.holds, &[]).any(|(holds, _)| {
+            let later = &holds[holds.partition_point(|hold| hold.start <= at)..];
+            let later = later
+                .iter()
+                .take_while(|hold| hold.start < next)
+                .filter(|hold| injection.concerns(hold.op.worker()) && affects_later(hold));
+            let mut affected = injection.holders(holds, at).chain(later);
+            affected.any(|hold| self.challenge(injection, effect, hold, holds))
+        })
+    }
+
+    /// Whether another client asked for the key of `hold` while the fault could have freed it and its holder still worked.
+    fn challenge(
+        &self,
+        injection: &Injection,
+        effect: Effect,
+        hold: &Hold,
+        holds: &[Hold],
+    ) -> bool {
+        let Some(open) = injection.lets_in() else { return false };
+        let margin = self.history.clocks.widest;
+        let open = open.max(hold.start).saturating_add(margin);
+        let killed = injection.fault == "kill-client";
+        let unreleased = if killed { Nanos::MAX } else { hold.end() };
+        let until = hold.release_call().unwrap_or(unreleased).saturating_sub(margin);
+        let rival = |op: OpId, shared: bool| {
+            let placed = match &injection.cut {
+                Some(cut) => cut.isolates(hold.op) && !cut.isolates(op),
+                None if injection.workers.is_none() || effect == Effect::Change => true,
+                None => !injection.concerns(op.worker()),
+            };
+            placed && op != hold.op && !(shared && hold.has(flags::SHARED))
+        };
+        // An acquisition is proof by itself, however long its client had been waiting.
+        let later = holds[holds.partition_point(|other| other.start <= open)..].iter();
+        let mut meanwhile = later.take_while(|other| other.start < until);
+        if meanwhile.any(|other| rival(other.op, other.has(flags::SHARED))) {
+            return true;
+        }
+
+        let since = open.max(self.last_change(injection, effect, hold).saturating_add(margin));
+        let until = injection.cut.as_ref().map_or(until, |cut| until.min(cut.healed));
+        let first = self.all.partition_point(|it| (it.key, it.called) < (hold.key, since));
+        let mut calls =
+            self.all[first..].iter().take_while(|it| it.key == hold.key && it.called < until);
+        calls.any(|it| {
+            let answered = it.answered && it.returned <= until;
+            let sent = effect != Effect::Loss && it.called.saturating_add(IN_TRANSIT) <= until;
+            rival(it.op, it.shared) && (answered || sent)
+        })
+    }
+
+    /// The last moment at which the server may have dropped `hold`. A rejection before then says nothing about afterwards.
+    fn last_change(&self, injection: &Injection, effect: Effect, hold: &Hold) -> Nanos {
+        let Some((at, ended)) = injection.at_work() else { return 0 };
+        let lost = injection.back.unwrap_or(if effect == Effect::Loss { ended } else { 0 });
+        let expiry = match hold.valid_until() {
+            Nanos::MAX => self
+                .lease
+                .map(|lease| at.max(hold.start).saturating_add(lease))
+                .filter(|expiry| *expiry < ended),
+            known => Some(known),
+        };
+        let overrun = expiry.filter(|expiry| hold.release_call().is_some_and(|it| *expiry < it));
+        lost.max(overrun.unwrap_or(0))
+    }
+}
