@@ -14,6 +14,7 @@ mod readme;
 mod released_paths;
 #[rustfmt::skip]
 mod released_shapes;
+mod remedies;
 mod runs;
 mod selftest;
 mod support;

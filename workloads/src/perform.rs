@@ -35,7 +35,7 @@ pub async fn perform(
     session: &mut Session,
     cancel: Cancel<'_>,
 ) -> Outcome {
-    let mut ending = Ending::begin(op, session.recorder());
+    let mut ending = Ending::begin(op, session.recorder(), session.marks);
     if let Some(outcome) = run(workload, op, session, cancel).await {
         ending.outcome = outcome;
         ending.at = Some(ending.recorder.latest());
@@ -48,7 +48,7 @@ pub async fn perform(
 
 /// Records an operation that never got its turn.
 pub fn cancelled(op: &Op, recorder: &Rc<Recorder>) {
-    drop(Ending::begin(op, Rc::clone(recorder)));
+    drop(Ending::begin(op, Rc::clone(recorder), 0));
 }
 
 /// `None` if it was cancelled.
@@ -79,25 +79,28 @@ async fn run(
 struct Ending<'a> {
     op: &'a Op,
     recorder: Rc<Recorder>,
+    /// [`flags`] of its session.
+    marks: u16,
     outcome: Outcome,
     /// When it ended: with its last event, unless it has waited for something since.
     at: Option<Moment>,
 }
 
 impl<'a> Ending<'a> {
-    fn begin(op: &'a Op, recorder: Rc<Recorder>) -> Self {
-        let ending = Self { op, recorder, outcome: Outcome::Cancelled, at: None };
+    fn begin(op: &'a Op, recorder: Rc<Recorder>, marks: u16) -> Self {
+        let ending = Self { op, recorder, marks, outcome: Outcome::Cancelled, at: None };
         ending.record(op.taken, EventKind::Start, (op.intended, op.released));
         ending
     }
 
     fn record(&self, at: u64, kind: EventKind, (arg, seq): (u64, u64)) {
         let (op, key, outcome) = (self.op.id, self.op.key, StepOutcome::Ok);
-        let flags = match self.op.attempt {
+        let attempt = match self.op.attempt {
             Attempt::First => 0,
             Attempt::Retry(_) => flags::RETRY,
             Attempt::Double => flags::DOUBLE,
         };
+        let flags = attempt | self.marks;
         self.recorder.record(Event { at, op, key, kind, outcome, flags, arg, seq });
     }
 }

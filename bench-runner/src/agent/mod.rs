@@ -1,10 +1,12 @@
 //! `lockbench agent`: one process that carries load. Reads its assignment and orders as JSON lines on standard
 //! input and reports on standard output; `docs/agent-protocol.md` describes both for agents in other languages.
 
+mod cpu;
 pub mod driver;
 pub mod pool;
 pub(crate) mod process;
 pub mod protocol;
+pub(crate) mod relay;
 
 use std::io::{BufRead, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -12,7 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
-use nix::sys::resource::{Resource, UsageWho, getrlimit, getrusage, setrlimit};
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::time::{ClockId, clock_gettime};
 use results::history::event::Outcome;
 use results::history::session_timeout::SessionTimeout;
@@ -22,12 +24,17 @@ use tokio::runtime::{Builder, LocalOptions, Runtime};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::watch;
-use tokio::time::{Instant, MissedTickBehavior, interval, sleep_until};
+use tokio::time::{MissedTickBehavior, interval};
+use workloads::session::interest::Interests;
 use workloads::session::recorder::Gauge;
 use workloads::session::trap::Trap;
 
+use crate::agent::cpu::{CpuWindow, cpu_us};
+use crate::agent::driver::contender::Cues;
 use crate::agent::driver::instance::{Ended, Instance, Wish};
-use crate::agent::protocol::{Assignment, Done, Order, Progress, Report};
+use crate::agent::protocol::{
+    Assignment, Briefing, Cue, Done, Keys, Line, Order, Progress, Report,
+};
 use crate::exit::Exit;
 use crate::os::terminal;
 
@@ -45,8 +52,8 @@ const FORMAT: u32 = 1;
 
 /// Carries out the assignment on standard input, to the end.
 pub fn run() -> Exit {
-    let outcome = prepare().and_then(|(runtime, assignment)| {
-        let done = runtime.block_on(carry(Arc::new(assignment)));
+    let outcome = prepare().and_then(|(runtime, Briefing { assignment, contender })| {
+        let done = runtime.block_on(carry(Arc::new(assignment), contender));
         // The thread that reads standard input may wait for a line that never comes.
         runtime.shutdown_background();
         say(&Report::Done(done?))
@@ -62,7 +69,7 @@ pub fn run() -> Exit {
     }
 }
 
-fn prepare() -> Result<(Runtime, Assignment)> {
+fn prepare() -> Result<(Runtime, Briefing)> {
     die_with_parent()?;
     let (soft, hard) = getrlimit(Resource::RLIMIT_NOFILE)?;
     if soft < hard {
@@ -72,16 +79,17 @@ fn prepare() -> Result<(Runtime, Assignment)> {
     let mut line = String::new();
     std::io::stdin().lock().read_line(&mut line)?;
     // The line may carry credentials, so the error must not quote it.
-    let assignment: Assignment = serde_json::from_str(&line).map_err(|error| {
+    let briefing: Briefing = serde_json::from_str(&line).map_err(|error| {
         anyhow!("the first line is not a valid assignment (column {})", error.column())
     })?;
+    let assignment = &briefing.assignment;
     if assignment.format != FORMAT {
         return Err(anyhow!(
             "unsupported protocol format {}, expected {FORMAT}",
             assignment.format
         ));
     }
-    Ok((runtime, assignment))
+    Ok((runtime, briefing))
 }
 
 /// Nobody would stop an agent whose controller is dead.
@@ -108,13 +116,14 @@ struct Agent {
     assignment: Arc<Assignment>,
     wish: watch::Sender<Wish>,
     trap: Arc<Trap>,
+    rounds: watch::Sender<Keys>,
     gauges: Vec<Arc<Gauge>>,
     session_timeout: Option<SessionTimeout>,
     ended: Vec<Ended>,
     cpu: CpuWindow,
 }
 
-async fn carry(assignment: Arc<Assignment>) -> Result<Done> {
+async fn carry(assignment: Arc<Assignment>, contender: bool) -> Result<Done> {
     // Whoever asks all processes to end asks us too, but stopping is the controller's business. The handlers stay for good.
     for kind in [SignalKind::interrupt(), SignalKind::terminate()] {
         drop(signal(kind)?);
@@ -123,14 +132,18 @@ async fn carry(assignment: Arc<Assignment>) -> Result<Done> {
     let (sender, mut news) = unbounded_channel();
     let wish = watch::Sender::new(Wish::default());
     let trap = Arc::<Trap>::default();
+    let rounds = watch::Sender::new(Keys::Held);
+    let cues =
+        contender.then(|| Cues { interests: Interests::default(), rounds: rounds.subscribe() });
     for &number in &assignment.instances {
-        let instance = Placed { number, trap: Arc::clone(&trap) };
+        let instance = Placed { number, trap: Arc::clone(&trap), cues: cues.clone() };
         start_instance(&assignment, instance, (sender.clone(), wish.subscribe()))?;
     }
     let mut agent = Agent {
         assignment,
         wish,
         trap,
+        rounds,
         gauges: Vec::new(),
         session_timeout: None,
         ended: Vec::new(),
@@ -154,19 +167,25 @@ async fn carry(assignment: Arc<Assignment>) -> Result<Done> {
 
 impl Agent {
     /// Obeys an order; `None` stands for the end of standard input, which stops everything at once.
-    fn obey(&mut self, order: Option<Result<Order>>) -> Result<()> {
+    fn obey(&mut self, order: Option<Result<Line>>) -> Result<()> {
         match order.transpose()? {
-            Some(Order::Start(at)) => {
+            Some(Line::Order(Order::Start(at))) => {
                 let window = Moment(at) + Duration::from_nanos(self.assignment.warmup_ns);
                 let end = window + Duration::from_nanos(self.assignment.measure_ns);
                 self.cpu = CpuWindow::of(window, end);
                 self.trap.end_at(end);
                 self.wish.send_modify(|wish| wish.start = Some(Moment(at)));
             }
-            Some(Order::SetTrap { point, snap }) => self.trap.set(point_named(&point)?, snap),
-            Some(Order::RemoveTrap) => self.trap.remove(),
-            Some(Order::TellTime) => say(&Report::Time(wall_clock_ahead()?))?,
-            Some(Order::Stop) => self.halt(Moment::now() + STOP_WITHIN),
+            Some(Line::Order(Order::SetTrap { point, snap })) => {
+                self.trap.set(point_named(&point)?, snap);
+            }
+            Some(Line::Order(Order::RemoveTrap)) => self.trap.remove(),
+            Some(Line::Order(Order::TellTime)) => say(&Report::Time(wall_clock_ahead()?))?,
+            Some(Line::Order(Order::Stop)) => self.halt(Moment::now() + STOP_WITHIN),
+            Some(Line::Cue(Cue::Race { point, token })) => {
+                self.trap.race(point_named(&point)?, &token, self.assignment.agent);
+            }
+            Some(Line::Cue(Cue::Contend(keys))) => self.rounds.send_modify(|it| *it = keys),
             None => self.halt(Moment::now()),
         }
         Ok(())
@@ -251,59 +270,6 @@ const fn name(outcome: Outcome) -> &'static str {
     }
 }
 
-/// CPU time of this process at the begin of each second of the window, and at its end.
-#[derive(Debug, Default)]
-struct CpuWindow {
-    /// Moments at which to look, the next one last.
-    left: Vec<Moment>,
-    samples: Vec<u64>,
-}
-
-impl CpuWindow {
-    fn of(begin: Moment, end: Moment) -> Self {
-        let seconds = (0..).map(|second| begin + Duration::from_secs(second));
-        let mut left: Vec<Moment> = seconds.take_while(|moment| *moment < end).collect();
-        left.push(end);
-        left.reverse();
-        Self { left, samples: Vec::new() }
-    }
-
-    /// Waits for the next look; for ever if there is none.
-    async fn due(&self) {
-        match self.left.last() {
-            Some(moment) => sleep_until(Instant::now() + moment.since(Moment::now())).await,
-            None => std::future::pending().await,
-        }
-    }
-
-    fn sample(&mut self) -> Result<()> {
-        self.left.pop();
-        self.samples.push(cpu_us()?);
-        Ok(())
-    }
-
-    /// A window that was cut short ends now.
-    fn finish(&mut self) -> Result<()> {
-        if !self.samples.is_empty() && !self.left.is_empty() {
-            self.sample()?;
-        }
-        Ok(())
-    }
-
-    /// What was used from each look to the next.
-    fn per_second(&self) -> Vec<u64> {
-        self.samples.windows(2).map(|pair| pair[1].saturating_sub(pair[0])).collect()
-    }
-}
-
-/// CPU time of this process so far, in microseconds.
-fn cpu_us() -> Result<u64> {
-    let usage = getrusage(UsageWho::RUSAGE_SELF)?;
-    let time = usage.user_time() + usage.system_time();
-    let (seconds, micros) = (time.tv_sec().unsigned_abs(), time.tv_usec().unsigned_abs());
-    Ok(seconds * 1_000_000 + micros)
-}
-
 fn say(report: &Report) -> Result<()> {
     let mut line = serde_json::to_vec(report)?;
     line.push(b'\n');
@@ -312,7 +278,7 @@ fn say(report: &Report) -> Result<()> {
 }
 
 /// Reads orders on a thread of their own, which may wait for ever; the channel ends with standard input.
-fn read_orders() -> Result<UnboundedReceiver<Result<Order>>> {
+fn read_orders() -> Result<UnboundedReceiver<Result<Line>>> {
     let (sender, orders) = unbounded_channel();
     std::thread::Builder::new().name("orders".into()).spawn(move || {
         for line in std::io::stdin().lock().lines().map_while(Result::ok) {
@@ -338,6 +304,8 @@ fn point_named(name: &str) -> Result<Point> {
 struct Placed {
     number: u32,
     trap: Arc<Trap>,
+    /// Set if the agent has a contender.
+    cues: Option<Cues>,
 }
 
 /// Gives an instance a thread of its own.
@@ -372,7 +340,8 @@ fn live(
     }
     let runtime = builder.enable_all().build_local(LocalOptions::default())?;
     runtime.block_on(async {
-        let instance = Box::pin(Instance::open(assignment, instance.number, instance.trap)).await?;
+        let Placed { number, trap, cues } = instance;
+        let instance = Box::pin(Instance::open_with(assignment, number, trap, cues)).await?;
         // The agent itself is gone only when the process ends.
         let _ = news.send(News::Ready(instance.gauge(), instance.session_timeout()));
         Box::pin(instance.run(assignment, wish)).await

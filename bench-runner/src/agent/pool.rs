@@ -1,7 +1,9 @@
 //! The agent processes of one trial: started, kept in step, stopped, and asked how it went.
 
+mod cues;
+
 use std::fs::File;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
@@ -19,7 +21,8 @@ use tokio::time::timeout;
 use workloads::session::trap::Snap;
 
 use crate::agent::process::{AgentEnd, AgentProcess};
-use crate::agent::protocol::{Assignment, Order, Progress, Report};
+use crate::agent::protocol::{Assignment, Briefing, Order, Progress, Report};
+use crate::agent::relay::Relay;
 use crate::os::process::Process;
 use crate::os::wall_clock::WallClock;
 use crate::supervisor::in_words;
@@ -30,6 +33,20 @@ pub struct Agents {
     all: Vec<AgentProcess>,
     news: UnboundedReceiver<News>,
     _readers: JoinSet<()>,
+    race: Race,
+    relay: Option<Relay>,
+    /// The rounds of other processes that were passed on.
+    relayed: [u64; 2],
+}
+
+/// The state of the race for the current injection. The planner allows one fault with a point per cell.
+#[derive(Debug, Default)]
+struct Race {
+    /// The number of the injection, from 1.
+    turn: u64,
+    /// The file that the first client to reach the point renames, while the race is on.
+    token: Option<PathBuf>,
+    won: bool,
 }
 
 /// Something that an agent said or did.
@@ -55,16 +72,16 @@ impl Agents {
         directory: &Path,
         shim: Option<&Shim>,
     ) -> Result<Self> {
-        Self::spawn_in(program, assignments, directory, shim, &[]).await
+        Self::spawn_in(program, assignments, directory, shim, (&[], false)).await
     }
 
-    /// The same, with each agent in the process group of its driver.
+    /// The same, with each agent in the process group of its driver, and with a `contender` if there are faults.
     pub(crate) async fn spawn_in(
         program: &Path,
         assignments: &[Assignment],
         directory: &Path,
         shim: Option<&Shim>,
-        groups: &[i32],
+        (groups, contender): (&[i32], bool),
     ) -> Result<Self> {
         let (sender, news) = unbounded_channel();
         let mut readers = JoinSet::new();
@@ -82,17 +99,22 @@ impl Agents {
             )?;
             readers.spawn(read(number, output, sender.clone()));
             // An agent that is gone already is noticed at the barrier.
-            let _ = agent.tell(assignment).await;
+            let _ = agent.tell(&Briefing { assignment: assignment.clone(), contender }).await;
             all.push(agent);
         }
-        Ok(Self { all, news, _readers: readers })
+        Ok(Self::of(all, news, readers))
+    }
+
+    fn of(all: Vec<AgentProcess>, news: UnboundedReceiver<News>, readers: JoinSet<()>) -> Self {
+        let race = Race::default();
+        Self { all, news, _readers: readers, race, relay: None, relayed: [0; 2] }
     }
 
     /// No agents, for a controller whose load runs on other hosts. Waiting for news lasts until the deadline.
     pub(crate) fn none() -> Self {
         let ((sender, news), mut readers) = (unbounded_channel(), JoinSet::new());
         readers.spawn(async move { sender.closed().await });
-        Self { all: Vec::new(), news, _readers: readers }
+        Self::of(Vec::new(), news, readers)
     }
 
     /// What the trial calls the agent that has this `number` on its host.
@@ -146,10 +168,15 @@ impl Agents {
         }
     }
 
-    /// The next thing that an agent says, or `None` at `deadline`. Nothing is lost when this is cancelled.
+    /// The next thing that an agent says, or `None` at `deadline` or when there is a round to relay. Nothing is lost when this is cancelled.
     pub async fn news_until(&mut self, deadline: Moment) -> Option<News> {
         // All readers are gone only when all agents have hung up.
-        timeout(deadline.since(Moment::now()), self.news.recv()).await.ok().flatten()
+        let news = timeout(deadline.since(Moment::now()), self.news.recv());
+        let Some(relay) = &self.relay else { return news.await.ok().flatten() };
+        tokio::select! {
+            news = news => news.ok().flatten(),
+            () = relay.more_than(self.relayed) => None,
+        }
     }
 
     /// Takes note of what an agent said.
@@ -171,18 +198,22 @@ impl Agents {
         self.all.len()
     }
 
+    /// The number and process of each one that lives and is not to be killed.
+    pub(crate) fn living(&self) -> impl Iterator<Item = (usize, Process)> {
+        let living = self.all.iter().enumerate().filter(|(_, agent)| !agent.doomed);
+        living.filter_map(|(number, agent)| Some((number, agent.process()?)))
+    }
+
     /// One of those that live and are not to be killed, by chance: its number and its process.
     ///
     /// # Errors
     ///
     /// When none is left.
     pub fn one_of_them(&self, random: &mut impl Rng) -> Result<(usize, Process)> {
-        let living = self.all.iter().enumerate().filter(|(_, agent)| !agent.doomed);
-        let living = living.filter_map(|(number, agent)| Some((number, agent.process()?)));
-        living.choose(random).context("no agent is left")
+        self.living().choose(random).context("no agent is left")
     }
 
-    /// First and last worker of each instance of agent `number`.
+    /// First and last worker of each instance of agent `number`, and its contender.
     pub fn workers(&self, number: usize) -> Vec<(u32, u32)> {
         self.all[number].workers.clone()
     }

@@ -30,7 +30,7 @@ pub(crate) struct AgentProcess {
     pub(crate) assignment: Assignment,
     /// Histories that it was to write.
     pub(crate) histories: Vec<String>,
-    /// First and last worker of each of its instances.
+    /// First and last worker of each of its instances, and its contender.
     pub(crate) workers: Vec<(u32, u32)>,
     /// It is to be killed on purpose.
     pub(crate) doomed: bool,
@@ -81,7 +81,7 @@ impl AgentProcess {
         let agent = Self {
             assignment: assignment.clone(),
             histories: assignment.histories().collect(),
-            workers: assignment.workers().collect(),
+            workers: assignment.clients().collect(),
             doomed: false,
             group,
             child,

@@ -83,6 +83,16 @@ impl Assignment {
         self.instances.iter().map(move |number| (number * each, (number + 1) * each - 1))
     }
 
+    /// The worker number of its contender. Those of the workers come first, then one per instance for operations that no worker took.
+    pub(crate) const fn contender(&self) -> u32 {
+        self.clients.total() + self.clients.instances + self.agent
+    }
+
+    /// The ranges of its workers and of its contender.
+    pub(crate) fn clients(&self) -> impl Iterator<Item = (u32, u32)> {
+        self.workers().chain([(self.contender(), self.contender())])
+    }
+
     /// The file of each instance.
     pub(crate) fn histories(&self) -> impl Iterator<Item = String> {
         self.instances.iter().map(|number| format!("history-{number}.lbh"))
@@ -96,6 +106,44 @@ impl Assignment {
             .chain(self.services.values_mut())
             .chain(&mut self.witness)
     }
+}
+
+/// The whole first line: an [`Assignment`] and the fields that were added after its release.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Briefing {
+    #[serde(flatten)]
+    pub(crate) assignment: Assignment,
+    /// Whether the agent runs a contender, as it does in trials with faults.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) contender: bool,
+}
+
+/// The keys that a contender asks for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Keys {
+    /// Those that workers of its agent hold.
+    Held,
+    /// Also those that they wait for, because the holder's own agent may be unable to ask.
+    Awaited,
+}
+
+/// The orders that were added after the release of [`Order`].
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Cue {
+    /// The first client of any agent to reach `point` renames the file `token`, and stops its process.
+    Race { point: String, token: PathBuf },
+    /// The contender tries these keys now.
+    Contend(Keys),
+}
+
+/// Any later line to an agent.
+#[derive(Deserialize)]
+#[serde(untagged)]
+pub(crate) enum Line {
+    Order(Order),
+    Cue(Cue),
 }
 
 /// A later line to an agent.

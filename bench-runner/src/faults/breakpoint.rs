@@ -4,23 +4,32 @@ use anyhow::Result;
 use nix::sys::signal::Signal;
 use workloads::session::trap::Snap;
 
-use crate::faults::fault::Scene;
+use crate::faults::fault::{Hit, Scene};
 use crate::os::process::Process;
 use crate::plan;
 
-/// Waits for a caller of one agent, if its fault has a point; if it has none, the moment has come at once.
+/// Waits for the first client that reaches the point of its fault. Without a point, it chooses an agent at once.
 #[derive(Debug)]
 pub struct Ambush {
     point: Option<String>,
     victim: Option<(usize, Process)>,
     /// Whether the agent is stopped even without a point.
     always_stops: bool,
+    /// Whether all agents race to the point.
+    racing: bool,
+    hit: Option<Hit>,
 }
 
 impl Ambush {
     /// As `fault` says; nobody is waited for yet.
     pub fn of(fault: &plan::Fault) -> Self {
-        Self { point: fault.point.clone(), victim: None, always_stops: false }
+        Self {
+            point: fault.point.clone(),
+            victim: None,
+            always_stops: false,
+            racing: false,
+            hit: None,
+        }
     }
 
     /// The same, but without a point the agent is stopped wherever it is.
@@ -32,7 +41,37 @@ impl Ambush {
         self.always_stops || self.point.is_some()
     }
 
-    /// Chooses an agent and sets the trap; its number and its process.
+    /// Starts to wait, and returns whom it has hit so far.
+    pub(crate) async fn arm(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
+        self.hit = None;
+        let Some(point) = &self.point else {
+            let (number, _) = self.lay(scene).await?;
+            return Ok(Hit::agent(scene.agents, number));
+        };
+        self.racing = true;
+        scene.agents.start_race(point).await?;
+        Ok(Hit::nobody())
+    }
+
+    /// The number and process of the agent, once the moment has come.
+    pub(crate) fn caught(&mut self, scene: &mut Scene<'_>) -> Option<(usize, Process)> {
+        if self.racing && self.victim.is_none() {
+            self.victim = scene.agents.winner();
+            self.hit = self.victim.map(|(number, _)| Hit::agent(scene.agents, number));
+        }
+        self.victim.filter(|_| self.racing || self.has_come())
+    }
+
+    /// The agent that reached the point.
+    pub(crate) fn hit(&self) -> Option<Hit> {
+        self.hit.clone()
+    }
+
+    pub(crate) const fn is_racing(&self) -> bool {
+        self.racing
+    }
+
+    /// Chooses one agent at random and sets the trap for it alone; its number and its process.
     ///
     /// # Errors
     ///
@@ -56,7 +95,11 @@ impl Ambush {
 
     /// Lets the agent go on, and waits for nobody any more. Harmless when there is nobody.
     pub async fn lift(&mut self, scene: &mut Scene<'_>) {
-        let Some((number, process)) = self.victim.take() else { return };
+        let victim = self.victim.take();
+        if std::mem::take(&mut self.racing) {
+            return scene.agents.end_race().await;
+        }
+        let Some((number, process)) = victim else { return };
         if self.stops() {
             // It reads this once it goes on, or at once if nobody came to the point.
             scene.agents.remove_trap(number).await;

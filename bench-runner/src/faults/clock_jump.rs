@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use async_trait::async_trait;
+use strategies::clock::Moment;
 
 use crate::faults::fault::{Entry, Fault, FaultOption, Hit, NODES, Scene, Takes, Target, WHICH};
 use crate::os::wall_clock::Way;
@@ -73,6 +74,8 @@ struct ClockJump {
     by: Duration,
     way: Way,
     victim: Option<Victim>,
+    /// Just before the clock of a server jumped: later holders are not affected.
+    began: Option<Moment>,
 }
 
 /// Whose clock was chosen, and what it was ahead of the monotonic clock before, nanoseconds, once that is known.
@@ -90,6 +93,7 @@ impl ClockJump {
             by: fault.time(BY.name).unwrap_or_default(),
             way: if backward { Way::Backward } else { Way::Forward },
             victim: None,
+            began: None,
         }
     }
 
@@ -122,13 +126,19 @@ impl Fault for ClockJump {
         }
         let names = scene.choose_servers(&self.fault);
         let mut before = Vec::new();
+        self.began = None;
         for name in &names {
             before.push((name.clone(), scene.testbed.clock_ahead(name).await?));
+            self.began.get_or_insert_with(Moment::now);
             scene.testbed.clock(name)?.jump(self.by, self.way)?;
         }
         self.victim = Some(Victim::Servers { before });
         let target = format!("clock of {}", names.join(", "));
         Ok(Hit { target, workers: None })
+    }
+
+    fn began(&self) -> Option<Moment> {
+        self.began
     }
 
     /// The last clock speaks for all: an error of any one ends it.

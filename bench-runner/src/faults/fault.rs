@@ -153,6 +153,11 @@ impl Hit {
         }
     }
 
+    /// No client has reached the point yet.
+    pub(crate) const fn nobody() -> Self {
+        Self { target: String::new(), workers: Some(Vec::new()) }
+    }
+
     /// The server under test was hit.
     pub fn redis() -> Self {
         Self { target: "redis".to_owned(), workers: None }
@@ -251,6 +256,11 @@ pub trait Fault {
     ///
     /// In words, when it cannot be begun.
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit>;
+
+    /// Whom it hit, if that was not known at [`Fault::inject`] because it waited for a point.
+    fn hit(&self) -> Option<Hit> {
+        None
+    }
 
     /// How long its effect may take to be seen, unless it waits for a caller to come to a point.
     fn patience(&self) -> Duration {

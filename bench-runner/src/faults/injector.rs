@@ -10,8 +10,11 @@ use results::history::injection::Injection;
 use strategies::clock::Moment;
 
 use crate::agent::pool::Agents;
+use crate::agent::protocol::Keys;
 use crate::faults;
 use crate::faults::fault::{Fault, Hit, Scene};
+use crate::faults::network::link_fault::{AGENTS, ONE};
+use crate::faults::rounds;
 use crate::plan;
 use crate::testbed::Testbed;
 
@@ -33,6 +36,8 @@ pub struct Threat {
     due: VecDeque<Moment>,
     /// When the measured window ends: nothing begins after that.
     end: Moment,
+    /// Nothing begins before then, because another host is making the previous injection.
+    busy_until: Moment,
     under_way: Option<UnderWay>,
     account: Account,
 }
@@ -50,6 +55,10 @@ pub struct Account {
 struct UnderWay {
     injection: Injection,
     phase: Phase,
+    /// Whether it still waits for a client to reach its point.
+    aiming: bool,
+    /// When contenders ask once more before it is undone.
+    last_round: Option<Moment>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -73,6 +82,7 @@ impl Threat {
             random: Xoshiro256PlusPlus::seed_from_u64(seed),
             due,
             end,
+            busy_until: begin,
             under_way: None,
             account: Account::default(),
         })
@@ -87,9 +97,11 @@ impl Threat {
     pub fn next(&self) -> Option<Moment> {
         match &self.under_way {
             Some(UnderWay { phase: Phase::Striking(_), .. }) => Some(Moment::now() + LOOK_AGAIN),
-            Some(UnderWay { phase: Phase::Lasting(until), .. }) => Some(*until),
+            Some(UnderWay { phase: Phase::Lasting(until), last_round, .. }) => {
+                Some(last_round.unwrap_or(*until))
+            }
             Some(UnderWay { phase: Phase::Healing(_), .. }) => Some(Moment::now() + BACK_AGAIN),
-            None => self.due.front().copied(),
+            None => self.due.front().map(|due| self.busy_until.min(self.end).max(*due)),
         }
     }
 
@@ -102,9 +114,14 @@ impl Threat {
     /// Does what is due.
     pub async fn act(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
         let now = Moment::now();
+        if let Some(UnderWay { injection, last_round, .. }) = &mut self.under_way
+            && last_round.take_if(|at| *at <= now).is_some()
+        {
+            rounds::during(injection, agents).await;
+        }
         match self.under_way.as_ref().map(|under_way| under_way.phase) {
             None if self.end <= now => self.miss_the_rest(),
-            None if self.due.front().is_some_and(|due| *due <= now) => {
+            None if self.next().is_some_and(|due| due <= now) => {
                 self.inject(agents, testbed).await;
                 self.look(agents, testbed).await;
             }
@@ -140,13 +157,19 @@ impl Threat {
     /// Begins the next injection.
     async fn inject(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
         let Some(planned) = self.due.pop_front() else { return };
-        let mut injection = self.blank(planned);
+        let (mut injection, aiming) = (self.blank(planned), self.plan.point.is_some());
+        if aiming {
+            agents.next_turn();
+        }
         let mut scene = Scene { agents, testbed, random: &mut self.random, plan: &self.plan };
         let phase = match self.fault.inject(&mut scene).await {
             Ok(Hit { target, workers }) => {
                 (injection.target, injection.workers) = (target, workers);
-                let patience = Moment::now() + self.fault.patience();
-                Phase::Striking(if self.plan.point.is_some() { self.end } else { patience })
+                Phase::Striking(if aiming {
+                    self.end
+                } else {
+                    Moment::now() + self.fault.patience()
+                })
             }
             Err(error) => {
                 injection.unproved = Some(format!("{error:#}"));
@@ -154,22 +177,40 @@ impl Threat {
                 Phase::Lasting(Moment::now())
             }
         };
-        self.under_way = Some(UnderWay { injection, phase });
+        self.under_way = Some(UnderWay { injection, phase, aiming, last_round: None });
     }
 
     /// Looks for the effect of what has begun.
     async fn look(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
-        let Some(UnderWay { injection, phase: Phase::Striking(deadline) }) = &mut self.under_way
+        let Some(UnderWay { injection, phase: Phase::Striking(deadline), aiming, .. }) =
+            &mut self.under_way
         else {
             return;
         };
         let (asked, connecting) = (Moment::now(), self.fault.is_connecting());
+        if *aiming
+            && agents.race_is_lost()
+            && self.plan.word(AGENTS.name).is_none_or(|it| it == ONE)
+        {
+            injection.missed = Some("a client of another host reached the point first".to_owned());
+            self.busy_until = asked + self.plan.lasts;
+            return self.heal(agents, testbed).await;
+        }
         let mut scene = Scene { agents, testbed, random: &mut self.random, plan: &self.plan };
         let proof = self.fault.proof(&mut scene).await;
         let seen = Moment::now();
+        let reached = *aiming && agents.race_is_decided();
+        *aiming &= !reached;
+        if let Some(Hit { target, workers }) = self.fault.hit().filter(|_| !*aiming) {
+            (injection.target, injection.workers) = (target, workers);
+            if reached && matches!(proof, Ok(None)) {
+                // The proof may come only with the holder's release.
+                rounds::ask(injection, Keys::Awaited, agents).await;
+            }
+        }
         let lasts = match proof {
-            Ok(None) if connecting => {
-                *deadline = seen + self.fault.patience();
+            Ok(None) if connecting && !*aiming || reached => {
+                *deadline = (seen + self.fault.patience()).max(*deadline);
                 return;
             }
             Ok(None) if asked < *deadline => return,
@@ -181,19 +222,10 @@ impl Threat {
                     if self.fault.lasts_from_start() { seen.since(begun) } else { Duration::ZERO };
                 self.plan.lasts.saturating_sub(elapsed)
             }
+            Ok(None) if *aiming => return self.heal(agents, testbed).await,
             Ok(None) => {
-                if let Some(point) = self
-                    .plan
-                    .point
-                    .as_ref()
-                    .filter(|_| self.fault.began().is_none_or(|at| at.0 < injection.planned))
-                {
-                    let nobody = format!("no client of the target agent reached {point}");
-                    injection.missed = Some(nobody);
-                } else {
-                    let limit = self.fault.patience().as_secs();
-                    injection.unproved = Some(format!("no effect was seen within {limit} s"));
-                }
+                let limit = self.fault.patience().as_secs();
+                injection.unproved = Some(format!("no effect was seen within {limit} s"));
                 Duration::ZERO
             }
             Err(error) => {
@@ -201,24 +233,30 @@ impl Threat {
                 Duration::ZERO
             }
         };
-        if let Some(under_way) = &mut self.under_way {
-            under_way.phase = Phase::Lasting(seen + lasts);
-        }
+        let Some(under_way) = &mut self.under_way else { return };
+        under_way.phase = Phase::Lasting(seen + lasts);
         if lasts.is_zero() {
-            self.heal(agents, testbed).await;
+            return self.heal(agents, testbed).await;
         }
+        under_way.last_round = rounds::last(&under_way.injection, lasts).map(|after| seen + after);
+        rounds::during(&under_way.injection, agents).await;
     }
 
     /// Undoes what is under way, if anything is and that has not been done.
     async fn heal(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
-        let Some(UnderWay { injection, phase }) = &mut self.under_way else { return };
+        let Some(UnderWay { injection, phase, aiming, last_round }) = &mut self.under_way else {
+            return;
+        };
+        *last_round = None;
         if matches!(phase, Phase::Healing(_)) {
             return;
         }
         let untouched = self.fault.is_waiting() || self.fault.is_connecting();
-        if matches!(phase, Phase::Striking(_)) && untouched {
-            injection.missed =
-                Some("the trial ended before the servers were ready for it".to_owned());
+        if matches!(phase, Phase::Striking(_)) && (untouched || *aiming) {
+            injection.missed.get_or_insert_with(|| match &self.plan.point {
+                Some(point) if *aiming => format!("no client reached {point}"),
+                _ => "the trial ended before the servers were ready for it".to_owned(),
+            });
         }
         *phase = Phase::Healing(Moment::now() + HEALED_WITHIN);
         let mut scene = Scene { agents, testbed, random: &mut self.random, plan: &self.plan };
@@ -248,7 +286,12 @@ impl Threat {
                 let limit = HEALED_WITHIN.as_secs();
                 self.close(Err(anyhow!("the target did not recover within {limit} s")));
             }
-            Ok(true) => self.close(Ok(over)),
+            Ok(true) => {
+                if let Some(under_way) = &self.under_way {
+                    rounds::after(&under_way.injection, self.plan.lasts, agents).await;
+                }
+                self.close(Ok(over));
+            }
             Err(error) => self.close(Err(error)),
         }
     }

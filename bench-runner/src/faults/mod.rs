@@ -9,6 +9,7 @@ mod leadership;
 pub mod nemesis;
 pub(crate) mod network;
 pub(crate) mod redis;
+mod rounds;
 pub(crate) mod server;
 
 use crate::faults::fault::Entry;

@@ -40,6 +40,7 @@ impl Nemesis {
 
     /// Does what is due.
     pub async fn act(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
+        agents.relay_rounds().await;
         for threat in &mut self.threats {
             threat.act(agents, testbed).await;
         }

@@ -14,6 +14,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
+use crate::agent::relay::{Inbox, Outbox};
 use crate::fleet::broker::Broker;
 use crate::fleet::protocol::{Command, HOST_TIMEOUT, Identity, Request, Status};
 
@@ -185,6 +186,11 @@ impl HostLink {
                 it.iter().copied().min_by_key(|it| it.received.saturating_sub(it.sent))
             })
             .collect()
+    }
+
+    /// `None` without a reply; the heartbeats decide whether the host is lost.
+    pub(super) async fn exchange(&self, inbox: Inbox) -> Option<Outbox> {
+        self.channel.ask(&Request::Exchange(inbox)).await.ok().flatten()
     }
 
     pub(crate) fn granted(&self) -> u64 {

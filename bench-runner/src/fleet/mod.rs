@@ -1,6 +1,7 @@
 //! The load hosts of a distributed run, as the controller sees them.
 
 pub(crate) mod broker;
+pub(crate) mod exchange;
 pub(crate) mod link;
 pub(crate) mod placement;
 pub(crate) mod protocol;

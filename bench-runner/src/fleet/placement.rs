@@ -20,6 +20,8 @@ enum Injector {
     Controller,
     Host(u32),
     EveryHost,
+    /// The host whose client reaches the point first.
+    FirstHost,
 }
 
 pub(crate) struct Placement {
@@ -42,6 +44,7 @@ impl Placement {
             let fault = &cell.faults[index];
             let injector = match crate::faults::find(&fault.name).map(|entry| entry.target) {
                 Some(Target::Link) if fault.word(AGENTS.name) != Some(ONE) => Injector::EveryHost,
+                Some(Target::Client | Target::Link) if fault.point.is_some() => Injector::FirstHost,
                 // Only managed servers have an adjustable clock, so this is a client's.
                 Some(Target::Client | Target::Link | Target::Clock) => {
                     let agent = living.choose(&mut random).copied().unwrap_or(0);
@@ -60,8 +63,13 @@ impl Placement {
         self.injections.iter().positions(move |(.., injector)| match injector {
             Injector::Controller => host.is_none(),
             Injector::Host(chosen) => host == Some(*chosen),
-            Injector::EveryHost => host.is_some(),
+            Injector::EveryHost | Injector::FirstHost => host.is_some(),
         })
+    }
+
+    /// Whether only one of the hosts that report injection `number` can have made it.
+    pub(crate) fn is_race(&self, number: usize) -> bool {
+        self.injections[number].2 == Injector::FirstHost
     }
 
     pub(crate) fn nemesis(&self, host: Option<u32>, window: (Moment, Moment)) -> Nemesis {

@@ -15,11 +15,12 @@ use strategies::strategy::BackendKind;
 
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
+use crate::agent::relay::Inbox;
 use crate::network::links::LinkPlan;
 use crate::plan::{Cell, Chosen, Fault, Setting};
 
 /// Both sides must have the same. Only `name` and `version` of an [`Identity`] are stable across versions.
-pub(crate) const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (host protocol 1)");
+pub(crate) const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (host protocol 2)");
 /// A host stops its load after this much silence.
 pub(crate) const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(7);
 /// The controller gives up later, so that the load of a disconnected host has ended when its keys are deleted.
@@ -54,6 +55,8 @@ pub(crate) enum Request {
     Probe {
         stop: bool,
     },
+    /// Polls a host during a trial with faults. The reply is its outbox.
+    Exchange(Inbox),
     /// Runs `command` once. The reply is the part of its JSON result `from` that byte on, and whether more follows.
     Order {
         number: u64,

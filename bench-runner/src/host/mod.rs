@@ -96,6 +96,7 @@ async fn serve(args: &HostArgs, quiet: bool) -> Result<Exit> {
             secrets: &secrets,
             display: &mut display,
             signals: claim.signals,
+            relay: claim.relay,
             sites: Vec::new(),
         };
         let exit = session.serve(claim.jobs).await;

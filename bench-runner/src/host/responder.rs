@@ -10,6 +10,7 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::{oneshot, watch};
 use tokio::time::sleep;
 
+use crate::agent::relay::Relay;
 use crate::exit::Exit;
 use crate::fleet::protocol::{CONTROLLER_TIMEOUT, Command, Identity, Request, Status};
 use crate::os::signals::{Signals, Wish};
@@ -24,6 +25,7 @@ type Reply = Result<Value, String>;
 pub(super) struct Claim {
     pub(super) jobs: UnboundedReceiver<Job>,
     pub(super) signals: Signals,
+    pub(super) relay: Relay,
 }
 
 struct Controller {
@@ -31,6 +33,7 @@ struct Controller {
     heard: Moment,
     jobs: UnboundedSender<Job>,
     wish: watch::Sender<Wish>,
+    relay: Relay,
     /// The number of its latest order, and how far that is.
     order: (u64, Progress),
 }
@@ -125,10 +128,11 @@ impl Responder {
                 ));
             }
             let ((sender, jobs), (wish, signals)) = (unbounded_channel(), Signals::channel());
-            self.claims.send(Claim { jobs, signals }).ok()?;
+            let relay = Relay::default();
+            self.claims.send(Claim { jobs, signals, relay: relay.clone() }).ok()?;
             let order = (0, Progress::Done(Ok(String::new())));
             self.controller =
-                Some(Controller { id, heard: Moment::now(), jobs: sender, wish, order });
+                Some(Controller { id, heard: Moment::now(), jobs: sender, wish, relay, order });
             return Some(Ok(Value::Null));
         };
         if controller.id != id {
@@ -147,6 +151,7 @@ impl Responder {
                     granted: self.outlook.standing.borrow().granted
                 })));
             }
+            Request::Exchange(inbox) => return Some(Ok(json!(controller.relay.exchange(inbox)))),
             Request::Order { number, command, from } => {
                 match &mut controller.order {
                     (latest, _) if number < *latest => {}

@@ -4,6 +4,7 @@ use anyhow::{Context as _, Result, anyhow};
 use serde_json::{Value, json};
 use tokio::sync::mpsc::UnboundedReceiver;
 
+use crate::agent::relay::Relay;
 use crate::drivers::build;
 use crate::exit::Exit;
 use crate::fleet::broker::Broker;
@@ -22,6 +23,7 @@ pub(super) struct Session<'a> {
     pub(super) secrets: &'a [String],
     pub(super) display: &'a mut Display,
     pub(super) signals: Signals,
+    pub(super) relay: Relay,
     /// The one of the current trial is last.
     pub(super) sites: Vec<Site>,
 }
@@ -65,7 +67,7 @@ impl Session<'_> {
             }
             Command::Prepare(order) => self.prepare(*order).await.map(|()| Value::Null),
             Command::Run(start) => {
-                Ok(json!(site?.run(start, &mut self.signals, self.display).await?))
+                Ok(json!(site?.run(start, &self.relay, &mut self.signals, self.display).await?))
             }
             Command::Upload(prefix) => {
                 site?.upload(self.broker, &prefix).await.map(|()| Value::Null)
@@ -76,6 +78,7 @@ impl Session<'_> {
 
     async fn prepare(&mut self, mut order: TrialOrder) -> Result<()> {
         self.policy.admit(&order.cell.strategy)?;
+        self.relay.reset();
         self.display.show(0, std::time::Duration::ZERO, None);
         order.site.secrets.extend_from_slice(self.secrets);
         let site = match self.sites.iter().position(|it| it.order == order.site) {

@@ -15,6 +15,7 @@ use tokio::time::sleep;
 
 use crate::agent::pool::Agents;
 use crate::agent::protocol::Assignment;
+use crate::agent::relay::Relay;
 use crate::drivers::process::DriverProcess;
 use crate::failure::Failure;
 use crate::fleet::broker::Broker;
@@ -125,8 +126,9 @@ impl Site {
         self.histories = assignments.iter().flat_map(Assignment::histories).collect();
         let shim = self.testbed.clocks_of_agents("trial/clocks")?;
         let groups = self.testbed.drivers.active.iter().map(DriverProcess::group).collect_vec();
+        let extras = (&groups[..], !cell.faults.is_empty());
         let mut agents =
-            Agents::spawn_in(&self.program, &assignments, &self.trial, shim.as_ref(), &groups)
+            Agents::spawn_in(&self.program, &assignments, &self.trial, shim.as_ref(), extras)
                 .await?;
         barrier::ready(&job.label(), &mut agents, (&self.testbed, signals)).await?;
         self.ready = Some(Ready { job, agents, placement, host });
@@ -161,11 +163,13 @@ impl Site {
     pub(super) async fn run(
         &mut self,
         start: u64,
+        relay: &Relay,
         signals: &mut Signals,
         display: &mut Display,
     ) -> Result<TrialReport> {
-        let Ready { job, mut agents, placement, host } =
+        let Ready { job, agents, placement, host } =
             self.ready.take().context("no trial is prepared")?;
+        let mut agents = agents.with_relay(relay.clone());
         let timetable = timing::starting_at(&job, Moment(start));
         agents.start(timetable.start).await;
         let late_ns = Moment::now().0.saturating_sub(start);

@@ -64,16 +64,22 @@ impl ResolvedCell {
 
     /// The connections of one instance to each lock server: one per worker unless the scenario sets `connections`, plus the client's own.
     pub(crate) fn connections_per_instance(&self) -> u64 {
+        self.connections_of(self.clients.workers)
+    }
+
+    fn connections_of(&self, workers: u32) -> u64 {
         let configured = match &self.saved.strategy.options["connections"] {
             Value::Object(shared) => shared.values().find_map(Value::as_u64),
             other => other.as_u64(),
         };
-        configured.unwrap_or(self.clients.workers.into())
-            + u64::from(self.strategy.connections_aside())
+        configured.unwrap_or(workers.into()) + u64::from(self.strategy.connections_aside())
     }
 
     pub(crate) fn connections(&self) -> u64 {
+        // Under faults, each agent has a contender: one more instance with one worker.
+        let contenders = if self.faults.is_empty() { 0 } else { self.clients.agents };
         u64::from(self.clients.instances) * self.connections_per_instance()
+            + u64::from(contenders) * self.connections_of(1)
     }
 }
 

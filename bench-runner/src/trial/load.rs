@@ -56,9 +56,9 @@ impl Load<'_> {
         let job = self.job;
         let shim = testbed.clocks_of_agents(&format!("clocks-{}-{}", job.tag, job.trial))?;
         let groups: Vec<_> = testbed.drivers.active.iter().map(DriverProcess::group).collect();
+        let extras = (&groups[..], !job.cell.faults.is_empty());
         let mut agents =
-            Agents::spawn_in(program, self.assignments, self.folder, shim.as_ref(), &groups)
-                .await?;
+            Agents::spawn_in(program, self.assignments, self.folder, shim.as_ref(), extras).await?;
         ready(
             &format!("{}, trial {}", job.cell.head.id, job.trial),
             &mut agents,

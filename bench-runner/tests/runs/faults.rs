@@ -194,7 +194,7 @@ fn a_fault_that_struck_nobody_leaves_the_verdict_unknown() {
     let finding = &cell["violations"]["mutual-exclusion"];
     assert_eq!(finding["verdict"], "unknown", "{cell}");
     let reason = finding["reason"].as_str().unwrap();
-    assert!(reason.contains("no client of the target agent reached before-release"), "{reason}");
+    assert!(reason.contains("no client reached before-release"), "{reason}");
     assert!(injections(&bench, &cell)[0]["proof"].is_null());
 }
 

@@ -22,6 +22,7 @@ mod link_faults;
 mod measurement;
 mod metrics;
 mod network;
+mod opportunities;
 mod partitions;
 mod postgres;
 mod printed_commands;

@@ -1,6 +1,7 @@
 //! One caller at its lock and its register: the joint where calls become events. Nothing else records them.
 
 mod access;
+pub mod interest;
 pub mod listener;
 mod modes;
 pub mod recorder;
@@ -20,6 +21,7 @@ use crate::caller::Caller;
 use crate::op::Op;
 use crate::register::certainty::{ending, outcome};
 use crate::register::guard::Guard;
+use crate::session::interest::{Interests, Seat};
 use crate::session::recorder::Recorder;
 use crate::surroundings::{Surroundings, Terms};
 
@@ -79,12 +81,43 @@ pub struct Session {
     name: Option<(u32, Rc<str>)>,
     /// The key that it asks for or gives back right now, and the event with which that will end.
     under_way: Option<(u32, EventKind)>,
+    /// [`flags`] of all its events.
+    pub(crate) marks: u16,
+    /// Where it shows the key that it holds or waits for.
+    seat: Option<Seat>,
 }
 
 impl Session {
     /// A caller with a client of its own.
     pub fn new(client: Box<dyn LockClient>, around: Surroundings) -> Self {
-        Self { client, around, taken: Vec::new(), name: None, under_way: None }
+        Self {
+            client,
+            around,
+            taken: Vec::new(),
+            name: None,
+            under_way: None,
+            marks: 0,
+            seat: None,
+        }
+    }
+
+    /// A contender: it never waits for a lock, and its events are marked as not being part of the load.
+    pub fn contender(client: Box<dyn LockClient>, around: Surroundings) -> Self {
+        let terms = Rc::new(Terms { patience: Duration::ZERO, ..Terms::clone(&around.terms) });
+        Self { marks: flags::CONTENDER, ..Self::new(client, Surroundings { terms, ..around }) }
+    }
+
+    /// From now on, shows in `interests` which key it holds or waits for.
+    pub fn join(&mut self, interests: &Interests) {
+        self.seat = Some(interests.seat());
+    }
+
+    /// Shows the `awaited` key, or else the last one that it holds.
+    fn show(&self, awaited: Option<u32>) {
+        if let Some(seat) = &self.seat {
+            let held = self.taken.last().map(|taken| (taken.key, true));
+            seat.set(awaited.map(|key| (key, false)).or(held));
+        }
     }
 
     /// The recorder of the instance.
@@ -155,12 +188,15 @@ impl Session {
         self.under_way = Some((key, EventKind::AcquireReturn));
         let asked = self.around.recorder.latest();
         self.record_at(asked, &held, (EventKind::AcquireCall, StepOutcome::Ok, 0), (0, 0));
+        self.show(Some(key));
         let acquired = self.client.acquire(&request).await;
         self.under_way = None;
+        self.show(None);
         match acquired {
             Ok(Acquisition::Granted(lease)) => {
                 self.taken.push(Taken { key, lease, marks, lapses });
                 self.record_grant(&held, asked, request.lease);
+                self.show(None);
                 self.around.probe.point(Point::AfterGrant).await;
                 Ok(held)
             }
@@ -265,6 +301,7 @@ impl Session {
         let Some(Taken { key, lease, .. }) = self.part_with(held.key) else { return };
         self.around.recorder.turn_to(key);
         self.under_way = Some((key, EventKind::ReleaseReturn));
+        self.show(None);
         self.record_loss(held, &lease);
         self.record(held, EventKind::ReleaseCall, StepOutcome::Ok, (0, 0));
         let released = self.client.release(lease).await;
@@ -342,7 +379,10 @@ impl Session {
             key: held.key,
             kind,
             outcome,
-            flags: held.marks | marks | if careful { flags::CHECKING_CALLER } else { 0 },
+            flags: self.marks
+                | held.marks
+                | marks
+                | if careful { flags::CHECKING_CALLER } else { 0 },
             arg: facts.0,
             seq: facts.1,
         });

@@ -1,6 +1,8 @@
 //! A trap at a named point: the first caller that comes there stops or kills its whole process.
 
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use nix::sys::signal::{Signal, raise};
 use serde::{Deserialize, Serialize};
@@ -23,11 +25,17 @@ pub struct Trap {
     set: AtomicU8,
     /// Nobody looks any more from then on who could let the process go on.
     end: AtomicU64,
+    /// If other processes have the same trap: the file that only one of them can rename, and its new name.
+    token: Mutex<Option<(PathBuf, PathBuf)>>,
 }
 
 impl Default for Trap {
     fn default() -> Self {
-        Self { set: AtomicU8::new(Self::OPEN), end: AtomicU64::new(Moment::NEVER.0) }
+        Self {
+            set: AtomicU8::new(Self::OPEN),
+            end: AtomicU64::new(Moment::NEVER.0),
+            token: Mutex::default(),
+        }
     }
 }
 
@@ -42,7 +50,23 @@ impl Trap {
 
     /// Sets it at `point`; it replaces one that was set before.
     pub fn set(&self, point: Point, snap: Snap) {
+        *self.token() = None;
         self.set.store(code(point, snap), Ordering::Relaxed);
+    }
+
+    /// Sets it at `point` in a race with other agents: it stops this `agent` only if it can rename `token` to its [`claim_of`].
+    pub fn race(&self, point: Point, token: &Path, agent: u32) {
+        *self.token() = Some((token.to_owned(), claim_of(token, agent)));
+        self.set.store(code(point, Snap::Stop), Ordering::Relaxed);
+    }
+
+    fn token(&self) -> MutexGuard<'_, Option<(PathBuf, PathBuf)>> {
+        self.token.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether no other process was first.
+    fn claim(&self) -> bool {
+        self.token().as_ref().is_none_or(|(token, claim)| std::fs::rename(token, claim).is_ok())
     }
 
     /// Takes it away.
@@ -63,12 +87,17 @@ impl Trap {
                     .set
                     .compare_exchange(set, Self::OPEN, Ordering::Relaxed, Ordering::Relaxed)
                     .is_ok();
-            if fallen {
+            if fallen && self.claim() {
                 // These two signals cannot be refused.
                 let _ = raise(signal);
             }
         }
     }
+}
+
+/// The name that `token` has once `agent` has won the race for it.
+pub fn claim_of(token: &Path, agent: u32) -> PathBuf {
+    token.with_extension(agent.to_string())
 }
 
 /// A number above [`Trap::OPEN`] for each point and each snap.

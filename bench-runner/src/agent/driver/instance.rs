@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
+use futures_util::future::join_all;
 use results::history::event::OpId;
 use results::history::session_timeout::SessionTimeout;
 use strategies::clock::Moment;
@@ -13,6 +14,7 @@ use strategies::connecting::together;
 use strategies::lock::LockInstance;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
+use tokio::time::timeout;
 use workloads::op::Op;
 use workloads::perform::cancelled;
 use workloads::session::Session;
@@ -25,6 +27,7 @@ use workloads::timer::{Alarm, Timer};
 use workloads::workload::Workload;
 
 use crate::agent::driver::comebacks::Comebacks;
+use crate::agent::driver::contender::{Contender, Cues};
 use crate::agent::driver::pacer::pace;
 use crate::agent::driver::parts::{register, setup, terms, workload, writer};
 use crate::agent::driver::queue::{CAPACITY, Due, Queue};
@@ -64,8 +67,10 @@ pub struct Ended {
 pub struct Instance {
     number: u32,
     history: String,
-    lock: Box<dyn LockInstance>,
+    /// Its own, and that of the contender.
+    locks: Vec<Box<dyn LockInstance>>,
     sessions: Vec<Session>,
+    contender: Option<Contender>,
     workload: Box<dyn Workload>,
     recorder: Rc<Recorder>,
     timer: Rc<Timer>,
@@ -80,6 +85,16 @@ impl Instance {
     ///
     /// In words, without secrets: who cannot be reached, what cannot be written.
     pub async fn open(assignment: &Assignment, number: u32, trap: Arc<Trap>) -> Result<Self> {
+        Self::open_with(assignment, number, trap, None).await
+    }
+
+    /// The same in an agent that may have a contender, which then runs in its first instance.
+    pub(crate) async fn open_with(
+        assignment: &Assignment,
+        number: u32,
+        trap: Arc<Trap>,
+        cues: Option<Cues>,
+    ) -> Result<Self> {
         let history = format!("history-{number}.lbh");
         let recorder = Rc::new(Recorder::new(Box::new(writer(assignment, number, &history)?)));
         let probe = Rc::new(Listener::new(Rc::clone(&recorder), trap));
@@ -99,14 +114,27 @@ impl Instance {
         let session_timeout = granted(&*strategy, &*lock);
         let workers = first(assignment, number)..first(assignment, number + 1);
         let clients = together(workers, |worker| lock.client(worker)).await?.into_iter();
-        let sessions = clients.map(|client| Session::new(client, around.clone())).collect();
+        let mut sessions: Vec<_> =
+            clients.map(|client| Session::new(client, around.clone())).collect();
+        let (mut locks, mut contender) = (vec![lock], None);
+        if let Some(cues) = cues {
+            for session in &mut sessions {
+                session.join(&cues.interests);
+            }
+            if assignment.instances.first() == Some(&number) {
+                let (opened, lock) = Contender::open(assignment, &*strategy, &around, cues).await?;
+                contender = Some(opened);
+                locks.push(lock);
+            }
+        }
         // A driver has its own limits.
         let close_timeout = strategy.driver().map_or(CLOSE, |_| Duration::MAX);
         Ok(Self {
             number,
             history,
-            lock,
+            locks,
             sessions,
+            contender,
             workload,
             recorder,
             timer,
@@ -135,7 +163,8 @@ impl Instance {
         assignment: &Assignment,
         mut wish: watch::Receiver<Wish>,
     ) -> Result<Ended> {
-        let Self { number, history, lock, sessions, workload, recorder, timer, .. } = self;
+        let Self { number, history, locks, sessions, contender, workload, recorder, timer, .. } =
+            self;
         let connecting = strategies::requests::sent();
         let mut scheduled = assignment.load.arrivals().map(|_| 0);
         if let Some(start) = begun(&mut wish).await {
@@ -144,9 +173,9 @@ impl Instance {
             let shift = Rc::new(Shift {
                 keys: workload.picker(assignment.clients.total(), assignment.seed),
                 workload,
-                // The last slot is the pacer's.
-                closing: Stop::new(workers + 1),
-                cancel: Stop::new(workers),
+                // The slots after the workers' are the pacer's and the contender's.
+                closing: Stop::new(workers + 2),
+                cancel: Stop::new(workers + 1),
                 timer,
                 start,
                 window: plan.window,
@@ -157,13 +186,14 @@ impl Instance {
                 unasked: Cell::new(0),
             });
             let crew = Crew { assignment, number, shift, recorder: Rc::clone(&recorder) };
-            let counted = crew.work(sessions, plan, wish).await?;
+            let counted = crew.work((sessions, contender), plan, wish).await?;
             // What callers did on top of the schedule was to be carried out just as well.
             let counted = counted + crew.shift.unasked.get();
             scheduled = scheduled.map(|_: u64| counted);
         }
         // The lock's own leases end what a hung connection leaves behind.
-        if let Ok(Err(error)) = tokio::time::timeout(self.close_timeout, lock.close()).await {
+        let closing = locks.into_iter().map(|lock| timeout(self.close_timeout, lock.close()));
+        for error in join_all(closing).await.into_iter().flatten().filter_map(Result::err) {
             recorder.error(error.class());
             recorder.request_failed("close", &error);
         }
@@ -214,13 +244,16 @@ impl Crew<'_> {
     /// Works until everything has ended; how many operations were due within the window.
     async fn work(
         &self,
-        sessions: Vec<Session>,
+        (sessions, contender): (Vec<Session>, Option<Contender>),
         plan: Timetable,
         wish: watch::Receiver<Wish>,
     ) -> Result<u64> {
         let queue = Rc::new(Queue::new(CAPACITY));
-        let mut workers = self.hire(sessions, &queue);
-        let mut aside = JoinSet::new();
+        let workers = self.hire(sessions, &queue);
+        let (mut aside, mut contending) = (JoinSet::new(), JoinSet::new());
+        if let Some(contender) = contender {
+            contending.spawn_local(contender.run(Rc::clone(&self.shift)));
+        }
         aside.spawn_local(tick(Rc::clone(&self.shift), Rc::clone(&self.recorder)));
         aside.spawn_local(control(Rc::clone(&self.shift), plan.drained, wish));
         let mut turned_away = self.turned_away();
@@ -241,16 +274,22 @@ impl Crew<'_> {
             let left = schedule.take(20_000_000).map(|arrival| arrival.due);
             left.take_while(|due| *due <= elapsed).for_each(count);
         }
-        while let Some(worker) = workers.join_next().await {
-            if worker.is_err_and(|error| error.is_panic()) {
-                self.recorder.error("panic");
-            }
-        }
+        self.join(workers).await;
+        self.shift.closing.raise();
+        self.join(contending).await;
         while let Some(due) = queue.pop().or_else(|| self.shift.doubles.pop()) {
             turned_away(due);
         }
         drop(aside);
         Ok(counted)
+    }
+
+    async fn join(&self, mut tasks: JoinSet<()>) {
+        while let Some(task) = tasks.join_next().await {
+            if task.is_err_and(|error| error.is_panic()) {
+                self.recorder.error("panic");
+            }
+        }
     }
 
     fn hire(&self, sessions: Vec<Session>, queue: &Rc<Queue>) -> JoinSet<()> {

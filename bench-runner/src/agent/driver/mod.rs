@@ -2,6 +2,7 @@
 //! its last recorded event.
 
 pub mod comebacks;
+pub(crate) mod contender;
 pub mod instance;
 pub mod pacer;
 mod parts;

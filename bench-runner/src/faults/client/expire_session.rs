@@ -6,7 +6,6 @@ use strategies::clock::Moment;
 
 use crate::faults::breakpoint::Ambush;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
-use crate::os::process::Process;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "expire-session",
@@ -17,14 +16,12 @@ pub(crate) const ENTRY: Entry = Entry {
     points: true,
     options: &[],
     commands: &[],
-    build: |fault| {
-        Box::new(ExpireSession { ambush: Ambush::stopping(fault), victim: None, began: None })
-    },
+    build: |fault| Box::new(ExpireSession { ambush: Ambush::stopping(fault), began: None }),
 };
 
 const PAGE: &str = "\
 Terminates all ZooKeeper, etcd or PostgreSQL sessions of one random agent on the server, as if they had expired, which frees their locks.
-The agent learns of the expiry when it reconnects, or from its next etcd keep-alive. It is paused for those few milliseconds, at `point` if set, so that it cannot reclaim a session. Managed servers only.
+The agent learns of the expiry when it reconnects, or from its next etcd keep-alive. It is paused for those few milliseconds, so that it cannot reclaim a session. With `point`, the target is the agent of the first client to reach that point. Managed servers only.
 
 **Proof.** The servers confirm that none of the sessions exists any more.
 
@@ -35,17 +32,17 @@ writes.
 
 struct ExpireSession {
     ambush: Ambush,
-    /// Number and process of the agent.
-    victim: Option<(usize, Process)>,
     began: Option<Moment>,
 }
 
 #[async_trait(?Send)]
 impl Fault for ExpireSession {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        let victim = self.ambush.lay(scene).await?;
-        self.victim = Some(victim);
-        Ok(Hit::agent(scene.agents, victim.0))
+        self.ambush.arm(scene).await
+    }
+
+    fn hit(&self) -> Option<Hit> {
+        self.ambush.hit()
     }
 
     fn began(&self) -> Option<Moment> {
@@ -53,7 +50,7 @@ impl Fault for ExpireSession {
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let Some((number, process)) = self.victim.filter(|_| self.ambush.has_come()) else {
+        let Some((number, process)) = self.ambush.caught(scene) else {
             return Ok(None);
         };
         self.began = Some(Moment::now());

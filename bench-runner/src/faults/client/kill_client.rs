@@ -2,10 +2,9 @@
 
 use anyhow::{Result, ensure};
 use async_trait::async_trait;
-use workloads::session::trap::Snap;
 
+use crate::faults::breakpoint::Ambush;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
-use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "kill-client",
@@ -16,12 +15,12 @@ pub(crate) const ENTRY: Entry = Entry {
     points: true,
     options: &[],
     commands: &[],
-    build: |fault| Box::new(KillClient { fault: fault.clone(), victim: None }),
+    build: |fault| Box::new(KillClient { ambush: Ambush::of(fault), victim: None }),
 };
 
 const PAGE: &str = "\
 Kills one random agent (SIGKILL) with all its instances. It is not restarted, and the other agents continue.
-With `point`, the agent kills itself when one of its clients reaches that point. With `every`, each injection kills
+With `point`, the first client to reach that point stops there, and its agent is killed. With `every`, each injection kills
 another agent, so there must be more agents than injections.
 
 **Proof.** The exit status shows that the signal killed the process. Everything it recorded is still read.
@@ -34,25 +33,26 @@ lease, or whose holder died before setting one (`point: after-setnx`), is never 
 const KILLED: &str = "SIGKILL";
 
 struct KillClient {
-    fault: plan::Fault,
+    ambush: Ambush,
     victim: Option<usize>,
 }
 
 #[async_trait(?Send)]
 impl Fault for KillClient {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        let (number, _) = scene.agents.one_of_them(scene.random)?;
-        self.victim = Some(number);
-        scene.agents.doom(number);
-        match &self.fault.point {
-            Some(point) => scene.agents.set_trap(number, point, Snap::Kill).await?,
-            None => scene.agents.kill(number)?,
-        }
-        Ok(Hit::agent(scene.agents, number))
+        self.ambush.arm(scene).await
+    }
+
+    fn hit(&self) -> Option<Hit> {
+        self.ambush.hit()
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let Some(number) = self.victim else { return Ok(None) };
+        let Some((number, _)) = self.ambush.caught(scene) else { return Ok(None) };
+        if self.victim.replace(number).is_none() {
+            scene.agents.doom(number);
+            scene.agents.kill(number)?;
+        }
         let Some(how) = scene.agents.obituary(number)? else { return Ok(None) };
         let number = scene.agents.id(number);
         ensure!(how.ends_with(KILLED), "agent {number} {how} independently of the fault");
@@ -60,11 +60,10 @@ impl Fault for KillClient {
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+        self.ambush.lift(scene).await;
         let Some(number) = self.victim.take() else { return Ok(()) };
-        // There is no undoing a death. If nobody came to the point, it lives on; if it died of something else, it is lost.
-        let how = scene.agents.obituary(number)?;
-        if !how.is_some_and(|how| how.ends_with(KILLED)) {
-            scene.agents.remove_trap(number).await;
+        // An agent that died of something else is lost.
+        if scene.agents.obituary(number)?.is_some_and(|how| !how.ends_with(KILLED)) {
             scene.agents.pardon(number);
         }
         Ok(())

@@ -2,12 +2,9 @@
 
 use anyhow::{Result, ensure};
 use async_trait::async_trait;
-use nix::sys::signal::Signal;
-use workloads::session::trap::Snap;
 
+use crate::faults::breakpoint::Ambush;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
-use crate::os::process::Process;
-use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "pause-client",
@@ -18,12 +15,12 @@ pub(crate) const ENTRY: Entry = Entry {
     points: true,
     options: &[],
     commands: &[],
-    build: |fault| Box::new(PauseClient { fault: fault.clone(), victim: None }),
+    build: |fault| Box::new(PauseClient { ambush: Ambush::stopping(fault) }),
 };
 
 const PAGE: &str = "\
 Pauses one random agent (SIGSTOP), including all its instances, threads and lease renewals, and resumes it
-(SIGCONT) after `for`. With `point`, the agent pauses itself when one of its clients reaches that point.
+(SIGCONT) after `for`. With `point`, the agent of the first client to reach that point pauses itself.
 
 **Proof.** The OS reports the process as stopped at both the start and the end of the fault.
 
@@ -32,42 +29,31 @@ concurrently. No lock service can prevent this; only resource-side protection ca
 ";
 
 struct PauseClient {
-    fault: plan::Fault,
-    /// Number and process of the agent.
-    victim: Option<(usize, Process)>,
+    ambush: Ambush,
 }
 
 #[async_trait(?Send)]
 impl Fault for PauseClient {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        let (number, process) = scene.agents.one_of_them(scene.random)?;
-        self.victim = Some((number, process));
-        match &self.fault.point {
-            Some(point) => scene.agents.set_trap(number, point, Snap::Stop).await?,
-            None => process.signal(Signal::SIGSTOP)?,
-        }
-        Ok(Hit::agent(scene.agents, number))
+        self.ambush.arm(scene).await
+    }
+
+    fn hit(&self) -> Option<Hit> {
+        self.ambush.hit()
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let stopped = self.victim.filter(|(_, process)| process.complete_stop());
+        let stopped = self.ambush.caught(scene);
         Ok(stopped.map(|(number, _)| format!("agent {} was paused", scene.agents.id(number))))
     }
 
     async fn lasted(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
-        let still = self.victim.is_none_or(|(_, process)| process.stands_still());
-        ensure!(still, "the agent resumed before the fault ended");
+        ensure!(self.ambush.has_come(), "the agent resumed before the fault ended");
         Ok(None)
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        let Some((number, process)) = self.victim.take() else { return Ok(()) };
-        if self.fault.point.is_some() {
-            // It reads this once it goes on, or at once if nobody came to the point.
-            scene.agents.remove_trap(number).await;
-        }
-        // One that is gone meanwhile needs nothing.
-        let _ = process.signal(Signal::SIGCONT);
+        self.ambush.lift(scene).await;
         Ok(())
     }
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use async_trait::async_trait;
+use strategies::clock::Moment;
 
 use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target, WHICH};
 use crate::faults::network::echo::Answer;
@@ -18,7 +19,7 @@ pub(crate) const ENTRY: Entry = Entry {
     page: PAGE,
     target: Target::Link,
     lasts: Some("1.5x lease"),
-    points: false,
+    points: true,
     options: &[LINK, AGENTS, SERVERS, WHICH, BY, WAY],
     commands: &[],
     build: |fault| Box::new(Delay::of(fault)),
@@ -43,6 +44,7 @@ const WAY: FaultOption = FaultOption {
 const PAGE: &str = "\
 The proxies between the servers and the clients of one agent, or of all agents, delay every byte.
 Nothing is lost or reordered. Data in flight when the fault ends keeps its full delay.
+With `point`, the fault starts when the first client reaches that point; its agent is paused for the few milliseconds that this takes.
 
 **Proof.** The proxy has buffered bytes that it has not yet forwarded, and a controller PING over the
 same link is delayed by the requested amount.
@@ -75,6 +77,14 @@ impl Delay {
 impl Fault for Delay {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
         self.links.choose(scene)
+    }
+
+    fn hit(&self) -> Option<Hit> {
+        self.links.hit()
+    }
+
+    fn began(&self) -> Option<Moment> {
+        self.links.began()
     }
 
     fn is_connecting(&self) -> bool {

@@ -28,6 +28,7 @@ pub(crate) const ENTRY: Entry = Entry {
     build: |fault| {
         Box::new(IsolateLeader {
             ambush: Ambush::of(fault),
+            armed: false,
             agents: Vec::new(),
             isolation: None,
             next_poll: Moment(0),
@@ -45,8 +46,8 @@ const RESET_AFTER: FaultOption = FaultOption {
 
 const PAGE: &str = "\
 The *minority side* is the ZooKeeper or etcd leader, the Redis master without its replicas and sentinels, or a random minority
-of independent Redis servers, together with half of the agents, rounded down. With `point`, the cut is made when a client of
-that side reaches the point. Open connections across the cut go silent, and new ones are refused. Both sides still reach the
+of independent Redis servers, together with half of the agents, rounded down. With `point`, the cut is made when the first client
+reaches the point, and that client is on the minority side. Open connections across the cut go silent, and new ones are refused. Both sides still reach the
 resource store. Managed servers only.
 
 `for` counts from the cut. `auto` is the lease or session timeout plus 5 s, because a new leader restarts session timers. The
@@ -68,7 +69,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 struct IsolateLeader {
     ambush: Ambush,
-    /// The agents of the minority side; empty until the servers are ready.
+    /// Whether the servers were ready, and it waits for a client.
+    armed: bool,
+    /// The agents of the minority side.
     agents: Vec<usize>,
     isolation: Option<Isolation>,
     next_poll: Moment,
@@ -103,17 +106,17 @@ impl IsolateLeader {
 
     /// Makes the cut, once there is a leader and a client has reached the point.
     async fn cut(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        let ready =
-            if self.agents.is_empty() { self.poll_is_due() } else { self.ambush.has_come() };
-        if !ready {
+        let caught = self.ambush.caught(scene);
+        if caught.is_none() && (self.armed || !self.poll_is_due()) {
             return Ok(());
         }
         let Some(servers) = leadership::leaders(scene).await? else { return Ok(()) };
-        if self.agents.is_empty() {
-            let (first, count) = (self.ambush.lay(scene).await?.0, scene.agents.count());
-            self.agents = (first..first + count / 2).map(|agent| agent % count).collect();
-            return Ok(());
-        }
+        let Some((first, _)) = caught else {
+            self.armed = true;
+            return self.ambush.arm(scene).await.map(drop);
+        };
+        let count = scene.agents.count();
+        self.agents = (first..first + count / 2).map(|agent| agent % count).collect();
         let links = CutLinks::around(scene, &servers, &self.agents)?;
         let blocked = links.set_blocked(scene, true).await;
         let began = Moment::now();
@@ -162,7 +165,7 @@ impl Isolation {
 #[async_trait(?Send)]
 impl Fault for IsolateLeader {
     async fn inject(&mut self, _: &mut Scene<'_>) -> Result<Hit> {
-        (self.agents, self.isolation) = (Vec::new(), None);
+        (self.armed, self.isolation) = (false, None);
         Ok(Hit { target: "the leader".to_owned(), workers: None })
     }
 

@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
+use strategies::clock::Moment;
 use tokio::time::timeout;
 
+use crate::faults::breakpoint::Ambush;
 use crate::faults::fault::{AUTO, FaultOption, Hit, NODES, Scene, Takes};
 use crate::faults::network::echo::Echo;
 use crate::network::links::LinkId;
@@ -32,7 +34,7 @@ pub const AGENTS: FaultOption = FaultOption {
     takes: Takes::Word(&[ONE, "all"]),
     default: ONE,
     goes_with: None,
-    meaning: "agents to affect: one at random, or all",
+    meaning: "agents to affect: one, at random or the first to reach `point`, or all",
 };
 
 /// The option that says how many servers the links lead to.
@@ -57,6 +59,11 @@ pub struct LinkFault {
     pings: bool,
     links: Vec<Link>,
     broken: bool,
+    ambush: Ambush,
+    /// The servers of the links, in words.
+    servers: String,
+    /// When the links broke and whose they are, if that happened at a point.
+    aimed: Option<(Moment, Hit)>,
 }
 
 /// One of them.
@@ -77,6 +84,9 @@ impl LinkFault {
             pings: true,
             links: Vec::new(),
             broken: false,
+            ambush: Ambush::of(fault),
+            servers: String::new(),
+            aimed: None,
         }
     }
 
@@ -85,13 +95,14 @@ impl LinkFault {
         Self { pings: false, ..Self::of(fault) }
     }
 
-    /// Chooses the links and begins to connect through them.
+    /// Chooses the links and begins to connect through them. With a point, any agent may turn out to be the one.
     ///
     /// # Errors
     ///
     /// When no agent is left, or there is no such link.
     pub fn choose(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        let chosen = if self.one { Some(scene.agents.one_of_them(scene.random)?.0) } else { None };
+        let random = self.one && self.fault.point.is_none();
+        let chosen = if random { Some(scene.agents.one_of_them(scene.random)?.0) } else { None };
         let agents = chosen.map_or(0..scene.agents.count(), |agent| agent..agent + 1);
         let servers = if self.fault.word(LINK.name) == Some(REGISTER) {
             vec!["witness".to_owned()]
@@ -106,19 +117,48 @@ impl LinkFault {
             let echo = Echo::begin(scene.testbed.links().0.through(&id)?.address());
             self.links.push(Link { id, before: Counts::default(), echo });
         }
-        let servers = servers.join(", ");
-        Ok(match chosen {
+        (self.servers, self.aimed) = (servers.join(", "), None);
+        Ok(self.hit_of(scene, chosen))
+    }
+
+    fn hit_of(&self, scene: &Scene<'_>, agent: Option<usize>) -> Hit {
+        let servers = &self.servers;
+        match agent {
             Some(agent) => Hit {
                 target: format!("link of agent {} to {servers}", scene.agents.id(agent)),
                 ..Hit::agent(scene.agents, agent)
             },
+            None if self.one => Hit::nobody(),
             None => Hit { target: format!("all links to {servers}"), workers: None },
-        })
+        }
     }
 
-    /// Whether links are chosen, but not yet broken.
+    /// Whose links broke at a point.
+    pub(super) fn hit(&self) -> Option<Hit> {
+        Some(self.aimed.as_ref()?.1.clone())
+    }
+
+    /// When links broke at a point.
+    pub(super) fn began(&self) -> Option<Moment> {
+        Some(self.aimed.as_ref()?.0)
+    }
+
+    /// Whether links are chosen, and are neither broken nor waiting for a point.
     pub(super) const fn is_connecting(&self) -> bool {
-        !self.links.is_empty() && !self.broken
+        !self.links.is_empty() && !self.broken && !self.ambush.is_racing()
+    }
+
+    /// Whom it hits, once a client has reached the point. The links of other agents are dropped.
+    async fn aim(&mut self, scene: &mut Scene<'_>) -> Result<Option<Hit>> {
+        if !self.ambush.is_racing() {
+            self.ambush.arm(scene).await?;
+        }
+        let caught = self.ambush.caught(scene).map(|(agent, _)| agent);
+        if !self.one {
+            return Ok(scene.agents.race_is_decided().then(|| self.hit_of(scene, None)));
+        }
+        self.links.retain(|link| caught.is_none_or(|agent| agent == link.id.agent));
+        Ok(caught.map(|_| self.hit_of(scene, caught)))
     }
 
     /// Whether nobody can be granted anything while it lasts, if nothing gets through.
@@ -126,7 +166,7 @@ impl LinkFault {
         !self.one && self.fault.hits_most() && self.fault.word(LINK.name) != Some(REGISTER)
     }
 
-    /// Gives the links a new condition, made of their usual one, as soon as all have answered, and sends a PING through each;
+    /// Gives the links a new condition, made of their usual one, as soon as all have answered and a client is at the point, and sends a PING through each;
     /// whether that was done before this call.
     ///
     /// # Errors
@@ -146,6 +186,11 @@ impl LinkFault {
                 return Ok(false);
             }
         }
+        let aimed = self.fault.point.is_some();
+        let hit = if aimed { self.aim(scene).await? } else { None };
+        if aimed && hit.is_none() {
+            return Ok(false);
+        }
         self.broken = true;
         let (links, supervisor) = scene.testbed.links();
         for link in &mut self.links {
@@ -156,6 +201,8 @@ impl LinkFault {
                 link.echo.send();
             }
         }
+        self.aimed = hit.map(|hit| (Moment::now(), hit));
+        self.ambush.lift(scene).await;
         Ok(false)
     }
 
@@ -181,6 +228,7 @@ impl LinkFault {
     ///
     /// When one does not answer although its server does.
     pub async fn restore(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+        self.ambush.lift(scene).await;
         let broken = std::mem::take(&mut self.broken);
         let chosen = std::mem::take(&mut self.links);
         if !broken {

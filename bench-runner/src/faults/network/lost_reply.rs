@@ -3,6 +3,7 @@
 use anyhow::Result;
 use async_trait::async_trait;
 use results::text::quantity::quantity;
+use strategies::clock::Moment;
 
 use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target, WHICH};
 use crate::faults::network::link_fault::{AGENTS, LINK, LinkFault, SERVERS};
@@ -15,7 +16,7 @@ pub(crate) const ENTRY: Entry = Entry {
     page: PAGE,
     target: Target::Link,
     lasts: Some("0.5x lease"),
-    points: false,
+    points: true,
     options: &[LINK, AGENTS, SERVERS, WHICH, COMMAND],
     commands: &[],
     build: |fault| Box::new(LostReply::of(fault)),
@@ -35,6 +36,7 @@ const PAGE: &str = "\
 The proxies between the servers and the clients of one agent, or of all agents, forward each request, drop its reply
 and reset the connection, as if it had failed mid-request. With `command`, only replies to
 commands containing that word are dropped.
+With `point`, the fault starts when the first client reaches that point; its agent is paused for the few milliseconds that this takes.
 
 **Proof.** The proxy counts the dropped reply bytes and the reset connections.
 
@@ -67,6 +69,14 @@ impl LostReply {
 impl Fault for LostReply {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
         self.links.choose(scene)
+    }
+
+    fn hit(&self) -> Option<Hit> {
+        self.links.hit()
+    }
+
+    fn began(&self) -> Option<Moment> {
+        self.links.began()
     }
 
     fn is_connecting(&self) -> bool {

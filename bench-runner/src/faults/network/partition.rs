@@ -3,6 +3,7 @@
 use anyhow::{Result, bail};
 use async_trait::async_trait;
 use results::text::quantity::quantity;
+use strategies::clock::Moment;
 
 use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target, WHICH};
 use crate::faults::network::echo::Answer;
@@ -16,7 +17,7 @@ pub(crate) const ENTRY: Entry = Entry {
     page: PAGE,
     target: Target::Link,
     lasts: Some("1.5x lease"),
-    points: false,
+    points: true,
     options: &[LINK, AGENTS, SERVERS, WHICH, HOW, WAY],
     commands: &[],
     build: |fault| Box::new(Partition::of(fault)),
@@ -44,6 +45,7 @@ const PAGE: &str = "\
 The proxies between the servers and the clients of one agent, or of all agents, stop forwarding. With
 `how: silent`, connections stay open and the data arrives when the partition heals, like TCP retransmissions. With
 `how: reset`, connections are reset immediately.
+With `point`, the fault starts when the first client reaches that point; its agent is paused for the few milliseconds that this takes.
 
 **Proof.** The proxy counts the blocked bytes or reset connections. A controller PING over the same link
 succeeds before the fault, gets no reply during it, and succeeds again afterwards.
@@ -76,6 +78,14 @@ impl Partition {
 impl Fault for Partition {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
         self.links.choose(scene)
+    }
+
+    fn hit(&self) -> Option<Hit> {
+        self.links.hit()
+    }
+
+    fn began(&self) -> Option<Moment> {
+        self.links.began()
     }
 
     fn is_connecting(&self) -> bool {

@@ -37,7 +37,7 @@ Managed servers only.
 
 **Proof.** The server counts the evicted keys (`evicted_keys`).
 
-**What to expect.** The next client acquires a lock that is still in use. The `volatile` policies evict exactly the
+**What to expect.** The next client to ask acquires a lock that is still in use; sleeping waiters do not notice. The `volatile` policies evict exactly the
 keys that have a lease, and keep fencing token counters. A lock server should use `noeviction`.
 ";
 

@@ -148,7 +148,7 @@ impl Failover {
                 let offset = scene.replicated()?.0.master().replication().await?.offset;
                 self.degraded = (!self.is_healthy()).then(Moment::now);
                 if let Some(ambush) = &mut self.ambush {
-                    ambush.lay(scene).await?;
+                    ambush.arm(scene).await?;
                 }
                 self.stage = Stage::Waiting { since: Moment::now(), offset, wrote: None };
             }
@@ -160,8 +160,8 @@ impl Failover {
     /// Whether now is the moment for the master to die: it has just granted something.
     async fn is_due(&mut self, scene: &mut Scene<'_>) -> Result<bool> {
         let Stage::Waiting { since, offset, wrote } = &mut self.stage else { return Ok(false) };
-        if let Some(ambush) = &self.ambush {
-            return Ok(ambush.has_come());
+        if let Some(ambush) = &mut self.ambush {
+            return Ok(ambush.caught(scene).is_some());
         }
         let now = Moment::now();
         if now.since(*since) < self.cut_for {

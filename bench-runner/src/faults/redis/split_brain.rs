@@ -42,6 +42,8 @@ struct SplitBrain {
     /// When the master was stopped. Before that, the last one may have left a replica that is not up to date yet.
     began: Option<Moment>,
     stopped: Option<Process>,
+    /// Since when clients can reach both masters.
+    split: Option<Moment>,
 }
 
 impl SplitBrain {
@@ -79,6 +81,10 @@ impl Fault for SplitBrain {
         self.began
     }
 
+    fn back(&self) -> Option<Moment> {
+        self.split
+    }
+
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         if self.began.is_none() {
             if scene.testbed.replicated()?.0.unsettled().await?.is_none() {
@@ -100,6 +106,7 @@ impl Fault for SplitBrain {
         let heir = replicated.master().server.name.clone();
         let former = replicated.former().context("no replica was promoted")?;
         let both = former.replication().await?.follows.is_none();
+        self.split = Some(Moment::now());
         let left = former.server.break_connections(2).await?;
         let name = &former.server.name;
         Ok(both.then(|| {

@@ -33,7 +33,7 @@ pub(crate) const ENTRY: Entry = Entry {
 
 const PAGE: &str = "\
 Kills the server that reports itself as leader (SIGKILL), and restarts it with the same data directory after `for`. With
-`point`, the kill happens when a client of one random agent reaches that point; the agent is paused for a few milliseconds until the
+`point`, the kill happens when the first client reaches that point; its agent is paused for a few milliseconds until the
 server has exited. Managed servers only.
 
 On a replicated Redis this is a `failover` with healthy replication. Independent Redis servers have no leader, so a random
@@ -64,7 +64,7 @@ impl KillLeader {
 #[async_trait(?Send)]
 impl Fault for KillLeader {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        self.ambush.lay(scene).await?;
+        self.ambush.arm(scene).await?;
         Ok(Hit { target: "the leader".to_owned(), workers: None })
     }
 
@@ -73,7 +73,7 @@ impl Fault for KillLeader {
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        if !self.ambush.has_come() {
+        if self.ambush.caught(scene).is_none() {
             return Ok(None);
         }
         let Some(leaders) = leadership::leaders(scene).await? else { return Ok(None) };

@@ -24,8 +24,8 @@ pub(crate) const ENTRY: Entry = Entry {
 
 const PAGE: &str = "\
 Kills a random bare majority of the servers (SIGKILL), and restarts them with the same data directories
-after `for`. The fault ends when all servers are serving again. With `point`, it starts when a client of one random agent reaches
-that point; the agent is paused for a few milliseconds until the servers have exited. Managed ensembles only.
+after `for`. The fault ends when all servers are serving again. With `point`, it starts when the first client reaches
+that point; its agent is paused for a few milliseconds until the servers have exited. Managed ensembles only.
 
 **Proof.** The processes have exited, and every remaining server reports that it is not serving at both the start and the end of the fault.
 
@@ -61,13 +61,13 @@ impl LoseQuorum {
 #[async_trait(?Send)]
 impl Fault for LoseQuorum {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        self.ambush.lay(scene).await?;
+        self.ambush.arm(scene).await?;
         Ok(Hit { target: "a majority".to_owned(), workers: None })
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         if self.outage.down().is_empty() {
-            if !self.ambush.has_come() {
+            if self.ambush.caught(scene).is_none() {
                 return Ok(None);
             }
             for name in scene.choose_servers(&self.fault) {

@@ -32,8 +32,9 @@ pub(super) fn merge(
             let clock = host.clock();
             let killed = report.ends.iter().all(|it| it.facts.obituary.is_some());
             for (number, injection) in placement.of(Some(index)).zip(report.injections) {
-                // A host without agents has no link left to break.
-                let vacant = killed && injection.proof.is_none();
+                // A host without agents has no link left to break, and one that lost the race to a point did nothing.
+                let vacant = killed && injection.proof.is_none()
+                    || placement.is_race(number) && injection.missed.is_some();
                 injections
                     .entry(number)
                     .or_default()

@@ -18,12 +18,13 @@ use uuid::Uuid;
 
 use crate::agent::pool::Agents;
 use crate::agent::protocol::Assignment;
+use crate::agent::relay::Relay;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::fleet::link::HostLink;
 use crate::fleet::placement::Placement;
 use crate::fleet::protocol::{Command, FaultOrder, TrialOrder, TrialReport};
-use crate::fleet::{Fleet, broker};
+use crate::fleet::{Fleet, broker, exchange};
 use crate::trial::load::{Load, Loaded};
 use crate::trial::monitor::View;
 use crate::trial::timing;
@@ -52,7 +53,9 @@ pub(super) async fn run(
     let hosts = fleet.hosts.iter().take(load.assignments.len()).enumerate();
     let own =
         |index| load.assignments.iter().skip(index).step_by(fleet.hosts.len()).cloned().collect();
-    let mut shares = hosts.map(|(index, link)| Share::new(link, own(index))).collect_vec();
+    let mut shares = hosts
+        .map(|(index, link)| Share::new(link, own(index), !job.cell.faults.is_empty()))
+        .collect_vec();
     let count = u32::try_from(shares.len()).context("too many hosts")?;
     prepare(&load, &mut view, fleet, (&shares, count), logs).await?;
     load.outline.host.remote = shares.iter().map(|it| it.facts.clone()).collect();
@@ -62,8 +65,9 @@ pub(super) async fn run(
     let timetable = timing::starting_at(job, schedule_start(&mut shares));
     let window = (timetable.window_start, timetable.window_end);
     let probe = load.visitor.map(|visitor| visitor.probe(window)).transpose()?;
+    let (relay, links) = (Relay::default(), shares.iter().map(|it| it.link).collect_vec());
     let (running, mut signals, mut nobody) =
-        (Cell::new(count), view.signals.clone(), Agents::none());
+        (Cell::new(count), view.signals.clone(), Agents::none().with_relay(relay.clone()));
     let stop = || fleet.hosts.iter().for_each(HostLink::stop);
     let reports = join_all(shares.iter().map(async |share| {
         let report = share.link.order::<TrialReport>(Command::Run(share.facts.start)).await;
@@ -80,6 +84,7 @@ pub(super) async fn run(
     let (reports, mut watched) = tokio::select! {
         both = futures_util::future::join(reports, watching) => both,
         never = interrupt => never,
+        never = exchange::run(&links, &relay), if !job.cell.faults.is_empty() => match never {},
     };
     watched.interrupted |= signals.exit().is_some();
 
@@ -160,13 +165,16 @@ fn schedule_start(shares: &mut [Share<'_>]) -> Moment {
 }
 
 impl<'a> Share<'a> {
-    fn new(link: &'a HostLink, assignments: Vec<Assignment>) -> Self {
+    fn new(link: &'a HostLink, assignments: Vec<Assignment>, contenders: bool) -> Self {
+        let ranges = |it: &Assignment| {
+            if contenders { it.clients().collect_vec() } else { it.workers().collect() }
+        };
         let name = link.identity.name.clone();
         let facts = RemoteHost {
             lost: Some(format!("the results of host {name} were not collected")),
             name,
             agents: assignments.iter().map(|it| it.agent).collect(),
-            workers: assignments.iter().flat_map(Assignment::workers).collect(),
+            workers: assignments.iter().flat_map(ranges).collect(),
             clock_step_back_ns: link.identity.clock_step_back_ns,
             ..RemoteHost::default()
         };

@@ -1,6 +1,7 @@
 //! Locks in other processes: real libraries, users' own drivers, and drivers that fail.
 
 mod failures;
+mod faults;
 mod libraries;
 mod options;
 mod own;

@@ -5,4 +5,5 @@ mod faults;
 mod guards;
 mod kubernetes;
 mod load;
+mod opportunities;
 mod rig;

@@ -1,0 +1,61 @@
+//! The CPU time of the agent process.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use nix::sys::resource::{UsageWho, getrusage};
+use strategies::clock::Moment;
+use tokio::time::{Instant, sleep_until};
+
+/// CPU time of this process at the begin of each second of the window, and at its end.
+#[derive(Debug, Default)]
+pub(super) struct CpuWindow {
+    /// Moments at which to look, the next one last.
+    left: Vec<Moment>,
+    samples: Vec<u64>,
+}
+
+impl CpuWindow {
+    pub(super) fn of(begin: Moment, end: Moment) -> Self {
+        let seconds = (0..).map(|second| begin + Duration::from_secs(second));
+        let mut left: Vec<Moment> = seconds.take_while(|moment| *moment < end).collect();
+        left.push(end);
+        left.reverse();
+        Self { left, samples: Vec::new() }
+    }
+
+    /// Waits for the next look; for ever if there is none.
+    pub(super) async fn due(&self) {
+        match self.left.last() {
+            Some(moment) => sleep_until(Instant::now() + moment.since(Moment::now())).await,
+            None => std::future::pending().await,
+        }
+    }
+
+    pub(super) fn sample(&mut self) -> Result<()> {
+        self.left.pop();
+        self.samples.push(cpu_us()?);
+        Ok(())
+    }
+
+    /// A window that was cut short ends now.
+    pub(super) fn finish(&mut self) -> Result<()> {
+        if !self.samples.is_empty() && !self.left.is_empty() {
+            self.sample()?;
+        }
+        Ok(())
+    }
+
+    /// What was used from each look to the next.
+    pub(super) fn per_second(&self) -> Vec<u64> {
+        self.samples.windows(2).map(|pair| pair[1].saturating_sub(pair[0])).collect()
+    }
+}
+
+/// CPU time of this process so far, in microseconds.
+pub(super) fn cpu_us() -> Result<u64> {
+    let usage = getrusage(UsageWho::RUSAGE_SELF)?;
+    let time = usage.user_time() + usage.system_time();
+    let (seconds, micros) = (time.tv_sec().unsigned_abs(), time.tv_usec().unsigned_abs());
+    Ok(seconds * 1_000_000 + micros)
+}

@@ -1,0 +1,136 @@
+//! An extra client that tries the locks in use when a fault may have freed them.
+//!
+//! Waiters often sleep until they are notified, so without it nobody would notice that a lock was lost. It runs the workload's
+//! own operation with an acquire timeout of zero, and is recorded and checked like a worker.
+
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Result;
+use itertools::Itertools as _;
+use results::history::event::{OpId, Outcome};
+use strategies::clock::Moment;
+use strategies::lock::LockInstance;
+use strategies::strategy::{InstanceSetup, Strategy};
+use tokio::sync::watch;
+use workloads::op::{Attempt, Op};
+use workloads::perform::{Cancel, perform};
+use workloads::session::Session;
+use workloads::session::interest::{Interest, Interests};
+use workloads::session::listener::Listener;
+use workloads::surroundings::Surroundings;
+
+use crate::agent::driver::parts::setup;
+use crate::agent::driver::worker::Shift;
+use crate::agent::protocol::{Assignment, Keys};
+
+/// The pauses before the attempts of a round, in milliseconds. A client may need a while to reconnect.
+const PAUSES_MS: [u64; 9] = [0, 5, 20, 50, 100, 200, 400, 800, 1_600];
+/// After so many attempts without an error, only holds that predate the round are tried.
+const ATTEMPTS: usize = 3;
+/// The most held keys of an attempt, and the most awaited ones.
+const KEYS_MAX: usize = 4;
+
+/// What connects a contender to the rest of its agent.
+#[derive(Clone)]
+pub(crate) struct Cues {
+    pub(crate) interests: Interests,
+    /// Changes whenever the controller asks for a round.
+    pub(crate) rounds: watch::Receiver<Keys>,
+}
+
+pub(super) struct Contender {
+    /// Its worker number.
+    number: u32,
+    /// Its slot in the cancellation signal.
+    slot: u32,
+    session: Session,
+    cues: Cues,
+    begun: u64,
+}
+
+impl Contender {
+    /// Connects as an application instance of its own: a lock may reject a client of the holder's instance without a request.
+    pub(super) async fn open(
+        assignment: &Assignment,
+        strategy: &dyn Strategy,
+        around: &Surroundings,
+        cues: Cues,
+    ) -> Result<(Self, Box<dyn LockInstance>)> {
+        // No fault is aimed at its points.
+        let probe = Rc::new(Listener::new(Rc::clone(&around.recorder), Arc::default()));
+        let setup = setup(assignment, assignment.clients.instances + assignment.agent);
+        let lock = strategy.open(&InstanceSetup { workers: 1, ..setup }, probe.clone()).await?;
+        let (number, slot) = (assignment.contender(), assignment.clients.workers);
+        let around = Surroundings { probe, ..around.clone() };
+        let session = Session::contender(lock.client(number).await?, around);
+        Ok((Self { number, slot, session, cues, begun: 0 }, lock))
+    }
+
+    /// Runs the rounds that are asked for, until the shift closes. A new round replaces the rest of the current one.
+    pub(super) async fn run(mut self, shift: Rc<Shift>) {
+        let mut round = None::<Round>;
+        loop {
+            let pause = round.as_ref().and_then(|it| PAUSES_MS.get(it.attempts));
+            tokio::select! {
+                biased;
+                // The slot after the workers' is the pacer's.
+                () = shift.closing.wait(self.slot + 1) => return,
+                Ok(()) = self.cues.rounds.changed() => {
+                    let keys = *self.cues.rounds.borrow();
+                    round = Some(Round { keys, began: Moment::now(), attempts: 0, answered: 0 });
+                }
+                () = shift.timer.sleep(Duration::from_millis(*pause.unwrap_or(&0))), if pause.is_some() => {}
+            }
+            if let Some(current) = round.take() {
+                round = self.attempt(current, &shift).await;
+            }
+        }
+    }
+
+    /// Tries each key once. An acquisition ends the round, so that it takes little from the workers.
+    async fn attempt(&mut self, mut round: Round, shift: &Shift) -> Option<Round> {
+        let mut failed = false;
+        for key in round.choose(self.cues.interests.current()) {
+            if shift.closing.raised() {
+                return None;
+            }
+            let (id, Moment(now)) = (OpId::new(self.number, self.begun), Moment::now());
+            self.begun += 1;
+            let (arrival, attempt) = (id.0, Attempt::First);
+            let op = Op { id, arrival, attempt, key, intended: now, released: now, taken: now };
+            let cancel = Cancel { stop: &shift.cancel, slot: self.slot };
+            match perform(&*shift.workload, &op, &mut self.session, cancel).await {
+                Outcome::Granted => return None,
+                Outcome::Error | Outcome::Unknown => failed = true,
+                _ => {}
+            }
+        }
+        round.attempts += 1;
+        round.answered += usize::from(!failed);
+        Some(round)
+    }
+}
+
+struct Round {
+    keys: Keys,
+    began: Moment,
+    attempts: usize,
+    /// The attempts without an error.
+    answered: usize,
+}
+
+impl Round {
+    /// The keys of the next attempt: the longest waits, then the newest holds, which have the most time left.
+    fn choose(&self, mut interests: Vec<Interest>) -> Vec<u32> {
+        let fresh = self.answered < ATTEMPTS;
+        interests.sort_by_key(|it| it.since);
+        let awaited = interests.iter().filter(|it| !it.held && fresh && self.keys == Keys::Awaited);
+        let (old, new): (Vec<_>, Vec<_>) =
+            interests.iter().rev().filter(|it| it.held).partition(|it| it.since < self.began);
+        let held = old.into_iter().chain(new.into_iter().filter(|_| fresh));
+        let awaited = awaited.map(|it| it.key).unique().take(KEYS_MAX);
+        awaited.chain(held.map(|it: &Interest| it.key).unique().take(KEYS_MAX)).unique().collect()
+    }
+}

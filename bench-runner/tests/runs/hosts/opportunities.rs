@@ -1,0 +1,50 @@
+//! Points and contenders across hosts.
+
+use super::rig::Rig;
+use crate::runs::opportunities::ONE_RELEASE;
+use crate::support::faulted::{by_the_lock, injections, proved};
+
+#[test]
+fn a_point_fault_takes_the_first_client_of_any_host() {
+    let rig = Rig::loopback(3);
+    let faults = ["faults:
+  - kill-client: { point: before-release, at: 0ms }
+  - partition: { point: before-release, at: 0ms, for: 100ms, agents: all }"];
+    for cell in rig.cells(&[&ONE_RELEASE[..], &faults].concat()) {
+        let all = injections(&rig.bench, &cell);
+        assert_eq!((all.len(), proved(&cell).0), (1, 1), "{all:?}");
+    }
+}
+
+#[test]
+fn only_one_host_injects_when_several_reach_the_point() {
+    let rig = Rig::loopback(3);
+    let cell = &rig.cells(&[
+        "workloads: [lock-only: { pick: own, hold: 1ms }]",
+        "faults: [kill-client: { point: after-grant, at: 200ms }]",
+        "measure: 2s",
+        "gates: []",
+    ])[0];
+    let id = cell["id"].as_str().unwrap();
+    let trial = crate::support::json(&rig.bench.latest().join(format!("cells/{id}/1/trial.json")));
+    let killed = trial["agents"].as_array().unwrap().iter().filter(|it| it["obituary"].is_string());
+    assert_eq!((killed.count(), proved(cell).0), (1, 1), "{}", trial["agents"]);
+}
+
+#[test]
+fn contenders_ask_during_the_faults_of_other_hosts_and_of_the_controller() {
+    let rig = Rig::loopback(2);
+    let cells = rig.cells(&[
+        "strategies: [redisson-lock]",
+        "workloads: [lock-only: { hold: 1s }]",
+        "clients: { instances: 2, workers: 2 }",
+        "lock: { lease: 20s, acquire-timeout: 20s }",
+        "faults:
+  - flush-all: { at: 300ms, every: 1300ms }
+  - pause-client: { point: after-grant, at: 0ms, for: 300ms }",
+        "measure: 3s",
+        "gates: []",
+    ]);
+    assert!(by_the_lock(&cells[0]) > 0, "{}", cells[0]);
+    assert_eq!((proved(&cells[1]), by_the_lock(&cells[1])), ((1, 1), 0), "{}", cells[1]);
+}

@@ -1,0 +1,133 @@
+//! An injection counts only if it tested the lock, and contenders and points see to it that it does.
+
+use std::process::Command;
+
+use results::history::event::flags::CONTENDER;
+use serde_json::{Value, json};
+
+use crate::support::faulted::{by_the_lock, injections, proved};
+use crate::support::{Bench, json, single};
+
+/// Evicts the key of a working holder. The waiters of `redisson-lock` sleep until it releases.
+pub(super) const EVICTION: [&str; 5] = [
+    "workloads: [lock-only: { hold: 500ms }]",
+    "lock: { lease: 10s, acquire-timeout: 5s }",
+    "faults: [evict: { at: 300ms, every: 570ms }]",
+    "gates: [violations == 0]",
+    "measure: 3s",
+];
+
+/// Only one client reaches the point within the window, and it can be in any agent.
+pub(super) const ONE_RELEASE: [&str; 5] = [
+    "workloads: [lock-only: { hold: 2s }]",
+    "clients: { agents: 3, instances: 3, workers: 1 }",
+    "lock: { lease: 20s, acquire-timeout: 5s }",
+    "measure: 3900ms",
+    "gates: []",
+];
+
+fn cells(bench: &Bench) -> Vec<Value> {
+    bench.run_json()["cells"].as_array().unwrap().clone()
+}
+
+/// Checks a run again that was saved without contenders, and returns its cell before and after.
+fn judged_again(run: &str) -> [Value; 2] {
+    let bench = Bench::new("");
+    let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/injections.tar.gz");
+    let mut tar = Command::new("tar");
+    assert!(tar.args(["xzf", archive, "-C"]).arg(bench.folder.path()).status().unwrap().success());
+    let cell = || json(&bench.folder.path().join(run).join("run.json"))["cells"][0].clone();
+    let before = cell();
+    let ended = bench.command(&["judge", run]).ends();
+    assert!(matches!(ended.code, Some(0 | 1)), "{ended:?}");
+    [before, cell()]
+}
+
+#[test]
+fn sleeping_waiters_alone_leave_an_eviction_untested() {
+    let [before, after] = judged_again("sleeping-waiters");
+    assert_eq!((&before["verdict"], proved(&before)), (&json!("valid"), (10, 10)));
+    assert_eq!((&after["verdict"], proved(&after)), (&json!("unknown"), (10, 0)));
+    let reason = after["violations"]["mutual-exclusion"]["reason"].as_str().unwrap();
+    assert!(reason.contains("no other client sent an acquire"), "{reason}");
+}
+
+#[test]
+fn a_delay_that_returns_an_expired_lock_counts_as_a_hit() {
+    let [before, after] = judged_again("late-grant");
+    assert_eq!((proved(&before), proved(&after)), ((1, 0), (1, 1)));
+    assert_eq!(after["verdict"], "violated");
+}
+
+#[test]
+fn a_contender_finds_the_evicted_lock_that_waiters_sleep_through() {
+    let faults = "faults: [evict: { at: 300ms, every: 570ms }, none]";
+    let lines = EVICTION.map(|line| if line.starts_with("faults") { faults } else { line });
+    // A Spring registry rejects a second client of one instance without a request.
+    let strategies = ["strategies: [redisson-lock, redis-pubsub-lock]"];
+    let (bench, _) = single::run(1, &[&lines[..], &strategies].concat());
+    for cell in cells(&bench) {
+        let history =
+            bench.command(&["history", "runs/latest", cell["id"].as_str().unwrap()]).ends();
+        let events =
+            history.stdout.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+        let (contenders, load): (Vec<_>, Vec<_>) = events
+            .filter(|event| event["kind"] == "start")
+            .partition(|event| event["flags"].as_u64().unwrap() & u64::from(CONTENDER) != 0);
+        let faulted = cell["fault"] == "evict";
+        assert_eq!((by_the_lock(&cell) > 0, !contenders.is_empty()), (faulted, faulted), "{cell}");
+        let outcomes = cell["outcomes"].as_object().unwrap().values().filter_map(Value::as_u64);
+        assert!((1..=load.len() as u64).contains(&outcomes.sum()), "{}", cell["outcomes"]);
+    }
+}
+
+#[test]
+fn a_lock_that_rejects_every_request_during_a_partition_passes_its_gates() {
+    let (bench, _) = single::run(
+        0,
+        &[
+            "lock: { lease: 20s, acquire-timeout: 200ms }",
+            "faults: [partition: { agents: all, at: 1s, for: 1500ms, point: after-grant }, partition: { agents: all, at: 1s, for: 1500ms, how: reset }]",
+            "measure: 3s",
+            "gates: [mutual-exclusion == 0, double-grants == 0]",
+        ],
+    );
+    for cell in cells(&bench) {
+        assert_eq!((proved(&cell), &cell["impact"]["refused"]), ((1, 1), &json!(1)), "{cell}");
+    }
+}
+
+#[test]
+fn network_faults_start_at_a_point() {
+    let (bench, _) = single::run(
+        0,
+        &[
+            "workloads: [lock-only: { hold: 700ms }]",
+            "lock: { lease: 5s, acquire-timeout: 5s }",
+            "faults:
+  - lost-reply: { point: after-grant, at: 0ms, for: 200ms }
+  - delay: { point: after-grant, at: 0ms, for: 200ms, by: 100ms }
+  - partition: { point: after-grant, at: 0ms, for: 200ms }",
+            "measure: 3s",
+            "gates: []",
+        ],
+    );
+    for cell in cells(&bench) {
+        let injection = &injections(&bench, &cell)[0];
+        assert_eq!((proved(&cell), by_the_lock(&cell)), ((1, 1), 0), "{injection}");
+        assert_eq!(cell["injections"]["locks"], 1, "it hit the holder: {injection}");
+        assert!(injection["target"].as_str().unwrap().starts_with("link of agent"), "{injection}");
+    }
+}
+
+#[test]
+fn a_point_fault_takes_the_first_client_of_any_agent() {
+    let faults = ["faults:
+  - pause-client: { point: before-release, at: 0ms, for: 50ms }
+  - kill-client: { point: before-release, at: 0ms }"];
+    let (bench, _) = single::run(0, &[&ONE_RELEASE[..], &faults].concat());
+    for cell in cells(&bench) {
+        let counts = ["planned", "proved", "locks"].map(|name| cell["injections"][name].as_u64());
+        assert_eq!(counts, [Some(1); 3], "{:?}", injections(&bench, &cell));
+    }
+}

@@ -1,0 +1,47 @@
+//! The keys that the workers of a process hold or wait for, from which its contender chooses what to ask for.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use strategies::clock::Moment;
+
+/// The key that a worker holds or waits for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Interest {
+    /// Index of the lock key.
+    pub key: u32,
+    /// Whether the worker holds it.
+    pub held: bool,
+    /// When it acquired the key, or began to wait.
+    pub since: Moment,
+}
+
+/// One worker's entry in [`Interests`].
+#[derive(Debug, Clone, Default)]
+pub(super) struct Seat(Arc<Mutex<Option<Interest>>>);
+
+impl Seat {
+    /// Replaces the entry with a key and whether it is held.
+    pub(super) fn set(&self, interest: Option<(u32, bool)>) {
+        *lock(&self.0) = interest.map(|(key, held)| Interest { key, held, since: Moment::now() });
+    }
+}
+
+/// The interests of all workers of a process, shared by its threads.
+#[derive(Debug, Clone, Default)]
+pub struct Interests(Arc<Mutex<Vec<Seat>>>);
+
+impl Interests {
+    pub(super) fn seat(&self) -> Seat {
+        lock(&self.0).push_mut(Seat::default()).clone()
+    }
+
+    /// The current interest of each worker that has one.
+    pub fn current(&self) -> Vec<Interest> {
+        lock(&self.0).iter().filter_map(|seat| *lock(&seat.0)).collect()
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
