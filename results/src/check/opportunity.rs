@@ -140,9 +140,9 @@ impl<'a> Acquires<'a> {
         let Some(open) = injection.lets_in() else { return false };
         let margin = self.history.clocks.widest;
         let open = open.max(hold.start).saturating_add(margin);
-        let killed = injection.fault == "kill-client";
-        let unreleased = if killed { Nanos::MAX } else { hold.end() };
-        let until = hold.release_call().unwrap_or(unreleased).saturating_sub(margin);
+        let killed = injection.fault == "kill-client" && hold.release_return().is_none();
+        let until = if killed { Nanos::MAX } else { hold.release_call().unwrap_or(hold.end()) };
+        let until = until.saturating_sub(margin);
         let rival = |op: OpId, shared: bool| {
             let placed = match &injection.cut {
                 Some(cut) => cut.isolates(hold.op) && !cut.isolates(op),

@@ -97,6 +97,7 @@ fn the_lock_of_a_killed_holder_is_tested_by_any_later_acquire() {
     let (kill, dead) = (on_agent("kill-client", 100, 100), Hold::begun(OpId::new(0, 0), 1, MS));
     assert!(counts(&kill, &[dead, hold(2, 5_000, 5_010)], &[]));
     assert!(counts(&kill, &[dead], &[denied(2, 110, 111)]));
+    assert!(counts(&kill, &[hold(0, 50, 99)], &[denied(2, 110, 111)]), "it died while releasing");
     assert!(!counts(&kill, &[dead], &[denied(2, 60, 900)]));
 }
 
