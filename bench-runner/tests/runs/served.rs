@@ -128,7 +128,7 @@ fn a_rate_that_the_scenario_sets_is_named() {
 #[test]
 fn unserved_load_is_reported_with_both_rates_and_its_limit() {
     for (keys, workers, most, limit) in
-        [(1000, 4, 81.0, "too few workers: all 4 were busy"), (1, 64, 21.0, "the hottest key")]
+        [(1000, 4, 83.0, "too few workers: all 4 were busy"), (1, 64, 21.0, "the hottest key")]
     {
         let (bench, cell) = run(
             0,
@@ -136,15 +136,17 @@ fn unserved_load_is_reported_with_both_rates_and_its_limit() {
                 &format!("workloads: [lock-only: {{ keys: {keys}, hold: 50ms }}]"),
                 &format!("clients: {{ instances: 1, workers: {workers} }}"),
                 "load: [constant: { rate: 200/s, arrivals: uniform }]",
-                "warmup: 500ms",
-                "measure: 3s",
+                // The backlog of the warm-up alone fills the window.
+                "warmup: 2s",
+                "measure: 2s",
                 "gates: []",
             ],
         );
         let served = number(&cell, "/served/median");
         assert!(served < most, "{served}");
+        let digits = if served < 10.0 { 2 } else { 1 };
         let sentence =
-            format!("served only {served:.1} of 200 offered requests/s, limited by {limit}");
+            format!("served only {served:.digits$} of 200 offered requests/s, limited by {limit}");
         assert_reported(&bench, "text", &sentence);
     }
 }

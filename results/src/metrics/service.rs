@@ -72,6 +72,11 @@ impl ServiceTally {
     pub(crate) fn count(&mut self, operation: &Operation) {
         let served = operation.was_served(self.lapse);
         self.in_window += u64::from(served && self.window.holds(operation.counted_at()));
+        // Behind a backlog, workers spend the window on operations that were scheduled before it.
+        if operation.op.worker() < self.workers {
+            let taken = operation.taken.max(operation.intended);
+            self.busy_ns += self.window.share(taken, operation.finished) as f64;
+        }
         if !self.window.holds(operation.intended) {
             return;
         }
@@ -79,10 +84,6 @@ impl ServiceTally {
         let quarter = (operation.intended - self.window.start) / self.window.length().div_ceil(4);
         let (sum, count) = &mut self.quarters[usize::try_from(quarter).unwrap_or_default()];
         (*sum, *count) = (*sum + response as f64, *count + 1.0);
-        if operation.op.worker() < self.workers {
-            self.busy_ns +=
-                operation.finished.saturating_sub(operation.taken.max(operation.intended)) as f64;
-        }
         if served {
             self.served.record(response);
             self.in_time += u64::from(Some(response) <= self.slo);
