@@ -203,8 +203,8 @@ const SAFETY: &[Column] = &[
     Column {
         name: ["opportunities", "可能违规的次数"],
         meaning: [
-            "Opportunities for a violation; under faults, injections that hit a contended holder. One can cause several violations.",
-            "有机会发生违规的次数；有故障时为命中竞争中持锁者的注入次数。一次可引发多个违规。",
+            "Opportunities for a violation; under faults, injections that tested the lock. One can cause several violations.",
+            "有机会发生违规的次数；有故障时为有效检验了锁的注入次数。一次可引发多个违规。",
         ],
         read: |cell| Value::count(cell.exposures()),
     },

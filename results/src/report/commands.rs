@@ -30,8 +30,8 @@ fn command(scenario: &Value, folder: &str, flags: &str, trial: Option<u64>) -> S
     let verb = if scenario["capacity"].is_null() { "run" } else { "capacity" };
     let (invocation, copy) = (&scenario[INVOCATION], format!("{folder}/scenario.yaml"));
     let file = shell(invocation["scenario"].as_str().unwrap_or(&copy));
-    let mut words = vec![format!("lockbench {verb} {file} {flags}{}", hosts_flag(scenario))];
-    words.extend(trial.map(|trial| format!("--trial {trial}")));
+    let trial = trial.map(|trial| format!(" --trial {trial}")).unwrap_or_default();
+    let mut words = vec![format!("lockbench {verb} {file} {flags}{trial}{}", hosts_flag(scenario))];
     let broker = invocation["flags"].as_array().into_iter().flatten();
     words.extend(broker.filter_map(Value::as_str).map(shell));
     let exec = invocation["allow-exec"] == true || executes(scenario);

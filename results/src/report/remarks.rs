@@ -58,8 +58,8 @@ fn faults(cell: &CellResult, lang: Lang) -> Option<String> {
     };
     Some(tr!(
         lang,
-        "injections: {planned} planned, {proved} proved, {hit} hit a contended holder{several}{stuck}",
-        "注入：计划 {planned} 次，证实 {proved} 次，命中竞争中的持锁者 {hit} 次{several}{stuck}"
+        "injections: {planned} planned, {proved} proved, {hit} tested the lock{several}{stuck}",
+        "注入：计划 {planned} 次，证实 {proved} 次，有效检验 {hit} 次{several}{stuck}"
     ))
 }
 
@@ -211,7 +211,7 @@ mod tests {
             sessions: 1,
             ..Injections::default()
         });
-        let expected = "injections: 1 planned, 1 proved, 0 hit a contended holder; each affected instance held 3.00 locks on average";
+        let expected = "injections: 1 planned, 1 proved, 0 tested the lock; each affected instance held 3.00 locks on average";
         assert_eq!(remarks(&cell, Lang::En), [expected]);
     }
 

@@ -2,6 +2,8 @@
 
 use itertools::Itertools as _;
 
+use crate::gate::Gate;
+use crate::gate::weakness::weakness;
 use crate::run::decision::{Candidate, Decision, Safety, Unmet};
 use crate::run::{GateOutcome, RunResult};
 use crate::text::lang::{Lang, tr};
@@ -16,7 +18,12 @@ impl Decision {
     }
 
     fn has_requirements(&self, run: &RunResult) -> bool {
+        let can_fail = |rule: &str| {
+            weakness(rule, &run.scenario, Lang::En).is_none()
+                && !Gate::parse(rule).is_ok_and(|gate| gate.expects_violations())
+        };
         self.strategies.iter().any(|it| it.requirements.is_some())
+            && run.gates.iter().any(|gate| can_fail(&gate.rule))
             && !matches!(&run.gates[..], [gate] if gate.rule == DEFAULT_GATE)
     }
 

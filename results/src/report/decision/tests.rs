@@ -93,6 +93,7 @@ fn gates_for_other_strategies_and_demonstrations_are_no_requirements() {
         "No gate concerns redis-set-nx."
     );
     assert!(answer(run(&["violations >= 1"])).is_empty());
+    assert!(answer(run(&["violations >= 1", "error-share < 1"])).is_empty());
 }
 
 #[test]
