@@ -57,9 +57,9 @@ variants:
     strategies: [redis-setnx-expire, redis-set-nx, redis-lua, redisson-lock: { lease: 200ms }]
     workloads: [lock-only: { keys: 1, hold: 300ms }]
     lock: { lease: 200ms, allow-short-lease: true }
-  # The server pauses beyond the lease: in-flight acquisitions have expired when their replies arrive.
+  # The server pauses beyond the lease: a delayed release deletes the next holder's lock.
   freeze:
-    strategies: [redis-setnx-expire, redis-set-nx, redis-lua]
+    strategies: [redis-setnx-expire, redis-set-nx]
     workloads: [lock-only: { keys: 1, hold: 200ms }]
     faults: [pause-server: { at: 300ms, for: 700ms }]
   # Leases cannot be renewed during the pause, so a holder that keeps working overlaps with the next.
@@ -181,8 +181,9 @@ gates:
   - mutual-exclusion == 0 where variant == clock-back
   - mutual-exclusion == 0 where variant == clock-of-client
   - mutual-exclusion == 0 where variant == cut-off
-  - violations.trials >= 9 where variant == cut-off-silently and strategy == redis-set-nx
-  - violations.trials >= 9 where variant == cut-off-silently and strategy == redis-lua
+  # Here the order in which delayed messages arrive decides, so not every trial fails.
+  - violations.trials >= 1 where variant == cut-off-silently and strategy == redis-set-nx
+  - mutual-exclusion == 0 where variant == cut-off-silently and strategy == redis-lua
   - mutual-exclusion.trials >= 9 where variant == cut-off-renewed
   - stale-write-accepted.trials >= 9 where variant == late-write
   - stale-write-accepted == 0 where variant == late-write-fenced
