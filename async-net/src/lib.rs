@@ -3,8 +3,10 @@
 //!
 //! The crate of that name on crates.io reads and writes on a thread of its own. Each answer then wakes two threads, the second
 //! of them the one that waits for it, and requests are kept back until earlier ones are acknowledged. The workspace puts this
-//! one in its place (`[patch.crates-io]`); it has what `zookeeper-client` uses, and adds a reply limit and host aliases.
+//! one in its place (`[patch.crates-io]`); it has what `zookeeper-client` uses, and adds a reply limit, host aliases and throttles.
 
+use std::collections::BTreeMap;
+use std::fmt::Debug;
 use std::io::{IoSlice, Result};
 use std::pin::Pin;
 use std::sync::{Mutex, PoisonError};
@@ -47,12 +49,31 @@ pub fn alias(name: &str, host: &str, port: u16) -> String {
     format!("{name}:{}", usize::from(u16::MAX) - index)
 }
 
+/// Decides when the bytes of one connection may be written.
+pub trait Throttle: Debug + Send + Sync {
+    /// How many of `bytes`, which start at the first unwritten one, may be written now.
+    fn poll_admit(&mut self, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<usize>;
+
+    /// Notes that this many of the admitted bytes were written.
+    fn written(&mut self, bytes: usize);
+}
+
+type NewThrottle = Box<dyn Fn() -> Box<dyn Throttle> + Send>;
+
+static THROTTLES: Mutex<BTreeMap<(String, u16), NewThrottle>> = Mutex::new(BTreeMap::new());
+
+/// Gives every later connection to `host` and `port` a throttle from `new`.
+pub fn throttle(host: &str, port: u16, new: NewThrottle) {
+    THROTTLES.lock().unwrap_or_else(PoisonError::into_inner).insert((host.to_owned(), port), new);
+}
+
 /// A connection over TCP.
 #[derive(Debug)]
 pub struct TcpStream(
     tokio::net::TcpStream,
     /// Bytes read since the last write.
     usize,
+    Option<Box<dyn Throttle>>,
 );
 
 impl TcpStream {
@@ -69,9 +90,12 @@ impl TcpStream {
             .filter(|it| it.0 == host)
             .cloned();
         let addresses = aliased.map_or_else(|| (host.to_owned(), port), |it| (it.1, it.2));
+        let server = (addresses.0.trim_matches(['[', ']']).to_owned(), addresses.1);
+        let throttle =
+            THROTTLES.lock().unwrap_or_else(PoisonError::into_inner).get(&server).map(|new| new());
         let stream = tokio::net::TcpStream::connect(addresses).await?;
         stream.set_nodelay(true)?;
-        Ok(Self(stream, 0))
+        Ok(Self(stream, 0, throttle))
     }
 }
 
@@ -95,8 +119,13 @@ impl AsyncWrite for TcpStream {
         cx: &mut Context<'_>,
         buffer: &[u8],
     ) -> Poll<Result<usize>> {
-        self.1 = 0;
-        Pin::new(&mut self.0).poll_write(cx, buffer)
+        let Self(stream, read, throttle) = &mut *self;
+        *read = 0;
+        let Some(throttle) = throttle else { return Pin::new(stream).poll_write(cx, buffer) };
+        let admitted = ready!(throttle.poll_admit(cx, buffer));
+        let written = ready!(Pin::new(stream).poll_write(cx, &buffer[..admitted]))?;
+        throttle.written(written);
+        Poll::Ready(Ok(written))
     }
 
     fn poll_write_vectored(
@@ -104,6 +133,10 @@ impl AsyncWrite for TcpStream {
         cx: &mut Context<'_>,
         buffers: &[IoSlice<'_>],
     ) -> Poll<Result<usize>> {
+        if self.2.is_some() {
+            let first = buffers.iter().find(|it| !it.is_empty());
+            return self.poll_write(cx, first.map_or(&[], |it| it));
+        }
         self.1 = 0;
         Pin::new(&mut self.0).poll_write_vectored(cx, buffers)
     }

@@ -2,6 +2,7 @@
 
 pub mod agent;
 mod backends;
+mod ceilings;
 pub mod cli;
 mod compat;
 mod drivers;

@@ -197,6 +197,11 @@ pub trait Strategy {
         0
     }
 
+    /// The shortest pause between the attempts of a waiter, for a library that polls and has no `retry` option.
+    fn poll_interval(&self) -> Option<Duration> {
+        None
+    }
+
     /// How long each of its servers has to answer before it does not count, for a lock that asks several.
     fn node_patience(&self) -> Option<Duration> {
         None

@@ -78,7 +78,7 @@ pub(crate) struct Status {
 pub(crate) enum Command {
     /// Checks that the drivers of these strategies are allowed, and builds them.
     Build(Vec<Chosen>),
-    /// Starts agents, and waits until they are ready.
+    /// Starts agents, and waits until they are ready. Returns [`Prepared`].
     Prepare(Box<TrialOrder>),
     /// Runs the load and the faults from this time of the host's clock. Returns a [`TrialReport`].
     Run(u64),
@@ -92,7 +92,7 @@ pub(crate) enum Command {
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct SiteOrder {
     pub(crate) links: LinkPlan,
-    /// The names and URLs of the servers of each backend, if there are links.
+    /// The names and URLs of the servers of each backend.
     pub(crate) backends: Vec<Vec<(String, String)>>,
     pub(crate) own_clocks: bool,
     /// Masked in the logs of drivers.
@@ -157,13 +157,21 @@ impl FaultOrder {
     }
 }
 
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Prepared {
+    /// With the warnings to show before the load.
+    Ready(Vec<String>),
+    /// The run ends as a partial one, for example because the clients exceeded a ceiling while connecting.
+    Stopped(String),
+}
+
 /// What a host observed, on its own clock.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct TrialReport {
     pub(crate) late_ns: u64,
     pub(crate) ends: Vec<AgentEnd>,
     pub(crate) injections: Vec<Injection>,
-    /// A fault that could not be healed.
+    /// A fault that could not be healed, or a ceiling that was exceeded.
     pub(crate) broken: Option<String>,
     pub(crate) warnings: Vec<String>,
     pub(crate) host: HostFacts,

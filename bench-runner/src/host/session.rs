@@ -8,7 +8,7 @@ use crate::agent::relay::Relay;
 use crate::drivers::build;
 use crate::exit::Exit;
 use crate::fleet::broker::Broker;
-use crate::fleet::protocol::{Command, TrialOrder};
+use crate::fleet::protocol::{Command, Prepared, TrialOrder};
 use crate::host::policy::Policy;
 use crate::host::responder::Job;
 use crate::host::site::Site;
@@ -65,7 +65,7 @@ impl Session<'_> {
                 }
                 Ok(Value::Null)
             }
-            Command::Prepare(order) => self.prepare(*order).await.map(|()| Value::Null),
+            Command::Prepare(order) => Ok(json!(self.prepare(*order).await?)),
             Command::Run(start) => {
                 Ok(json!(site?.run(start, &self.relay, &mut self.signals, self.display).await?))
             }
@@ -76,7 +76,7 @@ impl Session<'_> {
         }
     }
 
-    async fn prepare(&mut self, mut order: TrialOrder) -> Result<()> {
+    async fn prepare(&mut self, mut order: TrialOrder) -> Result<Prepared> {
         self.policy.admit(&order.cell.strategy)?;
         self.relay.reset();
         self.display.show(0, std::time::Duration::ZERO, None);
@@ -85,6 +85,10 @@ impl Session<'_> {
             Some(known) => self.sites.remove(known),
             None => Site::open(order.site.clone(), self.name, self.sites.len()).await?,
         };
-        self.sites.push_mut(site).prepare(order, &mut self.signals).await.map_err(|it| it.error)
+        match self.sites.push_mut(site).prepare(order, &mut self.signals).await {
+            Ok(warnings) => Ok(Prepared::Ready(warnings)),
+            Err(it) if it.exit == Exit::Partial => Ok(Prepared::Stopped(format!("{:#}", it.error))),
+            Err(it) => Err(it.error),
+        }
     }
 }

@@ -16,6 +16,7 @@ use tokio::time::sleep;
 use crate::agent::pool::Agents;
 use crate::agent::protocol::Assignment;
 use crate::agent::relay::Relay;
+use crate::ceilings::{self, guard::Guard};
 use crate::drivers::process::DriverProcess;
 use crate::failure::Failure;
 use crate::fleet::broker::Broker;
@@ -52,6 +53,7 @@ pub(super) struct Site {
 struct Ready {
     job: TrialSpec,
     agents: Agents,
+    guard: Guard,
     placement: Placement,
     host: u32,
 }
@@ -89,11 +91,12 @@ impl Site {
         })
     }
 
+    /// Returns the warnings to show before the load.
     pub(super) async fn prepare(
         &mut self,
         order: TrialOrder,
         signals: &mut Signals,
-    ) -> Result<(), Failure> {
+    ) -> Result<Vec<String>, Failure> {
         let TrialOrder { mut cell, needs, faults, mut assignments, place: (host, hosts), .. } =
             order;
         let &Assignment { trial, seed, warmup_ns, measure_ns, .. } =
@@ -127,12 +130,15 @@ impl Site {
         let shim = self.testbed.clocks_of_agents("trial/clocks")?;
         let groups = self.testbed.drivers.active.iter().map(DriverProcess::group).collect_vec();
         let extras = (&groups[..], !cell.faults.is_empty());
+        ceilings::adopt(&mut assignments)?;
+        let nodes = self.order.backends.iter().flatten().map(|it| ServerAddress::new(&it.1));
+        let mut guard = Guard::open(&mut assignments, &nodes.collect_vec(), &groups).await?;
         let mut agents =
             Agents::spawn_in(&self.program, &assignments, &self.trial, shim.as_ref(), extras)
                 .await?;
-        barrier::ready(&job.label(), &mut agents, (&self.testbed, signals)).await?;
-        self.ready = Some(Ready { job, agents, placement, host });
-        Ok(())
+        let site = (&self.testbed, signals);
+        barrier::ready_within_ceilings(&job.label(), &mut agents, site, &mut guard).await?;
+        Ok(self.ready.insert(Ready { job, agents, guard, placement, host }).guard.warnings())
     }
 
     /// Replaces every path of the controller, so that it cannot name a file of this host, and routes through this host's links.
@@ -167,7 +173,7 @@ impl Site {
         signals: &mut Signals,
         display: &mut Display,
     ) -> Result<TrialReport> {
-        let Ready { job, agents, placement, host } =
+        let Ready { job, agents, guard, placement, host } =
             self.ready.take().context("no trial is prepared")?;
         let mut agents = agents.with_relay(relay.clone());
         let timetable = timing::starting_at(&job, Moment(start));
@@ -184,7 +190,7 @@ impl Site {
         };
         let view = View { testbed: &mut self.testbed, signals, display };
         let watched = tokio::select! {
-            watched = view.watch(&mut agents, timetable, nemesis) => watched,
+            watched = view.watch_guarded(&mut agents, timetable, nemesis, guard) => watched,
             never = sample => never,
         };
 

@@ -299,10 +299,6 @@ impl LinkPlan {
             agents: agents.div_ceil(plan.hosts().unwrap_or(1)),
         }
     }
-
-    pub(crate) fn is_empty(&self) -> bool {
-        self.networks.is_empty()
-    }
 }
 
 fn host(link: &Through) -> Option<String> {

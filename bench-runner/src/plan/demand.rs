@@ -99,11 +99,17 @@ const SPIN: Duration = Duration::from_millis(10);
 
 /// The pause between two tries of a lock whose waiters nobody wakes.
 fn pause(cell: &ResolvedCell) -> Option<Duration> {
+    use BackendKind::{Redis, RedisCluster, RedisReplicated};
     let strategy = &cell.strategy;
     let options = strategy.options();
     let Some(retry) = options.get("retry") else {
-        let spins = cell.needs.contains(&BackendKind::Redis) && strategy.channels("").is_empty();
-        return spins.then_some(SPIN);
+        let native = strategy.driver().is_none();
+        let on_redis = cell
+            .needs
+            .iter()
+            .any(|kind| *kind == Redis || native && matches!(kind, RedisReplicated | RedisCluster));
+        let spins = on_redis && strategy.channels("").is_empty();
+        return strategy.poll_interval().or(spins.then_some(SPIN));
     };
     let retry: Retry = from_value(retry.clone()).ok()?;
     Some(retry.shortest()).filter(|pause| !pause.is_zero())

@@ -19,6 +19,7 @@ use workloads::workload::RegisterSetup;
 use crate::backends::catalog;
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::login::either;
+use crate::ceilings;
 use crate::plan::backend_spec::External;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Backends, Plan};
@@ -43,7 +44,7 @@ pub struct Cleaned {
 
 /// Deletes what the trials of `directory` that were cut off may have left on servers given by address.
 pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
-    let mut cleaned = Cleaned::default();
+    let (plan, mut cleaned) = (&ceilings::metered(plan)?, Cleaned::default());
     // Of a search, only the probe that is still to come can have been aborted.
     let probe = Settings::of(&plan.effective).map(|it| probes::next(plan, &it, directory.path()));
     let probe = probe.transpose().map_err(|failure| failure.error)?.flatten();

@@ -10,6 +10,7 @@ use results::report::model::View;
 use serde_json::Value;
 use strategies::strategy::Role;
 
+use crate::ceilings;
 use crate::exit::Exit;
 use crate::failure::{Failure, Misuse};
 use crate::fleet::Fleet;
@@ -90,7 +91,9 @@ async fn execute_on(
         Display::new(order.loudness, source::planned(order.plan).len(), order.plan.duration());
     let _metrics = serve_metrics(&order, &display).await?;
     let directory = open(&order)?;
-    let plan = directory.with_saved_rules(order.plan)?;
+    let mut plan = ceilings::metered(&directory.with_saved_rules(order.plan)?)?;
+    display.warn_once(ceilings::warnings(&plan));
+    plan.warnings.extend(ceilings::warnings(&plan));
     let order = Order { plan: &plan, ..order };
     if let Some(words) = disk::warning(order.plan, directory.path()) {
         terminal::note(&format!("warning: {words}\n"));

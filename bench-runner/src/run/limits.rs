@@ -6,6 +6,9 @@ use anyhow::anyhow;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use strategies::strategy::BackendKind;
 
+use crate::backends::capability::Capability;
+use crate::backends::catalog::supports;
+use crate::ceilings;
 use crate::failure::Failure;
 use crate::failure::Misuse;
 use crate::os::terminal;
@@ -19,8 +22,10 @@ use crate::scenario::syntax::diagnostic::{Complaint, Source};
 /// Files that a process opens besides its connections: libraries, pipes, logs, timers.
 const FILES_ASIDE: u64 = 64;
 
-/// Connections that the controller holds to each server, and agents for their instances.
-const CONNECTIONS_ASIDE: u64 = 4;
+const CONNECTIONS_ASIDE: u64 = ceilings::CONNECTIONS_ASIDE as u64;
+
+/// The masters that the estimate assumes in a Cluster: the fewest that can fail over.
+const MASTERS: u64 = 3;
 
 /// Connections over all agents that a cell opens to the Redis under test.
 pub fn connections(cell: &Cell) -> u64 {
@@ -103,7 +108,7 @@ fn excess(plan: &Plan) -> Option<(BackendKind, Complaint)> {
         let ceiling = server.ceiling?;
         let mut cells = plan.resolved().filter(|cell| uses(cell, kind));
         let ((what, remedy), cell) =
-            cells.find_map(|cell| Some((beyond(&cell, kind, ceiling)?, cell)))?;
+            cells.find_map(|cell| Some((beyond(plan, &cell, kind, ceiling)?, cell)))?;
         let what = format!("{} at {}: cell {}: {what}", kind.name(), server.address, cell.head.id);
         Some((kind, Complaint::of_file(what).remedy(remedy)))
     })
@@ -111,16 +116,21 @@ fn excess(plan: &Plan) -> Option<(BackendKind, Complaint)> {
 
 /// What of `cell` goes beyond `ceiling`, and what can be done about it.
 fn beyond(
+    plan: &Plan,
     cell: &ResolvedCell,
     kind: BackendKind,
     ceiling: Ceiling,
 ) -> Option<(String, &'static str)> {
-    let workers = u64::from(cell.clients.total());
-    let loaded = if kind == BackendKind::Witness { workers } else { cell.connections() };
-    let needed = loaded + CONNECTIONS_ASIDE;
+    let (each, nodes) = connections_to(cell, kind);
+    let needed = each * nodes + CONNECTIONS_ASIDE;
     if needed > u64::from(ceiling.connections) {
-        let what =
-            format!("{needed} connections are needed, but its ceiling is {}", ceiling.connections);
+        let spread = if nodes > 1 {
+            format!(" ({each} to each of at least {nodes} nodes)")
+        } else {
+            String::new()
+        };
+        let limit = ceiling.connections;
+        let what = format!("{needed} connections are needed{spread}, but its ceiling is {limit}");
         return Some((what, "use fewer workers or shared connections"));
     }
     let Some(demand) = Demand::of_resolved(cell, kind) else {
@@ -128,10 +138,31 @@ fn beyond(
         let remedy = "use closed: { think: 10ms }, or an open-loop load such as `constant`; for the controls use another witness or `controls: false`";
         return Some((what.to_owned(), remedy));
     };
-    (demand.total() > ceiling.operations).then(|| {
-        let what = format!("{demand} exceed its ceiling of {}/s", ceiling.operations);
+    let probed = cell.needs.contains(&kind) && supports(kind, Capability::Neighbour);
+    let probes = plan.neighbour.filter(|_| probed).map(|it| it.rate);
+    (demand.total() + probes.unwrap_or(0.0) > ceiling.operations).then(|| {
+        let probes = probes.map(|it| format!(" and {it}/s of the neighbour")).unwrap_or_default();
+        let what = format!("{demand}{probes} exceed its ceiling of {}/s", ceiling.operations);
         (what, "lower the rate, use fewer clients, or increase the `retry` interval")
     })
+}
+
+/// The connections of `cell` to each node of a deployment, and the nodes that it is known to connect to.
+fn connections_to(cell: &ResolvedCell, kind: BackendKind) -> (u64, u64) {
+    let workers = cell.clients.total();
+    // Only the guard can know the pools of a library with the user's own configuration.
+    if kind == BackendKind::Witness || !cell.saved.strategy.options["config"].is_null() {
+        return (workers.into(), 1);
+    }
+    // Such a library fills its pools to masters and replicas alike. Other clients connect to a master when they use its keys.
+    let pools = cell.strategy.driver().is_some() && cell.strategy.connections_aside() > 0;
+    let nodes = match kind {
+        BackendKind::RedisCluster if pools => MASTERS,
+        BackendKind::RedisCluster => MASTERS.min(cell.workload.keys(workers).into()),
+        BackendKind::RedisReplicated if pools => 2,
+        _ => 1,
+    };
+    (cell.connections(), nodes)
 }
 
 /// Whether a cell loads servers of that kind: every cell may load the witness.
@@ -146,6 +177,6 @@ pub(crate) fn allows(plan: &Plan, cell: &ResolvedCell) -> bool {
         spec.external()
             .iter()
             .filter_map(|it| it.ceiling)
-            .all(|it| beyond(cell, kind, it).is_none())
+            .all(|it| beyond(plan, cell, kind, it).is_none())
     })
 }

@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use anyhow::{Context, anyhow};
+use tokio::time::sleep;
 
 use crate::agent::pool::Agents;
+use crate::ceilings::guard::Guard;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::os::signals::Signals;
@@ -12,6 +14,8 @@ use crate::testbed::Testbed;
 
 /// How long agents may take to connect and to load their scripts.
 const READY_WITHIN: Duration = Duration::from_secs(30);
+
+const CHECK_EVERY: Duration = Duration::from_millis(250);
 
 /// Waits for all `agents` of `trial`, or until the user wants to stop.
 pub async fn ready(
@@ -29,6 +33,36 @@ pub async fn ready(
         exit = signals.stop() => exit,
     };
     Err(Failure { exit, error: anyhow!("{trial}: interrupted before it began") })
+}
+
+/// The same under `guard`: it fails as soon as the clients open too many connections, and ends when the load may start.
+pub(crate) async fn ready_within_ceilings(
+    trial: &str,
+    agents: &mut Agents,
+    (testbed, signals): (&Testbed, &mut Signals),
+    guard: &mut Guard,
+) -> Result<(), Failure> {
+    let exceeded = async {
+        loop {
+            sleep(CHECK_EVERY).await;
+            if guard.check().is_some() {
+                break Ok(());
+            }
+        }
+    };
+    let outcome = tokio::select! {
+        ready = ready(trial, agents, (testbed, signals)) => ready,
+        ended = exceeded => ended,
+    };
+    if let Some(why) = guard.check_now() {
+        return Err(Failure { exit: Exit::Partial, error: anyhow!("stopped: {why}") });
+    }
+    outcome.map_err(|Failure { exit, error }| {
+        let message = testbed.in_real_names(&guard.in_real_names(&format!("{error:#}")));
+        Failure { exit, error: anyhow!("{message}") }
+    })?;
+    guard.start_load().await;
+    Ok(())
 }
 
 /// An agent tells in words what it cannot do; a full disk is known by the words of the system.

@@ -7,10 +7,12 @@ use results::history::trial::{DriverFacts, TrialFacts};
 use crate::agent::pool::Agents;
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
+use crate::backends::backend::Backend;
+use crate::ceilings::guard::Guard;
 use crate::drivers::process::DriverProcess;
 use crate::failure::Failure;
 use crate::faults::nemesis::Nemesis;
-use crate::trial::barrier::ready;
+use crate::trial::barrier::ready_within_ceilings;
 use crate::trial::monitor::{Timetable, View, Watched};
 use crate::trial::neighbour::{Probe, Visitor};
 use crate::trial::partial::foresee;
@@ -57,14 +59,14 @@ impl Load<'_> {
         let shim = testbed.clocks_of_agents(&format!("clocks-{}-{}", job.tag, job.trial))?;
         let groups: Vec<_> = testbed.drivers.active.iter().map(DriverProcess::group).collect();
         let extras = (&groups[..], !job.cell.faults.is_empty());
+        let mut assignments = self.assignments.to_vec();
+        let nodes: Vec<_> = testbed.backends().flat_map(Backend::nodes).map(|it| it.1).collect();
+        let mut guard = Guard::open(&mut assignments, &nodes, &groups).await?;
         let mut agents =
-            Agents::spawn_in(program, self.assignments, self.folder, shim.as_ref(), extras).await?;
-        ready(
-            &format!("{}, trial {}", job.cell.head.id, job.trial),
-            &mut agents,
-            (testbed, signals),
-        )
-        .await?;
+            Agents::spawn_in(program, &assignments, self.folder, shim.as_ref(), extras).await?;
+        let trial = format!("{}, trial {}", job.cell.head.id, job.trial);
+        ready_within_ceilings(&trial, &mut agents, (testbed, signals), &mut guard).await?;
+        display.warn_once(guard.warnings());
         self.save_outline()?;
 
         let timetable = timetable(job);
@@ -73,8 +75,8 @@ impl Load<'_> {
         let probe = self.visitor.map(|visitor| visitor.probe(window)).transpose()?;
         let nemesis = Nemesis::new(&job.cell.faults, window, job.seed);
         let readings = at_idle_moments(timetable, &self.assignments[0]);
-        let watched =
-            View { testbed, signals, display }.watch(&mut agents, readings, nemesis).await;
+        let view = View { testbed, signals, display };
+        let watched = view.watch_guarded(&mut agents, readings, nemesis, guard).await;
 
         let ends = agents.finish().await;
         let reported: Vec<_> = ends.iter().map(|end| end.facts.clone()).collect();

@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use results::history::host::HostFacts;
 use strategies::clock::Moment;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::agent::pool::Agents;
 use crate::backends::backend::Snapshot;
+use crate::ceilings::guard::Guard;
 use crate::faults::injector::Account;
 use crate::faults::nemesis::Nemesis;
 use crate::os::signals::Signals;
@@ -21,6 +22,9 @@ const STOP_WITHIN: Duration = Duration::from_millis(1_300);
 
 /// What an agent may take to end that a fault held until all others had.
 const CATCHES_UP_WITHIN: Duration = Duration::from_secs(3);
+
+/// How long a fault that is due waits for the counters of a slow server, which are then unknown.
+const FAULT_WAITS: Duration = Duration::from_secs(1);
 
 /// How often progress is shown.
 const TICK: Duration = Duration::from_millis(250);
@@ -84,10 +88,11 @@ pub struct View<'a> {
 }
 
 impl View<'_> {
-    /// Counters of the servers now; none of those that are silent when somebody wants to stop.
-    async fn look(&mut self) -> Look {
-        let counters = self.signals.spare(self.testbed.snapshot()).await.unwrap_or_default();
-        Look { at: Moment::now(), counters }
+    /// The counters of the servers; none if reading them would hold up an interrupt or a fault that is due at `fault`.
+    async fn look(&mut self, fault: Option<Moment>) -> Look {
+        let limit = fault.map_or(Duration::MAX, |due| due.since(Moment::now()) + FAULT_WAITS);
+        let counters = timeout(limit, self.signals.spare(self.testbed.snapshot())).await;
+        Look { at: Moment::now(), counters: counters.ok().flatten().unwrap_or_default() }
     }
 
     /// Looks on until all agents have ended or the deadline has passed; hands them the wish to stop.
@@ -97,7 +102,18 @@ impl View<'_> {
         timetable: Timetable,
         nemesis: Nemesis,
     ) -> Watched {
-        self.watch_until(agents, timetable, nemesis, |agents| {
+        self.watch_guarded(agents, timetable, nemesis, Guard::default()).await
+    }
+
+    /// The same, but the agents also stop when they exceed a ceiling of `guard`.
+    pub(crate) async fn watch_guarded(
+        self,
+        agents: &mut Agents,
+        timetable: Timetable,
+        nemesis: Nemesis,
+        guard: Guard,
+    ) -> Watched {
+        self.watch_until(agents, timetable, (nemesis, guard), |agents| {
             (agents.ended(), agents.progress().granted)
         })
         .await
@@ -108,11 +124,11 @@ impl View<'_> {
         mut self,
         agents: &mut Agents,
         timetable: Timetable,
-        mut nemesis: Nemesis,
+        (mut nemesis, mut guard): (Nemesis, Guard),
         state: impl Fn(&Agents) -> (bool, u64),
     ) -> Watched {
         let (mut before, mut after) = (None, None);
-        let mut interrupted = false;
+        let (mut interrupted, mut stopping) = (false, false);
         let (mut cpu, mut cpu_percent) = (HostCpu::now(), None);
         let mut deadline = timetable.deadline;
         let mut clocks = HostClocks::begin();
@@ -129,44 +145,41 @@ impl View<'_> {
                 news = agents.news_until(next) => if let Some(news) = news {
                     agents.note(news).await;
                 },
-                _ = self.signals.stop(), if !interrupted => {
-                    interrupted = true;
-                    agents.stop().await;
-                    deadline = deadline.min(Moment::now() + STOP_WITHIN);
-                }
+                _ = self.signals.stop(), if !interrupted => interrupted = true,
+            }
+            if !stopping && (interrupted || guard.check().is_some()) {
+                stopping = true;
+                agents.stop().await;
+                deadline = deadline.min(Moment::now() + STOP_WITHIN);
             }
             clocks.look();
             let now = Moment::now();
             if before.is_none() && now >= timetable.window_start {
-                before = Some(self.look().await);
+                before = Some(self.look(nemesis.next()).await);
                 cpu = HostCpu::now();
             }
             if after.is_none() && now >= timetable.window_end {
-                after = Some(self.look().await);
+                after = Some(self.look(nemesis.next()).await);
                 cpu_percent = HostCpu::now().percent_since(cpu);
             }
             // Once somebody wants to stop, nothing stands in the way of those who have to hear of it.
-            if interrupted {
+            if stopping {
                 nemesis.stop(agents, self.testbed).await;
             }
             nemesis.act(agents, self.testbed).await;
             let doing = nemesis.doing();
-            if doing.is_some() && !interrupted {
+            if doing.is_some() && !stopping {
                 deadline = deadline.max(Moment::now() + CATCHES_UP_WITHIN);
             }
             let since = now.since(timetable.start);
             self.display.show(state(agents).1, since, doing);
         }
-        nemesis.stop(agents, self.testbed).await;
-        // The next trial needs servers that serve; for who wants to stop there is none.
-        while let Some(next) = nemesis.next().filter(|_| self.signals.exit().is_none()) {
-            sleep(next.since(Moment::now())).await;
-            nemesis.act(agents, self.testbed).await;
-        }
-        let harm = nemesis.account();
+        let (exceeded, warnings) = guard.close();
+        let mut harm = self.heal(agents, nemesis).await;
+        harm.broken = exceeded.or(harm.broken);
         // Agents whose workers think may end just before the window does; once they have, nobody counts up any more.
-        if after.is_none() && !interrupted {
-            after = Some(self.look().await);
+        if after.is_none() && !stopping {
+            after = Some(self.look(None).await);
             cpu_percent = HostCpu::now().percent_since(cpu);
         }
         let nobody_looked = |at| Look { at, counters: Snapshot::new() };
@@ -176,8 +189,18 @@ impl View<'_> {
             after: after.unwrap_or_else(|| nobody_looked(timetable.window_end)),
             interrupted,
             harm,
-            troubles,
+            troubles: [warnings, troubles].concat(),
             host: HostFacts { cpu_percent, ..host },
         }
+    }
+
+    /// Ends the faults, and waits until the servers have recovered for the next trial, unless the user has interrupted.
+    async fn heal(&mut self, agents: &mut Agents, mut nemesis: Nemesis) -> Account {
+        nemesis.stop(agents, self.testbed).await;
+        while let Some(next) = nemesis.next().filter(|_| self.signals.exit().is_none()) {
+            sleep(next.since(Moment::now())).await;
+            nemesis.act(agents, self.testbed).await;
+        }
+        nemesis.account()
     }
 }

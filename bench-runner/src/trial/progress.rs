@@ -31,6 +31,7 @@ pub struct Display {
     standing: watch::Sender<Standing>,
     so_far: watch::Sender<Option<Arc<RunResult>>>,
     last: Option<Moment>,
+    warned: Vec<String>,
 }
 
 /// The same for whoever looks from outside, at any time.
@@ -63,6 +64,7 @@ impl Display {
             standing: watch::Sender::new(standing),
             so_far: watch::Sender::new(None),
             last: None,
+            warned: Vec::new(),
         }
     }
 
@@ -147,6 +149,16 @@ impl Display {
         match &self.voice {
             Voice::Bar(bar) => bar.suspend(|| say(text)),
             Voice::Lines | Voice::Silence => say(text),
+        }
+    }
+
+    /// Shows those of `warnings` that it has not shown yet.
+    pub(crate) fn warn_once(&mut self, warnings: Vec<String>) {
+        for warning in warnings {
+            if !self.warned.contains(&warning) {
+                self.note(&format!("warning: {warning}"));
+                self.warned.push(warning);
+            }
         }
     }
 

@@ -6,6 +6,7 @@ pub(crate) mod browser;
 pub(crate) mod faulted;
 pub(crate) mod metrics;
 pub(crate) mod single;
+pub(crate) mod traffic;
 
 use std::fs;
 use std::io::Read;

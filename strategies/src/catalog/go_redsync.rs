@@ -1,5 +1,7 @@
 //! `go-redsync`: the redsync library itself, Go's RedLock.
 
+use std::time::Duration;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -46,5 +48,8 @@ impl Default for Options {
 fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     let options: Options = options::read(block)?;
     let driver = Driver::of(library(Library::Redsync, &options.version)?);
-    Ok(Box::new(DriverStrategy::new(driver, &super::redlock::ENTRY, options::filled(&options))?))
+    Ok(Box::new(DriverStrategy {
+        poll_interval: Some(Duration::from_millis(50)),
+        ..DriverStrategy::new(driver, &super::redlock::ENTRY, options::filled(&options))?
+    }))
 }

@@ -1,5 +1,7 @@
 //! `python-redis`: the Lock of redis-py itself.
 
+use std::time::Duration;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -47,5 +49,8 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     let options: Options = options::read(block)?;
     let driver =
         Driver { renews: false, ..Driver::of(library(Library::RedisPy, &options.version)?) };
-    Ok(Box::new(DriverStrategy::new(driver, &super::redis_lua::ENTRY, options::filled(&options))?))
+    Ok(Box::new(DriverStrategy {
+        poll_interval: Some(Duration::from_millis(100)),
+        ..DriverStrategy::new(driver, &super::redis_lua::ENTRY, options::filled(&options))?
+    }))
 }

@@ -35,6 +35,7 @@ pub(crate) struct DriverStrategy {
     pub(crate) session: Option<(&'static str, Duration)>,
     /// Connections that the library opens however few workers there are.
     pub(crate) idle_connections: u32,
+    pub(crate) poll_interval: Option<Duration>,
     pub(crate) options: Value,
 }
 
@@ -48,6 +49,7 @@ impl DriverStrategy {
             objects: Vec::new(),
             session: None,
             idle_connections: 0,
+            poll_interval: None,
             options,
         })
     }
@@ -102,6 +104,10 @@ impl Strategy for DriverStrategy {
 
     fn connections_aside(&self) -> u32 {
         self.idle_connections
+    }
+
+    fn poll_interval(&self) -> Option<Duration> {
+        self.poll_interval
     }
 
     fn lapses(&self) -> bool {

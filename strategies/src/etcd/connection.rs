@@ -7,6 +7,8 @@ use tokio::time::{sleep, timeout};
 
 use crate::clock::Moment;
 use crate::etcd::errors::never_left;
+use crate::etcd::pacing::Paced;
+use crate::net::ceiling::Meter;
 use crate::net::tls;
 use crate::strategy::ServerAddress;
 
@@ -61,7 +63,11 @@ pub async fn connect(address: &ServerAddress, patience: Duration) -> Result<Clie
     if let Some((user, password)) = address.credentials().and_then(|both| both.split_once(':')) {
         options = options.with_user(user, password).with_auto_token_refresh(true);
     }
-    Client::connect(members(address), Some(options)).await
+    let (members, options) = (members(address), Some(options));
+    match Meter::of(address)? {
+        Some(meter) => Client::connect_with_balanced_channel(members, options, Paced(meter)).await,
+        None => Client::connect(members, options).await,
+    }
 }
 
 /// The answer to a request, `None` if there is none within `patience`. It is made again while it never leaves this machine,

@@ -12,6 +12,7 @@ use tokio::net::{TcpStream, UnixStream};
 use tokio_rustls::TlsConnector;
 
 use crate::net::address::{ServerAddress, split_host};
+use crate::net::ceiling::{self, Pacer};
 use crate::net::tls;
 
 trait Io: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -22,6 +23,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Io for T {}
 pub(crate) struct Stream {
     io: Box<dyn Io>,
     read: usize,
+    pacer: Option<Pacer>,
     /// Whether Redis pushes messages here, so that the end of a line also resets the count.
     pub(crate) subscribed: bool,
 }
@@ -38,7 +40,7 @@ impl Stream {
             stream.set_nodelay(nodelay)?;
             Box::new(stream)
         };
-        Ok(Self { io, read: 0, subscribed: false })
+        Ok(Self { io, read: 0, pacer: Pacer::of(address)?, subscribed: false })
     }
 
     /// The same, with TLS if the address asks for it.
@@ -52,6 +54,16 @@ impl Stream {
         let io = TlsConnector::from(Arc::new(tls::config(address)?)).connect(name, self.io).await?;
         Ok(Self { io: Box::new(io), ..self })
     }
+}
+
+/// Connects to the first server of `address` for another process's load, which then counts against its ceiling.
+pub async fn relay(
+    address: &ServerAddress,
+) -> io::Result<impl AsyncRead + AsyncWrite + Unpin + use<>> {
+    let mut stream = Stream::open(address, true).await?;
+    stream.subscribed = true;
+    stream.pacer.iter_mut().for_each(|pacer| pacer.load = true);
+    Ok(stream)
 }
 
 /// The name that the first server of `address` is asked for in a TLS handshake.
@@ -83,8 +95,9 @@ impl AsyncWrite for Stream {
         cx: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.read = 0;
-        Pin::new(&mut self.io).poll_write(cx, bytes)
+        let Self { io, read, pacer, .. } = &mut *self;
+        *read = 0;
+        ceiling::poll_write(pacer.as_mut(), io, cx, bytes)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {

@@ -10,7 +10,7 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 
 use crate::cryptography;
 use crate::net::stream::{Stream, server_name};
-use crate::net::tls;
+use crate::net::{ceiling, tls};
 use crate::strategy::ServerAddress;
 
 /// What carries a connection: it must be polled for the client to work, and ends with it.
@@ -30,10 +30,8 @@ pub async fn connect(
     let mut config = config(address)?;
     config.connect_timeout(patience).application_name("lockbench");
     let mut tls = encrypted(address);
-    // Only our own stream limits replies. The client dials if there are options for that, and to word a failure.
-    let dialling = ["host", "port", "keepalives", "tcp_", "target_session"];
-    if config.get_hosts().len() == 1
-        && !address.options().any(|(name, _)| dialling.iter().any(|it| name.starts_with(it)))
+    // Only our own stream limits replies and requests. The client also dials to word a failure.
+    if !is_dialled_by_client(address)
         && let Some(tls) =
             MakeTlsConnect::<Stream>::make_tls_connect(&mut tls, &server_name(address))
                 .into_iter()
@@ -47,14 +45,21 @@ pub async fn connect(
     Ok((client, Box::pin(connection)))
 }
 
+/// Whether `address` has several hosts or dialling options, which only the client library's own sockets honour.
+pub fn is_dialled_by_client(address: &ServerAddress) -> bool {
+    let dialling = ["host", "port", "keepalives", "tcp_", "target_session"];
+    config(address).is_ok_and(|it| it.get_hosts().len() != 1)
+        || address.options().any(|(name, _)| dialling.iter().any(|it| name.starts_with(it)))
+}
+
 /// The client's settings, without the TLS options that it does not know.
 ///
 /// # Errors
 ///
 /// If an option is unknown or invalid.
 pub fn config(address: &ServerAddress) -> Result<Config, Error> {
-    let mut bare =
-        tls::OPTIONS.iter().fold(address.clone(), |it, (_, option)| it.with_option(option, None));
+    let bare = address.with_option(ceiling::OPTION, None);
+    let mut bare = tls::OPTIONS.iter().fold(bare, |it, (_, option)| it.with_option(option, None));
     if address.is_encrypted() || address.option("sslmode").is_some_and(|it| it == "allow") {
         bare = bare.with_option("sslmode", None);
     }

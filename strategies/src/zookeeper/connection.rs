@@ -1,6 +1,7 @@
 //! How a ZooKeeper ensemble is reached: every server that its address names, as a user and over TLS if it says so.
 
 use std::fmt::Write as _;
+use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -9,6 +10,7 @@ use zookeeper_client::{Client, Connector, Error, TlsOptions};
 
 use crate::cryptography;
 use crate::net::address::split_host;
+use crate::net::ceiling::{Meter, Pacer};
 use crate::net::tls;
 use crate::strategy::ServerAddress;
 
@@ -31,6 +33,19 @@ pub fn is_encrypted(address: &ServerAddress) -> bool {
 pub async fn connect(address: &ServerAddress, mut connector: Connector) -> Result<Client, Error> {
     if let Some(credentials) = address.credentials() {
         connector = connector.with_auth("digest", credentials.as_bytes());
+    }
+    if let Some(meter) =
+        Meter::of(address).map_err(|error| Error::UnexpectedError(error.to_string()))?
+    {
+        for (host, port) in address.hosts().map(split_host) {
+            let (meter, ensemble) = (Arc::clone(&meter), address.clone());
+            let pacer = move || Box::new(Pacer::new(Arc::clone(&meter), &ensemble)) as _;
+            async_net::throttle(
+                host,
+                port.unwrap_or_else(|| address.default_port()),
+                Box::new(pacer),
+            );
+        }
     }
     if !is_encrypted(address) {
         return Box::pin(connector.connect(address.servers())).await;

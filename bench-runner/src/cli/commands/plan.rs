@@ -13,6 +13,7 @@ use strategies::program::{Library, Program};
 
 use crate::backends::catalog;
 use crate::backends::redis::permissions::WELCOME;
+use crate::ceilings;
 use crate::cli::arguments::{PlanArgs, PlanFormat};
 use crate::cli::usage::read;
 use crate::exit::Exit;
@@ -46,6 +47,7 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
     // A report words these in its own language, so they are not part of a saved plan.
     let weak = plan.gates.iter().filter_map(|rule| weakness(rule, &plan.effective, Lang::En));
     plan.warnings.extend(weak);
+    plan.warnings.extend(ceilings::warnings(&plan));
     let text = match args.format {
         PlanFormat::Text => text(&plan),
         PlanFormat::Needs => needs(&plan).into_iter().flat_map(|name| [name, "\n"]).collect(),

@@ -270,7 +270,7 @@ static KEYS: &[Key] = &[
         "backends.redis",
         Form::Backend,
         "managed",
-        "the Redis under test: `managed: { persistence: none | aof-everysec | aof-always }`, or an address. A plain URL is enough on loopback; other hosts need `{ address, disposable: false, ceiling: { operations: 20000/s, connections: 200 } }`. `operations` limits commands: a run that could exceed it is rejected, as is a closed-loop load without `think`, which has no maximum rate. The estimate counts each lock command once per operation, plus returning clients, duplicate submissions and polling at each `retry`. Every external backend also takes `username`, `password` and `tls: { ca, cert, key, server-name }`. `${NAME}` expands an environment variable, under `backends` only",
+        "the Redis under test: `managed: { persistence: none | aof-everysec | aof-always }`, or an address. A plain URL is enough on loopback; other hosts need `{ address, disposable: false, ceiling: { operations: 20000/s, connections: 200 } }`. `operations` limits commands: a run that is estimated to exceed it is rejected, as is a closed-loop load without `think`, and a run that does exceed it is slowed down or stopped. Every external backend also takes `username`, `password` and `tls: { ca, cert, key, server-name }`. `${NAME}` expands an environment variable, under `backends` only",
     ),
     key(
         "backends.redis-replicated",

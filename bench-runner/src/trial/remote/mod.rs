@@ -19,11 +19,12 @@ use uuid::Uuid;
 use crate::agent::pool::Agents;
 use crate::agent::protocol::Assignment;
 use crate::agent::relay::Relay;
+use crate::ceilings::{self, guard::Guard};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::fleet::link::HostLink;
 use crate::fleet::placement::Placement;
-use crate::fleet::protocol::{Command, FaultOrder, TrialOrder, TrialReport};
+use crate::fleet::protocol::{Command, FaultOrder, Prepared, TrialOrder, TrialReport};
 use crate::fleet::{Fleet, broker, exchange};
 use crate::trial::load::{Load, Loaded};
 use crate::trial::monitor::View;
@@ -72,10 +73,15 @@ pub(super) async fn run(
     let reports = join_all(shares.iter().map(async |share| {
         let report = share.link.order::<TrialReport>(Command::Run(share.facts.start)).await;
         running.update(|it| it - 1);
-        report.inspect_err(|_| stop())
+        if !report.as_ref().is_ok_and(|it| it.broken.is_none()) {
+            stop();
+        }
+        report
     }));
     let state = |_: &Agents| (running.get() == 0, shares.iter().map(|it| it.link.granted()).sum());
-    let watching = view.watch_until(&mut nobody, timetable, placement.nemesis(None, window), state);
+    // Each host guards its own share of the ceilings.
+    let own = (placement.nemesis(None, window), Guard::default());
+    let watching = view.watch_until(&mut nobody, timetable, own, state);
     let interrupt = async {
         signals.stop().await;
         stop();
@@ -113,37 +119,41 @@ async fn prepare(
     logs: &Path,
 ) -> Result<(), Failure> {
     let (cell, mut site) = (&load.job.cell.saved, fleet.site.clone());
-    if !site.links.is_empty() {
-        let nodes = view.testbed.backends().map(|it| {
-            it.nodes().into_iter().map(|(name, url)| (name, url.reveal().to_owned())).collect()
-        });
-        site.backends = nodes.collect();
-        // The witness goes first, because its PING calibrates best.
-        site.backends.rotate_right(1);
-    }
+    let nodes = view.testbed.backends().map(|it| {
+        it.nodes().into_iter().map(|(name, url)| (name, url.reveal().to_owned())).collect()
+    });
+    site.backends = nodes.collect();
+    // The witness goes first, because its PING calibrates best.
+    site.backends.rotate_right(1);
+    let neighbour = load.visitor.as_ref().map(|it| (&it.server, it.neighbour.rate));
     let faults: Vec<_> = cell.faults.iter().map(FaultOrder::of).try_collect()?;
     let ready = join_all(shares.iter().zip(0..).map(async |(share, index)| {
+        let mut assignments = share.assignments.clone();
+        ceilings::share(&mut assignments, neighbour)?;
         let order = TrialOrder {
             site: site.clone(),
             cell: cell.clone(),
             needs: cell.needs.clone(),
             faults: faults.clone(),
-            assignments: share.assignments.clone(),
+            assignments,
             place: (index, count),
         };
-        let Err(error) = share.link.order::<()>(Command::Prepare(order.into())).await else {
-            return Ok(());
+        let named = |text: &String| format!("host {}: {text}", share.facts.name);
+        let (exit, error) = match share.link.order(Command::Prepare(order.into())).await {
+            Ok(Prepared::Ready(warnings)) => return Ok(warnings.iter().map(named).collect()),
+            Ok(Prepared::Stopped(why)) => (Exit::Partial, anyhow!("{}", named(&why))),
+            Err(error) if share.link.lost().is_some() => (Exit::Partial, error),
+            Err(error) => (Exit::Environment, error),
         };
         share.save_logs(load.folder, logs).await;
-        Err(Failure {
-            exit: if share.link.lost().is_some() { Exit::Partial } else { Exit::Environment },
-            error,
-        })
+        Err(Failure { exit, error })
     }));
-    tokio::select! {
-        ready = ready => ready.into_iter().collect(),
-        exit = view.signals.stop() => Err(Failure { exit, error: anyhow!("interrupted before the hosts were ready") }),
-    }
+    let ready: Vec<Result<Vec<String>, Failure>> = tokio::select! {
+        ready = ready => ready,
+        exit = view.signals.stop() => return Err(Failure { exit, error: anyhow!("interrupted before the hosts were ready") }),
+    };
+    view.display.warn_once(ready.into_iter().flatten_ok().try_collect()?);
+    Ok(())
 }
 
 /// Chooses the start, and converts it to the clock of each host.

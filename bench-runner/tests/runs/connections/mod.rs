@@ -1,5 +1,6 @@
 //! External servers as people run them: with TLS, passwords and proxies, and as Sentinel or Cluster.
 
+mod ceilings;
 mod credentials;
 mod limits;
 mod managed;

@@ -1,5 +1,6 @@
 //! Locks in other processes: real libraries, users' own drivers, and drivers that fail.
 
+pub(super) mod ceilings;
 mod failures;
 mod faults;
 mod libraries;

@@ -132,3 +132,28 @@ fn passwords_and_tls_keys_reach_the_hosts_but_not_jetstream() {
     });
     exits(rig.start(""), 3, "stream audit captures");
 }
+
+#[test]
+fn the_hosts_share_a_ceiling() {
+    let mut rig = Rig::loopback(0);
+    crate::runs::drivers::ceilings::write_chatty(&rig.path(""));
+    let command = format!("python3 {}", rig.path("chatty.py").display());
+    (0..2).for_each(|_| rig.add_host(&format!("--allow-exec '{command}'")));
+    let [_, redis, witness] = rig.ports;
+    let run = |options: &str| {
+        let program = command.replace(' ', ", ");
+        rig.scenario(&[
+            &format!("strategies: [external: {{ command: [{program}], options: {{ {options} }} }}]"),
+            &format!(
+                "backends: {{ witness: 'redis://:${{PW}}@127.0.0.1:{witness}', redis: {{ address: 'redis://:${{PW}}@127.0.0.1:{redis}', ceiling: {{ operations: 800/s, connections: 24 }} }} }}"
+            ),
+            "workloads: [lock-only: { keys: 1, hold: 1ms }]",
+            "clients: { instances: 2, workers: 2 }",
+            "load: [closed: { think: 100ms }]",
+            "measure: 10m",
+        ]);
+        rig.start("--allow-exec")
+    };
+    exits(run("pings: 500"), 4, "above this host's share (400/s) of the ceiling of 800/s");
+    exits(run("idle: 15"), 4, "above this host's share (10) of the ceiling of 24 connections");
+}

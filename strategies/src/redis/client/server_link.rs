@@ -17,7 +17,6 @@ use tokio::sync::Mutex;
 use crate::clock::Moment;
 use crate::cryptography;
 use crate::lock::LockError;
-use crate::net::address::split_host;
 use crate::net::stream::Stream;
 use crate::redis::client::connection::Connection;
 use crate::redis::client::dial;
@@ -280,13 +279,7 @@ impl ServerLink {
         let Transport { nodelay, response_timeout, connect_timeout } = self.transport;
         let server = self.route.find(connect_timeout).await?;
         if server.socket().is_none() && !server.is_encrypted() {
-            let (host, port) = split_host(server.hosts().next().unwrap_or_default());
-            let socket = RedisSocket::connect(
-                (host, port.unwrap_or_else(|| server.default_port())),
-                nodelay,
-                response_timeout,
-            )
-            .await?;
+            let socket = RedisSocket::connect(&server, nodelay, response_timeout).await?;
             return Ok(Connection::Plain(Rc::new(socket)));
         }
         // The login is sent by us, because the client keeps the server's words about it to itself.

@@ -14,10 +14,11 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use redis::{Cmd, Pipeline, RedisError, RedisResult, Value};
-use tokio::io::AsyncWrite;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, Sleep, sleep};
 
+use crate::net::address::{ServerAddress, split_host};
+use crate::net::ceiling::{self, Pacer};
 use crate::redis::client::replies::Answers;
 
 /// A batch of this size is sent at once, so that the server works on it while the next one is prepared.
@@ -27,16 +28,19 @@ const BATCH_BYTES: usize = 1024;
 pub(crate) struct RedisSocket(RefCell<Traffic>);
 
 impl RedisSocket {
-    /// Connects to a host and port. An answer that takes longer than `patience` is a time-out.
+    /// Connects to the first host of `server`. An answer that takes longer than `patience` is a time-out.
     pub(crate) async fn connect(
-        address: (&str, u16),
+        server: &ServerAddress,
         nodelay: bool,
         patience: Duration,
     ) -> io::Result<Self> {
-        let stream = TcpStream::connect(address).await?;
+        let (host, port) = split_host(server.hosts().next().unwrap_or_default());
+        let stream =
+            TcpStream::connect((host, port.unwrap_or_else(|| server.default_port()))).await?;
         stream.set_nodelay(nodelay)?;
         Ok(Self(RefCell::new(Traffic {
             stream,
+            pacer: Pacer::of(server)?,
             outgoing: Vec::new(),
             answers: Answers::new(),
             asked: VecDeque::new(),
@@ -147,6 +151,7 @@ impl Question {
 /// What goes over the socket.
 struct Traffic {
     stream: TcpStream,
+    pacer: Option<Pacer>,
     /// What the kernel has not taken yet.
     outgoing: Vec<u8>,
     answers: Answers,
@@ -184,7 +189,7 @@ impl Traffic {
 
     fn send(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
         while !self.outgoing.is_empty() {
-            match Pin::new(&mut self.stream).poll_write(cx, &self.outgoing) {
+            match ceiling::poll_write(self.pacer.as_mut(), &mut self.stream, cx, &self.outgoing) {
                 Poll::Ready(taken) => drop(self.outgoing.drain(..taken?)),
                 Poll::Pending => break,
             }

@@ -9,6 +9,7 @@ use tokio::runtime::Builder;
 
 use crate::backends::catalog;
 use crate::backends::provider::{Provision, Setup};
+use crate::ceilings;
 use crate::cli::usage::read;
 use crate::exit::Exit;
 use crate::os::terminal::print;
@@ -26,7 +27,7 @@ pub(crate) fn run(path: &Path, hosts: Option<u32>) -> Result<Exit> {
     respect_ceilings(&plan, &source)?;
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let mut usable = true;
-    for (variant, part) in plan.parts() {
+    for (variant, part) in ceilings::metered(&plan)?.parts() {
         usable &= runtime.block_on(check(&variant, &part))?;
     }
     Ok(if usable { Exit::Pass } else { Exit::Environment })

@@ -1,0 +1,353 @@
+//! Replaces the addresses that Cluster nodes and Sentinels announce, so that a library keeps going through the proxy.
+
+use std::io;
+
+use itertools::Itertools as _;
+
+pub(super) const LOOPBACK: &str = "127.0.0.1";
+/// Deeper than any reply of Redis.
+const DEPTH_MAX: usize = 64;
+
+/// What a server announces.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Role {
+    /// Nothing.
+    Server,
+    Cluster,
+    Sentinel,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Node {
+    pub(super) host: String,
+    pub(super) port: u16,
+    pub(super) role: Role,
+}
+
+/// A reply in RESP2 or RESP3, with its type byte. Unlike the client library's values, it is written back byte for byte.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Reply {
+    Line(u8, Vec<u8>),
+    Blob(u8, Vec<u8>),
+    /// A map is a list of its keys and values.
+    List(u8, Vec<Self>),
+}
+
+impl Reply {
+    /// Takes the first reply from `bytes`, if it is complete.
+    pub(super) fn parse(bytes: &mut &[u8]) -> io::Result<Option<Self>> {
+        let mut rest = *bytes;
+        match Self::read(&mut rest, 0) {
+            Ok(reply) => {
+                *bytes = rest;
+                Ok(Some(reply))
+            }
+            Err(io::ErrorKind::UnexpectedEof) => Ok(None),
+            Err(kind) => Err(kind.into()),
+        }
+    }
+
+    fn read(bytes: &mut &[u8], depth: usize) -> Result<Self, io::ErrorKind> {
+        use io::ErrorKind::{InvalidData, UnexpectedEof};
+        let end = bytes.windows(2).position(|it| it == b"\r\n").ok_or(UnexpectedEof)?;
+        let (&kind, line) =
+            bytes[..end].split_first().filter(|_| depth < DEPTH_MAX).ok_or(InvalidData)?;
+        *bytes = &bytes[end + 2..];
+        let length = str::from_utf8(line).ok().and_then(|it| it.parse::<u32>().ok());
+        Ok(match (kind, length.map(|it| it as usize)) {
+            (b'$' | b'=' | b'!', Some(length)) => {
+                let blob = bytes.split_off(..length + 2).ok_or(UnexpectedEof)?;
+                Self::Blob(kind, blob[..length].to_vec())
+            }
+            (b'*' | b'~' | b'>' | b'%', Some(length)) => {
+                let items = 0..length * Self::width(kind);
+                Self::List(kind, items.map(|_| Self::read(bytes, depth + 1)).try_collect()?)
+            }
+            _ => Self::Line(kind, line.to_vec()),
+        })
+    }
+
+    /// The items of one element of a list.
+    const fn width(kind: u8) -> usize {
+        if kind == b'%' { 2 } else { 1 }
+    }
+
+    pub(super) fn write(&self, out: &mut Vec<u8>) {
+        let mut line = |parts: &[&[u8]]| out.extend(parts.iter().copied().flatten().chain(b"\r\n"));
+        match self {
+            Self::Line(kind, text) => line(&[&[*kind], text]),
+            Self::Blob(kind, text) => {
+                line(&[&[*kind], text.len().to_string().as_bytes(), b"\r\n", text])
+            }
+            Self::List(kind, items) => {
+                line(&[&[*kind], (items.len() / Self::width(*kind)).to_string().as_bytes()]);
+                items.iter().for_each(|item| item.write(out));
+            }
+        }
+    }
+
+    /// Empty for a null, a list or binary data.
+    fn text(&self) -> &str {
+        match self {
+            Self::Line(b'$' | b'*', _) | Self::List(..) => "",
+            Self::Line(_, text) | Self::Blob(_, text) => str::from_utf8(text).unwrap_or_default(),
+        }
+    }
+
+    fn set(&mut self, new: String) {
+        match self {
+            Self::Line(b'-' | b':' | b'+', text) | Self::Blob(_, text) => *text = new.into(),
+            _ => *self = Self::Blob(b'$', new.into()),
+        }
+    }
+
+    /// Replaces each node in this reply of the server `asked` with the local port that `route` returns for it.
+    ///
+    /// `by_name`: a host name is preferred to an IP address, because a certificate is verified.
+    pub(super) fn redirect(
+        &mut self,
+        asked: &Node,
+        by_name: bool,
+        route: &mut dyn FnMut(Node) -> io::Result<u16>,
+    ) -> io::Result<()> {
+        Redirection { asked, by_name, route }.apply(self)
+    }
+}
+
+struct Redirection<'a> {
+    asked: &'a Node,
+    by_name: bool,
+    route: &'a mut dyn FnMut(Node) -> io::Result<u16>,
+}
+
+impl Redirection<'_> {
+    /// A Cluster also returns users' data, so its announcements are recognised by their node ids.
+    fn apply(&mut self, reply: &mut Reply) -> io::Result<()> {
+        let cluster = self.asked.role == Role::Cluster;
+        match reply {
+            Reply::Line(b'-', _) if cluster => self.moved(reply),
+            Reply::Blob(kind, _) if cluster => {
+                let format = if *kind == b'=' { "txt:" } else { "" };
+                self.cluster_nodes(reply, format)
+            }
+            Reply::List(_, items) => {
+                if cluster {
+                    self.cluster_node(items)?
+                } else {
+                    self.sentinel_reply(items)?
+                }
+                items.iter_mut().try_for_each(|item| self.apply(item))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// The local port for an announced host and port; `None` if they are no address.
+    fn port(&mut self, host: &str, port: &str, role: Role) -> io::Result<Option<u16>> {
+        let Ok(port @ 1..) = port.parse() else { return Ok(None) };
+        // A node without a known address is on the host that was asked.
+        let host = if matches!(host, "" | "?") { &self.asked.host } else { host };
+        (self.route)(Node { host: host.trim_matches(['[', ']']).to_owned(), port, role }).map(Some)
+    }
+
+    /// Replaces the items at the positions of a host and its port.
+    fn pair(
+        &mut self,
+        items: &mut [Reply],
+        (host, port): (usize, usize),
+        role: Role,
+    ) -> io::Result<()> {
+        if let Some(local) = self.port(items[host].text(), items[port].text(), role)? {
+            items[host].set(LOOPBACK.to_owned());
+            items[port].set(local.to_string());
+        }
+        Ok(())
+    }
+
+    fn moved(&mut self, error: &mut Reply) -> io::Result<()> {
+        if let Some((code @ ("MOVED" | "ASK"), slot, node)) =
+            error.text().split(' ').collect_tuple()
+            && let Some((host, port)) = node.rsplit_once(':')
+            && let Some(local) = self.port(host, port, Role::Cluster)?
+        {
+            error.set(format!("{code} {slot} {LOOPBACK}:{local}"));
+        }
+        Ok(())
+    }
+
+    /// `CLUSTER NODES`, whose lines start with `id ip:port@bus[,hostname]`.
+    fn cluster_nodes(&mut self, reply: &mut Reply, format: &str) -> io::Result<()> {
+        let mut lines = format.to_owned();
+        for line in reply.text().strip_prefix(format).unwrap_or_default().split_inclusive('\n') {
+            let Some((id, node, rest)) = line.splitn(3, ' ').collect_tuple() else { return Ok(()) };
+            let Some((node, bus)) = node.split_once('@').filter(|_| is_node_id(id)) else {
+                return Ok(());
+            };
+            let (ip, port) = node.rsplit_once(':').unwrap_or_default();
+            let mut extras = bus.split(',');
+            let bus = extras.next().unwrap_or_default();
+            let name = extras.next().filter(|it| self.by_name && !it.is_empty());
+            lines += &match self.port(name.unwrap_or(ip), port, Role::Cluster)? {
+                Some(local) => format!("{id} {LOOPBACK}:{local}@{bus} {rest}"),
+                None => line.to_owned(),
+            };
+        }
+        if lines != format {
+            reply.set(lines);
+        }
+        Ok(())
+    }
+
+    /// A node in `CLUSTER SLOTS` or `CLUSTER SHARDS`.
+    fn cluster_node(&mut self, items: &mut [Reply]) -> io::Result<()> {
+        if let [_, Reply::Line(b':', _), id, rest @ ..] = items
+            && is_node_id(id.text())
+        {
+            if let [Reply::List(_, other_names)] = rest {
+                other_names.clear();
+            }
+            return self.pair(items, (0, 1), Role::Cluster);
+        }
+        if field(items, "id").is_some_and(|id| is_node_id(items[id].text()))
+            && let Some(endpoint) = field(items, "endpoint")
+            && let Some(port) =
+                field(items, "tls-port").filter(|_| self.by_name).or(field(items, "port"))
+        {
+            self.pair(items, (endpoint, port), Role::Cluster)?;
+            for (name, source) in [("ip", endpoint), ("hostname", endpoint), ("port", port)] {
+                if let Some(other) = field(items, name) {
+                    items[other] = items[source].clone();
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The address of a master, the fields of a server or a Sentinel, or the event of a failover.
+    fn sentinel_reply(&mut self, items: &mut [Reply]) -> io::Result<()> {
+        match items {
+            [Reply::Blob(..), Reply::Blob(..)] => return self.pair(items, (0, 1), Role::Server),
+            [.., channel, event] if channel.text() == "+switch-master" => {
+                let word = |it: &str| Reply::Blob(b'$', it.into());
+                let mut words = event.text().split(' ').map(word).collect_vec();
+                if words.len() == 5 {
+                    self.pair(&mut words, (1, 2), Role::Server)?;
+                    self.pair(&mut words, (3, 4), Role::Server)?;
+                    event.set(words.iter().map(Reply::text).join(" "));
+                }
+                return Ok(());
+            }
+            _ => {}
+        }
+        let sentinel =
+            field(items, "flags").is_some_and(|it| items[it].text().contains("sentinel"));
+        let role = if sentinel { Role::Sentinel } else { Role::Server };
+        for (host, port) in [("ip", "port"), ("master-host", "master-port")] {
+            if let Some(positions) = field(items, host).zip(field(items, port)) {
+                self.pair(items, positions, role)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The position of the value of `name` in a list of names and values.
+fn field(items: &[Reply], name: &str) -> Option<usize> {
+    items.chunks_exact(2).position(|pair| pair[0].text() == name).map(|index| 2 * index + 1)
+}
+
+fn is_node_id(text: &str) -> bool {
+    text.len() == 40 && text.bytes().all(|it| it.is_ascii_hexdigit())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ID: &str = "07c37dfeb235213a872192d90877d0cd55635b91";
+
+    fn blob(text: &str) -> String {
+        format!("${}\r\n{text}\r\n", text.len())
+    }
+
+    fn list(words: &str) -> String {
+        format!("*{}\r\n{}", words.split('|').count(), words.split('|').map(blob).join(""))
+    }
+
+    /// `reply` as a client gets it, and the nodes that were found. Each gets the next port from 1.
+    fn redirected(role: Role, by_name: bool, reply: &str) -> (String, String) {
+        for end in 0..reply.len() {
+            assert_eq!(Reply::parse(&mut &reply.as_bytes()[..end]).unwrap(), None);
+        }
+        let mut parsed = Reply::parse(&mut reply.as_bytes()).unwrap().unwrap();
+        let (mut nodes, mut out) = (Vec::new(), Vec::new());
+        let mut route = |node: Node| {
+            nodes.push(format!("{:?} {}:{}", node.role, node.host, node.port));
+            Ok(nodes.len().try_into().unwrap())
+        };
+        parsed.redirect(&Node { host: "seed".into(), port: 9, role }, by_name, &mut route).unwrap();
+        parsed.write(&mut out);
+        (String::from_utf8(out).unwrap(), nodes.join(", "))
+    }
+
+    #[test]
+    fn cluster_nodes_lead_to_the_proxy() {
+        let nodes = |address| blob(&format!("{ID} {address} master - 0 0 1 connected 0-5\n"));
+        let slots = |host: &str, port, names| {
+            format!("*1\r\n*3\r\n:0\r\n:5\r\n*4\r\n{host}:{port}\r\n{}{names}", blob(ID))
+        };
+        let shard = |port, ip, host| list(&format!("id|{ID}|port|{port}|ip|{ip}|endpoint|{host}"));
+        for (by_name, reply, expected, node) in [
+            (false, "-MOVED 5 ::1:7000\r\n".into(), "-MOVED 5 127.0.0.1:1\r\n".into(), "::1"),
+            (false, "-ASK 5 :7000\r\n".into(), "-ASK 5 127.0.0.1:1\r\n".into(), "seed"),
+            (false, nodes("10.0.0.1:7000@17000,a"), nodes("127.0.0.1:1@17000"), "10.0.0.1"),
+            (true, nodes("10.0.0.1:7000@17000,a"), nodes("127.0.0.1:1@17000"), "a"),
+            (
+                false,
+                slots("$-1\r\n", 7000, list("ip|b")),
+                slots(&blob(LOOPBACK), 1, "*0\r\n".into()),
+                "seed",
+            ),
+            (false, shard(7000, "10.0.0.1", "a"), shard(1, LOOPBACK, LOOPBACK), "a"),
+        ] {
+            let found = format!("Cluster {node}:7000");
+            assert_eq!(redirected(Role::Cluster, by_name, &reply), (expected, found));
+        }
+    }
+
+    #[test]
+    fn sentinel_replies_lead_to_the_proxy() {
+        for (reply, expected, nodes) in [
+            ("a|6379", "127.0.0.1|1", "Server a:6379"),
+            ("ip|b|port|5|flags|sentinel", "ip|127.0.0.1|port|1|flags|sentinel", "Sentinel b:5"),
+            (
+                "ip|b|port|5|master-host|a|master-port|6",
+                "ip|127.0.0.1|port|1|master-host|127.0.0.1|master-port|2",
+                "Server b:5, Server a:6",
+            ),
+            (
+                "message|+switch-master|shop a 6 b 5",
+                "message|+switch-master|shop 127.0.0.1 1 127.0.0.1 2",
+                "Server a:6, Server b:5",
+            ),
+        ] {
+            assert_eq!(
+                redirected(Role::Sentinel, false, &list(reply)),
+                (list(expected), nodes.into())
+            );
+        }
+    }
+
+    #[test]
+    fn data_is_forwarded_unchanged() {
+        for reply in [
+            list("10.0.0.1|7000"),
+            blob("MOVED 5 a:7000"),
+            blob("a b:1@2 c\r\n"),
+            "%1\r\n+a\r\n>3\r\n_\r\n,1.5\r\n=5\r\ntxt:a\r\n".to_owned(),
+            "*2\r\n*-1\r\n-ERR a b:1\r\n".to_owned(),
+        ] {
+            assert_eq!(redirected(Role::Cluster, false, &reply), (reply.clone(), String::new()));
+        }
+    }
+}

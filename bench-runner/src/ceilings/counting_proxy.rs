@@ -1,0 +1,217 @@
+//! The proxy between drivers and a deployment with a ceiling. It forwards their commands through the meter,
+//! and opens no more connections than it may.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::net::Ipv4Addr;
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
+
+use itertools::Itertools as _;
+use strategies::net::address::{SENTINEL, ServerAddress, split_host};
+use strategies::net::ceiling::OPTION;
+use strategies::net::stream::{check_reply_size, relay};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, copy, split};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio::runtime::{Builder, Handle};
+use tokio::sync::{Semaphore, oneshot};
+use tokio::time::sleep;
+
+use crate::ceilings::announcements::{LOOPBACK, Node, Reply, Role};
+use crate::network::address::with_hosts;
+
+/// Whether commands to `address` can be counted. TLS ends at the proxy, which etcd and PostgreSQL negotiate in their own ways.
+pub(super) fn supports(address: &ServerAddress) -> bool {
+    let starts_with_tls = ["redis", "zookeeper"].iter().any(|it| address.scheme().starts_with(it));
+    address.socket().is_none() && (starts_with_tls || !address.is_encrypted())
+}
+
+pub(super) fn is_sentinel(address: &ServerAddress) -> bool {
+    address.reveal().starts_with(SENTINEL)
+}
+
+/// Has a thread of its own. Dropping it closes every connection.
+#[derive(Debug)]
+pub(super) struct CountingProxy {
+    shared: Arc<Shared>,
+    thread: Option<(oneshot::Sender<()>, JoinHandle<()>)>,
+}
+
+#[derive(Debug)]
+struct Shared {
+    /// Has the meter and the TLS settings of every node.
+    deployment: ServerAddress,
+    runtime: Handle,
+    /// The local port of each node.
+    ports: Mutex<BTreeMap<(String, u16), u16>>,
+    permits: Semaphore,
+    /// Those that clients have opened, including those that wait for a permit.
+    connections: AtomicU32,
+}
+
+impl CountingProxy {
+    /// Opens at most `connections` to all nodes of `deployment` together.
+    pub(super) fn start(deployment: &ServerAddress, connections: u32) -> io::Result<Self> {
+        let (stop, stopped) = oneshot::channel::<()>();
+        let (send, receive) = std::sync::mpsc::channel();
+        let thread = thread::Builder::new().name("counting-proxy".to_owned()).spawn(move || {
+            // The starter waits for the handle, so both sends succeed.
+            match Builder::new_current_thread().enable_all().build() {
+                Ok(runtime) => {
+                    let _ = send.send(Ok(runtime.handle().clone()));
+                    let _ = runtime.block_on(stopped);
+                    runtime.shutdown_background();
+                }
+                Err(error) => drop(send.send(Err(error))),
+            }
+        })?;
+        let shared = Shared {
+            deployment: deployment.clone(),
+            runtime: receive.recv().map_err(io::Error::other)??,
+            ports: Mutex::default(),
+            permits: Semaphore::new(connections as usize),
+            connections: AtomicU32::new(0),
+        };
+        Ok(Self { shared: Arc::new(shared), thread: Some((stop, thread)) })
+    }
+
+    /// `address` with ports of this proxy, and without TLS and the meter.
+    pub(super) fn route(&self, address: &ServerAddress) -> io::Result<ServerAddress> {
+        let role = match (address.is_cluster(), is_sentinel(address)) {
+            (true, _) => Role::Cluster,
+            (_, true) => Role::Sentinel,
+            _ => Role::Server,
+        };
+        let route = |(host, port): (&str, Option<u16>)| {
+            let port = port.unwrap_or_else(|| address.default_port());
+            let local = self.shared.port_of(Node { host: host.to_owned(), port, role })?;
+            io::Result::Ok(format!("{LOOPBACK}:{local}"))
+        };
+        let hosts: Vec<_> = address.hosts().map(split_host).map(route).try_collect()?;
+        let mut routed = with_hosts(address, &hosts.join(",")).with_option(OPTION, None);
+        if address.is_encrypted() {
+            let scheme = match address.scheme() {
+                "rediss" => "redis",
+                "zookeepers" => "zookeeper",
+                other => other,
+            };
+            let url = routed.with_option("sslmode", None);
+            routed = ServerAddress::new(url.reveal().replacen(address.scheme(), scheme, 1));
+        }
+        Ok(routed)
+    }
+
+    pub(super) fn connections(&self) -> u32 {
+        self.shared.connections.load(Relaxed)
+    }
+
+    pub(super) fn in_real_names(&self, text: &str) -> String {
+        self.shared.ports().iter().fold(text.to_owned(), |text, ((host, port), local)| {
+            text.replace(&format!("{LOOPBACK}:{local}"), &format!("{host}:{port}"))
+        })
+    }
+}
+
+impl Drop for CountingProxy {
+    fn drop(&mut self) {
+        if let Some((stop, thread)) = self.thread.take() {
+            drop(stop);
+            // A thread that panicked has ended as well.
+            let _ = thread.join();
+        }
+    }
+}
+
+impl Shared {
+    fn ports(&self) -> MutexGuard<'_, BTreeMap<(String, u16), u16>> {
+        self.ports.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The local port that leads to `node`; it is opened on first use.
+    fn port_of(self: &Arc<Self>, node: Node) -> io::Result<u16> {
+        let (mut ports, key) = (self.ports(), (node.host.clone(), node.port));
+        if let Some(port) = ports.get(&key) {
+            return Ok(*port);
+        }
+        let _inside = self.runtime.enter();
+        let socket = TcpSocket::new_v4()?;
+        socket.bind((Ipv4Addr::LOCALHOST, 0).into())?;
+        let listener = socket.listen(4096)?;
+        let port = listener.local_addr()?.port();
+        self.runtime.spawn(Arc::clone(self).accept(listener, node));
+        ports.insert(key, port);
+        Ok(port)
+    }
+
+    // Boxed, because a connection may discover a node and so start another of these.
+    fn accept(
+        self: Arc<Self>,
+        listener: TcpListener,
+        node: Node,
+    ) -> futures_util::future::BoxFuture<'static, ()> {
+        Box::pin(async move {
+            loop {
+                let Ok((client, _)) = listener.accept().await else {
+                    // The process is out of files until a connection ends.
+                    sleep(Duration::from_millis(10)).await;
+                    continue;
+                };
+                let (shared, node) = (Arc::clone(&self), node.clone());
+                self.runtime.spawn(async move {
+                    shared.connections.fetch_add(1, Relaxed);
+                    // The client learns of any failure when its connection closes.
+                    let _ = shared.forward(client, &node).await;
+                    shared.connections.fetch_sub(1, Relaxed);
+                });
+            }
+        })
+    }
+
+    async fn forward(self: &Arc<Self>, mut client: TcpStream, node: &Node) -> io::Result<()> {
+        let _permit = self.permits.acquire().await.map_err(io::Error::other)?;
+        let Node { host, port, .. } = node;
+        let server =
+            if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
+        let (from_server, mut to_server) =
+            split(relay(&with_hosts(&self.deployment, &server)).await?);
+        client.set_nodelay(true)?;
+        let (mut from_client, to_client) = client.split();
+        let requests = async {
+            copy(&mut from_client, &mut to_server).await?;
+            to_server.shutdown().await?;
+            // The server still answers what it has received, and then closes.
+            std::future::pending().await
+        };
+        tokio::select! {
+            failed = requests => failed,
+            closed = self.forward_replies(from_server, to_client, node) => closed,
+        }
+    }
+
+    async fn forward_replies(
+        self: &Arc<Self>,
+        mut server: impl AsyncRead + Unpin,
+        mut client: impl AsyncWrite + Unpin,
+        asked: &Node,
+    ) -> io::Result<()> {
+        if asked.role == Role::Server {
+            return copy(&mut server, &mut client).await.map(drop);
+        }
+        let (mut received, mut rewritten) = (Vec::with_capacity(16 << 10), Vec::new());
+        while server.read_buf(&mut received).await? > 0 {
+            let mut rest = &received[..];
+            while let Some(mut reply) = Reply::parse(&mut rest)? {
+                let by_name = self.deployment.is_encrypted();
+                reply.redirect(asked, by_name, &mut |node| self.port_of(node))?;
+                reply.write(&mut rewritten);
+            }
+            check_reply_size(rest.len())?;
+            received.drain(..received.len() - rest.len());
+            client.write_all(&rewritten).await?;
+            rewritten.clear();
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,222 @@
+//! Watches the load of one trial on this host, and tells when it exceeds a ceiling.
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use results::text::quantity::quantity;
+use strategies::clock::Moment;
+use strategies::net::address::split_host;
+use strategies::net::ceiling::{Allowance, Delays, Meter};
+use strategies::strategy::ServerAddress;
+use tokio::net::lookup_host;
+use tokio::time::sleep;
+
+use crate::agent::protocol::Assignment;
+use crate::ceilings::counting_proxy::{self, CountingProxy};
+use crate::ceilings::sockets::{Owner, Sockets, canonical};
+
+/// Reading the kernel's table of connections takes some milliseconds.
+const COUNT_EVERY: Duration = Duration::from_millis(400);
+
+/// Dropping it closes the connections of the drivers.
+#[derive(Debug, Default)]
+pub(crate) struct Guard {
+    deployments: Vec<Deployment>,
+    sockets: Sockets,
+    counted: Option<Moment>,
+    /// Whether the load has started. Until then, commands only wait for the meter.
+    loading: bool,
+    /// The first ceiling that was exceeded, with the measured value.
+    exceeded: Option<String>,
+}
+
+#[derive(Debug)]
+struct Deployment {
+    meter: Arc<Meter>,
+    nodes: BTreeSet<SocketAddr>,
+    /// The proxy of the drivers, and the connections that the run had before it.
+    proxy: Option<(CountingProxy, u32)>,
+    /// Whether a driver has connected around the proxy.
+    bypassed: bool,
+}
+
+impl Guard {
+    /// Guards the servers in `assignments` that have a ceiling, and routes the `drivers` (process groups) through proxies.
+    ///
+    /// `nodes` are the real addresses of all servers, which an assignment may know only through links.
+    pub(crate) async fn open(
+        assignments: &mut [Assignment],
+        nodes: &[ServerAddress],
+        drivers: &[i32],
+    ) -> Result<Self> {
+        let mut guard = Self { sockets: Sockets::new(drivers), ..Self::default() };
+        for assignment in assignments {
+            let witness = assignment.witness.clone();
+            for url in assignment.addresses() {
+                let address = ServerAddress::new(&*url);
+                let Some(meter) = Meter::of(&address)? else { continue };
+                let proxied = !drivers.is_empty()
+                    && witness.as_ref() != Some(url)
+                    && counting_proxy::supports(&address);
+                let index = guard.add(meter, &address, nodes, proxied).await?;
+                if let Some((proxy, _)) = &guard.deployments[index].proxy {
+                    proxy.route(&address)?.reveal().clone_into(url);
+                }
+            }
+        }
+        Ok(guard)
+    }
+
+    /// The index of the deployment of `meter`, which is added unless it is known.
+    async fn add(
+        &mut self,
+        meter: Arc<Meter>,
+        address: &ServerAddress,
+        nodes: &[ServerAddress],
+        proxied: bool,
+    ) -> Result<usize> {
+        if let Some(known) = self.deployments.iter().position(|it| Arc::ptr_eq(&it.meter, &meter)) {
+            return Ok(known);
+        }
+        let Allowance { place, share: (_, limit), .. } = meter.allowance();
+        let is_own = |node: &&ServerAddress| {
+            Allowance::of(node).is_ok_and(|it| it.is_some_and(|it| it.place == *place))
+        };
+        // Sentinels are no nodes of their backend.
+        let sentinels = Some(address).filter(|it| counting_proxy::is_sentinel(it));
+        let nodes = resolve(nodes.iter().filter(is_own).chain(sentinels)).await;
+        let mut proxy = None;
+        if proxied {
+            let before = count(self.sockets.to(&nodes).iter());
+            let started = CountingProxy::start(address, limit.saturating_sub(before));
+            proxy = Some((started.with_context(|| format!("no proxy to {place}"))?, before));
+        }
+        self.deployments.push(Deployment { meter, nodes, proxy, bypassed: false });
+        Ok(self.deployments.len() - 1)
+    }
+
+    /// Waits until the commands so far have left the meters, so that the load has the whole ceiling.
+    pub(crate) async fn start_load(&mut self) {
+        let idle = self.deployments.iter().map(|it| it.meter.idle_at()).max();
+        if let Some(wait) = idle.map(|it| it.since(Moment::now())).filter(|it| !it.is_zero()) {
+            sleep(wait).await;
+        }
+        self.deployments.iter().for_each(|it| it.meter.reset_delays());
+        self.loading = true;
+    }
+
+    /// The first ceiling that was exceeded, if any. It may be called often.
+    pub(crate) fn check(&mut self) -> Option<&str> {
+        let due = self.counted.is_none_or(|at| at + COUNT_EVERY <= Moment::now());
+        self.measure(due)
+    }
+
+    /// The same, with connections that are counted now.
+    pub(crate) fn check_now(&mut self) -> Option<&str> {
+        self.measure(true)
+    }
+
+    fn measure(&mut self, connections: bool) -> Option<&str> {
+        if self.exceeded.is_none() && self.loading {
+            self.exceeded = self.deployments.iter().find_map(Deployment::too_many_commands);
+        }
+        if self.exceeded.is_none() && connections && !self.deployments.is_empty() {
+            let all = self.deployments.iter().flat_map(|it| &it.nodes).copied().collect();
+            let open = self.sockets.to(&all);
+            self.exceeded =
+                self.deployments.iter_mut().find_map(|it| it.too_many_connections(&open));
+            self.counted = Some(Moment::now());
+        }
+        self.exceeded.as_deref()
+    }
+
+    /// What a reader of the results should know, so far.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        self.deployments.iter().filter_map(|it| it.warning(self.loading)).collect()
+    }
+
+    /// Ends the load of the drivers, and returns the ceiling that was exceeded and the warnings.
+    pub(crate) fn close(mut self) -> (Option<String>, Vec<String>) {
+        self.measure(false);
+        (self.exceeded.take(), self.warnings())
+    }
+
+    /// `text` with the addresses of the servers instead of those of their proxies.
+    pub(crate) fn in_real_names(&self, text: &str) -> String {
+        let proxies = self.deployments.iter().filter_map(|it| it.proxy.as_ref());
+        proxies.fold(text.to_owned(), |text, (proxy, _)| proxy.in_real_names(&text))
+    }
+}
+
+impl Deployment {
+    /// Only a driver fails this way: lockbench's own clients wait, and report it.
+    fn too_many_commands(&self) -> Option<String> {
+        let (commands, time) = self.proxy.as_ref().and(self.meter.delays())?.burst;
+        let Allowance { place, ceiling, share, .. } = self.meter.allowance();
+        let seconds = time.as_secs_f64().max(0.001);
+        let rate = commands as f64 / seconds;
+        let limit =
+            limit(&format!("{}/s", ceiling.0), &format!("{:.0}/s", share.0), ceiling != share);
+        Some(format!(
+            "{place}: the driver sent {commands} commands within {seconds:.2} s ({rate:.0}/s), above {limit}; use fewer clients or a lower rate, make the lock retry less often, or ask the server's owner for a higher ceiling"
+        ))
+    }
+
+    fn too_many_connections(&mut self, open: &[(SocketAddr, Owner)]) -> Option<String> {
+        let own = open.iter().filter(|(server, _)| self.nodes.contains(server));
+        let direct = count(own.clone().filter(|(_, owner)| *owner == Owner::Driver));
+        let opened = match &self.proxy {
+            Some((proxy, before)) => before + proxy.connections() + direct,
+            None => count(own),
+        };
+        self.bypassed |= self.proxy.is_some() && direct > 0;
+        let Allowance { place, ceiling, share, .. } = self.meter.allowance();
+        (opened > share.1).then(|| {
+            let limit = limit(&quantity(ceiling.1, "connection"), &share.1.to_string(), ceiling != share);
+            format!(
+                "{place}: the run opened {opened} connections, above {limit}; use fewer clients or smaller connection pools, or ask the server's owner for a higher ceiling"
+            )
+        })
+    }
+
+    fn warning(&self, loading: bool) -> Option<String> {
+        let Allowance { place, ceiling, .. } = self.meter.allowance();
+        if self.bypassed {
+            return Some(format!(
+                "{place}: the commands of the driver cannot be counted, because it connects to the server directly; only its connections are checked against the ceiling until it uses the `servers` of `open`"
+            ));
+        }
+        let Delays { requests, longest, .. } =
+            self.meter.delays().filter(|_| loading && self.proxy.is_none())?;
+        Some(format!(
+            "{place}: the ceiling of {}/s delayed {} by up to {} ms, so throughput and latency show the ceiling as well as the lock",
+            ceiling.0,
+            quantity(requests, "command"),
+            longest.as_micros().div_ceil(1000)
+        ))
+    }
+}
+
+fn limit(ceiling: &str, share: &str, shared: bool) -> String {
+    let ceiling = format!("the ceiling of {ceiling}");
+    if shared { format!("this host's share ({share}) of {ceiling}") } else { ceiling }
+}
+
+fn count<T>(items: impl Iterator<Item = T>) -> u32 {
+    items.count().try_into().unwrap_or(u32::MAX)
+}
+
+/// A name that does not resolve has no connections.
+async fn resolve(addresses: impl Iterator<Item = &ServerAddress>) -> BTreeSet<SocketAddr> {
+    let mut resolved = BTreeSet::new();
+    for address in addresses {
+        for (host, port) in address.hosts().map(split_host) {
+            let found = lookup_host((host, port.unwrap_or_else(|| address.default_port()))).await;
+            resolved.extend(found.into_iter().flatten().map(canonical));
+        }
+    }
+    resolved
+}

@@ -1,0 +1,134 @@
+//! Enforces the ceilings of external servers while a run is under way. `run/limits.rs` estimates them beforehand.
+//!
+//! Every address with a ceiling carries a meter, at which lockbench's own clients pace themselves.
+//! Drivers reach such a server through a proxy that does it for them.
+
+mod announcements;
+mod counting_proxy;
+pub(crate) mod guard;
+mod sockets;
+
+use anyhow::{Context as _, Result};
+use itertools::Itertools as _;
+use strategies::net::ceiling::{Allowance, Meter};
+use strategies::strategy::{BackendKind, ServerAddress};
+
+use crate::agent::protocol::Assignment;
+use crate::plan::backend_spec::External;
+use crate::plan::{Backends, Ceiling, Plan, RedisBackend, ServiceBackend};
+
+/// Connections that the controller holds to each server, and agents for their instances.
+pub(crate) const CONNECTIONS_ASIDE: u32 = 4;
+
+/// `plan` with a meter in every address that has a ceiling.
+pub(crate) fn metered(plan: &Plan) -> Result<Plan> {
+    let mut plan = plan.clone();
+    let cells = plan.cells.iter_mut().chain(plan.controls.iter_mut().map(|it| &mut it.cell));
+    for backends in cells.filter_map(|it| it.backends.as_mut()).chain([&mut plan.backends]) {
+        for (kind, address, ceiling) in limited(backends) {
+            let place = format!("{} at {address}", kind.name());
+            let allowance = Allowance::new(place, ceiling.operations, ceiling.connections);
+            *address = Meter::attach(address, allowance).context("could not create a meter")?;
+        }
+    }
+    Ok(plan)
+}
+
+fn limited(backends: &mut Backends) -> Vec<(BackendKind, &mut ServerAddress, Ceiling)> {
+    let mut all = Vec::new();
+    let redis = backends.redis.iter_mut().map(|it| (BackendKind::Redis, it));
+    let quorum = backends.redis_quorum.iter_mut().map(|it| (BackendKind::RedisQuorum, it));
+    for (kind, server) in redis.chain(quorum).chain([(BackendKind::Witness, &mut backends.witness)])
+    {
+        if let RedisBackend::Address { address, ceiling: Some(ceiling), .. } = server {
+            all.push((kind, address, *ceiling));
+        }
+    }
+    for (kind, server) in &mut backends.services {
+        if let ServiceBackend::Address { address, ceiling: Some(ceiling), .. } = server {
+            all.push((*kind, address, *ceiling));
+        }
+    }
+    all
+}
+
+/// How the commands of `plan` are counted, where that has a cost or is impossible.
+pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for cell in plan.resolved() {
+        let specs = plan.backends_of(&cell).specs().filter(|(kind, _)| cell.needs.contains(kind));
+        for (kind, spec) in specs {
+            for External { address, .. } in spec.external().iter().filter(|it| it.ceiling.is_some())
+            {
+                let (name, lock) = (kind.name(), &cell.saved.strategy.name);
+                let driver = cell.strategy.driver().is_some();
+                warnings.extend(match unobservable(address, driver) {
+                    Some(why) => Some(format!(
+                        "{name} at {address}: the commands of {lock} cannot be counted, because {why}; only the estimate and the number of connections are checked against the ceiling"
+                    )),
+                    None => driver.then(|| {
+                        let tls = if address.is_encrypted() { ", and performs the TLS instead of the library" } else { "" };
+                        format!("{name}: {lock} connects through a local proxy that enforces the ceiling; it adds about 0.1 ms to each round trip{tls}")
+                    }),
+                });
+            }
+        }
+    }
+    warnings.into_iter().unique().collect()
+}
+
+/// Why the commands of a `driver`, or of lockbench's own client, to `address` cannot be counted.
+fn unobservable(address: &ServerAddress, driver: bool) -> Option<&'static str> {
+    if driver {
+        return (!counting_proxy::supports(address))
+            .then_some("the counting proxy does not support TLS to this backend");
+    }
+    #[cfg(feature = "postgres")]
+    if address.scheme().starts_with("postgres")
+        && strategies::postgres::connection::is_dialled_by_client(address)
+    {
+        return Some("the address has several hosts or connection options");
+    }
+    None
+}
+
+/// Reduces the allowances in the `assignments` of one host to its part of the clients.
+///
+/// `neighbour` is a server that the controller probes meanwhile, and how often per second.
+pub(crate) fn share(
+    assignments: &mut [Assignment],
+    neighbour: Option<(&ServerAddress, f64)>,
+) -> Result<()> {
+    let own = u32::try_from(assignments.iter().map(|it| it.instances.len()).sum::<usize>())?;
+    let all = assignments.first().map_or(1, |it| it.clients.instances.max(1));
+    let probed =
+        neighbour.and_then(|(server, rate)| Some((Allowance::of(server).ok()??.place, rate)));
+    each_allowance(assignments, |address, mut allowance| {
+        let (operations, connections) = allowance.ceiling;
+        let probes = probed.as_ref().filter(|it| it.0 == allowance.place).map_or(0.0, |it| it.1);
+        let connections = u64::from(connections.saturating_sub(CONNECTIONS_ASIDE)) * u64::from(own);
+        allowance.share = (
+            (operations - probes) * f64::from(own) / f64::from(all),
+            connections.div_ceil(all.into()).try_into().unwrap_or(u32::MAX),
+        );
+        allowance.on(address)
+    })
+}
+
+/// Replaces the controller's meters in `assignments` with meters of this host.
+pub(crate) fn adopt(assignments: &mut [Assignment]) -> Result<()> {
+    each_allowance(assignments, Meter::attach)
+}
+
+fn each_allowance(
+    assignments: &mut [Assignment],
+    change: impl Fn(&ServerAddress, Allowance) -> std::io::Result<ServerAddress>,
+) -> Result<()> {
+    for url in assignments.iter_mut().flat_map(Assignment::addresses) {
+        let address = ServerAddress::new(&*url);
+        if let Some(allowance) = Allowance::of(&address)? {
+            change(&address, allowance)?.reveal().clone_into(url);
+        }
+    }
+    Ok(())
+}

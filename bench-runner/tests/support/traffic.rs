@@ -1,0 +1,58 @@
+//! What a server receives during a run, by its own counters.
+
+use std::time::Instant;
+
+use test_servers::{RedisServer, within};
+
+use crate::support::{Ended, Running};
+
+/// Each sample has the times before and after its reading, the commands so far, and the open connections.
+#[derive(Debug)]
+pub(crate) struct Traffic(Vec<(Instant, Instant, u64, u64)>);
+
+impl Traffic {
+    /// Samples `read`, which returns commands and connections, until `running` has ended.
+    pub(crate) fn during(
+        mut running: Running,
+        mut read: impl FnMut() -> (u64, u64),
+    ) -> (Ended, Self) {
+        let mut samples = Vec::new();
+        within(std::time::Duration::from_mins(3), "the run ends", || {
+            let (ended, before) = (running.child.try_wait().unwrap().is_some(), Instant::now());
+            let (commands, connections) = read();
+            samples.push((before, Instant::now(), commands, connections));
+            ended
+        });
+        (running.ends(), Self(samples))
+    }
+
+    /// The most commands in one second that the samples prove.
+    pub(crate) fn peak_rate(&self) -> u64 {
+        let pairs = self.0.iter().enumerate().flat_map(|(at, first)| {
+            self.0[at..]
+                .iter()
+                .map(|last| last.2.saturating_sub(first.2) / ((last.1 - first.0).as_secs() + 1))
+        });
+        pairs.max().unwrap()
+    }
+
+    /// A stalled server executes the commands of a moment before together with the next ones, so a quarter more passes.
+    pub(crate) fn assert_within(&self, rate: u64, connections: u64) {
+        let peak = (self.peak_rate(), self.0.iter().map(|it| it.3).max().unwrap());
+        assert!(peak.0 <= rate + rate / 4 && peak.1 <= connections, "{peak:?}");
+    }
+}
+
+/// The commands and connections of `server`, without `INFO` and the connection that asks.
+pub(crate) fn redis_traffic(server: &RedisServer) -> (u64, u64) {
+    let info: String = server.ask(&["INFO", "everything"]);
+    let numbers = |prefix: &'static str| {
+        info.lines()
+            .filter(move |line| line.starts_with(prefix))
+            .filter(|line| !line.starts_with("cmdstat_info") && !line.contains("setinfo"))
+            .filter_map(|line| {
+                line.split(',').next()?.rsplit([':', '=']).next()?.parse::<u64>().ok()
+            })
+    };
+    (numbers("cmdstat_").sum(), numbers("connected_clients").sum::<u64>() - 1)
+}

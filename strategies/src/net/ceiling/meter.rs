@@ -1,0 +1,246 @@
+//! The send times of the latest requests to one deployment, in memory that the processes of a run share.
+
+use std::fs::{self, File};
+use std::io;
+use std::os::fd::AsRawFd as _;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use memmap2::MmapRaw;
+use nix::sys::memfd::{MFdFlags, memfd_create};
+
+use crate::clock::Moment;
+use crate::net::address::ServerAddress;
+use crate::net::ceiling::Allowance;
+
+const FILE_NAME: &str = "lockbench-meter";
+
+/// Above this many commands per second, the window is shorter than a second.
+const SLOTS_MAX: f64 = 1_048_576.0;
+
+// The words before the slots.
+const SENT: usize = 0;
+const DELAYED: usize = 1;
+const LONGEST_DELAY: usize = 2;
+const FIRST_DELAY: usize = 3;
+const HEADER: usize = 4;
+
+/// The meters that this process has created or opened.
+static METERS: Mutex<Vec<Arc<Meter>>> = Mutex::new(Vec::new());
+
+/// A sliding window: a request waits until the one that is a whole ceiling before it is a second old.
+///
+/// It takes no lock, so a paused or killed process holds up no other.
+#[derive(Debug)]
+pub struct Meter {
+    allowance: Allowance,
+    memory: MmapRaw,
+    /// Kept open by the creator, because the others open it through `/proc`.
+    file: Option<File>,
+    slots: usize,
+    window_ns: u64,
+}
+
+/// The requests of a load that had to wait.
+#[derive(Debug, Clone, Copy, PartialEq)]
+#[non_exhaustive]
+pub struct Delays {
+    /// How many.
+    pub requests: u64,
+    /// The longest wait.
+    pub longest: Duration,
+    /// What caused the first: this many requests were offered within that time.
+    pub burst: (u64, Duration),
+}
+
+impl Meter {
+    /// `address` with the meter of this process for `allowance`, which is created on first use.
+    pub fn attach(address: &ServerAddress, allowance: Allowance) -> io::Result<ServerAddress> {
+        let mut meters = METERS.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_same =
+            |it: &Self| Allowance { file: allowance.file, ..it.allowance.clone() } == allowance;
+        if let Some(known) = meters.iter().find(|it| it.file.is_some() && is_same(it)) {
+            return known.allowance.on(address);
+        }
+        let file = File::from(memfd_create(FILE_NAME, MFdFlags::MFD_CLOEXEC)?);
+        file.set_len(((HEADER + window(&allowance).0) * size_of::<u64>()) as u64)?;
+        let place = (std::process::id(), file.as_raw_fd().unsigned_abs());
+        let meter = Self::map(Allowance { file: Some(place), ..allowance }, &file)?;
+        meters.push_mut(Arc::new(Self { file: Some(file), ..meter })).allowance.on(address)
+    }
+
+    /// The meter that `address` names, if it has a ceiling.
+    pub fn of(address: &ServerAddress) -> io::Result<Option<Arc<Self>>> {
+        let Some(allowance) = Allowance::of(address)? else { return Ok(None) };
+        let mut meters = METERS.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = meters.iter().find(|it| it.allowance == allowance) {
+            return Ok(Some(Arc::clone(known)));
+        }
+        let (process, descriptor) = allowance.file.unwrap_or_default();
+        let path = format!("/proc/{process}/fd/{descriptor}");
+        let name = format!("/memfd:{FILE_NAME} (deleted)");
+        if !fs::read_link(&path).is_ok_and(|target| target.as_os_str() == &*name) {
+            return Err(io::Error::other("the meter of its ceiling is not on this host"));
+        }
+        let file = File::options().read(true).write(true).open(path)?;
+        Ok(Some(Arc::clone(meters.push_mut(Arc::new(Self::map(allowance, &file)?)))))
+    }
+
+    fn map(allowance: Allowance, file: &File) -> io::Result<Self> {
+        let ((slots, window_ns), memory) = (window(&allowance), MmapRaw::map_raw(file)?);
+        if memory.len() != (HEADER + slots) * size_of::<u64>() {
+            return Err(io::Error::other("the meter belongs to another ceiling"));
+        }
+        Ok(Self { allowance, memory, file: None, slots, window_ns })
+    }
+
+    #[expect(unsafe_code, reason = "processes can share atomics only through a mapping")]
+    #[expect(clippy::cast_ptr_alignment, reason = "a mapping starts at a page")]
+    fn words(&self) -> &[AtomicU64] {
+        // SAFETY: `map` checked the length, the mapping lives as long as `self`, nobody resizes the file,
+        // and every process accesses it through atomics alone.
+        unsafe { std::slice::from_raw_parts(self.memory.as_ptr().cast(), HEADER + self.slots) }
+    }
+
+    /// The slot of the request that is `back` before request `number`; `back` is at most the number of slots.
+    #[expect(clippy::cast_possible_truncation, reason = "the remainder is an index")]
+    fn slot(&self, number: u64, back: usize) -> &AtomicU64 {
+        let index = (number + (self.slots - back) as u64) % self.slots as u64;
+        &self.words()[HEADER + index as usize]
+    }
+
+    /// What it permits.
+    pub const fn allowance(&self) -> &Allowance {
+        &self.allowance
+    }
+
+    /// Whether this process created it. Such a process generates no load of its own.
+    pub(crate) const fn is_own(&self) -> bool {
+        self.file.is_some()
+    }
+
+    /// Counts a request that is offered `now`, and returns how long it must wait.
+    ///
+    /// A request of the `load` waits only if it would exceed the ceiling. Any other, such as one of the clean-up,
+    /// is also spread over the second.
+    pub(crate) fn reserve(&self, now: Moment, load: bool) -> Duration {
+        let (words, now) = (self.words(), now.0);
+        let number = words[SENT].fetch_add(1, Relaxed);
+        let after = |back, time: u64| match self.slot(number, back).load(Relaxed) {
+            0 => now,
+            sent => sent.saturating_add(time).max(now),
+        };
+        let mut due = after(self.slots, self.window_ns);
+        if !load {
+            let tenth = self.slots.div_ceil(10);
+            due = due.max(after(tenth, self.window_ns / self.slots as u64 * tenth as u64 / 9 * 10));
+        } else if due > now {
+            // Only the first counts: later ones also wait for each other.
+            let _ = words[FIRST_DELAY].compare_exchange(0, due - now, Relaxed, Relaxed);
+            words[LONGEST_DELAY].fetch_max(due - now, Relaxed);
+            words[DELAYED].fetch_add(1, Relaxed);
+        }
+        self.slot(number, 0).store(due, Relaxed);
+        Duration::from_nanos(due - now)
+    }
+
+    /// When the requests so far take up at most a twentieth of the ceiling.
+    pub fn idle_at(&self) -> Moment {
+        let sent = self.slot(self.sent(), self.slots / 20 + 1).load(Relaxed);
+        Moment(sent.saturating_add(self.window_ns))
+    }
+
+    /// How many requests it has counted.
+    pub fn sent(&self) -> u64 {
+        self.words()[SENT].load(Relaxed)
+    }
+
+    /// The delays of the load since [`Meter::reset_delays`], if there were any.
+    pub fn delays(&self) -> Option<Delays> {
+        let word = |index: usize| self.words()[index].load(Relaxed);
+        (word(DELAYED) > 0).then(|| Delays {
+            requests: word(DELAYED),
+            longest: Duration::from_nanos(word(LONGEST_DELAY)),
+            burst: (
+                self.slots as u64 + 1,
+                Duration::from_nanos(self.window_ns.saturating_sub(word(FIRST_DELAY))),
+            ),
+        })
+    }
+
+    /// Forgets the delays so far.
+    pub fn reset_delays(&self) {
+        self.words()[DELAYED..HEADER].iter().for_each(|word| word.store(0, Relaxed));
+    }
+}
+
+/// The number of requests that a window admits, and its length in nanoseconds.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "both saturate")]
+fn window(allowance: &Allowance) -> (usize, u64) {
+    let rate = allowance.share.0.max(1.0 / 3600.0);
+    let slots = rate.floor().clamp(1.0, SLOTS_MAX);
+    (slots as usize, (slots.max(rate.min(SLOTS_MAX)) / rate * 1e9) as u64)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const START: Moment = Moment(5_000_000_000);
+
+    fn meter(place: &str, rate: f64) -> (ServerAddress, Arc<Meter>) {
+        let allowance = Allowance::new(place.to_owned(), rate, 1);
+        let address = Meter::attach(&ServerAddress::new("redis://a:1"), allowance).unwrap();
+        let meter = Meter::of(&address).unwrap().unwrap();
+        (address, meter)
+    }
+
+    #[test]
+    fn a_load_waits_only_above_the_ceiling() {
+        let (_, meter) = meter("load", 100.0);
+        let offer = |ms| meter.reserve(START + Duration::from_millis(ms), true).as_millis();
+        assert_eq!((0..100).map(|it| offer(4 * it)).max(), Some(0));
+        assert_eq!(meter.delays(), None);
+        assert_eq!([offer(400), offer(1004)], [600, 0]);
+        let delays = meter.delays().unwrap();
+        assert_eq!((delays.requests, delays.burst), (1, (101, Duration::from_millis(400))));
+    }
+
+    #[test]
+    fn no_second_has_more_requests_than_the_ceiling() {
+        for (rate, load) in [(50.0, true), (50.0, false), (7.5, false), (7.5, true), (0.5, true)] {
+            let (_, meter) = meter(&format!("second-{load}"), rate);
+            let mut now = START;
+            let mut send = |_| {
+                now = now + meter.reserve(now, load);
+                now
+            };
+            let sent: Vec<_> = (0..200).map(&mut send).collect();
+            for (index, first) in sent.iter().enumerate() {
+                let within =
+                    |time| sent[index..].iter().filter(|it| it.since(*first) < time).count() as f64;
+                assert!(within(Duration::from_secs(1)) <= rate.max(1.0), "{rate}, {load}");
+                assert!(load || within(Duration::from_millis(100)) <= (rate / 10.0).ceil());
+            }
+            let reached = 200.0 / sent[199].since(START).as_secs_f64();
+            assert!(reached > 0.85 * rate, "{reached} of {rate}");
+        }
+    }
+
+    #[test]
+    fn one_deployment_has_one_meter_for_all_its_nodes() {
+        let ((address, first), (_, again)) = (meter("nodes", 10.0), meter("nodes", 10.0));
+        let node = Meter::of(&address.node("b:2")).unwrap().unwrap();
+        assert!(Arc::ptr_eq(&first, &again) && Arc::ptr_eq(&first, &node));
+    }
+
+    #[test]
+    fn an_address_cannot_name_another_file() {
+        let file = tempfile::tempfile().unwrap();
+        let place = (std::process::id(), file.as_raw_fd().unsigned_abs());
+        let forged = Allowance { file: Some(place), ..Allowance::new(String::new(), 1.0, 1) };
+        file.set_len(40).unwrap();
+        assert!(Meter::of(&forged.on(&ServerAddress::new("redis://a:1")).unwrap()).is_err());
+    }
+}

@@ -1,0 +1,83 @@
+//! Holds back the bytes of one connection until the meter admits their request.
+
+use std::io;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+
+use async_net::Throttle;
+use tokio::io::AsyncWrite;
+use tokio::time::{Sleep, sleep};
+
+use crate::clock::Moment;
+use crate::net::address::ServerAddress;
+use crate::net::ceiling::meter::Meter;
+use crate::net::ceiling::requests::Requests;
+
+/// Its writer must offer unwritten bytes again, as buffered writers do.
+#[derive(Debug)]
+pub(crate) struct Pacer {
+    meter: Arc<Meter>,
+    /// Whether the requests belong to the measured load.
+    pub(crate) load: bool,
+    requests: Requests,
+    /// Bytes that are admitted but not written yet.
+    admitted: usize,
+    /// The wait of the byte after them. A connection waits for one request at a time, so a pipeline cannot claim the future.
+    wait: Option<Pin<Box<Sleep>>>,
+}
+
+impl Pacer {
+    /// For a new connection to `address`, if that has a ceiling.
+    pub(crate) fn of(address: &ServerAddress) -> io::Result<Option<Self>> {
+        Ok(Meter::of(address)?.map(|meter| Self::new(meter, address)))
+    }
+
+    pub(crate) fn new(meter: Arc<Meter>, address: &ServerAddress) -> Self {
+        let load = !meter.is_own();
+        Self { meter, load, requests: Requests::to(address), admitted: 0, wait: None }
+    }
+}
+
+impl Throttle for Pacer {
+    fn poll_admit(&mut self, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<usize> {
+        loop {
+            if let Some(wait) = &mut self.wait {
+                if wait.as_mut().poll(cx).is_pending() {
+                    break;
+                }
+                (self.wait, self.admitted) = (None, self.admitted + 1);
+            }
+            let rest = bytes.get(self.admitted..).unwrap_or_default();
+            let Some(header) = self.requests.next(rest) else {
+                self.admitted += rest.len();
+                return Poll::Ready(bytes.len());
+            };
+            self.admitted += header;
+            let wait = self.meter.reserve(Moment::now(), self.load);
+            if !wait.is_zero() {
+                (self.wait, self.admitted) = (Some(Box::pin(sleep(wait))), self.admitted - 1);
+            }
+        }
+        if self.admitted == 0 { Poll::Pending } else { Poll::Ready(self.admitted.min(bytes.len())) }
+    }
+
+    fn written(&mut self, bytes: usize) {
+        self.admitted -= bytes;
+    }
+}
+
+/// Writes as much of `bytes` as `pacer` admits.
+#[inline]
+pub(crate) fn poll_write(
+    pacer: Option<&mut Pacer>,
+    writer: &mut (impl AsyncWrite + Unpin),
+    cx: &mut Context<'_>,
+    bytes: &[u8],
+) -> Poll<io::Result<usize>> {
+    let Some(pacer) = pacer else { return Pin::new(writer).poll_write(cx, bytes) };
+    let admitted = ready!(pacer.poll_admit(cx, bytes));
+    let written = ready!(Pin::new(writer).poll_write(cx, &bytes[..admitted]))?;
+    pacer.written(written);
+    Poll::Ready(Ok(written))
+}

@@ -1,0 +1,147 @@
+//! Finds the requests in the bytes that a client sends, wherever its writes are split.
+
+use crate::net::address::ServerAddress;
+
+const HTTP2_PREFACE: usize = 24;
+const TLS_HANDSHAKE: u8 = 22;
+const TLS_DATA: u8 = 23;
+/// The first two bytes of the codes with which a PostgreSQL client asks for encryption.
+const POSTGRES_NEGOTIATION: [u8; 2] = [0x04, 0xd2];
+/// Redis rejects a longer line.
+const LINE_MAX: usize = 64 << 10;
+
+#[derive(Debug, Clone, Copy)]
+enum Protocol {
+    /// Commands, with the number of arguments that the current one still has.
+    Redis(usize),
+    /// Packets, including pings.
+    ZooKeeper,
+    PostgresStartup,
+    /// Queries and executions of statements.
+    Postgres,
+    /// The data frames of gRPC.
+    Http2,
+    /// Records, for a client that encrypts above this layer. Requests that it writes together count once.
+    Tls,
+}
+
+#[derive(Debug)]
+pub(super) struct Requests {
+    protocol: Protocol,
+    /// The start of the current message.
+    header: Vec<u8>,
+    /// The bytes until the next header.
+    body: usize,
+}
+
+impl Requests {
+    pub(super) fn to(address: &ServerAddress) -> Self {
+        let (protocol, body) = match address.scheme() {
+            scheme if scheme.starts_with("zookeeper") => (Protocol::ZooKeeper, 0),
+            scheme if scheme.starts_with("postgres") => (Protocol::PostgresStartup, 0),
+            scheme if scheme.starts_with("etcd") => (Protocol::Http2, HTTP2_PREFACE),
+            _ => (Protocol::Redis(0), 0),
+        };
+        Self { protocol, header: Vec::new(), body }
+    }
+
+    /// Consumes `bytes` to the end of the next request's header, and returns that length. Consumes all if there is none.
+    pub(super) fn next(&mut self, bytes: &[u8]) -> Option<usize> {
+        let mut at = 0;
+        loop {
+            let skipped = self.body.min(bytes.len() - at);
+            (self.body, at) = (self.body - skipped, at + skipped);
+            self.header.push(*bytes.get(at)?);
+            at += 1;
+            if let Some((body, is_request)) = self.protocol.read(&self.header) {
+                self.header.clear();
+                self.body = body;
+                if is_request {
+                    return Some(at);
+                }
+            }
+        }
+    }
+}
+
+impl Protocol {
+    /// Once `header` is complete: the length of its body, and whether it starts a request.
+    fn read(&mut self, header: &[u8]) -> Option<(usize, bool)> {
+        let number = |bytes: &[u8]| bytes.iter().fold(0, |sum, it| sum << 8 | usize::from(*it));
+        match (*self, header) {
+            (Self::ZooKeeper | Self::PostgresStartup, [TLS_HANDSHAKE]) => {
+                *self = Self::Tls;
+                None
+            }
+            (Self::Redis(arguments), [.., b'\n']) => Some(self.read_line(arguments, header)),
+            (Self::Redis(_), _) => (header.len() > LINE_MAX).then_some((0, true)),
+            (Self::ZooKeeper, [_, _, _, _]) => Some((number(header), true)),
+            (Self::PostgresStartup, [_, _, _, _, high, low, _, _]) => {
+                let starts = [*high, *low] != POSTGRES_NEGOTIATION;
+                if starts {
+                    *self = Self::Postgres;
+                }
+                Some((number(&header[..4]).saturating_sub(8), starts))
+            }
+            (Self::Postgres, [kind, _, _, _, _]) => {
+                Some((number(&header[1..]).saturating_sub(4), b"QEF".contains(kind)))
+            }
+            (Self::Http2, [_, _, _, kind, _, _, _, _, _]) => {
+                let length = number(&header[..3]);
+                Some((length, *kind == 0 && length > 0))
+            }
+            (Self::Tls, [kind, _, _, _, _]) => Some((number(&header[3..]), *kind == TLS_DATA)),
+            _ => None,
+        }
+    }
+
+    fn read_line(&mut self, arguments: usize, line: &[u8]) -> (usize, bool) {
+        let length = || str::from_utf8(line[1..].trim_ascii()).ok()?.parse::<usize>().ok();
+        if arguments > 0 {
+            *self = Self::Redis(arguments - 1);
+            return (length().unwrap_or(0).saturating_add(2), false);
+        }
+        if line[0] == b'*' {
+            *self = Self::Redis(length().unwrap_or(0));
+        }
+        (0, !line.trim_ascii().is_empty())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn requests_are_counted_for_every_size_of_a_write() {
+        let preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+        let grpc = [
+            preface.as_bytes(),
+            b"\0\0\x01\x01\x04\0\0\0\x01h\0\0\x02\0\0\0\0\0\x01ab\0\0\0\0\x01\0\0\0\x01",
+        ];
+        let postgres = b"\0\0\0\x08\x04\xd2\x16\x2f\0\0\0\x09\0\x03\0\0\0Q\0\0\0\x06Q\0B\0\0\0\x05EE\0\0\0\x04S\0\0\0\x04";
+        let tls = b"\x16\x03\x01\0\x01\x17\x17\x03\x03\0\x02ab\x17\x03\x03\0\0";
+        for (url, bytes, expected) in [
+            (
+                "redis://a",
+                &b"*2\r\n$3\r\nGET\r\n$6\r\n\r\n*1\r\n\r\nPING\r\n\r\n*1\r\n$0\r\n\r\n"[..],
+                3,
+            ),
+            ("zookeeper://a", b"\0\0\0\x04\x16\0\0\0\0\0\0\x01x", 2),
+            ("zookeepers://a", tls, 2),
+            ("postgres://a", postgres, 3),
+            ("postgres://a", &[&postgres[..8], tls].concat(), 2),
+            ("etcd://a", &grpc.concat(), 1),
+        ] {
+            for size in 1..=bytes.len() {
+                let (mut requests, mut count) = (Requests::to(&ServerAddress::new(url)), 0);
+                for mut write in bytes.chunks(size) {
+                    while let Some(length) = requests.next(write) {
+                        (write, count) = (&write[length..], count + 1);
+                    }
+                }
+                assert_eq!(count, expected, "{url}, in writes of {size}");
+            }
+        }
+    }
+}
