@@ -121,6 +121,7 @@ fn beyond(
     kind: BackendKind,
     ceiling: Ceiling,
 ) -> Option<(String, &'static str)> {
+    let driver = cell.strategy.driver().is_some() && kind != BackendKind::Witness;
     let (each, nodes) = connections_to(cell, kind);
     let needed = each * nodes + CONNECTIONS_ASIDE;
     if needed > u64::from(ceiling.connections) {
@@ -131,7 +132,12 @@ fn beyond(
         };
         let limit = ceiling.connections;
         let what = format!("{needed} connections are needed{spread}, but its ceiling is {limit}");
-        return Some((what, "use fewer workers or shared connections"));
+        let remedy = match (driver, cell.strategy.connections_aside()) {
+            (false, _) => "use fewer workers or shared connections",
+            (true, 0) => "use fewer workers",
+            (true, _) => "use fewer instances, or a `config` with smaller connection pools",
+        };
+        return Some((what, remedy));
     }
     let Some(demand) = Demand::of_resolved(cell, kind) else {
         let what = "a closed-loop load without `think` has no maximum rate, so it may exceed the operations ceiling";
@@ -143,7 +149,8 @@ fn beyond(
     (demand.total() + probes.unwrap_or(0.0) > ceiling.operations).then(|| {
         let probes = probes.map(|it| format!(" and {it}/s of the neighbour")).unwrap_or_default();
         let what = format!("{demand}{probes} exceed its ceiling of {}/s", ceiling.operations);
-        (what, "lower the rate, use fewer clients, or increase the `retry` interval")
+        let native = "lower the rate, use fewer clients, or increase the `retry` interval";
+        (what, if driver { "lower the rate, or use fewer clients" } else { native })
     })
 }
 

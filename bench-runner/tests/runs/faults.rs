@@ -283,3 +283,22 @@ fn t2_who_interrupts_while_a_client_stands_still_waits_no_longer_than_else() {
     let told = &injections(&bench, &cell)[0];
     assert!(told["ended"].as_u64().is_some(), "it was undone: {told}");
 }
+
+#[test]
+fn a_server_that_withholds_its_counters_does_not_cost_the_injection() {
+    let text = steady("redis-lua", "5ms", "pause-client: { at: 0ms, for: 100ms }");
+    let bench = Bench::new(&text.replace("warmup: 0ms", "warmup: 3s").replace("2500ms", "4s"));
+    let running = bench.run(&[]);
+    let trial = |name: &str| {
+        let saved = crate::support::files(&bench.folder.path().join("runs"));
+        saved.iter().any(|file| file.ends_with(name))
+    };
+    within(PATIENCE, "the load starts", || !running.agents().is_empty() && trial("trial.json"));
+    let witness = bench.run_json()["environment"]["processes"]["witness"].as_i64().unwrap();
+    let witness = nix::unistd::Pid::from_raw(witness.try_into().unwrap());
+    nix::sys::signal::kill(witness, Signal::SIGSTOP).unwrap();
+    within(PATIENCE, "the load ends", || running.agents().is_empty());
+    nix::sys::signal::kill(witness, Signal::SIGCONT).unwrap();
+    let ended = running.ends();
+    assert_eq!(proved(&bench.run_json()["cells"][0]).0, 1, "{ended:?}");
+}

@@ -84,7 +84,7 @@ fn other_clients_of_the_server_do_not_stop_a_run() {
     });
     assert_eq!(ended.code, Some(0), "{ended:?}");
     assert!(traffic.peak_rate() > 400, "{traffic:?}");
-    assert!(ended.stderr.contains("external connects through a local proxy"), "{ended:?}");
+    assert!(ended.stderr.contains("`external` connects through a local proxy"), "{ended:?}");
     assert!(!ended.stdout.contains("cannot be counted"), "{ended:?}");
 }
 

@@ -12,7 +12,7 @@ use nix::sys::memfd::{MFdFlags, memfd_create};
 
 use crate::clock::Moment;
 use crate::net::address::ServerAddress;
-use crate::net::ceiling::Allowance;
+use crate::net::ceiling::allowance::Allowance;
 
 const FILE_NAME: &str = "lockbench-meter";
 

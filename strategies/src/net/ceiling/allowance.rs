@@ -1,0 +1,48 @@
+//! The ceiling of a deployment, as its address carries it.
+
+use std::io;
+
+use serde::{Deserialize, Serialize};
+
+use crate::net::address::ServerAddress;
+
+/// The URL option that holds an [`Allowance`].
+pub const OPTION: &str = "lockbench-ceiling";
+
+/// What the processes of one host may send to a deployment.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Allowance {
+    /// The deployment, for messages.
+    pub place: String,
+    /// Commands per second and connections for the whole run.
+    pub ceiling: (f64, u32),
+    /// The part of them that is for this host.
+    pub share: (f64, u32),
+    /// The process and the file descriptor of the meter.
+    pub(super) file: Option<(u32, u32)>,
+}
+
+impl Allowance {
+    /// The whole ceiling of the deployment at `place`.
+    pub const fn new(place: String, operations: f64, connections: u32) -> Self {
+        let ceiling = (operations, connections);
+        Self { place, ceiling, share: ceiling, file: None }
+    }
+
+    /// The allowance that `address` carries, if any.
+    pub fn of(address: &ServerAddress) -> io::Result<Option<Self>> {
+        Ok(address.option(OPTION).map(|text| serde_json::from_str(&text)).transpose()?)
+    }
+
+    /// `address` with this allowance.
+    pub fn on(&self, address: &ServerAddress) -> io::Result<ServerAddress> {
+        Ok(address.with_option(OPTION, Some(&serde_json::to_string(self)?)))
+    }
+}
+
+/// How many requests, at most `most`, can be sent to `address` at once without the last waiting for more than half a second.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it saturates")]
+pub fn batch_size(address: &ServerAddress, most: usize) -> usize {
+    let allowance = Allowance::of(address).ok().flatten();
+    allowance.map_or(most, |it| ((it.share.0 * 0.4) as usize).clamp(1, most))
+}
