@@ -1,4 +1,4 @@
-//! A8 on accounts: a balance was overwritten, or a transfer is there by half.
+//! A8 for accounts: a balance was overwritten, or a transfer was only half applied.
 
 use std::collections::HashSet;
 
@@ -10,12 +10,12 @@ use crate::history::event::OpId;
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::workload::transfers::{Overwritten, Review};
 
-/// Follows the balances of each account, each of which must follow from the one before, and puts the halves of each
-/// transfer together.
+/// Checks that each write of a balance was based on the previous one, and that each transfer has
+/// both halves.
 ///
-/// Half a transfer is a breach unless its operation died, was cancelled or never got an answer: a death between the
-/// two writes tears a transfer under perfect locks as well. What such operations did is held against nobody.
-/// *Exposures* are writes of a balance.
+/// A half-applied transfer is a violation unless its operation died, was cancelled or got no reply,
+/// because a crash between the two writes tears a transfer even under a correct lock. Anomalies
+/// caused by such operations are excused. Opportunities are balance writes.
 pub(crate) struct Balance;
 
 impl Checker for Balance {
@@ -32,7 +32,7 @@ impl Checker for Balance {
         for overwritten in &review.overwritten {
             let ops = [overwritten.before, overwritten.after].into_iter().flatten();
             let ops: Vec<OpId> = ops.map(|step| step.op).collect();
-            tally.breach(1, || (tell(accounts, overwritten), evidence::of(history, &ops)));
+            tally.breach(1, || (describe(accounts, overwritten), evidence::of(history, &ops)));
         }
         for half in &review.halves {
             tally.breach(1, || {
@@ -42,14 +42,14 @@ impl Checker for Balance {
         }
         for account in accounts {
             tally.expose(account.moves.len() as u64);
-            let booked: HashSet<OpId> = account.moves.iter().map(|step| step.op).collect();
-            evidence::forgotten(history, account.key, &booked, &mut tally);
+            let logged: HashSet<OpId> = account.moves.iter().map(|step| step.op).collect();
+            evidence::forgotten(history, account.key, &logged, &mut tally);
         }
         tally.conclude(history, "nothing was transferred")
     }
 }
 
-fn tell(accounts: &[Account], Overwritten { account, before, after }: &Overwritten) -> String {
+fn describe(accounts: &[Account], Overwritten { account, before, after }: &Overwritten) -> String {
     let account = &accounts[*account];
     let held = before.map_or(account.initial, |before| before.left);
     let by = before.map(|before| format!(" after {}", Named(before.op))).unwrap_or_default();

@@ -6,10 +6,11 @@ use crate::analysis::tally::{Named, Tally};
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::workload::jobs::Review;
 
-/// Counts the runs of each job and tick that took effect, beyond the first.
+/// Counts the runs that took effect after the first one for the same job and tick.
 ///
-/// A run that was given up or cut short before its effect is none, so that another may run the tick again; one whose
-/// caller died, was cancelled or never got an answer accuses nobody. *Exposures* are ticks that were run.
+/// A run that was abandoned or interrupted before it took effect does not count, so another client
+/// may run that tick again. A run whose client died, was cancelled or got no reply is excused.
+/// Opportunities are ticks that ran.
 pub(crate) struct DoubleRun;
 
 impl Checker for DoubleRun {

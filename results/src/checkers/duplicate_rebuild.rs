@@ -1,4 +1,4 @@
-//! A9: rebuilt more than once.
+//! A9: a cached value was rebuilt more than once.
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Named, Tally, ended, granted};
@@ -7,12 +7,15 @@ use crate::history::event::{Event, OpId};
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::workload::rebuilds::{Kind, duplicates};
 
-/// Counts the rebuilds of each cached value and epoch beyond the first: *concurrent* ones, which began while another one
-/// was still being made, and *serial* ones, which began after another one had been written. One that began after all
-/// before it had ended without a value, or were never heard of again (their caller gave up, died or was cut off), is
-/// what a cache has to do, and no breach. What callers did that were cut short is held against nobody. All of it by the order of the witness's sequence numbers.
+/// Counts the rebuilds of a cached value after the first one for the same epoch, ordered by the
+/// resource store's sequence numbers.
 ///
-/// *Exposures* are the rebuilds of epochs that more than one reader missed.
+/// A duplicate is *concurrent* if it began while another rebuild was in progress, and *serial* if
+/// it began after another had been written. A rebuild is legitimate if all earlier ones ended
+/// without a value or have no known end, because their client gave up, died or was disconnected.
+/// Interrupted operations are excused.
+///
+/// Opportunities are rebuilds of epochs that more than one reader missed.
 pub(crate) struct DuplicateRebuild;
 
 impl Checker for DuplicateRebuild {
@@ -31,7 +34,8 @@ impl Checker for DuplicateRebuild {
             for duplicate in duplicates(entry, history) {
                 if duplicate.kind != Kind::Excused {
                     tally.breach(1, || {
-                        let what = tell(entry, (duplicate.first, duplicate.again), duplicate.kind);
+                        let what =
+                            describe(entry, (duplicate.first, duplicate.again), duplicate.kind);
                         (what, evidence(history, [duplicate.first.op, duplicate.again.op]))
                     });
                 }
@@ -41,7 +45,7 @@ impl Checker for DuplicateRebuild {
     }
 }
 
-fn tell(entry: &CacheEntry, (first, again): (&Rebuild, &Rebuild), kind: Kind) -> String {
+fn describe(entry: &CacheEntry, (first, again): (&Rebuild, &Rebuild), kind: Kind) -> String {
     let how = match kind {
         Kind::Concurrent => "while it was still being rebuilt by",
         _ => "although it had been rebuilt by",

@@ -10,8 +10,8 @@ use crate::history::hold::Hold;
 use crate::history::trial::Handoff;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
 
-/// Counts successful releases after which the caller still held the lock, or which removed nothing. *Exposures* are
-/// releases that returned.
+/// Counts successful releases after which the client still held the lock, or which removed nothing.
+/// Opportunities are releases that returned.
 pub(crate) struct FalseRelease(pub(crate) Handoff);
 
 impl Checker for FalseRelease {
@@ -65,7 +65,8 @@ impl Checker for FalseRelease {
     }
 }
 
-/// The hold that replaced the one at `index` and survived its release: its own release removed a lock, which can only have been its own.
+/// Finds the hold that replaced the one at `index` and survived its release. The proof is that the
+/// successor's own release later removed a lock, which can only have been its own.
 #[inline]
 fn undisturbed_owner<'a>(
     history: &History,

@@ -7,8 +7,9 @@ use crate::history::event::Event;
 use crate::history::hold::{Hold, UNIT};
 use crate::history::verdict::{Finding, ViolationKind};
 
-/// Counts waiters that were overtaken by an acquire which was called after their queue position had been acknowledged.
-/// Readers do not overtake each other. *Exposures* are queued acquisitions that no fault affected.
+/// Counts waiters that were overtaken by an acquire which was called after their queue position had
+/// been acknowledged. Readers do not overtake each other. Opportunities are queued acquisitions
+/// that no fault affected.
 pub(crate) struct FifoInversion;
 
 impl Checker for FifoInversion {
@@ -18,15 +19,15 @@ impl Checker for FifoInversion {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        let blur = epsilon(history).saturating_add(UNIT + history.clocks.widest);
+        let tolerance = epsilon(history).saturating_add(UNIT + history.clocks.widest);
         for queue in history.queued.chunk_by(|one, next| one.key == next.key) {
             let holds = history.holds_of(queue[0].key);
             let mut served = holds.iter().peekable();
             // The latest arrival among those served so far, and among the writers of these.
             let (mut latest, mut latest_writer): (Option<&Hold>, Option<&Hold>) = (None, None);
             for waiter in queue.iter().filter(|waiter| !is_faulted(history, waiter)) {
-                while let Some(hold) =
-                    served.next_if(|hold| hold.start.saturating_add(blur) < waiter.request_sent)
+                while let Some(hold) = served
+                    .next_if(|hold| hold.start.saturating_add(tolerance) < waiter.request_sent)
                 {
                     let later = |known: &&Hold| known.wait_start() > hold.wait_start();
                     latest = latest.filter(later).or(Some(hold));
@@ -37,7 +38,7 @@ impl Checker for FifoInversion {
                 tally.expose(1);
                 let rival = if waiter.shared { latest_writer } else { latest };
                 if let Some(rival) = rival
-                    && rival.wait_start() > waiter.acknowledged.saturating_add(blur)
+                    && rival.wait_start() > waiter.acknowledged.saturating_add(tolerance)
                 {
                     tally.breach_at(rival.start, || describe(holds, waiter, rival));
                 }

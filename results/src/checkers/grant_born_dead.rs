@@ -1,4 +1,4 @@
-//! A20: the lease had ended before it was handed out.
+//! A20: the lease had expired before acquire returned.
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Millis, Named, Tally, granted};
@@ -6,7 +6,8 @@ use crate::history::event::Released;
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
 
-/// Compares when acquire returned with until when the lease is good. *Exposures* are grants.
+/// Compares the time at which acquire returned with the end of the lease. Opportunities are
+/// acquisitions.
 pub(crate) struct GrantBornDead;
 
 impl Checker for GrantBornDead {
@@ -17,7 +18,7 @@ impl Checker for GrantBornDead {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         tally.expose(history.holds.len() as u64);
-        let dead = |hold: &&Hold| hold.start >= hold.valid_until() && !had_it_after_all(hold);
+        let dead = |hold: &&Hold| hold.start >= hold.valid_until() && !held_until_release(hold);
         for hold in history.holds.iter().filter(dead) {
             tally.breach_at(hold.start, || {
                 let what = format!(
@@ -33,8 +34,8 @@ impl Checker for GrantBornDead {
     }
 }
 
-/// Whether the answer came after the end of the lease, and the server, which began to count when the request arrived, still kept the lock
-/// for its holder when he gave it back.
-fn had_it_after_all(hold: &Hold) -> bool {
+/// Whether the release found the lock still held although the reply arrived after the client's
+/// lease end. This happens because the server starts the lease only when the request arrives.
+fn held_until_release(hold: &Hold) -> bool {
     hold.release == Released::Removed as u8 && hold.request_sent() <= hold.valid_until()
 }

@@ -1,4 +1,4 @@
-//! A6: something of a lock outlived its users.
+//! A6: lock state remained on the server after its clients finished.
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Tally, called, granted, released, reported};
@@ -7,8 +7,8 @@ use crate::history::event::{Event, Released};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
 
-/// Counts what was left on the lock's server after quiescence and will never go away by itself, unless only callers can have
-/// left it that were cancelled because the trial was over. *Exposures* are grants.
+/// Counts the lock objects that remain after the trial and never expire, except those that only
+/// waiters cancelled at the end of the trial can have left. Opportunities are acquisitions.
 pub(crate) struct Leak;
 
 impl Checker for Leak {
@@ -22,16 +22,16 @@ impl Checker for Leak {
         let Some(leftovers) = &history.aftermath.leftovers else {
             return tally.undecided(history, "the server was not checked for leftover lock state");
         };
-        let mut ours = false;
+        let mut left_by_cancelled = false;
         for leftover in leftovers.iter().filter(|leftover| leftover.expires_in_ms.is_none()) {
-            if called_off(history, &leftover.name) {
-                ours = true;
+            if only_cancelled_waiters_explain(history, &leftover.name) {
+                left_by_cancelled = true;
                 continue;
             }
             let what = format!("`{}` was left on the server and never expires", leftover.name);
             tally.breach(1, || (what, last_user(history, &leftover.name)));
         }
-        if ours {
+        if left_by_cancelled {
             let reason = "the leftover state may belong to waiting clients that were cancelled at the end of the trial";
             return tally.undecided(history, reason);
         }
@@ -39,40 +39,42 @@ impl Checker for Leak {
     }
 }
 
-/// Whether only callers can have left `name` behind that were cancelled while they waited: every grant of its key was given
-/// back, and nobody else died there, or heard nothing.
-fn called_off(history: &History, name: &str) -> bool {
+/// Whether only cancelled waiters can have left the object `name`: every hold of its key was
+/// released, and no other acquire has an unknown outcome.
+fn only_cancelled_waiters_explain(history: &History, name: &str) -> bool {
     let Some(key) = key_of(name) else { return false };
-    let given_back =
+    let was_released =
         |hold: &Hold| reported(hold, Released::Removed) || reported(hold, Released::NotHeld);
     of_key(&history.waits, key).iter().any(|wait| wait.perhaps)
-        && unheard(history, key).is_none()
-        && history.holds_of(key).iter().all(given_back)
+        && last_unknown_acquire(history, key).is_none()
+        && history.holds_of(key).iter().all(was_released)
 }
 
-/// The last who perhaps was granted `key` and never heard of it, those apart whom the end of the trial cancelled.
-fn unheard(history: &History, key: u32) -> Option<&Wait> {
+/// The last acquire of `key` with an unknown outcome, excluding those cancelled at the end of the
+/// trial.
+fn last_unknown_acquire(history: &History, key: u32) -> Option<&Wait> {
     of_key(&history.waits, key)
         .iter()
         .rev()
         .find(|wait| wait.perhaps && !history.was_cancelled(wait))
 }
 
-/// What the last one did that may have left `name` behind: of its key, the last grant that is not known to have been
-/// removed, or else who perhaps was granted it and never heard of it, or else the last grant of all.
+/// The events of the operation most likely to have left the object `name`. In order of preference,
+/// that is its key's last hold without a confirmed removal, the last acquire with an unknown
+/// outcome, or the last hold.
 fn last_user(history: &History, name: &str) -> Vec<Event> {
     let Some(key) = key_of(name) else { return Vec::new() };
     let holds = || history.holds_of(key).iter().rev();
     let open = holds().find(|hold| !reported(hold, Released::Removed));
-    if let (None, Some(wait)) = (open, unheard(history, key)) {
+    if let (None, Some(wait)) = (open, last_unknown_acquire(history, key)) {
         return vec![called(wait.op, key, wait.from)];
     }
     let Some(hold) = open.or_else(|| holds().next()) else { return Vec::new() };
     [granted(hold)].into_iter().chain(released(hold)).collect()
 }
 
-/// The key that an object belongs to: the first number that stands by itself in its name, as in `3`, `3/lock-0000000007` and
-/// `redisson_lock_queue:{3}`.
+/// The key that an object belongs to: the first purely numeric segment of its name, as in `3`,
+/// `3/lock-0000000007` and `redisson_lock_queue:{3}`.
 fn key_of(name: &str) -> Option<u32> {
     name.split([':', '/', '{', '}']).find_map(|part| part.parse().ok())
 }
@@ -84,7 +86,7 @@ mod tests {
     use crate::history::event::OpId;
 
     #[test]
-    fn whatever_a_lock_calls_what_it_left_its_last_user_is_named() {
+    fn leak_names_the_last_holder_for_every_naming_scheme() {
         let holds = [(5, 2), (6, 3), (7, 4)];
         let holds = holds.map(|(worker, key)| Hold::begun(OpId::new(worker, 0), key, 10));
         let history = History::new(holds.to_vec(), Vec::new(), 8);

@@ -6,8 +6,9 @@ use crate::analysis::tally::{Named, Tally, granted, released, reported};
 use crate::history::event::{Released, flags};
 use crate::history::verdict::{Finding, ViolationKind};
 
-/// Counts holders that wrote, or released "successfully", after another client had taken over their lock, and whose
-/// client had signalled no loss by the time of the release. *Exposures* are contended exclusive acquisitions.
+/// Counts holders that wrote, or released "successfully", after another client had taken over their
+/// lock, and whose client had signalled no loss by the time of the release. Opportunities are
+/// contended exclusive acquisitions.
 pub(crate) struct LossUnnoticed;
 
 impl Checker for LossUnnoticed {

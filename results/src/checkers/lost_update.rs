@@ -1,4 +1,4 @@
-//! A8: an acknowledged change is gone.
+//! A8: an acknowledged stock decrement was lost.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -10,13 +10,15 @@ use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::workload::late_write;
 
-/// How many of the forgotten operations are shown.
+/// The maximum number of operations shown as evidence.
 const SHOWN: usize = 2;
 
-/// Looks at the pools of each key in two ways, and counts what shows more: the takings that the counter forgot (or
-/// took for more than they were), and the takings that a caller was told had succeeded and that stand in no pool of
-/// their key. What the counter may have forgotten because a caller was cut short is held against nobody. *Exposures* are
-/// distinct takings.
+/// Checks the stock of each key in two ways, and reports the larger count: the difference between
+/// the counter and the logged decrements, and the acknowledged decrements that are missing from the
+/// log.
+///
+/// Differences that an interrupted operation could explain are excused. Opportunities are distinct
+/// decrements.
 pub(crate) struct LostUpdate;
 
 impl Checker for LostUpdate {
@@ -34,17 +36,17 @@ impl Checker for LostUpdate {
             by_key.entry(pool.key).or_default().push(pool);
         }
         for pools in by_key.values() {
-            judge(history, pools, &mut tally);
+            check_pools(history, pools, &mut tally);
         }
         tally.conclude(history, "the counter was never decremented")
     }
 }
 
-/// Judges the pools of one key.
-fn judge(history: &History, pools: &[&Pool], tally: &mut Tally) {
+/// Checks the pools of one key.
+fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
     let mut taken: HashSet<OpId> = HashSet::new();
     let mut miscounted = 0;
-    let mut words = Vec::new();
+    let mut messages = Vec::new();
     for pool in pools {
         let distinct: HashSet<OpId> = pool.takings.iter().copied().collect();
         let counted = pool.initial.saturating_sub(pool.remaining);
@@ -54,7 +56,7 @@ fn judge(history: &History, pools: &[&Pool], tally: &mut Tally) {
             difference => difference.saturating_sub(late_write::forgotten(history, pool)),
         };
         if difference > 0 {
-            words.push(format!(
+            messages.push(format!(
                 "{}: the counter went from {} to {}, but {} were deducted",
                 pool.name,
                 pool.initial,
@@ -67,25 +69,26 @@ fn judge(history: &History, pools: &[&Pool], tally: &mut Tally) {
         taken.extend(distinct);
     }
     let acknowledged = pools.iter().flat_map(|pool| &pool.acknowledged);
-    let forgotten: Vec<OpId> = acknowledged.filter(|op| !taken.contains(op)).copied().collect();
-    if let Some(first) = forgotten.first() {
-        words.push(format!(
+    let missing: Vec<OpId> = acknowledged.filter(|op| !taken.contains(op)).copied().collect();
+    if let Some(first) = missing.first() {
+        messages.push(format!(
             "{} of the acknowledged decrements are missing, the first from {}",
-            forgotten.len(),
+            missing.len(),
             Named(*first)
         ));
     }
-    // No taking was seen, and yet one was acknowledged: that was a chance to lose it.
-    tally.expose(forgotten.len() as u64);
-    let count = miscounted.max(forgotten.len() as u64);
+    // These decrements are not in the log, so they have not been counted as opportunities yet.
+    tally.expose(missing.len() as u64);
+    let count = miscounted.max(missing.len() as u64);
     if count > 0 {
-        let behind =
-            || if forgotten.is_empty() { collision(history, pools) } else { forgotten.clone() };
-        tally.breach(count, || (words.join("; "), evidence(history, &behind())));
+        let involved =
+            || if missing.is_empty() { collision(history, pools) } else { missing.clone() };
+        tally.breach(count, || (messages.join("; "), evidence(history, &involved())));
     }
 }
 
-/// Two takings from `pools` one of which was written between what the other had read and what it wrote, if there are.
+/// Finds two decrements of which one was written between the read and the write of the other. Empty
+/// if there are none.
 fn collision(history: &History, pools: &[&Pool]) -> Vec<OpId> {
     let takings: HashSet<OpId> = pools.iter().flat_map(|pool| &pool.takings).copied().collect();
     let written = history.holds.iter().filter(|hold| hold.wrote != 0 && takings.contains(&hold.op));
@@ -95,8 +98,8 @@ fn collision(history: &History, pools: &[&Pool]) -> Vec<OpId> {
     written.windows(2).find(collide).map_or_else(Vec::new, |pair| vec![pair[0].op, pair[1].op])
 }
 
-fn evidence(history: &History, forgotten: &[OpId]) -> Vec<Event> {
-    let forgotten = &forgotten[..forgotten.len().min(SHOWN)];
-    let holds = history.holds.iter().filter(|hold| forgotten.contains(&hold.op));
+fn evidence(history: &History, missing: &[OpId]) -> Vec<Event> {
+    let missing = &missing[..missing.len().min(SHOWN)];
+    let holds = history.holds.iter().filter(|hold| missing.contains(&hold.op));
     holds.take(SHOWN).flat_map(|hold| [granted(hold), ended(hold)]).collect()
 }

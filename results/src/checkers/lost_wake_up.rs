@@ -1,4 +1,4 @@
-//! A18: free, wanted, and nobody woken.
+//! A18: a lock stayed free while a client waited for it.
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
@@ -9,28 +9,33 @@ use crate::history::event::{Event, Nanos, OpId};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
 
-/// Looks for gaps in which a lock was certainly free while somebody waited for it, longer than the bound.
+/// Finds gaps longer than the bound in which a lock was certainly free while a client waited for
+/// it.
 ///
-/// A lock is certainly free from when every earlier grant was given back (its release was answered; or, without an
-/// answer, its lease and one more of the same length had run out), until a request was sent that a later grant
-/// answers. An acquire that ended without an answer may have left a grant behind that nobody believes in: a gap is judged
-/// until the first of them was called, if it ended after the grant before the gap. Nor is a gap judged while a fault kept
-/// one of those who waited from taking the lock, or while the whole host stood still. *Exposures* are gaps, as far as they
-/// are judged, that began with somebody waiting; and those that ended with a grant sooner than any lease ends: there,
-/// nobody who died without an answer can have had the lock, because he could only have lost it with its lease.
+/// A lock is certainly free from the end of all earlier holds until the next successful request is
+/// sent. A hold ends with its release reply or, without a reply, after its lease and one more lease
+/// length.
+///
+/// An acquire with an unknown outcome may hold the lock. If it ended after the acquisition before a
+/// gap, the gap is checked only until that acquire was called. Time in which a fault obstructed a
+/// waiter, or the whole host stalled, is excluded.
+///
+/// Opportunities are checked gaps that began with a client waiting. They include gaps that ended in
+/// an acquisition sooner than any lease could expire: an unanswered acquire cannot have held the
+/// lock there, because only expiry would have freed it.
 pub(crate) struct LostWakeUp {
     /// How long a waiter of a free lock may sleep, in nanoseconds.
     pub(crate) bound_ns: Nanos,
 }
 
-/// A time in which a lock was certainly free, and who waited longest meanwhile.
+/// An interval in which a lock was certainly free, and the operation that waited longest in it.
 struct Gap {
-    /// Place of the last hold before it.
+    /// Index of the last hold before the gap.
     after: usize,
     waiter: OpId,
     from: Nanos,
     to: Nanos,
-    /// Whether it counts as an exposure.
+    /// Whether it counts as an opportunity.
     exposed: bool,
 }
 
@@ -54,7 +59,7 @@ impl Checker for LostWakeUp {
             }
             for gap in gaps.into_iter().filter(|gap| gap.length() > self.bound_ns) {
                 if history.host.awake(gap.from, gap.to) > bound {
-                    tally.breach_at(gap.from, || self.tell(holds, &gap));
+                    tally.breach_at(gap.from, || self.describe(holds, &gap));
                 } else if gap.exposed {
                     tally.excuse();
                 }
@@ -65,19 +70,20 @@ impl Checker for LostWakeUp {
 }
 
 impl LostWakeUp {
-    /// The gaps of one key that were longer than the bound, the last first.
+    /// The gaps of one key that are longer than the bound, latest first.
     fn gaps(&self, holds: &[Hold], waits: &[Wait], margin: Nanos, tally: &mut Tally) -> Vec<Gap> {
-        let mut free = FreeFrom::new(holds);
-        let mut ghosts = Ghosts::new(waits);
+        let mut free = HoldEnds::new(holds);
+        let mut unknown = UnknownAcquires::new(waits);
         let ends = latest_ends(waits);
-        let lease = if ghosts.any_unanswered() { shortest_lease(holds) } else { 0 };
+        let lease = if unknown.any_unanswered() { shortest_lease(holds) } else { 0 };
         let mut gaps = Vec::new();
-        // Of the grants after the gap: the first request, and who waited longest.
+        // Among the holds after the gap: the earliest successful request, and the earliest acquire
+        // call with its operation.
         let (mut sent, mut first) = (Nanos::MAX, (Nanos::MAX, OpId(0)));
         for (after, hold) in holds.iter().enumerate().rev() {
             let begin = free.at(after);
-            let free = sent.min(ghosts.first_since(hold.start.saturating_sub(margin)));
-            let until = free.min(ghosts.unanswered);
+            let free = sent.min(unknown.first_since(hold.start.saturating_sub(margin)));
+            let until = free.min(unknown.unanswered);
             let brief = || {
                 holds.get(after + 1).is_some_and(|next| next.start < begin.saturating_add(lease))
             };
@@ -98,7 +104,7 @@ impl LostWakeUp {
         gaps
     }
 
-    fn tell(&self, holds: &[Hold], gap: &Gap) -> (String, Vec<Event>) {
+    fn describe(&self, holds: &[Hold], gap: &Gap) -> (String, Vec<Event>) {
         let before = &holds[gap.after];
         let what = format!(
             "key {} was free and {} waited for it for {}, longer than {}",
@@ -120,115 +126,118 @@ impl Gap {
     }
 }
 
-/// The acquires of a key of which nobody knows whether they were granted, asked for from the last to the first.
-struct Ghosts {
-    /// When each that came to an end did so, and was called; by end.
-    unused: Vec<(Nanos, Nanos)>,
-    /// The first call of those that were asked for.
-    first: Nanos,
-    /// The first call of those that never came to an end; `Nanos::MAX` if there is none.
+/// Acquires of one key with an unknown outcome. Query in descending time order.
+struct UnknownAcquires {
+    /// The end and call time of those that returned and that no query has reached yet, sorted by
+    /// end.
+    by_end: Vec<(Nanos, Nanos)>,
+    /// The earliest call among those that queries have reached.
+    earliest_call: Nanos,
+    /// The earliest call among those that never returned; `Nanos::MAX` if there is none.
     unanswered: Nanos,
 }
 
-impl Ghosts {
+impl UnknownAcquires {
     fn new(waits: &[Wait]) -> Self {
-        let (mut unused, mut unanswered) = (Vec::new(), Nanos::MAX);
-        for ghost in waits.iter().filter(|wait| wait.perhaps) {
-            if ghost.unanswered {
-                unanswered = unanswered.min(ghost.from);
+        let (mut by_end, mut unanswered) = (Vec::new(), Nanos::MAX);
+        for wait in waits.iter().filter(|wait| wait.perhaps) {
+            if wait.unanswered {
+                unanswered = unanswered.min(wait.from);
             } else {
-                unused.push((ghost.to, ghost.from));
+                by_end.push((wait.to, wait.from));
             }
         }
-        unused.sort_unstable();
-        Self { unused, first: Nanos::MAX, unanswered }
+        by_end.sort_unstable();
+        Self { by_end, earliest_call: Nanos::MAX, unanswered }
     }
 
     const fn any_unanswered(&self) -> bool {
         self.unanswered != Nanos::MAX
     }
 
-    /// When the first of those that ended at `time` or later was called.
+    /// The earliest call among the acquires that returned at `time` or later.
     fn first_since(&mut self, time: Nanos) -> Nanos {
-        while let Some((_, from)) = self.unused.pop_if(|(to, _)| *to >= time) {
-            self.first = self.first.min(from);
+        while let Some((_, from)) = self.by_end.pop_if(|(to, _)| *to >= time) {
+            self.earliest_call = self.earliest_call.min(from);
         }
-        self.first
+        self.earliest_call
     }
 }
 
-/// From when each of the holds of a key and all before it certainly were over, asked for from the last to the first.
+/// For each hold of a key, the time by which it and all earlier holds had certainly ended. Query in
+/// descending order.
 ///
-/// Kept for one part of the holds at a time: a time per hold would be as much again as an eighth of the history.
-struct FreeFrom<'a> {
+/// The times are computed for one chunk of holds at a time, because storing all of them would add
+/// an eighth to the history's memory.
+struct HoldEnds<'a> {
     holds: &'a [Hold],
-    /// For each part, the answer for all holds before it.
+    /// For each chunk, the latest end of all holds before it.
     before: Vec<Nanos>,
-    /// Which part is at hand, and its answers.
-    part: usize,
-    answers: Vec<Nanos>,
+    /// The index of the cached chunk, whose times are in `times`.
+    chunk: usize,
+    times: Vec<Nanos>,
 }
 
-impl<'a> FreeFrom<'a> {
-    /// Holds per part.
-    const PART: usize = 4096;
+impl<'a> HoldEnds<'a> {
+    /// Holds per chunk.
+    const CHUNK: usize = 4096;
 
     fn new(holds: &'a [Hold]) -> Self {
         let mut latest = 0;
-        let before = holds.chunks(Self::PART).map(|part| {
+        let before = holds.chunks(Self::CHUNK).map(|chunk| {
             let before = latest;
-            latest = part.iter().map(over_by).fold(latest, Nanos::max);
+            latest = chunk.iter().map(ended_by).fold(latest, Nanos::max);
             before
         });
-        Self { holds, before: before.collect(), part: usize::MAX, answers: Vec::new() }
+        Self { holds, before: before.collect(), chunk: usize::MAX, times: Vec::new() }
     }
 
-    /// For the hold at `place`; `Nanos::MAX` if it is not known.
+    /// The time for the hold at `index`; `Nanos::MAX` if unknown.
     #[inline]
-    fn at(&mut self, place: usize) -> Nanos {
-        if place / Self::PART != self.part {
-            self.turn_to(place / Self::PART);
+    fn at(&mut self, index: usize) -> Nanos {
+        if index / Self::CHUNK != self.chunk {
+            self.load_chunk(index / Self::CHUNK);
         }
-        self.answers[place % Self::PART]
+        self.times[index % Self::CHUNK]
     }
 
-    fn turn_to(&mut self, part: usize) {
-        let end = self.holds.len().min((part + 1) * Self::PART);
-        let mut latest = self.before[part];
-        self.answers.clear();
-        self.answers.extend(self.holds[part * Self::PART..end].iter().map(|hold| {
-            latest = latest.max(over_by(hold));
+    fn load_chunk(&mut self, chunk: usize) {
+        let end = self.holds.len().min((chunk + 1) * Self::CHUNK);
+        let mut latest = self.before[chunk];
+        self.times.clear();
+        self.times.extend(self.holds[chunk * Self::CHUNK..end].iter().map(|hold| {
+            latest = latest.max(ended_by(hold));
             latest
         }));
-        self.part = part;
+        self.chunk = chunk;
     }
 }
 
-/// The shortest of the leases of `holds`.
 fn shortest_lease(holds: &[Hold]) -> Nanos {
     holds.iter().map(lease).min().unwrap_or_default()
 }
 
-/// How long the lease of `hold` was, from when it was asked for.
+/// The length of the lease of `hold`, counted from its request.
 fn lease(hold: &Hold) -> Nanos {
     hold.valid_until().saturating_sub(hold.request_sent())
 }
 
-/// By when `hold` certainly was over: when its release was answered, or else its lease and one more of the same length
-/// had run out.
+/// The time by which `hold` had certainly ended: its release reply or, without one, its end plus
+/// one lease length, and at least the end of its lease.
 #[inline]
-fn over_by(hold: &Hold) -> Nanos {
+fn ended_by(hold: &Hold) -> Nanos {
     hold.release_return()
         .unwrap_or_else(|| hold.end().saturating_add(lease(hold)).max(hold.valid_until()))
 }
 
-/// Whether one of `waits` was going on at `time`.
+/// Whether any of `waits` was in progress at `time`.
 fn waiting_at(time: Nanos, waits: &[Wait], ends: &[Nanos]) -> bool {
     let begun = waits.partition_point(|wait| wait.from <= time);
     begun > 0 && ends[begun - 1] > time
 }
 
-/// Who of `waits` waited longest between `from` and `to`, and from when to when.
+/// The wait with the longest intersection with `from..to`: its operation, and the start and end of
+/// that intersection.
 fn longest_wait(
     from: Nanos,
     to: Nanos,
@@ -236,8 +245,8 @@ fn longest_wait(
     ends: &[Nanos],
 ) -> Option<(OpId, Nanos, Nanos)> {
     let begun = waits.partition_point(|wait| wait.from < to);
-    let overlapping = (0..begun).rev().take_while(|&place| ends[place] > from);
-    let parts = overlapping.map(|place| &waits[place]).filter(|wait| wait.to > from);
+    let overlapping = (0..begun).rev().take_while(|&index| ends[index] > from);
+    let parts = overlapping.map(|index| &waits[index]).filter(|wait| wait.to > from);
     parts
         .map(|wait| (wait.op, wait.from.max(from), wait.to.min(to)))
         .max_by_key(|part| part.2 - part.1)

@@ -30,7 +30,7 @@ mod stale_write_accepted;
 mod starvation;
 mod token_not_monotonic;
 
-/// The checker behind an entry of `checks`.
+/// Returns the checker that implements `check`.
 pub fn checker(check: &Check) -> Box<dyn Checker> {
     match check {
         Check::MutualExclusion => Box::new(mutual_exclusion::MutualExclusion),
@@ -65,7 +65,7 @@ pub fn checker(check: &Check) -> Box<dyn Checker> {
     }
 }
 
-/// What each of `checks` finds in `history`, in their order.
+/// Runs each of `checks` on `history`, and returns the findings in the same order.
 pub fn all_findings(checks: &[Check], history: &History) -> Vec<Finding> {
     checks.iter().map(|check| checker(check).check(history)).collect()
 }

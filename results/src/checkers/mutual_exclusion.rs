@@ -4,7 +4,7 @@ use crate::analysis::checker::{Checker, History};
 use crate::analysis::overlaps;
 use crate::history::verdict::{Finding, ViolationKind};
 
-/// Counts the pairs of holds that [`overlaps`] finds, of a lock that everybody wants alone.
+/// Counts the overlapping pairs of holds of an exclusive lock; see [`overlaps`].
 pub(crate) struct MutualExclusion;
 
 impl Checker for MutualExclusion {
@@ -25,7 +25,7 @@ mod tests {
     use crate::history::hold::Hold;
 
     #[test]
-    fn whoever_never_looked_at_his_lease_is_not_said_to_have_been_alone() {
+    fn unchecked_lease_is_not_reported_as_lack_of_contention() {
         let reason = |flags: u16, contended: bool| {
             let mut history = History::default();
             let mut hold = Hold::begun(OpId::new(1, 0), 0, 10);

@@ -1,4 +1,4 @@
-//! A4: a release removed somebody else's grant.
+//! A4: a release removed another client's lock.
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
@@ -7,13 +7,16 @@ use crate::history::event::{Event, Released};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
 
-/// Convicts a release that reported a removal although its own grant had been replaced before it left.
+/// Counts releases that reported a removal although the client's own lock had been replaced before
+/// the release was sent.
 ///
-/// If the request of a later grant was sent after ours had returned, and that grant returned before we called release,
-/// then the lock service replaced our grant by the other in between: what our release removed was not ours. Both
-/// instants were read on the callers' side of the request, so a slow network cannot make an innocent release guilty; nor
-/// can clocks that differ, because the order must be longer than they do.
-/// *Exposures* are contended exclusive grants whose release said whether it removed anything.
+/// Suppose B's successful request was sent after A's acquire returned, and B's acquire returned
+/// before A called release. The server then replaced A's lock with B's in between, so whatever A's
+/// release removed was not A's lock. All these times are taken by the clients, so network delay
+/// cannot cause a false violation. Clock skew cannot either, because the times must differ by at
+/// least the clock margin.
+///
+/// Opportunities are contended exclusive holds whose release reported whether it removed anything.
 pub(crate) struct NonOwnerRelease;
 
 impl Checker for NonOwnerRelease {
@@ -34,7 +37,7 @@ impl Checker for NonOwnerRelease {
                     tally
                         .by(history.clocks.proof(hold.op, successor.op))
                         .breach_at(hold.release_call().unwrap_or(hold.end()), || {
-                            tell(hold, successor)
+                            describe(hold, successor)
                         });
                 }
             }
@@ -43,7 +46,7 @@ impl Checker for NonOwnerRelease {
     }
 }
 
-fn tell(hold: &Hold, successor: &Hold) -> (String, Vec<Event>) {
+fn describe(hold: &Hold, successor: &Hold) -> (String, Vec<Event>) {
     let what = format!(
         "the release of {} removed another client's lock on key {}: {} had acquired it in between",
         Named(hold.op),

@@ -1,4 +1,4 @@
-//! A10: admitted more than the rule allows.
+//! A10: a rate limiter admitted more requests than its rule allows.
 
 use std::collections::HashMap;
 
@@ -11,13 +11,16 @@ use crate::history::verdict::{Finding, Proof, ViolationKind};
 use crate::workload::allowance::{Decision, replay};
 use crate::workload::lapse::{Pair, too_close, wanted};
 
-/// Holds the admissions of each user against the rule, exactly: at most the limit in each aligned window (fixed), in
-/// every half-open stretch of a window (sliding log), or at most burst + rate x time in every stretch (token bucket).
-/// A breach is an admission that found no room, everybody before it counted. Where the lock itself is the limit, it is
-/// an admission whose grant was certainly less than a window away from another one's.
+/// Checks each user's admissions exactly against the rule: at most the limit in each aligned window
+/// (fixed) or in every half-open interval of one window (sliding log), or at most burst + rate x
+/// time in every interval (token bucket).
 ///
-/// *Exposures* are the decisions that found at most one place left: before that nobody can come in that should not.
-/// Where the lock is the limit, they are the grants that somebody else asked for within their window.
+/// A violation is an admission for which the earlier admissions left no capacity. If the lock
+/// itself is the limiter, it is an acquisition certainly less than a window away from another.
+///
+/// Opportunities are decisions with at most one slot left, because no earlier one can exceed the
+/// limit. If the lock is the limiter, they are acquisitions that another client contended for
+/// within their window.
 pub(crate) struct OverAdmission;
 
 impl Checker for OverAdmission {
@@ -33,11 +36,11 @@ impl Checker for OverAdmission {
         let mut set_back = false;
         for set in sets {
             if set.lapse {
-                lapsing(history, set, &mut tally);
+                check_lock_as_limiter(history, set, &mut tally);
             } else if set.clock_set_back {
                 set_back = true;
             } else {
-                counting(history, set, &mut tally);
+                check_counter(history, set, &mut tally);
             }
         }
         if set_back {
@@ -48,8 +51,8 @@ impl Checker for OverAdmission {
     }
 }
 
-fn counting(history: &History, set: &Admissions, tally: &mut Tally) {
-    // The admission of a caller that was cut short may have arrived when others had decided without it.
+fn check_counter(history: &History, set: &Admissions, tally: &mut Tally) {
+    // The write of an interrupted operation may have arrived after others had decided without it.
     let mut certain = set.clone();
     certain.admitted.retain(|one| !history.interrupted(one.op));
     replay(&certain, |decision, left| {
@@ -57,13 +60,14 @@ fn counting(history: &History, set: &Admissions, tally: &mut Tally) {
         if let Decision::Admitted(one) = decision
             && left < 1
         {
-            tally.breach(1, || tell(history, &certain, one));
+            tally.breach(1, || describe(history, &certain, one));
         }
     });
 }
 
-/// The admission itself may be innocent: it names as well whose write made the register forget somebody.
-fn tell(history: &History, set: &Admissions, one: &Admitted) -> (String, Vec<Event>) {
+/// Describes an excess admission. That operation may have behaved correctly, so the message also
+/// names the one whose write hid an earlier admission.
+fn describe(history: &History, set: &Admissions, one: &Admitted) -> (String, Vec<Event>) {
     let mut what = format!(
         "{}: {} was admitted at {} µs on the resource store's clock, exceeding the limit of {}",
         set.name,
@@ -82,8 +86,9 @@ fn tell(history: &History, set: &Admissions, one: &Admitted) -> (String, Vec<Eve
     (what, evidence)
 }
 
-/// Why the register had room for `one` although the rule had none: somebody who had decided before it wrote after it had
-/// looked, or had undone before what others had written; and how.
+/// Finds the operation that made the resource show spare capacity to `one`, and says how. It was
+/// admitted earlier, and either wrote only after `one` had read, or overwrote other clients'
+/// updates.
 fn culprit<'a>(
     history: &'a History,
     set: &Admissions,
@@ -105,7 +110,7 @@ fn culprit<'a>(
     Some((undone[1], "had overwritten updates made since its read"))
 }
 
-fn lapsing(history: &History, set: &Admissions, tally: &mut Tally) {
+fn check_lock_as_limiter(history: &History, set: &Admissions, tally: &mut Tally) {
     tally.expose(wanted(history, set));
     for Pair { earlier, later, apart } in too_close(history, set) {
         tally.by(Proof::ClockBounds).breach(1, || {

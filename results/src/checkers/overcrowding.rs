@@ -1,4 +1,5 @@
-//! A10 at a resource that stands only so many: more of them were there at one time, by the steps of the witness.
+//! A10 for a concurrency limit: too many clients were inside a resource at once, according to the
+//! resource store's sequence numbers.
 
 use std::cmp::Reverse;
 
@@ -10,12 +11,12 @@ use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::workload::permits::{scarce, visit};
 
-/// Counts every visitor who came when as many as the resource stands were there already.
+/// Counts the clients that entered a resource that was already at its limit.
 ///
-/// A visit lasts from the step in which the witness let the caller in to the one in which it noted that the visit was over.
-/// So no clock is asked; a visitor who never came to the end of its visit counts for nobody. *Exposures* are as for permits.
+/// A visit lasts from the sequence number of its entry to that of its recorded end, so no clock is
+/// involved. Unfinished visits are ignored. Opportunities are counted as for `permit-over-issue`.
 pub(crate) struct Overcrowding {
-    /// How many the resource stands at one time.
+    /// The maximum number of concurrent clients.
     pub(crate) limit: u32,
 }
 
@@ -31,7 +32,7 @@ impl Checker for Overcrowding {
                 if others.len() >= self.limit as usize {
                     tally.breach_at(visitor.start, || {
                         let first = others.peek().map(|Reverse((_, op))| *op);
-                        self.tell(visitor, holds.iter().find(|hold| Some(hold.op) == first))
+                        self.describe(visitor, holds.iter().find(|hold| Some(hold.op) == first))
                     });
                 }
             });
@@ -45,7 +46,7 @@ impl Checker for Overcrowding {
 }
 
 impl Overcrowding {
-    fn tell(&self, visitor: &Hold, other: Option<&Hold>) -> (String, Vec<Event>) {
+    fn describe(&self, visitor: &Hold, other: Option<&Hold>) -> (String, Vec<Event>) {
         let what = format!(
             "{} entered resource {} in step {}, while {} or more clients were already inside",
             Named(visitor.op),

@@ -1,4 +1,4 @@
-//! A7: more sold than there was.
+//! A7: more units were sold than were in stock.
 
 use std::collections::HashSet;
 
@@ -9,12 +9,13 @@ use crate::history::event::OpId;
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::workload::late_write;
 
-/// How many of the takers that came too late are shown.
+/// The maximum number of excess sales shown as evidence.
 const SHOWN: usize = 2;
 
-/// Compares the distinct takings of each pool with what there was; the same operation twice is one taking. What was there
-/// again because the write of a caller that was cut short came late is held against nobody.
-/// *Exposures* are the takings of pools that were exhausted: nothing can be oversold before.
+/// Compares the sales of each pool with its initial stock. Each operation counts once. Stock that
+/// the late write of an interrupted operation restored is excused.
+///
+/// Opportunities are the sales of pools that sold out, because no other pool can be oversold.
 pub(crate) struct Oversell;
 
 impl Checker for Oversell {
@@ -53,7 +54,7 @@ impl Checker for Oversell {
     }
 }
 
-/// The takings of `pool`, each once, in order of their first appearance.
+/// The operations that decremented `pool`, without duplicates, in order of first appearance.
 fn distinct(pool: &Pool) -> Vec<OpId> {
     let mut seen = HashSet::with_capacity(pool.takings.len());
     pool.takings.iter().copied().filter(|op| seen.insert(*op)).collect()

@@ -1,4 +1,4 @@
-//! A13: more holders than permits, or another number of permits in the end than at the beginning.
+//! A13: there were more holders than permits, or the number of permits changed.
 
 use crate::analysis::across;
 use crate::analysis::by_key::by_key;
@@ -10,11 +10,12 @@ use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
 use crate::workload::permits::{excused, scarce, sweep};
 
-/// Counts every grant with which more definite holds of one key lasted at the same time than there are permits.
+/// Counts the acquisitions that raised the number of concurrent definite holds of a key above its
+/// permits.
 ///
-/// Then it holds the permits that could be had after everything had come to rest against those of the beginning: one more
-/// is a breach, and so is one less, unless an operation died, was cancelled or got no answer that may have it still.
-/// *Exposures* are grants that came while more operations wanted a permit than there are.
+/// It also compares the permits available after the trial with the initial number. A surplus is a
+/// violation. So is a deficit, unless an operation that died, was cancelled or got no reply may
+/// still hold the permit. Opportunities are acquisitions made while demand exceeded the permits.
 pub(crate) struct PermitOverIssue {
     /// How many permits each key has.
     pub(crate) limit: u32,
@@ -30,7 +31,7 @@ impl Checker for PermitOverIssue {
         for (holds, _) in by_key(&history.holds, &history.waits) {
             self.excess(history, holds, &mut tally);
         }
-        self.count_again(history, tally.by(Proof::Server));
+        self.check_final_count(history, tally.by(Proof::Server));
         let Some(exposures) = scarce(history, self.limit) else {
             return tally.undecided(history, &history.clocks.unresolved());
         };
@@ -57,7 +58,7 @@ impl PermitOverIssue {
                 let all = others.iter().copied().chain([hold]);
                 let at = others.iter().fold(hold.start, |at, other| at.max(other.start));
                 tally.by(proof).overlap(at, more_are_good(all, (at, margin), limit), || {
-                    self.tell(hold, others)
+                    self.describe(hold, others)
                 });
             }
         };
@@ -76,8 +77,8 @@ impl PermitOverIssue {
         });
     }
 
-    /// Compares the end with the beginning.
-    fn count_again(&self, history: &History, tally: &mut Tally) {
+    /// Compares the final number of permits with the initial one.
+    fn check_final_count(&self, history: &History, tally: &mut Tally) {
         for pool in history.aftermath.permits.iter().flatten() {
             let (Some(free), limit) = (pool.free, u64::from(self.limit)) else { continue };
             let gone = match limit.saturating_sub(free) {
@@ -95,7 +96,7 @@ impl PermitOverIssue {
         }
     }
 
-    fn tell(&self, hold: &Hold, others: &[&Hold]) -> (String, Vec<Event>) {
+    fn describe(&self, hold: &Hold, others: &[&Hold]) -> (String, Vec<Event>) {
         let what = format!(
             "{} acquired a permit for key {} while {} others held one, with a limit of {}",
             Named(hold.op),
@@ -103,7 +104,7 @@ impl PermitOverIssue {
             others.len(),
             self.limit
         );
-        // The one whose permit came back first: had it been back, there would have been room.
+        // Show the holder that ended first: had it already released, a permit would have been free.
         let first = others.iter().copied().min_by_key(|other| (other.end(), other.op));
         (what, first.into_iter().chain([hold]).flat_map(|one| [granted(one), ended(one)]).collect())
     }

@@ -8,8 +8,9 @@ use crate::history::event::flags;
 use crate::history::trial::Handoff;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
 
-/// Counts the periods in which a key was provably held although every client had released it. A key that is stuck for
-/// an unproved reason makes the verdict `unknown`. *Exposures* are acquisitions.
+/// Counts the periods in which a key was provably held although every client had released it. A key
+/// that is stuck for an unproved reason makes the verdict `unknown`. Opportunities are
+/// acquisitions.
 pub(crate) struct PhantomHold(pub(crate) Handoff);
 
 impl Checker for PhantomHold {

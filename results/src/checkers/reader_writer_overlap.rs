@@ -4,7 +4,8 @@ use crate::analysis::checker::{Checker, History};
 use crate::analysis::overlaps;
 use crate::history::verdict::{Finding, ViolationKind};
 
-/// Counts the pairs of holds that [`overlaps`] finds, of a lock that readers may share: each pair has a writer in it.
+/// Counts the overlapping pairs of holds of a read-write lock; see [`overlaps`]. Each pair includes
+/// a writer.
 pub(crate) struct ReaderWriterOverlap;
 
 impl Checker for ReaderWriterOverlap {
@@ -13,7 +14,7 @@ impl Checker for ReaderWriterOverlap {
     }
 
     fn check(&self, history: &History) -> Finding {
-        let nobody = "no contended acquisition involved a writer";
-        overlaps::judge(self.kind(), history, nobody)
+        let uncontended_reason = "no contended acquisition involved a writer";
+        overlaps::judge(self.kind(), history, uncontended_reason)
     }
 }

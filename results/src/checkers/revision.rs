@@ -1,4 +1,4 @@
-//! A8 in a document: a revision undid another, because it was made from an older one.
+//! A8 for documents: a write based on a stale revision overwrote a newer one.
 
 use std::collections::HashSet;
 
@@ -10,9 +10,9 @@ use crate::history::event::OpId;
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::workload::reading::{Undone, undone};
 
-/// Follows each document from revision to revision: each must be made from the one before.
+/// Checks that each revision of a document was based on the previous one.
 ///
-/// What operations did that died, were cancelled or never got an answer is held against nobody. *Exposures* are revisions.
+/// Operations that died, were cancelled or got no reply are excused. Opportunities are revisions.
 pub(crate) struct Revisions;
 
 impl Checker for Revisions {
@@ -31,17 +31,17 @@ impl Checker for Revisions {
                 tally.breach(1, || {
                     let ops = undone.before.map(|before| before.op).into_iter();
                     let ops: Vec<OpId> = ops.chain([undone.revision.op]).collect();
-                    (tell(document, &undone), evidence::of(history, &ops))
+                    (describe(document, &undone), evidence::of(history, &ops))
                 });
             }
-            let booked: HashSet<OpId> = document.revisions.iter().map(|one| one.op).collect();
-            evidence::forgotten(history, document.key, &booked, &mut tally);
+            let logged: HashSet<OpId> = document.revisions.iter().map(|one| one.op).collect();
+            evidence::forgotten(history, document.key, &logged, &mut tally);
         }
         tally.conclude(history, "nothing was written")
     }
 }
 
-fn tell(document: &Document, Undone { revision, before }: &Undone) -> String {
+fn describe(document: &Document, Undone { revision, before }: &Undone) -> String {
     let current = before.map_or(0, |before| before.seen + 1);
     let by = before.map(|before| format!(" by {}", Named(before.op))).unwrap_or_default();
     format!(

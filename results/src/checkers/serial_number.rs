@@ -1,4 +1,4 @@
-//! A8 in a series of numbers: a draw was forgotten, so that a number came twice, out of order, or never.
+//! A8 for serial numbers: a lost increment caused a number to be duplicated, reordered or skipped.
 
 use std::collections::HashSet;
 
@@ -10,12 +10,12 @@ use crate::history::event::OpId;
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::workload::numbers::Review;
 
-/// Follows the numbers of each series: each draw must follow from the one before, and the numbers must be used in the
-/// order in which they were drawn.
+/// Checks that each allocated number follows the previous one, and that numbers are used in the
+/// order of allocation.
 ///
-/// A number that was drawn and never used is a breach too, unless its operation died, was cancelled or never got an
-/// answer: a death between drawing and using leaves a gap under a perfect lock as well. What such operations did is
-/// held against nobody. *Exposures* are draws.
+/// A number that was allocated but never used is also a violation, unless its operation died, was
+/// cancelled or got no reply: a crash between allocation and use leaves a gap even under a correct
+/// lock. Anomalies caused by such operations are excused. Opportunities are allocations.
 pub(crate) struct SerialNumber;
 
 impl Checker for SerialNumber {
@@ -29,13 +29,13 @@ impl Checker for SerialNumber {
             return tally.undecided(history, "the protected resource could not be read");
         };
         for series in serials {
-            judge(history, series, &mut tally);
+            check_series(history, series, &mut tally);
         }
         tally.conclude(history, "no number was allocated")
     }
 }
 
-fn judge(history: &History, series: &Series, tally: &mut Tally) {
+fn check_series(history: &History, series: &Series, tally: &mut Tally) {
     tally.expose(series.drawn.len() as u64);
     let review = Review::of(series, history);
     if let Some(first) = review.out_of_order.first() {
@@ -64,11 +64,11 @@ fn judge(history: &History, series: &Series, tally: &mut Tally) {
             (what, evidence::of(history, &[first.op]))
         });
     }
-    let booked: HashSet<OpId> = series.drawn.iter().map(|drawn| drawn.op).collect();
-    evidence::forgotten(history, series.key, &booked, tally);
+    let logged: HashSet<OpId> = series.drawn.iter().map(|drawn| drawn.op).collect();
+    evidence::forgotten(history, series.key, &logged, tally);
 }
 
-/// Who else drew the number of `one`.
+/// Another operation that allocated the same number as `one`.
 fn others_with(drawn: &[Numbered], one: &Numbered) -> Option<OpId> {
     drawn.iter().find(|it| it.number == one.number && it.op != one.op).map(|it| it.op)
 }

@@ -7,8 +7,8 @@ use crate::analysis::tally::{Named, Tally, ended, granted};
 use crate::history::event::Nanos;
 use crate::history::verdict::{Finding, ViolationKind};
 
-/// Counts pairs of holds that two servers honoured at the same time. A holder that merely ran past its lease or session is
-/// not counted. *Exposures* are injections.
+/// Counts pairs of holds that two servers honoured at the same time. A holder that merely ran past
+/// its lease or session is not counted. Opportunities are injections.
 pub(crate) struct SplitGrant;
 
 impl Checker for SplitGrant {

@@ -1,4 +1,4 @@
-//! A8 in a state machine: a transition was overwritten by one from a state that was no longer current.
+//! A8 for state machines: a transition from a stale state overwrote another.
 
 use std::collections::HashSet;
 
@@ -10,11 +10,10 @@ use crate::history::event::OpId;
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::workload::transitions::{Review, Stale};
 
-/// Follows each order from state to state: the first transition must leave state 0, each later one the state to which
-/// the one before had led.
+/// Checks that the first transition of each order starts in state 0, and each later one in the
+/// state that the previous one wrote.
 ///
-/// What operations did that died, were cancelled or never got an answer is held against nobody. *Exposures* are
-/// transitions.
+/// Operations that died, were cancelled or got no reply are excused. Opportunities are transitions.
 pub(crate) struct StaleTransition;
 
 impl Checker for StaleTransition {
@@ -33,17 +32,17 @@ impl Checker for StaleTransition {
                 tally.breach(1, || {
                     let ops = stale.before.map(|before| before.op).into_iter();
                     let ops: Vec<OpId> = ops.chain([stale.step.op]).collect();
-                    (tell(file, stale), evidence::of(history, &ops))
+                    (describe(file, stale), evidence::of(history, &ops))
                 });
             }
-            let booked: HashSet<OpId> = file.transitions.iter().map(|step| step.op).collect();
-            evidence::forgotten(history, file.key, &booked, &mut tally);
+            let logged: HashSet<OpId> = file.transitions.iter().map(|step| step.op).collect();
+            evidence::forgotten(history, file.key, &logged, &mut tally);
         }
         tally.conclude(history, "no order made a transition")
     }
 }
 
-fn tell(file: &OrderFile, stale: &Stale) -> String {
+fn describe(file: &OrderFile, stale: &Stale) -> String {
     let name = |state: u64| {
         let known = usize::try_from(state).ok().and_then(|state| file.states.get(state));
         known.map_or("unknown", String::as_str)

@@ -1,4 +1,4 @@
-//! A2: the register took a write of a holder after it had answered a later one.
+//! A2: the resource accepted a holder's write after serving a later holder.
 
 use crate::analysis::across;
 use crate::analysis::by_key::by_key;
@@ -8,11 +8,14 @@ use crate::history::event::{Event, flags};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
 
-/// Counts the holders whose last write the witness applied after it had answered a later holder of the same key.
+/// Counts the holders whose last write was applied after a later holder of the same key had
+/// accessed the resource.
 ///
-/// A grant is later if its request was sent after the other's acquire had returned; the order at the register is that of
-/// the witness's sequence numbers. So no clock but the callers' is asked, and no answer that came late accuses anybody.
-/// *Exposures* are grants that the register answered and that another operation wanted meanwhile.
+/// An acquisition is later if its request was sent after the other's acquire returned. Accesses are
+/// ordered by the resource store's sequence numbers. Only client clocks are used, so a delayed
+/// reply cannot cause a false violation.
+///
+/// Opportunities are contended holds that accessed the resource.
 pub(crate) struct StaleWriteAccepted;
 
 impl Checker for StaleWriteAccepted {
@@ -41,7 +44,7 @@ impl Checker for StaleWriteAccepted {
                 if let Some(later) = overtaken_by(history, hold, &holds[place + 1..]) {
                     tally
                         .by(history.clocks.proof(hold.op, later.op))
-                        .breach_at(hold.last_seen(), || tell(hold, later));
+                        .breach_at(hold.last_seen(), || describe(hold, later));
                 }
             }
         }
@@ -52,7 +55,8 @@ impl Checker for StaleWriteAccepted {
     }
 }
 
-/// The first of the `later` holds, by start, that was granted after `hold` and answered before its write was applied.
+/// The first of the `later` holds that was acquired after `hold` and accessed the resource before
+/// the write of `hold` was applied.
 fn overtaken_by<'a>(history: &History, hold: &Hold, later: &'a [Hold]) -> Option<&'a Hold> {
     if hold.wrote == 0 {
         return None;
@@ -65,7 +69,7 @@ fn overtaken_by<'a>(history: &History, hold: &Hold, later: &'a [Hold]) -> Option
     })
 }
 
-fn tell(hold: &Hold, later: &Hold) -> (String, Vec<Event>) {
+fn describe(hold: &Hold, later: &Hold) -> (String, Vec<Event>) {
     let what = format!(
         "a write by {} under key {} was accepted as step {}, although the later holder {} had accessed the resource in step {}",
         Named(hold.op),

@@ -1,4 +1,4 @@
-//! A14: passed over too often.
+//! A14: a waiter was overtaken too often.
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History, Wait};
@@ -8,26 +8,30 @@ use crate::history::event::{Event, Nanos, OpId};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
 
-/// No waiter counts as passed over too often before so many later arrivals were served first.
+/// A waiter must be overtaken more often than this to count as starved.
 const BYPASSES_MIN: u64 = 100;
-/// Nor before so many per worker.
+/// It must also be overtaken more often than this, multiplied by the number of workers.
 const BYPASSES_PER_WORKER: u64 = 10;
-/// Nor before it has waited so long: a thread of a busy machine may be that late to send its request, and the lock cannot know.
+/// It must also have waited longer than this. On a busy machine a thread can be this late to send
+/// its request, which is not the lock's fault.
 const WAITED_MIN: Nanos = 250_000_000;
-/// A key is judged only with so many grants per worker.
+/// A key is checked only if it has at least this many acquisitions per worker.
 const GRANTS_PER_WORKER: u64 = 20;
 
-/// Counts, for each operation that waited, the grants of the key that went to operations which had called acquire
-/// later. More than `max(100, 10 x workers)` in more than a quarter of a second is starvation. *Exposures* are the waits of keys with at least
-/// `20 x workers` grants; other keys are not judged. Who was kept from its business by a fault was not passed over.
+/// Counts, for each wait, the acquisitions of the key by operations that called acquire later. More
+/// than `max(100, 10 x workers)` during a wait of over 250 ms is starvation. Waiters obstructed by
+/// a fault are excluded.
+///
+/// Opportunities are the waits on keys with at least `20 x workers` acquisitions. Other keys are
+/// not checked.
 pub(crate) struct Starvation;
 
-/// A wait during which many grants went to others.
+/// A wait during which other operations acquired the key many times.
 struct Suspect {
     op: OpId,
     from: Nanos,
     to: Nanos,
-    /// How many grants of the key came before its wait was over.
+    /// The number of acquisitions of the key before the wait ended.
     grants: usize,
     bypasses: u64,
 }
@@ -60,7 +64,7 @@ impl Checker for Starvation {
             });
             suspects.sort_by_key(|suspect| (suspect.from, suspect.op));
             for suspect in &suspects {
-                tally.breach_at(suspect.from, || tell(holds, suspect));
+                tally.breach_at(suspect.from, || describe(holds, suspect));
             }
         }
         tally.conclude_if_tried(
@@ -70,7 +74,8 @@ impl Checker for Starvation {
     }
 }
 
-/// The waits during which more than `limit` grants came: only they can have been passed over so often.
+/// The waits that span more than `limit` acquisitions. No other wait can have been overtaken that
+/// often.
 fn suspects(holds: &[Hold], waits: &[Wait], limit: u64) -> Vec<Suspect> {
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
     let mut suspects = Vec::new();
@@ -91,40 +96,41 @@ fn suspects(holds: &[Hold], waits: &[Wait], limit: u64) -> Vec<Suspect> {
     suspects
 }
 
-/// Counts for each suspect the grants before its own that went to later arrivals, in O((n + s) log n).
+/// Counts, for each suspect, the later arrivals that acquired the key before its wait ended, in
+/// O((n + s) log n).
 fn count_bypasses(holds: &[Hold], suspects: &mut [Suspect], margin: Nanos) {
     if suspects.is_empty() {
         return;
     }
     let mut latest_first: Vec<usize> = (0..holds.len()).collect();
-    latest_first.sort_by_key(|&place| std::cmp::Reverse(holds[place].wait_start()));
+    latest_first.sort_by_key(|&index| std::cmp::Reverse(holds[index].wait_start()));
     suspects.sort_by_key(|suspect| std::cmp::Reverse(suspect.from));
-    let mut counts = Counts(vec![0; holds.len() + 1]);
+    let mut counts = FenwickTree(vec![0; holds.len() + 1]);
     let mut arrivals = latest_first.into_iter().peekable();
     for suspect in suspects {
-        while let Some(place) = arrivals
-            .next_if(|&place| holds[place].wait_start() > suspect.from.saturating_add(margin))
+        while let Some(index) = arrivals
+            .next_if(|&index| holds[index].wait_start() > suspect.from.saturating_add(margin))
         {
-            counts.add(place);
+            counts.add(index);
         }
         suspect.bypasses = counts.before(suspect.grants);
     }
 }
 
-/// How many of the places before a place are marked, after P. Fenwick (1994).
-struct Counts(Vec<u64>);
+/// A Fenwick tree that counts the marked indices below a given index.
+struct FenwickTree(Vec<u64>);
 
-impl Counts {
-    fn add(&mut self, place: usize) {
-        let mut node = place + 1;
+impl FenwickTree {
+    fn add(&mut self, index: usize) {
+        let mut node = index + 1;
         while node < self.0.len() {
             self.0[node] += 1;
             node += node & node.wrapping_neg();
         }
     }
 
-    fn before(&self, place: usize) -> u64 {
-        let (mut node, mut sum) = (place, 0);
+    fn before(&self, index: usize) -> u64 {
+        let (mut node, mut sum) = (index, 0);
         while node > 0 {
             sum += self.0[node];
             node -= node & node.wrapping_neg();
@@ -133,7 +139,7 @@ impl Counts {
     }
 }
 
-fn tell(holds: &[Hold], suspect: &Suspect) -> (String, Vec<Event>) {
+fn describe(holds: &[Hold], suspect: &Suspect) -> (String, Vec<Event>) {
     let what = format!(
         "{} waited {} for key {} while {} later operations were served",
         Named(suspect.op),

@@ -1,4 +1,4 @@
-//! A3: a later grant carries no higher token, or two grants carry the same.
+//! A3: a later acquisition has no higher fencing token, or two acquisitions share one.
 
 use std::collections::BTreeMap;
 
@@ -7,12 +7,14 @@ use crate::analysis::tally::{Named, Tally};
 use crate::history::event::{Event, EventKind, Nanos, OpId, StepOutcome};
 use crate::history::verdict::{Finding, Proof, ViolationKind};
 
-/// Counts the grants whose token is not higher than all that had been handed out for the same key before they were asked
-/// for, and those whose token another grant has as well.
+/// Counts the acquisitions whose token is not higher than every token returned for the same key
+/// before their request was sent, and those with a duplicate token.
 ///
-/// A grant is later if the request that won it was sent after the other's acquire had returned. Grants that are not
-/// ordered in this way prove nothing but by having the same token: a holder that was paused before it saw its grant may
-/// rightly hold an older token later. *Exposures* are grants with a token, the first of each key apart.
+/// An acquisition is later if its successful request was sent after the other's acquire returned.
+/// Without that order only equal tokens are a violation, because a client that was paused before it
+/// read its reply can legitimately see an older token later.
+///
+/// Opportunities are acquisitions with a token, except the first of each key.
 pub(crate) struct TokenNotMonotonic;
 
 impl Checker for TokenNotMonotonic {
@@ -26,26 +28,27 @@ impl Checker for TokenNotMonotonic {
         let mut grants = history.tokens.clone();
         grants.sort_unstable_by_key(|grant| (grant.key, grant.asked, grant.op));
         for grants in grants.chunk_by(|one, other| one.key == other.key) {
-            let ordered = rising(history, grants, &mut tally);
+            let ordered = check_increasing(history, grants, &mut tally);
             tally.expose(if history.clocks.widest == 0 {
                 grants.len() as u64 - 1
             } else {
                 ordered
             });
-            unique(history, grants, &mut tally);
+            check_unique(history, grants, &mut tally);
         }
         tally.conclude(history, "no lock was acquired twice with a token")
     }
 }
 
-/// Whether `one` had returned before `other` was asked for, although clocks may differ by `step`.
+/// Whether `one` returned before the request of `other` was sent, allowing for a clock difference
+/// of `step`.
 const fn precedes(one: &TokenGrant, other: &TokenGrant, step: Nanos) -> bool {
     one.granted.saturating_add(step) < other.asked
 }
 
-/// Holds each of `grants`, in the order in which they were asked for, against the highest token handed out before.
-/// Returns how many had one before them.
-fn rising(history: &History, grants: &[TokenGrant], tally: &mut Tally) -> u64 {
+/// Compares each of `grants`, in request order, with the highest token returned before its request.
+/// Returns how many had such a predecessor.
+fn check_increasing(history: &History, grants: &[TokenGrant], tally: &mut Tally) -> u64 {
     let (step, clocks) = (history.host.clock_step_back_ns, &history.clocks);
     let mut returned: Vec<&TokenGrant> = grants.iter().collect();
     returned.sort_unstable_by_key(|grant| (grant.granted, grant.op));
@@ -71,15 +74,15 @@ fn rising(history: &History, grants: &[TokenGrant], tally: &mut Tally) -> u64 {
         if grant.token <= highest.token {
             tally
                 .by(clocks.proof(highest.op, grant.op))
-                .breach_at(grant.granted, || tell(highest, grant));
+                .breach_at(grant.granted, || describe(highest, grant));
         }
     }
     ordered
 }
 
-/// Counts every grant whose token another one has as well, although neither is certainly later: those that are have been
-/// counted as not rising.
-fn unique(history: &History, grants: &[TokenGrant], tally: &mut Tally) {
+/// Counts duplicate tokens among acquisitions whose order is uncertain. `check_increasing` has
+/// already counted the ordered ones.
+fn check_unique(history: &History, grants: &[TokenGrant], tally: &mut Tally) {
     let mut by_token: Vec<&TokenGrant> = grants.iter().collect();
     by_token.sort_unstable_by_key(|grant| (grant.token, grant.granted, grant.op));
     for pair in by_token.windows(2) {
@@ -91,12 +94,12 @@ fn unique(history: &History, grants: &[TokenGrant], tally: &mut Tally) {
         });
         let crossed = !precedes(pair[0], pair[1], step);
         if pair[0].token == pair[1].token && crossed {
-            tally.by(Proof::Server).breach_at(pair[1].granted, || tell(pair[0], pair[1]));
+            tally.by(Proof::Server).breach_at(pair[1].granted, || describe(pair[0], pair[1]));
         }
     }
 }
 
-fn tell(earlier: &TokenGrant, later: &TokenGrant) -> (String, Vec<Event>) {
+fn describe(earlier: &TokenGrant, later: &TokenGrant) -> (String, Vec<Event>) {
     let what = format!(
         "{} acquired key {} with token {}, and {} acquired it later with token {}",
         Named(earlier.op),
@@ -108,7 +111,7 @@ fn tell(earlier: &TokenGrant, later: &TokenGrant) -> (String, Vec<Event>) {
     (what, [earlier, later].into_iter().flat_map(events).collect())
 }
 
-/// The grant and its token.
+/// The `AcquireReturn` and `Token` events of `grant`.
 fn events(grant: &TokenGrant) -> [Event; 2] {
     let event = |kind, arg| of(grant.op, grant.key, grant.granted, kind, arg);
     [event(EventKind::AcquireReturn, grant.asked), event(EventKind::Token, grant.token)]
