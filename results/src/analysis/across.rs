@@ -1,4 +1,4 @@
-//! What is certain about holds on different hosts.
+//! Proves overlaps and contention between holds on different hosts.
 
 use itertools::Itertools;
 
@@ -12,7 +12,8 @@ use crate::history::event::{Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::hosts::UNBOUNDED;
 
-/// Visits the holds of a key in the order of their first access, each with those that certainly held the key at that step.
+/// Visits the holds of a key in the order of their first access, each with the others that
+/// certainly held the key at that sequence number.
 fn in_sequence<'a>(
     clocks: &Clocks,
     holds: &'a [Hold],
@@ -27,8 +28,9 @@ fn in_sequence<'a>(
     }
 }
 
-/// Whether their times allow that two holds met. A resource store that lost its counter repeats sequence numbers.
-fn may_meet(history: &History, one: &Hold, other: &Hold) -> bool {
+/// Whether the timestamps allow the two holds to overlap. This guards against a resource store that
+/// lost its counter and repeats sequence numbers.
+fn may_overlap(history: &History, one: &Hold, other: &Hold) -> bool {
     let margin = history.clocks.margin(one.op, other.op).saturating_add(epsilon(history));
     let reaches = |one: &Hold, other: &Hold| {
         one.release_call().is_none_or(|at| other.start <= at.saturating_add(margin))
@@ -44,13 +46,14 @@ pub(crate) fn concurrent<'a>(
 ) {
     if history.clocks.widest > 0 {
         in_sequence(&history.clocks, holds, |hold, inside| {
-            let others = inside.iter().map(|it| it.1).filter(|it| may_meet(history, hold, it));
+            let others = inside.iter().map(|it| it.1).filter(|it| may_overlap(history, hold, it));
             visit(hold, &others.collect_vec());
         });
     }
 }
 
-/// Why no finding of a distributed trial can be `valid`.
+/// Returns a reason if the clocks of a distributed trial are unreliable, so that no finding can be
+/// `valid`.
 pub(crate) fn doubt(history: &History) -> Option<String> {
     if let Some(host) = history.clocks.errors.iter().position(|error| *error == UNBOUNDED) {
         let name = &history.host.remote[host].name;
@@ -62,7 +65,7 @@ pub(crate) fn doubt(history: &History) -> Option<String> {
     if history.clocks.widest > 0 {
         for (holds, _) in by_key(&history.holds, &history.waits) {
             in_sequence(&history.clocks, holds, |hold, inside| {
-                agree &= inside.iter().all(|it| may_meet(history, hold, it.1));
+                agree &= inside.iter().all(|it| may_overlap(history, hold, it.1));
             });
         }
     }
@@ -78,28 +81,30 @@ pub(crate) fn confirm_contention(history: &mut History) {
     each_key(&mut history.holds, |holds| {
         let waits = of_key(&history.waits, holds[0].key);
         let own_waits = waits.iter().copied().into_group_map_by(|wait| clocks.host(wait.op));
-        let rivals = [0, flags::SHARED].map(|except| Rivals::new(clocks, holds, waits, except));
+        let competitors =
+            [0, flags::SHARED].map(|except| Competitors::new(clocks, holds, waits, except));
         for (host, own) in holds.iter_mut().into_group_map_by(|hold| clocks.host(hold.op)) {
             let mut local = own.iter().map(|hold| **hold).collect_vec();
             contention::mark(&mut local, own_waits.get(&host).map_or(&[], Vec::as_slice));
             for (hold, local) in own.into_iter().zip(local) {
-                let rivals = &rivals[usize::from(hold.has(flags::SHARED))];
-                hold.contended &= local.contended || rivals.met(hold, clocks.error(hold.op));
+                let competitors = &competitors[usize::from(hold.has(flags::SHARED))];
+                hold.contended &= local.contended || competitors.met(hold, clocks.error(hold.op));
             }
         }
     });
     history.clocks.hides_contention = !history.is_contended();
 }
 
-/// The operations on a key by their latest possible start, each with the two latest certain ends so far.
-struct Rivals(Vec<(Nanos, [(Nanos, OpId); 2])>);
+/// The operations on a key, sorted by latest possible start. Each entry has the two latest certain
+/// ends up to that operation.
+struct Competitors(Vec<(Nanos, [(Nanos, OpId); 2])>);
 
-impl Rivals {
+impl Competitors {
     fn new(clocks: &Clocks, holds: &[Hold], waits: &[Wait], except: u16) -> Self {
         let holds = holds.iter().map(|it| (it.flags, it.op, it.wait_start(), it.last_seen()));
         let all = holds.chain(waits.iter().map(|it| (it.flags, it.op, it.from, it.to)));
         let certain = all.filter(|it| it.0 & except == 0).map(|(_, op, from, to)| {
-            let error = clocks.error(op) + contention::BLUR;
+            let error = clocks.error(op) + contention::ROUNDING_MARGIN;
             (from.saturating_add(error), (to.saturating_sub(error), op))
         });
         let mut ends = [(0, OpId(0)); 2];

@@ -1,18 +1,18 @@
-//! Puts the operations of a trial together again from its histories.
+//! Reconstructs the operations of a trial from its histories.
 
 mod part;
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
-use self::part::{Part, Workers, confirm, mourn};
+use self::part::{Part, Workers, verify_finished_counts, verify_kills};
 use crate::analysis::across;
 use crate::analysis::checker::{History, Queued, Wait};
 use crate::analysis::clocks::Clocks;
 use crate::analysis::encounters::Encounters;
 use crate::analysis::open_operation::OpenOperation;
-use crate::analysis::silence;
 use crate::analysis::sort::Sorter;
+use crate::analysis::stopped;
 use crate::analysis::token_grant::TokenGrant;
 use crate::history::HistoryError;
 use crate::history::aftermath::Aftermath;
@@ -25,20 +25,21 @@ pub use crate::history::trial_files::events;
 use crate::history::trial_files::{Clock, open};
 use crate::hosts::{ClockMap, RemoteHost};
 
-/// Reads every history named in `facts` once and puts the operations together.
+/// Reads every history listed in `facts` once and reconstructs the operations.
 ///
-/// `each` sees every operation when it is finished, or when the history of its worker goes on without it or ends.
-/// An operation is granted each lock at most once: later grants of the same lock are ignored.
+/// `each` is called for every operation when it finishes, when its worker starts another, or when
+/// its history ends. Only an operation's first acquisition of each lock is used.
 ///
-/// The history counts as whole only if every file has its end mark, every agent's own count of finished operations
-/// is confirmed, and the facts call nothing partial. A file without its end mark, but without damage, is excused if
-/// an obituary proves its agent dead: everything that the agent recorded was read. Obituaries and pauses are held against
-/// the histories of those whom they are about: the dead are silent, and so is who stands still.
+/// The result is complete only if every file has its end mark, every agent's count of finished
+/// operations matches, and `facts` does not mark the trial as partial. An intact file without an
+/// end mark is accepted if its agent is confirmed dead, because everything that the agent recorded
+/// was read. Kills and pauses are verified against the histories: a killed or paused agent must
+/// record nothing.
 ///
 /// # Errors
 ///
-/// [`HistoryError`] if a file is missing (unless its agent was lost), is no history, or was recorded in another trial or on
-/// another clock.
+/// Fails if a file is missing (unless its agent was lost or killed), is not a history, or was
+/// recorded in another trial or on another clock.
 pub fn assemble(
     directory: &Path,
     facts: &TrialFacts,
@@ -48,7 +49,7 @@ pub fn assemble(
     assemble_by_host(directory, facts, aftermath, &mut |operation, _| each(operation))
 }
 
-/// Sees an operation, and the index of its load host.
+/// A callback that receives an operation and the index of its load host.
 type Each<'a> = &'a mut dyn FnMut(&Operation, Option<usize>);
 
 pub(crate) fn assemble_by_host(
@@ -59,20 +60,20 @@ pub(crate) fn assemble_by_host(
 ) -> Result<History, HistoryError> {
     let mut assembly = Assembly::new(facts, aftermath, each);
     if let Some(partial) = &facts.partial {
-        assembly.troubles.push(partial.clone());
+        assembly.problems.push(partial.clone());
     }
     let mut files = assembly.open(directory, facts)?;
-    // A block of the file that lags behind, again and again: so the grants come nearly in order of time, and are
-    // sorted with little more than looking at them.
+    // Always read the next block from the file that is furthest behind. Holds then arrive nearly in
+    // time order, which makes sorting them cheap.
     while let Some(file) = files.iter_mut().filter(|file| !file.ended).min_by_key(|file| file.at) {
         assembly.batch(file);
     }
     for file in &mut files {
         assembly.end(file);
     }
-    let cut = !assembly.troubles.is_empty() || !assembly.unfinished.is_empty();
-    confirm(&mut assembly.troubles, &facts.agents, &files);
-    mourn(&assembly.injections, &mut assembly.troubles, &facts.agents, &files);
+    let cut = !assembly.problems.is_empty() || !assembly.unfinished.is_empty();
+    verify_finished_counts(&mut assembly.problems, &facts.agents, &files);
+    verify_kills(&assembly.injections, &mut assembly.problems, &facts.agents, &files);
     let told = files.iter().map(|file| file.reader.header().epsilon_ns);
     let step = told.fold(facts.host.clock_step_back_ns, Nanos::max);
     assembly.host.clock_step_back_ns = step;
@@ -85,28 +86,29 @@ pub(crate) fn assemble_by_host(
 struct Assembly<'a> {
     each: Each<'a>,
     aftermath: Aftermath,
-    /// Per key with pools, which pool takes its acknowledged takings.
+    /// For each key, the index of the pool that collects its acknowledged decrements.
     first_pool: HashMap<u32, usize>,
     holds: Sorter,
     waits: Vec<Wait>,
     tokens: Vec<TokenGrant>,
     queued: Vec<Queued>,
-    /// Granted operations that did not come to their own end.
+    /// Operations that acquired a lock and were cancelled or have an unknown outcome.
     cut_short: Vec<OpId>,
     /// Operations that were cancelled while they waited.
     called_off: Vec<OpId>,
-    /// Why the history is not whole.
-    troubles: Vec<String>,
-    /// Agents whose files merely stop, and what that means unless they are proved dead.
+    /// Reasons why the history is incomplete.
+    problems: Vec<String>,
+    /// Agents with a file that has no end mark, and the problem to report unless they are confirmed
+    /// dead.
     unfinished: Vec<(u32, String)>,
-    /// Agents proved dead.
-    obituaries: BTreeSet<u64>,
-    /// What was done on purpose, as far as the histories do not say otherwise.
+    /// Agents confirmed dead.
+    dead_agents: BTreeSet<u64>,
+    /// The fault injections, corrected where the histories contradict them.
     injections: Vec<Injection>,
-    /// Whether somebody is said to have stood still.
+    /// Whether any injection paused clients.
     pauses: bool,
     encounters: Encounters,
-    /// What the host did, as far as the histories do not say otherwise.
+    /// The host observations, corrected where the histories contradict them.
     host: HostFacts,
     /// The clock of each load host.
     maps: Vec<ClockMap>,
@@ -134,11 +136,11 @@ impl<'a> Assembly<'a> {
             queued: Vec::new(),
             cut_short: Vec::new(),
             called_off: Vec::new(),
-            troubles: Vec::new(),
+            problems: Vec::new(),
             unfinished: Vec::new(),
-            obituaries: BTreeSet::new(),
+            dead_agents: BTreeSet::new(),
             injections: facts.injections.clone(),
-            pauses: silence::any_pause(&facts.injections),
+            pauses: stopped::any_pause(&facts.injections),
             encounters: Encounters::default(),
             host: facts.host.clone(),
             maps: facts.host.remote.iter().map(RemoteHost::clock).collect(),
@@ -148,7 +150,6 @@ impl<'a> Assembly<'a> {
         }
     }
 
-    /// Opens every file.
     fn open<'f>(
         &mut self,
         directory: &Path,
@@ -158,31 +159,31 @@ impl<'a> Assembly<'a> {
         let mut parts = Vec::new();
         for agent in &facts.agents {
             if agent.obituary.is_some() {
-                self.obituaries.insert(agent.agent.into());
+                self.dead_agents.insert(agent.agent.into());
             }
             if let Some(lost) = agent.lost.as_ref().filter(|_| agent.histories.is_empty()) {
                 let what = format!("agent {} was lost without a history: {lost}", agent.agent);
-                self.troubles.push(what);
+                self.problems.push(what);
             }
             if let Some(lost) = facts
                 .host
                 .of_agent(agent.agent)
                 .and_then(|host| facts.host.remote[host].lost.clone())
             {
-                self.troubles.push(lost);
+                self.problems.push(lost);
                 continue;
             }
             for name in &agent.histories {
                 match open(directory, name, (facts, agent), &mut clock)? {
                     Some(reader) => parts.push(Part::new(agent.agent, name, reader)),
-                    None => self.troubles.push(format!("{name} is missing")),
+                    None => self.problems.push(format!("{name} is missing")),
                 }
             }
         }
         Ok(parts)
     }
 
-    /// Puts the operations of the next block of `part` together.
+    /// Processes the next block of `part`.
     fn batch(&mut self, part: &mut Part<'_>) {
         let Some(events) = part.reader.batch() else {
             part.ended = true;
@@ -198,11 +199,11 @@ impl<'a> Assembly<'a> {
                     .iter()
                     .fold(self.span, |(from, to), it| (from.min(it.at), to.max(it.at)));
             }
-            None => silence::wake(events, &mut self.host.standstills),
+            None => stopped::trim_stalls(events, &mut self.host.standstills),
         }
         let timed = converted.as_deref().unwrap_or(events);
         if self.pauses {
-            silence::hear(timed, &mut self.injections);
+            stopped::verify_pauses(timed, &mut self.injections);
         }
         let together = |one: &Event, next: &Event| one.op == next.op && !next.kind.is_news();
         for steps in events.chunk_by(together) {
@@ -211,7 +212,8 @@ impl<'a> Assembly<'a> {
         part.at = timed.last().map_or(part.at, |event| event.at);
     }
 
-    /// Closes what is open at the end of a file, and notes why it is not whole.
+    /// Closes the operations still open at the end of a file, and records why the file is
+    /// incomplete, if it is.
     fn end(&mut self, part: &mut Part<'_>) {
         self.current = self.host.of_agent(part.agent);
         for open in &mut part.workers.open {
@@ -221,24 +223,25 @@ impl<'a> Assembly<'a> {
             Some(what) if part.reader.unfinished() => {
                 self.unfinished.push((part.agent, format!("{}: {what}", part.name)));
             }
-            Some(what) => self.troubles.push(format!("{}: {what}", part.name)),
+            Some(what) => self.problems.push(format!("{}: {what}", part.name)),
             None => {}
         }
     }
 
-    /// Takes in what one operation did at a stretch, perhaps after a piece of news. True if it finished.
+    /// Processes consecutive events of one operation, which may be preceded by a fault or death
+    /// event. Returns whether the operation finished.
     fn steps(&mut self, workers: &mut Workers, steps: &[Event]) -> bool {
         let Some((first, rest)) = steps.split_first() else { return false };
         if first.kind.is_news() {
             if first.kind == EventKind::Obituary {
-                self.obituaries.insert(first.arg);
+                self.dead_agents.insert(first.arg);
             }
             return self.steps(workers, rest);
         }
         let open = workers.of(first);
         if first.op != open.op() {
             if first.op < open.op() {
-                // A late word about an operation that is over, such as the answer to a renewal.
+                // A late event of an operation that has ended, such as the reply to a renewal.
                 return false;
             }
             self.close(open);
@@ -285,7 +288,7 @@ impl<'a> Assembly<'a> {
         }
     }
 
-    /// Takes in what an operation that ended with `outcome` had to do with one lock.
+    /// Records the hold or wait on one lock of an operation that ended with `outcome`.
     fn part(&mut self, part: &OpenOperation, outcome: Outcome) {
         let own = part.own();
         match part.hold() {
@@ -297,8 +300,8 @@ impl<'a> Assembly<'a> {
                 if cut_short {
                     self.cut_short.push(own.op);
                 }
-                if cut_short || part.may_linger() {
-                    self.encounters.lingers(own.acquire_return);
+                if cut_short || part.may_remain_inside() {
+                    self.encounters.may_remain_from(own.acquire_return);
                 }
                 if part.met_others() {
                     self.encounters.note(own.key, own.op);
@@ -338,12 +341,12 @@ impl<'a> Assembly<'a> {
         self.cut_short.sort_unstable();
         self.called_off.sort_unstable();
         self.queued.sort_unstable_by_key(|queued| (queued.key, queued.request_sent));
-        let dead = self.obituaries;
+        let dead = self.dead_agents;
         let unexcused =
             self.unfinished.into_iter().filter(|(agent, _)| !dead.contains(&u64::from(*agent)));
-        self.troubles.extend(unexcused.map(|(_, what)| what));
-        let more = self.troubles.len().saturating_sub(1);
-        let truncated = self.troubles.into_iter().next().map(|first| match more {
+        self.problems.extend(unexcused.map(|(_, what)| what));
+        let more = self.problems.len().saturating_sub(1);
+        let truncated = self.problems.into_iter().next().map(|first| match more {
             0 => first,
             more => format!("{first} (and {more} more)"),
         });

@@ -3,7 +3,8 @@
 use crate::analysis::wait::{Wait, of_key};
 use crate::history::hold::Hold;
 
-/// The holds and waits of each key that was ever granted, in order of the keys. Both come sorted by key.
+/// The holds and waits of each key that was ever acquired, in key order. Both inputs must be sorted
+/// by key.
 pub(crate) fn by_key<'a>(
     holds: &'a [Hold],
     waits: &'a [Wait],
@@ -11,31 +12,31 @@ pub(crate) fn by_key<'a>(
     let mut rest = holds;
     std::iter::from_fn(move || {
         let key = rest.first()?.key;
-        let (holds, later) = rest.split_at(first_of_one_key(rest));
+        let (holds, later) = rest.split_at(first_key_len(rest));
         rest = later;
         Some((holds, of_key(waits, key)))
     })
 }
 
-/// Hands the holds of each key to `each`; `holds` are sorted by key.
+/// Calls `each` with the holds of each key. `holds` must be sorted by key.
 pub(crate) fn each_key(mut holds: &mut [Hold], mut each: impl FnMut(&mut [Hold])) {
     while !holds.is_empty() {
-        let (first, later) = holds.split_at_mut(first_of_one_key(holds));
+        let (first, later) = holds.split_at_mut(first_key_len(holds));
         each(first);
         holds = later;
     }
 }
 
-/// How many of the first of `holds`, sorted by key, have the same key. Found in leaps of growing length, because the
-/// millions of holds of one busy key need not be walked through.
-fn first_of_one_key(holds: &[Hold]) -> usize {
+/// The number of leading `holds` that share a key. Uses exponential search, because a busy key can
+/// have millions.
+fn first_key_len(holds: &[Hold]) -> usize {
     let Some(first) = holds.first() else { return 0 };
     let same = |hold: &Hold| hold.key == first.key;
-    let mut leap = 1;
-    while holds.get(leap).is_some_and(same) {
-        leap *= 2;
+    let mut step = 1;
+    while holds.get(step).is_some_and(same) {
+        step *= 2;
     }
-    let (known, end) = (leap / 2, holds.len().min(leap));
+    let (known, end) = (step / 2, holds.len().min(step));
     known + holds[known..end].partition_point(same)
 }
 
@@ -47,7 +48,7 @@ mod tests {
     use super::{by_key, each_key};
 
     #[test]
-    fn every_key_comes_once_with_all_its_holds() {
+    fn each_key_is_visited_once_with_all_its_holds() {
         let lengths = [1, 2, 3, 4, 5, 7, 8, 9, 1, 100, 1];
         let keys = lengths.iter().zip(0..).flat_map(|(&length, key)| vec![key; length]);
         let mut holds: Vec<Hold> = keys.map(|key| Hold::begun(OpId(1), key, 1)).collect();

@@ -13,38 +13,40 @@ use crate::history::host::HostFacts;
 use crate::history::injection::Injection;
 use crate::history::verdict::{Finding, ViolationKind};
 
-/// How many violations a finding carries in full; the others are only counted.
+/// The maximum number of violations that a finding describes. The rest are only counted.
 pub const EVIDENCE_LIMIT: usize = 5;
 
-/// Everything that the checkers of a trial may look at.
+/// The input of the checkers: everything known about one trial.
 #[derive(Debug, Clone, Default)]
 pub struct History {
-    /// All grants, sorted by key, then by start.
+    /// All acquisitions, sorted by key, then by start.
     pub holds: Vec<Hold>,
-    /// All waits without a grant, sorted by key, then by begin.
+    /// All waits that did not end in an acquisition, sorted by key, then by start.
     pub waits: Vec<Wait>,
-    /// Operations that were granted a lock and did not come to their own end: their process died, they were cancelled, or
-    /// the effect of what they did is unknown. In ascending order.
+    /// Operations that acquired a lock and were interrupted: their process died, they were
+    /// cancelled, or their effect is unknown. Sorted.
     pub cut_short: Vec<OpId>,
-    /// Operations that were cancelled while they waited for a lock, because the trial was over. In ascending order.
+    /// Operations that were still waiting for a lock when the end of the trial cancelled them.
+    /// Sorted.
     pub called_off: Vec<OpId>,
-    /// All fencing tokens, in no order; empty for a lock without tokens.
+    /// All fencing tokens, unordered; empty for a lock without tokens.
     pub tokens: Vec<TokenGrant>,
     /// Acquisitions that waited in an acknowledged queue position, sorted by key, then by winning request.
     pub queued: Vec<Queued>,
-    /// What was done to clients and servers on purpose.
+    /// The fault injections.
     pub injections: Vec<Injection>,
-    /// What the host did meanwhile.
+    /// Observations of the host during the trial.
     pub host: HostFacts,
-    /// How far times of different hosts can be compared.
+    /// The error bounds for comparing times of different hosts.
     pub clocks: Clocks,
-    /// Who met others at the register.
+    /// The operations that found other clients in the critical section.
     pub encounters: Encounters,
-    /// What was found after everything had come to rest.
+    /// The final state of the resource and the lock server.
     pub aftermath: Aftermath,
-    /// Why the history is not whole, if it is not: then no verdict may be `valid`.
+    /// Why the history is incomplete, if it is. No verdict can then be `valid`.
     pub truncated: Option<String>,
-    /// Whether it is partial, or a file of it is missing or cut: that explains by itself which operations are missing.
+    /// Whether the trial is partial or a file is missing or truncated, which is enough to explain
+    /// missing operations.
     pub cut: bool,
     /// Number of workers that could compete for a key.
     pub workers: u32,
@@ -62,12 +64,13 @@ pub struct Queued {
 }
 
 impl History {
-    /// A whole history of these grants and waits, in whatever order they come, of `workers` that could compete.
+    /// Builds a complete history from unsorted holds and waits. `workers` is the number of workers
+    /// that could compete.
     pub fn new(holds: Vec<Hold>, waits: Vec<Wait>, workers: u32) -> Self {
         Self::of(holds.into(), waits, workers)
     }
 
-    /// The same of grants that were sorted as they came.
+    /// Like [`Self::new`], for holds that were collected in a [`Sorter`].
     pub(crate) fn of(holds: Sorter, mut waits: Vec<Wait>, workers: u32) -> Self {
         let mut holds = holds.finish();
         waits.sort_by_key(|wait| (wait.key, wait.from, wait.op));
@@ -75,7 +78,7 @@ impl History {
         Self { holds, waits, workers, ..Self::default() }
     }
 
-    /// The holds of one key, in their order.
+    /// The holds of one key, sorted by start.
     pub(crate) fn holds_of(&self, key: u32) -> &[Hold] {
         let from = self.holds.partition_point(|hold| hold.key < key);
         let to = self.holds.partition_point(|hold| hold.key <= key);
@@ -104,17 +107,19 @@ impl History {
         self.holds.iter().any(|hold| hold.contended)
     }
 
-    /// Whether `op` did not come to its own end: what it left half done is held against no lock.
+    /// Whether `op` was interrupted. Its half-finished work does not count against the lock.
     pub fn interrupted(&self, op: OpId) -> bool {
         self.cut_short.binary_search(&op).is_ok()
     }
 }
 
-/// Judges one kind of violation. Implementations are pure: no clock, no randomness, no input but the history.
+/// Checks one kind of violation. Implementations are pure: they use no clock, no randomness and no
+/// input but the history.
 pub trait Checker {
-    /// What it looks for.
+    /// The kind that it checks.
     fn kind(&self) -> ViolationKind;
 
-    /// Judges `history`. A proved violation in a truncated history stays `violated`; anything else in one is `unknown`.
+    /// Checks `history`. If the history is truncated, a proved violation is still `violated`, and
+    /// any other result is `unknown`.
     fn check(&self, history: &History) -> Finding;
 }

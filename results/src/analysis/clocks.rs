@@ -1,4 +1,4 @@
-//! How far the times of two operations can be compared.
+//! Error bounds for comparing the times of two operations.
 //!
 //! In a distributed trial, checkers see estimates on the controller's clock. Times of one host keep their order. Times of two
 //! hosts are ordered only if they are further apart than both errors. Without load hosts, every margin is 0.
@@ -10,7 +10,7 @@ use crate::history::hold::Hold;
 use crate::history::verdict::Proof;
 use crate::hosts::{RemoteHost, UNBOUNDED};
 
-/// What orders the operations of different hosts.
+/// The clock bounds and sequence numbers that order operations of different hosts.
 #[derive(Debug, Clone, Default)]
 pub struct Clocks {
     /// The host of each range of workers, by its first worker.
@@ -21,21 +21,21 @@ pub struct Clocks {
     pub(crate) widest: Nanos,
     /// By key and operation, the sequence number of the last access within the definite hold.
     pub(crate) last_steps: HashMap<(u32, OpId), u32>,
-    /// Whether the estimates show contention, and the bounds prove none.
+    /// Whether the estimated times show contention that the error bounds cannot prove.
     pub(crate) hides_contention: bool,
 }
 
 impl Clocks {
     /// Bounds the errors of `hosts` for events in `from..=to`.
     pub(crate) fn bound(&mut self, hosts: &[RemoteHost], (from, to): (Nanos, Nanos)) {
-        let mut heard = Vec::new();
+        let mut known_errors = Vec::new();
         for (index, host) in hosts.iter().enumerate() {
             self.hosts.extend(host.workers.iter().map(|range| (range.0, index)));
             self.errors.push(host.clock().error(from, to));
-            heard.extend(host.lost.is_none().then_some(self.errors[index]));
+            known_errors.extend(host.lost.is_none().then_some(self.errors[index]));
         }
-        heard.sort_unstable();
-        self.widest = heard.last_chunk().map_or(0, |[one, other]| one + other);
+        known_errors.sort_unstable();
+        self.widest = known_errors.last_chunk().map_or(0, |[one, other]| one + other);
     }
 
     pub(crate) const fn is_distributed(&self) -> bool {
@@ -60,7 +60,7 @@ impl Clocks {
         }
     }
 
-    /// What a comparison of their times rests on.
+    /// The proof that a comparison of their times provides.
     pub(crate) fn proof(&self, one: OpId, other: OpId) -> Proof {
         if self.margin(one, other) == 0 { Proof::SameClock } else { Proof::ClockBounds }
     }
@@ -78,7 +78,7 @@ impl Clocks {
             || self.steps(hold).is_some_and(|(first, last)| first < last)
     }
 
-    /// The reason for a finding without resolvable exposures.
+    /// The reason to report when the clock bounds leave no provable opportunity for a violation.
     pub(crate) fn unresolved(&self) -> String {
         if self.widest >= UNBOUNDED {
             return "the clocks of the hosts cannot be compared".to_owned();

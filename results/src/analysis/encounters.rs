@@ -1,42 +1,46 @@
-//! Holds the two oracles against each other: whoever the register saw beside a caller had the lock as well, by the histories.
+//! Cross-checks the two oracles: clients that the resource store saw together in the critical
+//! section must also overlap in the histories.
 //!
-//! The other way round nothing follows: two may have the same lock and never meet at the register.
+//! The converse does not hold. Two clients can hold the same lock and never meet at the resource.
 
 use std::collections::HashSet;
 
 use crate::history::event::{Nanos, OpId};
 use crate::history::hold::Hold;
 
-/// So many encounters are kept: a harness that is wrong shows in the first of them.
-const KEPT: usize = 100_000;
+/// The maximum number of encounters kept. A harness bug already shows in the first ones.
+const ENCOUNTERS_MAX: usize = 100_000;
 
-/// Who met others in the section that the lock protects, as the register told them.
+/// The operations that found other clients in the critical section, according to the resource
+/// store.
 #[derive(Debug, Clone, Default)]
 pub struct Encounters {
     /// Keys and operations.
     met: HashSet<(u32, OpId)>,
-    /// When the first was granted its lock who may be in the section for ever.
-    lingers: Option<Nanos>,
+    /// The earliest acquisition by a client that may never have left the critical section.
+    may_remain_from: Option<Nanos>,
 }
 
 impl Encounters {
-    /// The register told `op` that others were there under the lock `key`.
+    /// Records that `op` found other clients in the critical section of `key`.
     pub(crate) fn note(&mut self, key: u32, op: OpId) {
-        if self.met.len() < KEPT {
+        if self.met.len() < ENCOUNTERS_MAX {
             self.met.insert((key, op));
         }
     }
 
-    /// Nobody knows whether somebody who was granted its lock at this time ever left the section.
-    pub(crate) fn lingers(&mut self, from: Nanos) {
-        self.lingers = Some(self.lingers.map_or(from, |first| first.min(from)));
+    /// Records that a client which acquired its lock at `from` may never have left the critical
+    /// section.
+    pub(crate) fn may_remain_from(&mut self, from: Nanos) {
+        self.may_remain_from = Some(self.may_remain_from.map_or(from, |first| first.min(from)));
     }
 
-    /// How many met others although nobody else can have been there by all `holds` (sorted by key, then by start), and the
-    /// first of them. Times closer than `epsilon` are not told apart.
+    /// Counts the encounters that no overlap in `holds` explains, and returns the first of them.
+    /// `holds` must be sorted by key, then by start. Times closer than `epsilon` count as
+    /// simultaneous.
     ///
-    /// A caller enters after its grant has returned, and has left before it calls release. So nobody may be late here: one
-    /// who is still in the section has the lock, whatever its lease says.
+    /// A client enters after acquire returns and leaves before it calls release. A hold therefore
+    /// lasts until the release call here, even if its lease has expired.
     pub(crate) fn unexplained(&self, holds: &[Hold], epsilon: Nanos) -> Option<(u64, OpId)> {
         if self.met.is_empty() {
             return None;
@@ -47,7 +51,8 @@ impl Encounters {
             for (place, hold) in holds.iter().enumerate() {
                 let over = hold.release_call().unwrap_or(Nanos::MAX).saturating_add(epsilon);
                 let next = holds.get(place + 1).map(|next| next.start);
-                let before = next.into_iter().chain(self.lingers).all(|others| over < others);
+                let before =
+                    next.into_iter().chain(self.may_remain_from).all(|others| over < others);
                 if before && others_until < hold.start && self.met.contains(&(hold.key, hold.op)) {
                     found = Some(found.map_or((1, hold.op), |(count, first)| (count + 1, first)));
                 }

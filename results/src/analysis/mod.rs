@@ -1,4 +1,4 @@
-//! Rebuilds operations from events, and finds what checkers look for.
+//! Reconstructs operations from events, and provides the analyses that the checkers share.
 
 pub(crate) mod across;
 pub mod assemble;
@@ -8,14 +8,14 @@ pub(crate) mod clocks;
 pub(crate) mod contention;
 pub mod encounters;
 pub(crate) mod evidence;
-pub(crate) mod hindrance;
 pub(crate) mod lockouts;
+pub(crate) mod obstruction;
 pub(crate) mod open_operation;
 pub(crate) mod overlaps;
 pub(crate) mod partition;
 pub(crate) mod populate;
-pub(crate) mod silence;
 pub(crate) mod sort;
+pub(crate) mod stopped;
 pub(crate) mod tally;
 pub mod token_grant;
 pub mod wait;

@@ -1,4 +1,4 @@
-//! An operation while its events come in, and the rule for where its hold ends.
+//! Builds an operation from its events, and defines where its hold ends.
 
 use crate::analysis::checker::Queued;
 use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome, flags};
@@ -10,44 +10,44 @@ use crate::hosts::ClockMap;
 #[derive(Debug, Clone)]
 pub(crate) struct OpenOperation {
     operation: Operation,
-    /// The last recorded event, the finish apart.
+    /// Time of the last recorded event other than `Finish`.
     last: Nanos,
-    /// The last check of the lease that found it good; 0 if none.
-    passed: Nanos,
-    /// Sequence number of the witness's first answer; 0 if none.
+    /// Time of the last successful lease check; 0 if none.
+    last_valid_check: Nanos,
+    /// Sequence number of the first answered access to the resource; 0 if none.
     entered: u64,
-    /// Sequence number of the last write that the register confirmed; 0 if none.
+    /// Sequence number of the last acknowledged write; 0 if none.
     wrote: u64,
     /// Sequence number of the last answered access.
     step: u64,
-    /// The same at the last successful check of the lease.
+    /// The value of `step` at the last successful lease check.
     checked_step: u64,
-    /// How long the lease was when it was granted.
+    /// The length of the lease at acquisition.
     ttl: Nanos,
-    /// When the last renewal went out; 0 if that is not known.
-    renewing: Nanos,
-    /// Until when it lets its lease run out on purpose; 0 if it does not.
-    lapses: Nanos,
+    /// When the last renewal was sent; 0 if unknown.
+    renewal_sent: Nanos,
+    /// The end of the hold if the client lets its lease expire instead of releasing; 0 otherwise.
+    expires_at: Nanos,
     /// When its position in the queue was acknowledged; 0 if it has none.
     enqueued: Nanos,
     acknowledged: bool,
     section: Section,
     closed: bool,
-    /// What it has to do with another lock, if it asks for several.
+    /// The state of its next lock, if it uses several.
     other: Option<Box<OpenOperation>>,
 }
 
-/// What the register told an operation about the section that its lock protects.
+/// What the resource store reported about the critical section.
 #[derive(Debug, Clone, Copy, Default)]
 struct Section {
-    /// Others were there.
+    /// Other clients were inside when it entered.
     others: bool,
-    /// It went in, and nobody knows that it left.
+    /// It may have entered, and no exit was confirmed.
     inside: bool,
 }
 
 impl OpenOperation {
-    /// An operation of which `event` is the first word.
+    /// Creates an operation from its first event.
     pub(crate) fn new(event: &Event) -> Self {
         let operation = Operation {
             op: event.op,
@@ -75,14 +75,14 @@ impl OpenOperation {
         Self {
             operation,
             last: event.at,
-            passed: 0,
+            last_valid_check: 0,
             entered: 0,
             wrote: 0,
             step: 0,
             checked_step: 0,
             ttl: 0,
-            renewing: 0,
-            lapses: 0,
+            renewal_sent: 0,
+            expires_at: 0,
             enqueued: 0,
             acknowledged: false,
             section: Section::default(),
@@ -101,32 +101,32 @@ impl OpenOperation {
         self.closed
     }
 
-    /// Whether the register confirmed a write.
+    /// Whether the resource store acknowledged a write.
     pub(crate) const fn acknowledged(&self) -> bool {
         self.acknowledged
     }
 
-    /// Whether the register told it that others were in the section.
+    /// Whether it found other clients in the critical section.
     pub(crate) const fn met_others(&self) -> bool {
         self.section.others
     }
 
-    /// Whether it may be in the section for ever.
-    pub(crate) const fn may_linger(&self) -> bool {
+    /// Whether it may never have left the critical section.
+    pub(crate) const fn may_remain_inside(&self) -> bool {
         self.section.inside
     }
 
-    /// The last moment at which it is known to have waited, if it was granted nothing.
+    /// The last time at which it is known to have been waiting, if it did not acquire the lock.
     pub(crate) fn waited_until(&self) -> Nanos {
         if self.operation.acquire_return == 0 { self.last } else { self.operation.acquire_return }
     }
 
-    /// What it has to do with each of its locks; the first is the whole of most.
+    /// One state for each lock that it uses. Most operations have only one.
     pub(crate) fn parts(&self) -> impl Iterator<Item = &Self> {
         std::iter::successors(Some(self), |part| part.other.as_deref())
     }
 
-    /// Takes in one event.
+    /// Applies `event` to the state of the lock that it belongs to.
     #[inline]
     pub(crate) fn record(&mut self, event: &Event) {
         if event.key == self.operation.key {
@@ -142,7 +142,7 @@ impl OpenOperation {
             self.last = self.last.max(event.at);
         }
         if event.flags & flags::AGAIN != 0 {
-            return self.asked_again(event);
+            return self.record_reentry(event);
         }
         let answered = event.outcome == StepOutcome::Ok;
         let operation = &mut self.operation;
@@ -160,15 +160,15 @@ impl OpenOperation {
             }
             EventKind::Token => operation.token = event.arg,
             EventKind::Enter => self.enter(event),
-            EventKind::Read if answered => self.saw_the_register(event),
+            EventKind::Read if answered => self.record_access(event),
             EventKind::Write if answered => {
                 self.acknowledged = true;
                 self.wrote = event.seq;
-                self.saw_the_register(event);
+                self.record_access(event);
             }
             EventKind::Exit if answered => (self.section.inside, self.step) = (false, event.seq),
             EventKind::Check if answered => {
-                (self.passed, self.checked_step) = (event.at, self.step);
+                (self.last_valid_check, self.checked_step) = (event.at, self.step);
             }
             EventKind::Check => operation.gave_up = true,
             EventKind::LostSignal if operation.told_of_loss == 0 => {
@@ -189,14 +189,14 @@ impl OpenOperation {
                 operation.outcome = Outcome::from_code(event.arg).unwrap_or(Outcome::Unknown);
             }
             EventKind::Renew => self.renew(event),
-            EventKind::Lapse => self.lapses = event.arg,
+            EventKind::Lapse => self.expires_at = event.arg,
             _ => {}
         }
     }
 
-    /// What it heard when it asked for the lock that it had already.
+    /// Records an event of a re-entry.
     #[cold]
-    fn asked_again(&mut self, event: &Event) {
+    fn record_reentry(&mut self, event: &Event) {
         let again = self.operation.again.get_or_insert_default();
         match event.kind {
             EventKind::AcquireCall => again.called = event.at,
@@ -215,12 +215,12 @@ impl OpenOperation {
         self.section.inside |= !matches!(event.outcome, StepOutcome::Fail);
         if matches!(event.outcome, StepOutcome::Ok) {
             self.section.others |= event.arg > 0;
-            self.saw_the_register(event);
+            self.record_access(event);
         }
     }
 
-    /// The register answered; its first answer tells when the operation was there.
-    const fn saw_the_register(&mut self, event: &Event) {
+    /// Records the sequence number of an answered access to the resource.
+    const fn record_access(&mut self, event: &Event) {
         self.step = event.seq;
         if self.entered == 0 {
             self.entered = event.seq;
@@ -242,18 +242,19 @@ impl OpenOperation {
         self.ttl = operation.valid_until.saturating_sub(event.arg);
     }
 
-    /// A renewal makes the lease as long again, counted from when it went out, or from its answer (up to one round
-    /// trip too late) where nobody said when it went out.
+    /// A successful renewal extends the lease to the end that it reports, or else by the original
+    /// length from when it was sent. If the send time was not recorded, the reply time is used,
+    /// which is up to one round trip too late.
     fn renew(&mut self, event: &Event) {
         let operation = &mut self.operation;
         match event.outcome {
-            StepOutcome::Info => self.renewing = event.at,
+            StepOutcome::Info => self.renewal_sent = event.at,
             StepOutcome::Fail => {}
             StepOutcome::Ok => {
                 if operation.acquired != StepOutcome::Ok || operation.valid_until == Nanos::MAX {
                     return;
                 }
-                let sent = if self.renewing == 0 { event.at } else { self.renewing };
+                let sent = if self.renewal_sent == 0 { event.at } else { self.renewal_sent };
                 let until = match event.arg {
                     0 => sent.saturating_add(self.ttl),
                     told => told,
@@ -263,12 +264,12 @@ impl OpenOperation {
         }
     }
 
-    /// What is known of this lock alone; whole once it is closed.
+    /// The operation's use of this lock only. Complete once it is closed.
     pub(crate) const fn own(&self) -> &Operation {
         &self.operation
     }
 
-    /// What is left of it for the checkers, once it is closed.
+    /// Its hold, for the checkers. Call it after `close`.
     pub(crate) fn hold(&self) -> Option<Hold> {
         let short = |seq: u64| u32::try_from(seq).unwrap_or(0);
         let mut hold = Hold::of(&self.operation)?;
@@ -281,9 +282,9 @@ impl OpenOperation {
         let Operation { flags, definite_end, again, .. } = self.operation;
         let step = match flags & flags::CHECKING_CALLER {
             // These holds can end before their accesses do.
-            _ if self.lapses != 0 || again.is_some() => 0,
+            _ if self.expires_at != 0 || again.is_some() => 0,
             0 => self.step,
-            _ if definite_end < self.passed => self.wrote,
+            _ if definite_end < self.last_valid_check => self.wrote,
             _ => self.wrote.max(self.checked_step),
         };
         u32::try_from(step).ok().filter(|step| *step != 0)
@@ -292,7 +293,7 @@ impl OpenOperation {
     /// Moves it to the controller's clock, once it is closed.
     pub(crate) fn convert(&mut self, clock: &ClockMap) {
         self.operation = self.operation.converted(|at| clock.convert(at));
-        for time in [&mut self.last, &mut self.passed, &mut self.enqueued] {
+        for time in [&mut self.last, &mut self.last_valid_check, &mut self.enqueued] {
             *time = clock.convert(*time);
         }
         if let Some(other) = &mut self.other {
@@ -314,7 +315,7 @@ impl OpenOperation {
         })
     }
 
-    /// Ends it, whether it was finished or not.
+    /// Closes the operation, finished or not, and computes the end of each definite hold.
     pub(crate) fn close(&mut self) {
         self.closed = true;
         self.operation.definite_end = self.definite_end();
@@ -323,7 +324,7 @@ impl OpenOperation {
         }
     }
 
-    /// What is known of all its locks together, once it is closed; `None` if it has to do with one alone.
+    /// The operation merged over all its locks; `None` if it uses only one. Call it after `close`.
     #[inline]
     pub(crate) fn several(&self) -> Option<Operation> {
         self.other.as_ref().map(|other| self.operation.beside(&other.together()))
@@ -333,30 +334,32 @@ impl OpenOperation {
         self.several().unwrap_or(self.operation)
     }
 
-    /// Where the interval ends in which the caller certainly held what it was granted.
+    /// The end of the interval in which the client certainly held the lock.
     ///
-    /// A naive caller holds until it calls release; if it never does, until its last recorded event. A caller that
-    /// looks at its lease holds no longer than its last passed check, and no longer than until it was told of the
-    /// loss. If it wrote after that, the witness's sequence numbers tell; the time at which the answer was read does
-    /// not, because the process may have been paused between sending the write and reading the answer. One that lets
-    /// its lease run out on purpose holds until then. One that asks for its own lock again and is made to wait holds
-    /// nothing for certain from then on: it waits for itself, until its lease is over.
+    /// - A naive client holds until it calls release, or until its last recorded event if it never
+    ///   does.
+    /// - A client that checks its lease holds no longer than its last successful check or the loss
+    ///   signal. Only sequence numbers can show a later write. The reply time cannot, because the
+    ///   process may have been paused between sending the write and reading the reply.
+    /// - A client that deliberately lets its lease expire holds until the expiry.
+    /// - A client that blocks while re-entering its own lock holds only until that nested acquire
+    ///   call, because it then waits for its own lease to expire.
     fn definite_end(&self) -> Nanos {
         let operation = &self.operation;
         if operation.acquired != StepOutcome::Ok || operation.acquire_return == 0 {
             return 0;
         }
         let start = operation.acquire_return;
-        if self.lapses != 0 {
-            return self.lapses.min(operation.valid_until).max(start);
+        if self.expires_at != 0 {
+            return self.expires_at.min(operation.valid_until).max(start);
         }
         let called = if operation.release_call == 0 { self.last } else { operation.release_call };
-        let shut_out = operation.again.filter(|again| !again.entered(operation.valid_until));
-        let called = shut_out.map_or(called, |again| again.called.min(called));
+        let blocked = operation.again.filter(|again| !again.entered(operation.valid_until));
+        let called = blocked.map_or(called, |again| again.called.min(called));
         if operation.flags & flags::CHECKING_CALLER == 0 {
             return called.max(start);
         }
         let lost = if operation.told_of_loss == 0 { Nanos::MAX } else { operation.told_of_loss };
-        self.passed.min(lost).min(called).max(start)
+        self.last_valid_check.min(lost).min(called).max(start)
     }
 }

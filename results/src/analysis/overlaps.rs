@@ -1,4 +1,4 @@
-//! Holds of one key at the same time, although one of them wanted the lock alone.
+//! Finds overlapping holds of one key, at least one of which is exclusive.
 
 use std::collections::HashSet;
 
@@ -10,40 +10,43 @@ use crate::history::event::{Event, Nanos, flags};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
 
-/// Sweeps the definite holds of each key and counts every pair of different operations that overlaps for longer than the
-/// clocks of two processors may differ by, at least a microsecond, once.
+/// Sweeps the definite holds of each key and counts each overlapping pair of operations once. An
+/// overlap must be longer than both a microsecond and the clock skew between cores.
 ///
-/// For a mutex this decides linearizability: each definite hold is the shortest interval that the grant and the
-/// release may have enclosed, and if any choice of instants is good, the shortest is. Shared holds do not exclude each
-/// other; permits are not judged here. A caller that looks at its lease holds until its last passed check, and on to any
-/// write after that: where the witness applied its write after it had answered a later holder, the two overlap as well.
-/// *Exposures* are grants, with a definite hold longer than that, that another operation wanted meanwhile which must not
-/// have it at the same time.
+/// For a mutex this decides linearizability. A definite hold is the shortest possible interval
+/// between acquisition and release, so if any choice of linearization points is valid, this one is.
+/// Shared holds do not exclude each other, and permits are checked elsewhere.
 ///
-/// `nobody` is why nobody can tell if no grant was wanted by another.
-pub(crate) fn judge(kind: ViolationKind, history: &History, nobody: &str) -> Finding {
+/// A client that checks its lease holds until its last successful check, extended to any later
+/// write: if the resource store applied that write after serving a later holder, the two overlap as
+/// well.
+///
+/// Opportunities are definite holds longer than the clock tolerance that a conflicting operation
+/// contended for. `uncontended_reason` is reported if there were none.
+pub(crate) fn check(kind: ViolationKind, history: &History, uncontended_reason: &str) -> Finding {
     let mut tally = Tally::new(kind);
     let exposures = each(history, &mut |Overlap { earlier, later, at, until, proof }| {
         let within = within_leases(history, earlier, later);
         tally.by(proof).overlap(at, within, || match until {
-            _ if proof == Proof::Sequence => tell_of_steps(history, earlier, later),
-            Some(to) => tell(earlier, later, to, within),
-            None => tell_of_write(earlier, later),
+            _ if proof == Proof::Sequence => describe_by_sequence(history, earlier, later),
+            Some(to) => describe(earlier, later, to, within),
+            None => describe_late_write(earlier, later),
         });
     });
-    tally.expose(exposures);
+    tally.add_opportunities(exposures);
     if is_unresolved(history, exposures) {
         return tally.undecided(history, &history.clocks.unresolved());
     }
-    let reason = if tally.is_exposed() { None } else { unsure(history) };
+    let reason = if tally.has_opportunities() { None } else { unchecked_lease_reason(history) };
     match reason {
         Some(reason) => tally.undecided(history, reason),
-        None => tally.conclude(history, nobody),
+        None => tally.conclude(history, uncontended_reason),
     }
 }
 
-/// Whether the clock bounds hide the contended holds. Without a resource or a fault, most of them must be `exposures`: the few
-/// that a busy machine stretches say little about the rest.
+/// Whether the clock bounds are too wide to check the contended holds. Without a resource or a
+/// fault, most of them must be opportunities (`exposures`), because the few that a busy machine
+/// lengthens say little about the rest.
 fn is_unresolved(history: &History, exposures: u64) -> bool {
     if history.clocks.widest == 0 {
         return false;
@@ -69,7 +72,7 @@ pub(crate) struct Overlap<'a> {
     proof: Proof,
 }
 
-/// Visits every overlap, and returns the number of exposures.
+/// Visits every overlap, and returns the number of opportunities.
 pub(crate) fn each(history: &History, visit: &mut impl FnMut(Overlap<'_>)) -> u64 {
     let mut exposures = 0;
     let epsilon = epsilon(history);
@@ -105,25 +108,26 @@ pub(crate) fn each(history: &History, visit: &mut impl FnMut(Overlap<'_>)) -> u6
         let mut active = Vec::new();
         for (place, hold) in holds.iter().enumerate().filter(|(_, hold)| !hold.has(flags::PERMIT)) {
             exposures += u64::from(hold.contended && history.clocks.resolves(hold, epsilon));
-            meet(history, hold, &mut active, visit);
+            visit_active(history, hold, &mut active, visit);
             late_writes(history, hold, &holds[place + 1..], visit);
         }
     }
     exposures
 }
 
-/// Why grants that others wanted could not overlap all the same, if there are any: whoever looks at his lease is sure of it
-/// until he last did so, and these did not after their grant.
-fn unsure(history: &History) -> Option<&'static str> {
-    let looks = |hold: &Hold| hold.contended && hold.has(flags::CHECKING_CALLER);
-    history.holds.iter().any(looks).then_some(
+/// Explains a lack of opportunities despite contention: a checking client's hold is definite only
+/// until its last lease check, and these clients made none after acquiring.
+fn unchecked_lease_reason(history: &History) -> Option<&'static str> {
+    let checks_lease = |hold: &Hold| hold.contended && hold.has(flags::CHECKING_CALLER);
+    history.holds.iter().any(checks_lease).then_some(
         "holders did not check their lease while working, and this caller's hold is definite only up to its last check",
     )
 }
 
-/// Counts the overlaps of `hold` with those of the earlier ones that are `active` still.
+/// Visits the overlaps of `hold` with the earlier holds that are still `active`, and updates
+/// `active`.
 #[inline]
-fn meet<'a>(
+fn visit_active<'a>(
     history: &History,
     hold: &'a Hold,
     active: &mut Vec<&'a Hold>,
@@ -132,7 +136,7 @@ fn meet<'a>(
     let epsilon = epsilon(history);
     active.retain(|earlier| earlier.end() > hold.start.saturating_add(epsilon));
     for earlier in active.iter().filter(|earlier| exclude(earlier, hold)) {
-        if let until @ Some(_) = together_until(history, earlier, hold) {
+        if let until @ Some(_) = overlap_end(history, earlier, hold) {
             visit(Overlap {
                 earlier,
                 later: hold,
@@ -149,7 +153,7 @@ fn meet<'a>(
 
 /// The end of the overlap of two definite holds, if each certainly began before the other ended.
 #[inline]
-fn together_until(history: &History, earlier: &Hold, later: &Hold) -> Option<Nanos> {
+fn overlap_end(history: &History, earlier: &Hold, later: &Hold) -> Option<Nanos> {
     let to = earlier.end().min(later.end());
     let margin = history.clocks.margin(earlier.op, later.op).saturating_add(epsilon(history));
     let before = |one: &Hold, other: &Hold| one.start.saturating_add(margin) < other.end();
@@ -159,49 +163,52 @@ fn together_until(history: &History, earlier: &Hold, later: &Hold) -> Option<Nan
     .then_some(to)
 }
 
-/// Whether both leases were good when the `later` hold began, if anybody can tell.
+/// Whether both leases were valid when the `later` hold began; `None` if unknown.
 #[inline]
 pub(crate) fn within_leases(history: &History, earlier: &Hold, later: &Hold) -> Option<bool> {
-    more_are_good(
+    valid_leases_exceed(
         [earlier, later].into_iter(),
         (later.start, history.clocks.margin(earlier.op, later.op)),
         1,
     )
 }
 
-/// Whether the leases of more than `limit` of `holds` were good `at` that time. Nobody can tell where it depends on one
-/// without an end that its caller knows: a session lasts until its server says otherwise, a renewed lease until nobody
-/// renews it. Nor can anybody tell of a lease that ended within `margin` of that time.
+/// Whether more than `limit` of `holds` had a valid lease at time `at`.
+///
+/// Returns `None` if the answer depends on a lease that ended within `margin` of that time, or on
+/// one whose end the client does not know. A session lasts until the server expires it, and a
+/// renewed lease until its renewals stop.
 #[inline]
-pub(crate) fn more_are_good<'a>(
+pub(crate) fn valid_leases_exceed<'a>(
     holds: impl Iterator<Item = &'a Hold>,
     (at, margin): (Nanos, Nanos),
     limit: usize,
 ) -> Option<bool> {
-    let (mut good, mut perhaps) = (0, 0);
+    let (mut valid, mut possibly_valid) = (0, 0);
     for hold in holds.filter(|hold| hold.valid_until().saturating_add(margin) > at) {
-        perhaps += 1;
-        good += usize::from(
+        possibly_valid += 1;
+        valid += usize::from(
             hold.valid_until() != Nanos::MAX && hold.valid_until() > at.saturating_add(margin),
         );
     }
-    if good > limit {
+    if valid > limit {
         Some(true)
-    } else if perhaps > limit {
+    } else if possibly_valid > limit {
         None
     } else {
         Some(false)
     }
 }
 
-/// Whether the two must not be at the same time.
+/// Whether the two holds must not overlap.
 pub(crate) const fn exclude(one: &Hold, other: &Hold) -> bool {
     let both = one.flags & other.flags;
     let either = one.flags | other.flags;
     one.op.0 != other.op.0 && both & flags::SHARED == 0 && either & flags::PERMIT == 0
 }
 
-/// Counts, for a caller that checked, the `later` holders whom the witness had answered before this one wrote.
+/// For a client that checks its lease, visits the `later` holders that accessed the resource before
+/// this client's write was applied.
 #[inline]
 fn late_writes(
     history: &History,
@@ -213,7 +220,7 @@ fn late_writes(
         return;
     }
     let last = hold.last_seen();
-    // Whoever came closer than the clocks agree may have been there first, and gone.
+    // A hold that starts within the clock margin may in fact have come and gone before this one.
     let certainly = |later: &Hold| {
         hold.start
             .saturating_add(epsilon(history))
@@ -222,7 +229,7 @@ fn late_writes(
     let later = later.iter().take_while(|later| later.start < last);
     for later in later.filter(|later| later.start > certainly(later)) {
         let acted_after = later.entered != 0 && later.entered < hold.wrote;
-        let swept = together_until(history, hold, later).is_some();
+        let swept = overlap_end(history, hold, later).is_some();
         if acted_after && !swept && exclude(hold, later) {
             visit(Overlap {
                 earlier: hold,
@@ -235,10 +242,10 @@ fn late_writes(
     }
 }
 
-fn tell_of_steps(history: &History, earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
+fn describe_by_sequence(history: &History, earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
     let [one, other] = [earlier, later].map(|hold| {
         let (first, last) = history.clocks.steps(hold).unwrap_or_default();
-        format!("{}{} in steps {first} to {last}", Named(hold.op), business(hold))
+        format!("{}{} in steps {first} to {last}", Named(hold.op), role(hold))
     });
     (
         format!("two hosts held key {} together: {one}, and {other}", later.key),
@@ -246,7 +253,7 @@ fn tell_of_steps(history: &History, earlier: &Hold, later: &Hold) -> (String, Ve
     )
 }
 
-fn tell_of_write(earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
+fn describe_late_write(earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
     let what = format!(
         "{} wrote under key {} after {} had entered, having acquired it {} after the former's last successful check",
         Named(earlier.op),
@@ -257,7 +264,7 @@ fn tell_of_write(earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
     (what, vec![granted(earlier), granted(later), ended(earlier), ended(later)])
 }
 
-fn tell(earlier: &Hold, later: &Hold, to: u64, within: Option<bool>) -> (String, Vec<Event>) {
+fn describe(earlier: &Hold, later: &Hold, to: u64, within: Option<bool>) -> (String, Vec<Event>) {
     let lease = if within.is_none() {
         "lease validity is unknown".to_owned()
     } else if later.start >= earlier.valid_until() {
@@ -271,17 +278,17 @@ fn tell(earlier: &Hold, later: &Hold, to: u64, within: Option<bool>) -> (String,
     let what = format!(
         "{}{} and {}{} held key {} together for {}; {lease}",
         Named(earlier.op),
-        business(earlier),
+        role(earlier),
         Named(later.op),
-        business(later),
+        role(later),
         later.key,
         Millis(to - later.start)
     );
     (what, vec![granted(earlier), granted(later), ended(earlier), ended(later)])
 }
 
-/// What kind of client it was, unless an ordinary one.
-const fn business(hold: &Hold) -> &'static str {
+/// A suffix that names the client's role; empty for an ordinary client.
+const fn role(hold: &Hold) -> &'static str {
     if hold.has(flags::CONTENDER) {
         " (a contender)"
     } else if hold.has(flags::SHARED | flags::READER) {

@@ -30,7 +30,8 @@ impl<'a> Partition<'a> {
             && (hold.wait_start() >= self.from || hold.request_sent() >= self.elected)
     }
 
-    /// Whether one of `holds` was granted during the cut on the minority side, or else on the majority side.
+    /// Whether one of `holds` was granted during the cut on the given side: the minority side if
+    /// `minority`, else the majority side.
     pub(crate) fn granted(self, holds: &[Hold], minority: bool) -> bool {
         holds.iter().any(|hold| self.is_new(hold) && self.cut.isolates(hold.op) == minority)
     }
@@ -76,8 +77,9 @@ const fn failed_within(wait: &Wait, from: Nanos, to: Nanos) -> bool {
     wait.flags & flags::ACQUIRE_FAILED != 0 && wait.from >= from && wait.to < to
 }
 
-/// From when to when `injection` kept running servers from granting locks safely. A server that is down rejects nothing: that
-/// does not show whether it would have lost a lock.
+/// The interval in which `injection` kept running servers from granting locks safely. A server that
+/// is down does not count: it rejects nothing, so it does not show whether it would have lost a
+/// lock.
 fn impaired(injection: &Injection) -> Option<(Nanos, Nanos)> {
     let rejects =
         matches!(&*injection.fault, "partition" | "lost-reply" | "out-of-memory" | "split-brain");
@@ -101,7 +103,8 @@ pub(crate) fn refused(injection: &Injection, history: &History) -> bool {
         })
 }
 
-/// Whether a key was released and then requested, well before `to`. Every lock tries a free key at once.
+/// Whether a key was released and then requested well before `to`, but not granted. Every strategy
+/// tries a free key at once, so the server withheld it.
 fn withheld(holds: &[Hold], waits: &[Wait], from: Nanos, to: Nanos) -> bool {
     const SLACK: Nanos = 250_000_000;
     let (before, after) = holds.split_at(holds.partition_point(|hold| hold.start < to));
@@ -129,7 +132,8 @@ fn withheld(holds: &[Hold], waits: &[Wait], from: Nanos, to: Nanos) -> bool {
         })
 }
 
-/// Until when the server that granted `hold` certainly kept it, by its lease or by a release confirmed `before` that time.
+/// The time until which the server that granted `hold` certainly kept it, as shown by its lease or
+/// by a release confirmed earlier than `before`.
 pub(crate) fn owned_until(hold: &Hold, before: Nanos) -> Nanos {
     let confirmed = reported(hold, Released::Removed) && hold.last_seen() < before;
     if !confirmed && hold.valid_until() == Nanos::MAX {

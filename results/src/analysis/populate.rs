@@ -1,4 +1,4 @@
-//! Gets memory from the system for the little that a judge has in millions.
+//! Pre-faults memory for the large arrays of holds.
 
 use std::ffi::c_void;
 use std::ops::Range;
@@ -6,13 +6,13 @@ use std::ptr::NonNull;
 
 use nix::sys::mman::{MmapAdvise, madvise};
 
-/// Bytes of a page; where they are larger, the system refuses the advice.
+/// The assumed page size. If pages are larger, the kernel rejects the advice.
 const PAGE: usize = 4096;
 
-/// Asks for the pages of `places`, which are about to be written for the first time, all at once.
+/// Faults in the pages of `places` with one system call, before they are first written.
 ///
-/// One by one, as each is touched, they take up to a quarter of the time that judging takes, most of all in a virtual
-/// machine. Where the system does not know how, they come one by one as ever.
+/// Individual page faults take up to a quarter of the checking time, especially in a virtual
+/// machine. If the kernel does not support the advice, pages are faulted in on first use as usual.
 #[allow(unsafe_code, reason = "the advice gives memory to what has none yet, and changes no other")]
 pub(crate) fn populate<T>(places: Range<*mut T>) {
     let begin = places.start.addr().next_multiple_of(PAGE);

@@ -1,4 +1,4 @@
-//! Sorts holds by key, then by start, with hardly more memory than they take.
+//! Sorts holds by key, then by start, with almost no extra memory.
 
 use zerocopy::FromZeros;
 
@@ -7,35 +7,37 @@ use crate::analysis::populate::populate;
 use crate::history::event::{Nanos, OpId};
 use crate::history::hold::Hold;
 
-/// How many holds are sorted together at first: about what histories read side by side are out of order by.
+/// The initial number of holds sorted at a time. Interleaved histories are out of order by about
+/// this many.
 const WINDOW: usize = 1024;
 
-/// With fewer holds per key than this, keys are not put apart first: each would touch a page of the memory that its holds
-/// come to lie in, long before as much of that in which they lay is given back.
+/// The minimum average number of holds per key for grouping by key first. With fewer, each key
+/// would touch a page of the destination long before as much of the source is freed.
 const HOLDS_PER_KEY: usize = 1024;
 
-/// Memory is asked for and given back for so many holds at once.
-const AT_ONCE: usize = 1 << 16;
+/// Memory is allocated and freed in batches of this many holds.
+const BATCH: usize = 1 << 16;
 
-/// Holds that are sorted by key, then by start, while they come.
+/// Sorts holds incrementally by key, then by start.
 ///
-/// With little more than looking at them where those of each key come nearly in order, as from histories that are read side
-/// by side; and without scratch that grows with them, because there are millions.
+/// It takes nearly linear time if the holds of each key arrive almost in order, as they do from
+/// interleaved histories. Scratch space does not grow with the number of holds, which can be
+/// millions.
 #[derive(Default)]
 pub(crate) struct Sorter {
     holds: Vec<Hold>,
-    /// How many of the first are in order already.
+    /// The length of the sorted prefix.
     sorted: usize,
 }
 
 impl Sorter {
     #[inline]
     pub(crate) fn push(&mut self, hold: Hold) {
-        if self.holds.len().is_multiple_of(AT_ONCE) {
+        if self.holds.len().is_multiple_of(BATCH) {
             self.make_room();
         }
         self.holds.push(hold);
-        // While they are in the cache still.
+        // Sort each window while it is still in the CPU cache.
         if self.holds.len() - self.sorted == WINDOW
             && by_windows(&mut self.holds, self.sorted, WINDOW).is_ok()
         {
@@ -45,20 +47,20 @@ impl Sorter {
 
     #[cold]
     fn make_room(&mut self) {
-        // A trial with few of them needs no more than what is written.
+        // Small trials do not pre-fault a whole batch.
         if !self.holds.is_empty() {
-            self.holds.reserve(AT_ONCE);
-            populate(self.holds.spare_capacity_mut()[..AT_ONCE].as_mut_ptr_range());
+            self.holds.reserve(BATCH);
+            populate(self.holds.spare_capacity_mut()[..BATCH].as_mut_ptr_range());
         }
     }
 
-    /// All of them, in order.
+    /// Returns all holds, sorted.
     pub(crate) fn finish(self) -> Vec<Hold> {
         let Self { mut holds, sorted } = self;
         match by_windows(&mut holds, sorted, WINDOW) {
             Ok(()) => {}
-            Err(Misfit::Start) => by_start(&mut holds),
-            Err(Misfit::Key) => {
+            Err(WindowError::Start) => by_start(&mut holds),
+            Err(WindowError::Key) => {
                 holds = grouped_by_key(holds);
                 each_key(&mut holds, by_start);
             }
@@ -85,17 +87,17 @@ fn by_start(holds: &mut [Hold]) {
     }
 }
 
-/// Why windows were too narrow.
-enum Misfit {
+/// Why sorting by windows failed.
+enum WindowError {
     /// There are several keys.
     Key,
-    /// Holds are further out of order.
+    /// Holds are out of order by more than a window.
     Start,
 }
 
-/// Sorts the holds behind those that are `sorted`, one window after the other, and of it and the last one those again that
-/// belong among each other. Stops at the first that was too narrow.
-fn by_windows(holds: &mut [Hold], sorted: usize, window: usize) -> Result<(), Misfit> {
+/// Sorts the holds after the `sorted` prefix one window at a time, and merges each window with the
+/// overlapping end of the previous one. Fails at the first window for which that is not enough.
+fn by_windows(holds: &mut [Hold], sorted: usize, window: usize) -> Result<(), WindowError> {
     for begin in (sorted..holds.len()).step_by(window) {
         let end = holds.len().min(begin + window);
         holds[begin..end].sort_by_key(order);
@@ -105,12 +107,12 @@ fn by_windows(holds: &mut [Hold], sorted: usize, window: usize) -> Result<(), Mi
             continue;
         }
         if last.0 != first.0 {
-            return Err(Misfit::Key);
+            return Err(WindowError::Key);
         }
         let before = begin - window;
         let from = before + holds[before..begin].partition_point(|hold| order(hold) <= first);
         if from == before && before > 0 {
-            return Err(Misfit::Start);
+            return Err(WindowError::Start);
         }
         let to = begin + holds[begin..end].partition_point(|hold| order(hold) < last);
         holds[from..to].sort_by_key(order);
@@ -118,19 +120,20 @@ fn by_windows(holds: &mut [Hold], sorted: usize, window: usize) -> Result<(), Mi
     Ok(())
 }
 
-/// Puts the holds of each key together. Those of a key keep their order if there are many.
+/// Groups the holds by key. Each key's holds keep their order, unless there are so few per key that
+/// all are sorted directly.
 fn grouped_by_key(mut holds: Vec<Hold>) -> Vec<Hold> {
     let Some(mut ends) = ends(&holds) else {
         holds.sort_unstable_by_key(order);
         return holds;
     };
     let mut sorted = Hold::new_vec_zeroed(holds.len()).expect("there was memory for as many");
-    let next = AT_ONCE / ends.len();
+    let next = BATCH / ends.len();
     while let Some(hold) = holds.pop() {
         let end = &mut ends[hold.key as usize];
         *end -= 1;
         sorted[*end] = hold;
-        if holds.len().is_multiple_of(AT_ONCE) {
+        if holds.len().is_multiple_of(BATCH) {
             holds.shrink_to_fit();
             for &end in &ends {
                 populate(sorted[end.saturating_sub(next)..end].as_mut_ptr_range());
@@ -140,7 +143,7 @@ fn grouped_by_key(mut holds: Vec<Hold>) -> Vec<Hold> {
     sorted
 }
 
-/// For each key, how many holds it and those before it have; `None` if there are too many keys.
+/// The index at which each key's holds end once grouped; `None` if there are too many keys.
 fn ends(holds: &[Hold]) -> Option<Vec<usize>> {
     let mut ends = vec![0; holds.len() / HOLDS_PER_KEY];
     for hold in holds {
@@ -168,7 +171,7 @@ mod tests {
 
     use super::*;
 
-    /// Holds of `keys` in order of time, each shifted by up to `disorder` places.
+    /// Random holds of `keys` keys in time order, each displaced by up to `disorder` positions.
     fn holds(rng: &mut SplitMix64, count: u64, keys: u32, disorder: u64) -> Vec<Hold> {
         let hold = |n| {
             let start = n + rng.random_range(0..=disorder);
@@ -178,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn any_order_is_sorted_as_by_a_plain_sort() {
+    fn result_matches_a_plain_sort() {
         let mut rng = SplitMix64::seed_from_u64(7);
         for (keys, disorder) in
             [(1, 0), (1, 500), (1, 5_000), (1, 1_000_000), (3, 0), (3, 5_000), (30_000, 0)]
@@ -188,7 +191,7 @@ mod tests {
             plain.sort_by_key(order);
             sorted = Sorter::from(sorted).finish();
             assert!(sorted == plain, "{keys} keys, {disorder} places");
-            // Already sorted, and the worst: all mixed.
+            // Sorted input, then the worst case: shuffled input.
             sorted = Sorter::from(sorted).finish();
             assert!(sorted == plain, "{keys} keys, sorted");
             sorted.shuffle(&mut rng);

@@ -1,4 +1,4 @@
-//! Counts breaches and draws the verdict.
+//! Counts violations and opportunities, and derives the verdict.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,11 +9,11 @@ use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, Proof, Verdict, Violation, ViolationKind};
 use crate::text::lang::Lang;
 
-/// Two instants closer than this, in nanoseconds, are never told apart.
+/// The minimum clock tolerance, in nanoseconds.
 const EPSILON: Nanos = 1_000;
 
-/// Two instants of `history` closer than this, in nanoseconds, are not told apart: the clocks of two processors may differ
-/// by as much.
+/// The clock tolerance of `history` in nanoseconds. Closer times count as simultaneous, because the
+/// clocks of two cores may differ by this much.
 pub(crate) fn epsilon(history: &History) -> Nanos {
     history.host.clock_step_back_ns.max(EPSILON)
 }
@@ -21,7 +21,7 @@ pub(crate) fn epsilon(history: &History) -> Nanos {
 /// Ends the reason of a finding that is `unknown` for lack of contention. Saved reasons are never matched against it.
 pub(crate) const UNCONTENDED: &str = " (too little contention)";
 
-/// A finding while it is being made, and what proves its next violation.
+/// A finding under construction, and the proof to attach to its next violation.
 pub(crate) struct Tally(Finding, Proof);
 
 impl Tally {
@@ -61,51 +61,65 @@ impl Tally {
         *self.0.proofs.entry(self.1).or_default() += more;
     }
 
-    /// Counts `exposures` more chances of a breach.
-    pub(crate) const fn expose(&mut self, exposures: u64) {
+    /// Adds opportunities for a violation.
+    pub(crate) const fn add_opportunities(&mut self, exposures: u64) {
         self.0.exposures += exposures;
     }
 
-    /// Whether there was any chance of a breach.
-    pub(crate) const fn is_exposed(&self) -> bool {
+    /// Whether there was any opportunity for a violation.
+    pub(crate) const fn has_opportunities(&self) -> bool {
         self.0.exposures > 0
     }
 
-    /// Takes back one chance: nobody can tell what became of it.
-    pub(crate) const fn excuse(&mut self) {
+    /// Removes one opportunity whose outcome cannot be determined.
+    pub(crate) const fn remove_opportunity(&mut self) {
         self.0.exposures = self.0.exposures.saturating_sub(1);
     }
 
-    /// Counts `count` breaches of one cause; `tell` puts it into words if there is room for it.
-    pub(crate) fn breach(&mut self, count: u64, tell: impl FnOnce() -> (String, Vec<Event>)) {
+    /// Counts `count` violations with one cause. `describe` is called only while the evidence limit
+    /// is not reached.
+    pub(crate) fn violation(
+        &mut self,
+        count: u64,
+        describe: impl FnOnce() -> (String, Vec<Event>),
+    ) {
         self.count(count);
-        self.keep(None, tell);
+        self.keep(None, describe);
     }
 
-    /// Counts a breach that came about `at` an instant.
-    pub(crate) fn breach_at(&mut self, at: Nanos, tell: impl FnOnce() -> (String, Vec<Event>)) {
+    /// Counts one violation that occurred at time `at`.
+    pub(crate) fn violation_at(
+        &mut self,
+        at: Nanos,
+        describe: impl FnOnce() -> (String, Vec<Event>),
+    ) {
         self.0.instants.push(at);
-        self.breach(1, tell);
+        self.violation(1, describe);
     }
 
-    /// Counts an overlap of two holds from the instant `at` on, `None` if nobody knows whether both leases were good.
+    /// Counts an overlap that began at `at`. `within_lease` is `None` if it is unknown whether both
+    /// leases were valid.
     #[inline]
     pub(crate) fn overlap(
         &mut self,
         at: Nanos,
         within_lease: Option<bool>,
-        tell: impl FnOnce() -> (String, Vec<Event>),
+        describe: impl FnOnce() -> (String, Vec<Event>),
     ) {
         self.0.instants.push(at);
         self.count(1);
         self.0.within_lease += u64::from(within_lease == Some(true));
         self.0.past_lease += u64::from(within_lease == Some(false));
-        self.keep(within_lease, tell);
+        self.keep(within_lease, describe);
     }
 
-    fn keep(&mut self, within_lease: Option<bool>, tell: impl FnOnce() -> (String, Vec<Event>)) {
+    fn keep(
+        &mut self,
+        within_lease: Option<bool>,
+        describe: impl FnOnce() -> (String, Vec<Event>),
+    ) {
         if self.0.violations.len() < EVIDENCE_LIMIT {
-            let (what, mut evidence) = tell();
+            let (what, mut evidence) = describe();
             evidence.sort_by_key(|event| event.at);
             self.0.violations.push(Violation {
                 kind: self.0.kind,
@@ -117,7 +131,7 @@ impl Tally {
         }
     }
 
-    /// The finding; `vacuous` is why nobody can tell if there was no exposure.
+    /// Returns the finding. Without an opportunity it is `unknown`, with `vacuous` as the reason.
     pub(crate) fn conclude(self, history: &History, vacuous: &str) -> Finding {
         if self.0.exposures == 0 {
             let unordered =
@@ -138,8 +152,8 @@ impl Tally {
         self.decided(history, Verdict::Valid, None)
     }
 
-    /// The same for a kind that leaves a trial undecided only where something is missing, and not where its case never
-    /// came up: `vacuous` is why it did not.
+    /// Like `conclude`, for a kind whose precondition may never arise. A complete history without
+    /// an opportunity gives an `untried` finding, which does not affect the trial's verdict.
     pub(crate) fn conclude_if_tried(self, history: &History, vacuous: &str) -> Finding {
         let untried = self.0.exposures == 0 && self.0.count == 0 && history.truncated.is_none();
         if untried {
@@ -148,7 +162,7 @@ impl Tally {
         self.conclude(history, vacuous)
     }
 
-    /// The finding where the history cannot decide, unless something is proved.
+    /// Returns an `unknown` finding with `reason`, unless a violation was proved.
     pub(crate) fn undecided(self, history: &History, reason: &str) -> Finding {
         self.decided(history, Verdict::Unknown, Some(reason.to_owned()))
     }
@@ -171,7 +185,7 @@ impl Tally {
     }
 }
 
-/// An operation as it is called in sentences.
+/// Formats an operation id for messages.
 pub(crate) struct Named(pub(crate) OpId);
 
 impl fmt::Display for Named {
@@ -180,7 +194,7 @@ impl fmt::Display for Named {
     }
 }
 
-/// A duration as it is called in sentences.
+/// Formats a duration in milliseconds for messages.
 pub(crate) struct Millis(pub(crate) Nanos);
 
 impl fmt::Display for Millis {
@@ -189,13 +203,14 @@ impl fmt::Display for Millis {
     }
 }
 
-/// The event of the grant of `hold`.
+/// The `AcquireReturn` event of `hold`.
 pub(crate) fn granted(hold: &Hold) -> Event {
     let valid_until = if hold.valid_until() == Nanos::MAX { 0 } else { hold.valid_until() };
     event(hold, hold.start, EventKind::AcquireReturn).with(hold.request_sent(), valid_until)
 }
 
-/// The event that ended the definite hold: release called, the last passed check, or the last word.
+/// The event that ended the definite hold: the release call, the last successful check, or the last
+/// recorded event.
 pub(crate) fn ended(hold: &Hold) -> Event {
     let kind = match hold.release_call() {
         _ if hold.has(flags::CHECKING_CALLER) => EventKind::Check,
@@ -205,7 +220,7 @@ pub(crate) fn ended(hold: &Hold) -> Event {
     event(hold, hold.end(), kind)
 }
 
-/// The events of the release of `hold`, as far as they happened.
+/// The release call and release reply of `hold`, if they happened.
 pub(crate) fn released(hold: &Hold) -> Vec<Event> {
     let called = hold.release_call().map(|at| event(hold, at, EventKind::ReleaseCall));
     let answered = hold

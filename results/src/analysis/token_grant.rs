@@ -1,26 +1,27 @@
-//! A grant that came with a fencing token. Kept apart from holds, because most locks have none and there are millions.
+//! An acquisition with a fencing token. Tokens are stored apart from holds to save memory, because
+//! most locks have none.
 
 use crate::history::event::{Nanos, OpId, StepOutcome, flags};
 use crate::history::operation::Operation;
 
-/// The token of one grant, and between which two moments the lock's server drew it.
+/// The fencing token of one acquisition, and the interval in which the server issued it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TokenGrant {
     /// Index of the lock key.
     pub key: u32,
-    /// Whose.
+    /// The operation that received the token.
     pub op: OpId,
     /// The token.
     pub token: u64,
-    /// When the request that won was sent.
+    /// When the successful request was sent.
     pub asked: Nanos,
     /// When acquire returned.
     pub granted: Nanos,
 }
 
 impl TokenGrant {
-    /// The token that `operation` was granted; `None` if it got no lock, or one without tokens, or shares it with others:
-    /// their tokens are in no order.
+    /// The token of `operation`; `None` if it acquired no lock or received no token. Also `None`
+    /// for shared holds and permits, whose tokens are unordered.
     pub fn of(operation: &Operation) -> Option<Self> {
         let granted = operation.acquired == StepOutcome::Ok && operation.acquire_return != 0;
         let shares = operation.flags & (flags::SHARED | flags::PERMIT) != 0;

@@ -1,11 +1,11 @@
-//! A wait for a lock that was in vain.
+//! Unsuccessful waits for a lock.
 
 use crate::history::event::{Nanos, OpId};
 
-/// A wait for a lock that did not end in a grant.
+/// A wait for a lock that did not end in an acquisition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Wait {
-    /// Whose.
+    /// The operation that waited.
     pub op: OpId,
     /// Index of the lock key.
     pub key: u32,
@@ -15,27 +15,29 @@ pub struct Wait {
     pub to: Nanos,
     /// Bits of [`flags`](crate::history::event::flags).
     pub flags: u16,
-    /// Whether the answer of acquire is unknown: perhaps the lock was granted to somebody who does not know it.
+    /// Whether the outcome of acquire is unknown, so that the client may hold the lock without
+    /// knowing it.
     pub perhaps: bool,
-    /// Whether acquire never returned: then `to` is when it was last heard of, and what it did after that is unknown.
+    /// Whether acquire never returned. `to` is then the operation's last recorded event, and what
+    /// it did afterwards is unknown.
     pub unanswered: bool,
 }
 
 impl Wait {
-    /// The latest moment at which it may have been granted the lock, if it perhaps was.
+    /// The latest time at which an acquire with unknown outcome may have taken the lock.
     pub(crate) const fn at_latest(&self) -> Nanos {
         if self.unanswered { Nanos::MAX } else { self.to }
     }
 }
 
-/// Those of `waits`, sorted by key, that are for `key`.
+/// The waits for `key`. `waits` must be sorted by key.
 pub(crate) fn of_key(waits: &[Wait], key: u32) -> &[Wait] {
     let from = waits.partition_point(|wait| wait.key < key);
     let to = waits.partition_point(|wait| wait.key <= key);
     &waits[from..to]
 }
 
-/// For each of `waits`, sorted by begin: the latest end among it and those before it.
+/// The running maximum of the end times of `waits`, which must be sorted by start.
 pub(crate) fn latest_ends(waits: &[Wait]) -> Vec<Nanos> {
     let mut latest = 0;
     let ends = waits.iter().map(|wait| {

@@ -5,7 +5,7 @@ use crate::history::event::Nanos;
 /// Nanoseconds per second.
 pub(crate) const SECOND: Nanos = 1_000_000_000;
 
-/// From when to when a trial is measured.
+/// The measurement window of a trial.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Window {
     pub(crate) start: Nanos,
@@ -13,23 +13,23 @@ pub(crate) struct Window {
 }
 
 impl Window {
-    /// Whether `at` is inside; the end is not.
+    /// Whether `at` is in `start..end`.
     #[inline]
     pub(crate) const fn holds(self, at: Nanos) -> bool {
         at >= self.start && at < self.end
     }
 
-    /// Nanoseconds.
+    /// The length in nanoseconds.
     pub(crate) const fn length(self) -> Nanos {
         self.end.saturating_sub(self.start)
     }
 
-    /// Seconds.
+    /// The length in seconds.
     pub(crate) fn seconds(self) -> f64 {
         self.length() as f64 / SECOND as f64
     }
 
-    /// The part of `from..to` that is inside, nanoseconds.
+    /// The length of the intersection with `from..to`, in nanoseconds.
     pub(crate) fn share(self, from: Nanos, to: Nanos) -> Nanos {
         to.min(self.end).saturating_sub(from.max(self.start))
     }

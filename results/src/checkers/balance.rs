@@ -32,18 +32,18 @@ impl Checker for Balance {
         for overwritten in &review.overwritten {
             let ops = [overwritten.before, overwritten.after].into_iter().flatten();
             let ops: Vec<OpId> = ops.map(|step| step.op).collect();
-            tally.breach(1, || (describe(accounts, overwritten), evidence::of(history, &ops)));
+            tally.violation(1, || (describe(accounts, overwritten), evidence::of(history, &ops)));
         }
         for half in &review.halves {
-            tally.breach(1, || {
+            tally.violation(1, || {
                 let what = format!("the transfer of {} was only half applied", Named(*half));
                 (what, evidence::of(history, &[*half]))
             });
         }
         for account in accounts {
-            tally.expose(account.moves.len() as u64);
+            tally.add_opportunities(account.moves.len() as u64);
             let logged: HashSet<OpId> = account.moves.iter().map(|step| step.op).collect();
-            evidence::forgotten(history, account.key, &logged, &mut tally);
+            evidence::count_lost_writes(history, account.key, &logged, &mut tally);
         }
         tally.conclude(history, "nothing was transferred")
     }

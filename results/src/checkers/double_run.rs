@@ -25,9 +25,9 @@ impl Checker for DoubleRun {
         };
         for job in jobs {
             let review = Review::of(job, history);
-            tally.expose(review.ticks);
+            tally.add_opportunities(review.ticks);
             for doubled in &review.doubled {
-                tally.breach(1, || {
+                tally.violation(1, || {
                     let (first, again) = (doubled.first, doubled.again);
                     let how = if doubled.overlapping { "at the same time" } else { "afterwards" };
                     let what = format!(

@@ -30,10 +30,10 @@ impl Checker for DuplicateRebuild {
         };
         for entry in entries {
             let wanted = entry.rebuilds.iter().filter(|rebuild| rebuild.missed > 1);
-            tally.expose(wanted.count() as u64);
+            tally.add_opportunities(wanted.count() as u64);
             for duplicate in duplicates(entry, history) {
                 if duplicate.kind != Kind::Excused {
-                    tally.breach(1, || {
+                    tally.violation(1, || {
                         let what =
                             describe(entry, (duplicate.first, duplicate.again), duplicate.kind);
                         (what, evidence(history, [duplicate.first.op, duplicate.again.op]))

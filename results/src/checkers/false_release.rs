@@ -23,7 +23,7 @@ impl Checker for FalseRelease {
         let mut tally = Tally::new(self.kind());
         for (holds, waits) in by_key(&history.holds, &history.waits) {
             for (index, hold) in holds.iter().enumerate() {
-                tally.expose(u64::from(hold.release_return().is_some()));
+                tally.add_opportunities(u64::from(hold.release_return().is_some()));
                 if !reported(hold, Released::Removed) {
                     continue;
                 }
@@ -31,7 +31,7 @@ impl Checker for FalseRelease {
                 if owner.is_none() && !hold.has(flags::STILL_HELD) {
                     continue;
                 }
-                tally.by(owner.map_or(Proof::Server, |_| Proof::ClockBounds)).breach_at(
+                tally.by(owner.map_or(Proof::Server, |_| Proof::ClockBounds)).violation_at(
                     hold.last_seen(),
                     || {
                         let why = owner.map_or_else(

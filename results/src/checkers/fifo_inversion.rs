@@ -35,12 +35,12 @@ impl Checker for FifoInversion {
                         latest_writer = latest_writer.filter(later).or(Some(hold));
                     }
                 }
-                tally.expose(1);
+                tally.add_opportunities(1);
                 let rival = if waiter.shared { latest_writer } else { latest };
                 if let Some(rival) = rival
                     && rival.wait_start() > waiter.acknowledged.saturating_add(tolerance)
                 {
-                    tally.breach_at(rival.start, || describe(holds, waiter, rival));
+                    tally.violation_at(rival.start, || describe(holds, waiter, rival));
                 }
             }
         }

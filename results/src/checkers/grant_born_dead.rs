@@ -17,10 +17,10 @@ impl Checker for GrantBornDead {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        tally.expose(history.holds.len() as u64);
+        tally.add_opportunities(history.holds.len() as u64);
         let dead = |hold: &&Hold| hold.start >= hold.valid_until() && !held_until_release(hold);
         for hold in history.holds.iter().filter(dead) {
-            tally.breach_at(hold.start, || {
+            tally.violation_at(hold.start, || {
                 let what = format!(
                     "the lease of {} on key {} had expired {} before acquire returned",
                     Named(hold.op),

@@ -18,7 +18,7 @@ impl Checker for Leak {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        tally.expose(history.holds.len() as u64);
+        tally.add_opportunities(history.holds.len() as u64);
         let Some(leftovers) = &history.aftermath.leftovers else {
             return tally.undecided(history, "the server was not checked for leftover lock state");
         };
@@ -29,7 +29,7 @@ impl Checker for Leak {
                 continue;
             }
             let what = format!("`{}` was left on the server and never expires", leftover.name);
-            tally.breach(1, || (what, last_user(history, &leftover.name)));
+            tally.violation(1, || (what, last_user(history, &leftover.name)));
         }
         if left_by_cancelled {
             let reason = "the leftover state may belong to waiting clients that were cancelled at the end of the trial";

@@ -21,7 +21,7 @@ impl Checker for LossUnnoticed {
         let margin = |one, other| history.margin(one, other);
         for (holds, _) in by_key(&history.holds, &history.waits) {
             for (index, hold) in holds.iter().enumerate() {
-                tally.expose(u64::from(history.is_exposed(hold) && hold.is_exclusive()));
+                tally.add_opportunities(u64::from(history.is_exposed(hold) && hold.is_exclusive()));
                 let Some(next) = hold.successor(&holds[index + 1..], margin) else { continue };
                 let action = match next.entered {
                     _ if hold.has(flags::LOSS_SIGNALLED) => continue,
@@ -29,7 +29,7 @@ impl Checker for LossUnnoticed {
                     _ if reported(hold, Released::Removed) => "released successfully",
                     _ => continue,
                 };
-                tally.by(history.clocks.proof(hold.op, next.op)).breach_at(next.start, || {
+                tally.by(history.clocks.proof(hold.op, next.op)).violation_at(next.start, || {
                     let what = format!(
                         "{} lost key {} to {} and then {action}, without a loss signal",
                         Named(hold.op),

@@ -65,7 +65,7 @@ fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
             ));
         }
         miscounted += difference;
-        tally.expose(distinct.len() as u64);
+        tally.add_opportunities(distinct.len() as u64);
         taken.extend(distinct);
     }
     let acknowledged = pools.iter().flat_map(|pool| &pool.acknowledged);
@@ -78,12 +78,12 @@ fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
         ));
     }
     // These decrements are not in the log, so they have not been counted as opportunities yet.
-    tally.expose(missing.len() as u64);
+    tally.add_opportunities(missing.len() as u64);
     let count = miscounted.max(missing.len() as u64);
     if count > 0 {
         let involved =
             || if missing.is_empty() { collision(history, pools) } else { missing.clone() };
-        tally.breach(count, || (messages.join("; "), evidence(history, &involved())));
+        tally.violation(count, || (messages.join("; "), evidence(history, &involved())));
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
-use crate::analysis::hindrance::longest_free_of_them;
+use crate::analysis::obstruction::longest_unobstructed;
 use crate::analysis::tally::{Millis, Named, Tally, called, granted, released};
 use crate::analysis::wait::{Wait, latest_ends};
 use crate::history::event::{Event, Nanos, OpId};
@@ -55,13 +55,13 @@ impl Checker for LostWakeUp {
             for gap in &mut gaps {
                 let waited = (&holds[gap.after + 1..], waits);
                 (gap.from, gap.to) =
-                    longest_free_of_them(&history.injections, (gap.from, gap.to), waited);
+                    longest_unobstructed(&history.injections, (gap.from, gap.to), waited);
             }
             for gap in gaps.into_iter().filter(|gap| gap.length() > self.bound_ns) {
                 if history.host.awake(gap.from, gap.to) > bound {
-                    tally.breach_at(gap.from, || self.describe(holds, &gap));
+                    tally.violation_at(gap.from, || self.describe(holds, &gap));
                 } else if gap.exposed {
-                    tally.excuse();
+                    tally.remove_opportunity();
                 }
             }
         }
@@ -89,7 +89,7 @@ impl LostWakeUp {
             };
             let exposed = (begin < until || begin < free && brief())
                 && (first.0 <= begin || waiting_at(begin, waits, &ends));
-            tally.expose(u64::from(exposed));
+            tally.add_opportunities(u64::from(exposed));
             if until.saturating_sub(begin) > self.bound_ns {
                 let gap = |waiter, from, to| Gap { after, waiter, from, to, exposed };
                 let granted = gap(first.1, first.0.max(begin), until);

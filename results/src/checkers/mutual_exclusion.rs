@@ -13,7 +13,7 @@ impl Checker for MutualExclusion {
     }
 
     fn check(&self, history: &History) -> Finding {
-        overlaps::judge(self.kind(), history, "no contended acquisition")
+        overlaps::check(self.kind(), history, "no contended acquisition")
     }
 }
 

@@ -30,13 +30,15 @@ impl Checker for NonOwnerRelease {
         for (holds, _) in by_key(&history.holds, &history.waits) {
             for (place, hold) in holds.iter().enumerate() {
                 let told = reported(hold, Released::Removed) || reported(hold, Released::NotHeld);
-                tally.expose(u64::from(history.is_exposed(hold) && hold.is_exclusive() && told));
+                tally.add_opportunities(u64::from(
+                    history.is_exposed(hold) && hold.is_exclusive() && told,
+                ));
                 if reported(hold, Released::Removed)
                     && let Some(successor) = hold.successor(&holds[place + 1..], margin)
                 {
                     tally
                         .by(history.clocks.proof(hold.op, successor.op))
-                        .breach_at(hold.release_call().unwrap_or(hold.end()), || {
+                        .violation_at(hold.release_call().unwrap_or(hold.end()), || {
                             describe(hold, successor)
                         });
                 }

@@ -56,11 +56,11 @@ fn check_counter(history: &History, set: &Admissions, tally: &mut Tally) {
     let mut certain = set.clone();
     certain.admitted.retain(|one| !history.interrupted(one.op));
     replay(&certain, |decision, left| {
-        tally.expose(u64::from(left <= 1));
+        tally.add_opportunities(u64::from(left <= 1));
         if let Decision::Admitted(one) = decision
             && left < 1
         {
-            tally.breach(1, || describe(history, &certain, one));
+            tally.violation(1, || describe(history, &certain, one));
         }
     });
 }
@@ -111,9 +111,9 @@ fn culprit<'a>(
 }
 
 fn check_lock_as_limiter(history: &History, set: &Admissions, tally: &mut Tally) {
-    tally.expose(wanted(history, set));
+    tally.add_opportunities(wanted(history, set));
     for Pair { earlier, later, apart } in too_close(history, set) {
-        tally.by(Proof::ClockBounds).breach(1, || {
+        tally.by(Proof::ClockBounds).violation(1, || {
             let what = format!(
                 "{}: {} and {} were admitted at most {} apart, but the limit is one per {} ms",
                 set.name,

@@ -30,7 +30,7 @@ impl Checker for Overcrowding {
         for (holds, _) in by_key(&history.holds, &history.waits) {
             visit(holds, |visitor, others| {
                 if others.len() >= self.limit as usize {
-                    tally.breach_at(visitor.start, || {
+                    tally.violation_at(visitor.start, || {
                         let first = others.peek().map(|Reverse((_, op))| *op);
                         self.describe(visitor, holds.iter().find(|hold| Some(hold.op) == first))
                     });
@@ -40,7 +40,7 @@ impl Checker for Overcrowding {
         let Some(exposures) = scarce(history, self.limit) else {
             return tally.undecided(history, &history.clocks.unresolved());
         };
-        tally.expose(exposures);
+        tally.add_opportunities(exposures);
         tally.conclude(history, "demand never exceeded the resource's capacity")
     }
 }

@@ -32,7 +32,7 @@ impl Checker for Oversell {
             let takings = distinct(pool);
             let initial = usize::try_from(pool.initial).unwrap_or(0);
             if pool.exhausted || takings.len() >= initial {
-                tally.expose(takings.len() as u64);
+                tally.add_opportunities(takings.len() as u64);
             }
             let Some(excess) = takings.get(initial..).filter(|excess| !excess.is_empty()) else {
                 continue;
@@ -41,7 +41,7 @@ impl Checker for Oversell {
             if count == 0 {
                 continue;
             }
-            tally.breach(count, || {
+            tally.violation(count, || {
                 let what =
                     format!("{}: {} sold from a stock of {}", pool.name, takings.len(), initial);
                 let late = history.holds.iter().filter(|hold| excess.contains(&hold.op));

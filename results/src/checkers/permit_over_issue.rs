@@ -3,7 +3,7 @@
 use crate::analysis::across;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
-use crate::analysis::overlaps::more_are_good;
+use crate::analysis::overlaps::valid_leases_exceed;
 use crate::analysis::tally::{Named, Tally, ended, epsilon, granted};
 use crate::history::event::Event;
 use crate::history::hold::Hold;
@@ -35,7 +35,7 @@ impl Checker for PermitOverIssue {
         let Some(exposures) = scarce(history, self.limit) else {
             return tally.undecided(history, &history.clocks.unresolved());
         };
-        tally.expose(exposures);
+        tally.add_opportunities(exposures);
         tally.conclude(history, "demand never exceeded the number of permits")
     }
 }
@@ -57,7 +57,7 @@ impl PermitOverIssue {
             if others.len() >= limit {
                 let all = others.iter().copied().chain([hold]);
                 let at = others.iter().fold(hold.start, |at, other| at.max(other.start));
-                tally.by(proof).overlap(at, more_are_good(all, (at, margin), limit), || {
+                tally.by(proof).overlap(at, valid_leases_exceed(all, (at, margin), limit), || {
                     self.describe(hold, others)
                 });
             }
@@ -91,7 +91,7 @@ impl PermitOverIssue {
                     "key {} started with {limit} permits and had {free} after all operations ended",
                     pool.key
                 );
-                tally.breach(off, || (what, Vec::new()));
+                tally.violation(off, || (what, Vec::new()));
             }
         }
     }

@@ -20,7 +20,7 @@ impl Checker for PhantomHold {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        tally.expose(history.holds.len() as u64);
+        tally.add_opportunities(history.holds.len() as u64);
         let mut lockouts = idle::find(history, self.0);
         for (holds, waits) in by_key(&history.holds, &history.waits) {
             lockouts.extend(leftover::find(holds));
@@ -33,7 +33,7 @@ impl Checker for PhantomHold {
                 && lockout.after.is_some_and(|it| it.has(flags::STILL_HELD));
             tally
                 .by(if replied { Proof::Server } else { Proof::ClockBounds })
-                .breach_at(lockout.from, || lockout.describe(history));
+                .violation_at(lockout.from, || lockout.describe(history));
         }
         match lockouts.iter().find(|lockout| !lockout.proved) {
             Some(stuck) => tally.undecided(history, &stuck.describe(history).0),

@@ -15,6 +15,6 @@ impl Checker for ReaderWriterOverlap {
 
     fn check(&self, history: &History) -> Finding {
         let uncontended_reason = "no contended acquisition involved a writer";
-        overlaps::judge(self.kind(), history, uncontended_reason)
+        overlaps::check(self.kind(), history, uncontended_reason)
     }
 }

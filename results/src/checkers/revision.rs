@@ -26,16 +26,16 @@ impl Checker for Revisions {
             return tally.undecided(history, "the protected resource could not be read");
         };
         for document in documents {
-            tally.expose(document.revisions.len() as u64);
+            tally.add_opportunities(document.revisions.len() as u64);
             for undone in undone(document, history) {
-                tally.breach(1, || {
+                tally.violation(1, || {
                     let ops = undone.before.map(|before| before.op).into_iter();
                     let ops: Vec<OpId> = ops.chain([undone.revision.op]).collect();
                     (describe(document, &undone), evidence::of(history, &ops))
                 });
             }
             let logged: HashSet<OpId> = document.revisions.iter().map(|one| one.op).collect();
-            evidence::forgotten(history, document.key, &logged, &mut tally);
+            evidence::count_lost_writes(history, document.key, &logged, &mut tally);
         }
         tally.conclude(history, "nothing was written")
     }

@@ -36,11 +36,11 @@ impl Checker for SerialNumber {
 }
 
 fn check_series(history: &History, series: &Series, tally: &mut Tally) {
-    tally.expose(series.drawn.len() as u64);
+    tally.add_opportunities(series.drawn.len() as u64);
     let review = Review::of(series, history);
     if let Some(first) = review.out_of_order.first() {
         let count = review.out_of_order.len();
-        tally.breach(count as u64, || {
+        tally.violation(count as u64, || {
             let what = format!(
                 "{}: {count} numbers were allocated twice or used out of order, the first {} by {}",
                 series.name,
@@ -54,7 +54,7 @@ fn check_series(history: &History, series: &Series, tally: &mut Tally) {
     }
     if let Some(first) = review.gaps.first() {
         let count = review.gaps.len();
-        tally.breach(count as u64, || {
+        tally.violation(count as u64, || {
             let what = format!(
                 "{}: {count} numbers were allocated but never used, the first {} by {}, which ran to completion",
                 series.name,
@@ -65,7 +65,7 @@ fn check_series(history: &History, series: &Series, tally: &mut Tally) {
         });
     }
     let logged: HashSet<OpId> = series.drawn.iter().map(|drawn| drawn.op).collect();
-    evidence::forgotten(history, series.key, &logged, tally);
+    evidence::count_lost_writes(history, series.key, &logged, tally);
 }
 
 /// Another operation that allocated the same number as `one`.

@@ -18,7 +18,9 @@ impl Checker for SplitGrant {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        tally.expose(history.injections.iter().filter(|it| it.struck().is_some()).count() as u64);
+        tally.add_opportunities(
+            history.injections.iter().filter(|it| it.struck().is_some()).count() as u64,
+        );
         let mut independent = false;
         for (holds, _) in by_key(&history.holds, &history.waits) {
             independent |= history
@@ -30,7 +32,7 @@ impl Checker for SplitGrant {
                 let until = owned_until(earlier, Nanos::MAX);
                 let meanwhile = holds[index + 1..].iter().take_while(|later| later.start < until);
                 for later in meanwhile.filter(|later| is_split(history, earlier, later)) {
-                    tally.breach_at(later.start, || {
+                    tally.violation_at(later.start, || {
                         let what = format!(
                             "key {} was granted to {} while {} still owned it on another server",
                             later.key,

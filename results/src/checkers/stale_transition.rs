@@ -27,16 +27,16 @@ impl Checker for StaleTransition {
             return tally.undecided(history, "the protected resource could not be read");
         };
         for file in files {
-            tally.expose(file.transitions.len() as u64);
+            tally.add_opportunities(file.transitions.len() as u64);
             for stale in &Review::of(file, history).stale {
-                tally.breach(1, || {
+                tally.violation(1, || {
                     let ops = stale.before.map(|before| before.op).into_iter();
                     let ops: Vec<OpId> = ops.chain([stale.step.op]).collect();
                     (describe(file, stale), evidence::of(history, &ops))
                 });
             }
             let logged: HashSet<OpId> = file.transitions.iter().map(|step| step.op).collect();
-            evidence::forgotten(history, file.key, &logged, &mut tally);
+            evidence::count_lost_writes(history, file.key, &logged, &mut tally);
         }
         tally.conclude(history, "no order made a transition")
     }

@@ -40,11 +40,11 @@ impl Checker for StaleWriteAccepted {
                 if hold.has(flags::SHARED | flags::PERMIT) {
                     continue;
                 }
-                tally.expose(u64::from(history.is_exposed(hold) && hold.entered != 0));
+                tally.add_opportunities(u64::from(history.is_exposed(hold) && hold.entered != 0));
                 if let Some(later) = overtaken_by(history, hold, &holds[place + 1..]) {
                     tally
                         .by(history.clocks.proof(hold.op, later.op))
-                        .breach_at(hold.last_seen(), || describe(hold, later));
+                        .violation_at(hold.last_seen(), || describe(hold, later));
                 }
             }
         }

@@ -2,7 +2,7 @@
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History, Wait};
-use crate::analysis::hindrance::hindered;
+use crate::analysis::obstruction::is_obstructed;
 use crate::analysis::tally::{Millis, Named, Tally, called, granted};
 use crate::history::event::{Event, Nanos, OpId};
 use crate::history::hold::Hold;
@@ -49,7 +49,7 @@ impl Checker for Starvation {
             if (holds.len() as u64) < GRANTS_PER_WORKER * workers {
                 continue;
             }
-            tally.expose((holds.len() + waits.len()) as u64);
+            tally.add_opportunities((holds.len() + waits.len()) as u64);
             let mut suspects = suspects(holds, waits, limit);
             let margin = history.clocks.widest;
             for suspect in suspects.iter_mut().filter(|_| margin > 0) {
@@ -60,11 +60,11 @@ impl Checker for Starvation {
             suspects.retain(|Suspect { op, from, to, bypasses, .. }| {
                 *bypasses > limit
                     && to - from > WAITED_MIN + margin
-                    && !hindered(&history.injections, *op, *from, *to)
+                    && !is_obstructed(&history.injections, *op, *from, *to)
             });
             suspects.sort_by_key(|suspect| (suspect.from, suspect.op));
             for suspect in &suspects {
-                tally.breach_at(suspect.from, || describe(holds, suspect));
+                tally.violation_at(suspect.from, || describe(holds, suspect));
             }
         }
         tally.conclude_if_tried(

@@ -29,7 +29,7 @@ impl Checker for TokenNotMonotonic {
         grants.sort_unstable_by_key(|grant| (grant.key, grant.asked, grant.op));
         for grants in grants.chunk_by(|one, other| one.key == other.key) {
             let ordered = check_increasing(history, grants, &mut tally);
-            tally.expose(if history.clocks.widest == 0 {
+            tally.add_opportunities(if history.clocks.widest == 0 {
                 grants.len() as u64 - 1
             } else {
                 ordered
@@ -74,7 +74,7 @@ fn check_increasing(history: &History, grants: &[TokenGrant], tally: &mut Tally)
         if grant.token <= highest.token {
             tally
                 .by(clocks.proof(highest.op, grant.op))
-                .breach_at(grant.granted, || describe(highest, grant));
+                .violation_at(grant.granted, || describe(highest, grant));
         }
     }
     ordered
@@ -94,7 +94,7 @@ fn check_unique(history: &History, grants: &[TokenGrant], tally: &mut Tally) {
         });
         let crossed = !precedes(pair[0], pair[1], step);
         if pair[0].token == pair[1].token && crossed {
-            tally.by(Proof::Server).breach_at(pair[1].granted, || describe(pair[0], pair[1]));
+            tally.by(Proof::Server).violation_at(pair[1].granted, || describe(pair[0], pair[1]));
         }
     }
 }

@@ -1,7 +1,7 @@
-//! One history file while it is read, and whether the files agree with what their agents reported.
+//! The read state of one history file, and checks of the files against the agents' reports.
 
 use crate::analysis::open_operation::OpenOperation;
-use crate::analysis::silence;
+use crate::analysis::stopped;
 use crate::history::event::{Event, Nanos};
 use crate::history::injection::Injection;
 use crate::history::reader::HistoryReader;
@@ -10,7 +10,7 @@ use crate::history::trial::AgentFacts;
 /// The operations that are open in a file, at most one per worker.
 #[derive(Default)]
 pub(super) struct Workers {
-    /// By worker, its place in `open` plus one; 0 if it has none.
+    /// For each worker, its index in `open` plus one; 0 if it has none.
     place: Vec<u32>,
     pub(super) open: Vec<OpenOperation>,
 }
@@ -20,7 +20,8 @@ impl Workers {
         self.open.iter().map(|open| open.op().worker()).collect()
     }
 
-    /// Where the operation of `worker` is; a new worker begins with `op`.
+    /// The open operation of the worker that recorded `event`. A new worker gets one that starts
+    /// with `event`.
     #[inline]
     pub(super) fn of(&mut self, event: &Event) -> &mut OpenOperation {
         let worker = event.op.worker() as usize;
@@ -55,13 +56,18 @@ impl<'a> Part<'a> {
     }
 }
 
-/// Holds what the agents say to have finished against what was read.
-pub(super) fn confirm(troubles: &mut Vec<String>, agents: &[AgentFacts], parts: &[Part<'_>]) {
+/// Compares the number of finished operations that each agent reported with the number in its
+/// histories.
+pub(super) fn verify_finished_counts(
+    problems: &mut Vec<String>,
+    agents: &[AgentFacts],
+    parts: &[Part<'_>],
+) {
     for agent in agents {
         let read = parts.iter().filter(|part| part.agent == agent.agent);
         let read: u64 = read.map(|part| part.finished).sum();
         match agent.finished {
-            Some(said) if said != read => troubles.push(format!(
+            Some(said) if said != read => problems.push(format!(
                 "agent {} reported {said} finished operations, but its histories contain {read}",
                 agent.agent
             )),
@@ -70,20 +76,22 @@ pub(super) fn confirm(troubles: &mut Vec<String>, agents: &[AgentFacts], parts: 
     }
 }
 
-/// Holds obituaries against what was read: whoever was killed comes to no end of its own, and tells nothing more.
-pub(super) fn mourn(
+/// Verifies that each agent reported as killed neither finished its histories nor recorded events
+/// after its death.
+pub(super) fn verify_kills(
     injections: &[Injection],
-    troubles: &mut Vec<String>,
+    problems: &mut Vec<String>,
     agents: &[AgentFacts],
     parts: &[Part<'_>],
 ) {
     for agent in agents.iter().filter(|agent| agent.obituary.is_some()) {
         let own = || parts.iter().filter(|part| part.agent == agent.agent);
         let ended = own().count() > 0 && own().all(|part| part.reader.truncated().is_none());
-        let went_on =
-            |part: &Part<'_>| silence::outlived(injections, &part.workers.numbers(), part.at);
-        if ended || own().any(went_on) {
-            troubles.push(format!(
+        let has_later_events = |part: &Part<'_>| {
+            stopped::recorded_after_death(injections, &part.workers.numbers(), part.at)
+        };
+        if ended || own().any(has_later_events) {
+            problems.push(format!(
                 "agent {} was reported as killed, but its history has later events",
                 agent.agent
             ));

@@ -35,7 +35,7 @@ struct Key<'a> {
 }
 
 impl<'a> Key<'a> {
-    /// When `hold` was off the server at the latest.
+    /// The latest time at which `hold` can have left the server.
     fn freed(&self, hold: &Hold) -> Nanos {
         if reported(hold, Released::Removed) && !hold.has(flags::STILL_HELD) {
             return hold.last_seen();
@@ -44,7 +44,7 @@ impl<'a> Key<'a> {
         stopped.max(hold.last_seen()).saturating_add(self.handoff.expiry_ns)
     }
 
-    /// When the process of an unfinished operation was killed; the end of time if that is unknown.
+    /// When the process of an unfinished operation was killed; `Nanos::MAX` if unknown.
     fn death(&self, op: OpId) -> Nanos {
         let faults = self.history.injections.iter();
         let kills = faults.filter(|fault| {
@@ -53,7 +53,8 @@ impl<'a> Key<'a> {
         kills.filter_map(|fault| fault.begun).max().unwrap_or(Nanos::MAX)
     }
 
-    /// When everything has expired that faults and failed acquires before `until` may have left on the server.
+    /// The time by which any lock state left by faults and failed acquires before `until` has
+    /// expired.
     fn settled(&self, until: Nanos) -> Nanos {
         let failed =
             self.waits.iter().filter(|wait| wait.from < until && !was_blocked(self.history, wait));

@@ -6,7 +6,8 @@ use super::lockout::Lockout;
 use crate::history::event::flags;
 use crate::history::hold::Hold;
 
-/// Whether `hold` re-entered a leftover, or may have: it followed one, and its own release says nothing.
+/// Whether `hold` re-entered a leftover hold. It also counts if it follows one and its own release
+/// failed, which leaves the question open.
 fn reenters(previous: Option<&Hold>, hold: &Hold) -> bool {
     hold.has(flags::STILL_HELD)
         || hold.has(flags::RELEASE_FAILED)

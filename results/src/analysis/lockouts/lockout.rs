@@ -1,4 +1,4 @@
-//! One period in which clients were shut out of a key.
+//! A period in which clients were locked out of a key.
 
 use std::collections::BTreeSet;
 

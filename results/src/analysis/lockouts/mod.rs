@@ -1,4 +1,4 @@
-//! Periods in which clients were shut out of a key although, by their own accounts, it was released.
+//! Finds periods in which clients were locked out of a key that every client reported as released.
 
 pub(crate) mod idle;
 pub(crate) mod leftover;

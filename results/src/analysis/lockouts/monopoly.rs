@@ -2,7 +2,7 @@
 
 use super::lockout::{Lockout, SLACK, was_blocked};
 use crate::analysis::checker::History;
-use crate::analysis::hindrance::hindered;
+use crate::analysis::obstruction::is_obstructed;
 use crate::analysis::wait::Wait;
 use crate::history::event::{Nanos, flags};
 use crate::history::hold::Hold;
@@ -10,7 +10,7 @@ use crate::history::hold::Hold;
 /// Fewer skipped handoffs in a row may be requests that were delayed in transit.
 const SKIPPED_MIN: usize = 5;
 
-/// The monopolies among the `holds` of one key, whose clients wait for `timeout`.
+/// Finds the runs in which one worker monopolised a key. `timeout` is the clients' acquire timeout.
 pub(crate) fn find<'a>(
     history: &History,
     holds: &'a [Hold],
@@ -61,6 +61,6 @@ fn skips_queue(
                 && wait.flags & (flags::OPTIONAL | flags::CONTENDER) == 0
                 && wait.to > released
                 && was_blocked(history, wait)
-                && !hindered(&history.injections, wait.op, wait.from, wait.to)
+                && !is_obstructed(&history.injections, wait.op, wait.from, wait.to)
         })
 }

@@ -1,0 +1,115 @@
+//! Verifies reported pauses, host stalls and kills against the histories: a stopped process records
+//! no events.
+
+use crate::history::event::{Event, Nanos};
+use crate::history::injection::Injection;
+
+/// The fault that stops its targets completely while it lasts.
+const PAUSE: &str = "pause-client";
+
+/// How long a process may still record events after it was seen to stop, because its threads stop
+/// one at a time.
+const SLACK: Nanos = 1_000_000;
+
+/// Whether any of `injections` paused clients.
+pub(crate) fn any_pause(injections: &[Injection]) -> bool {
+    injections.iter().any(|injection| injection.fault == PAUSE)
+}
+
+/// Marks a pause as unconfirmed if a supposedly paused worker recorded one of `events` during it.
+/// The pause then affected an unknown target, so every worker is treated as possibly paused.
+pub(crate) fn verify_pauses(events: &[Event], injections: &mut [Injection]) {
+    let times = || events.iter().map(|event| event.at);
+    let (Some(first), Some(last)) = (times().min(), times().max()) else { return };
+    for injection in injections.iter_mut().filter(|injection| injection.fault == PAUSE) {
+        let Some((begun, ended)) = injection.at_work() else { continue };
+        let begun = begun.saturating_add(SLACK);
+        let recorded_in_pause = |event: &Event| {
+            begun < event.at && event.at < ended && injection.concerns(event.op.worker())
+        };
+        if begun < last && first < ended && events.iter().any(recorded_in_pause) {
+            injection.unproved =
+                Some(format!("{} recorded events while reported as paused", injection.target));
+            injection.workers = Some(vec![(0, u32::MAX)]);
+        }
+    }
+}
+
+/// Ends each host stall at the first of `events` inside it, because that event shows that the host
+/// was running.
+pub(crate) fn trim_stalls(events: &[Event], standstills: &mut [(Nanos, Nanos)]) {
+    for (begun, ended) in standstills {
+        let inside = begun.saturating_add(SLACK)..*ended;
+        let first_event =
+            events.iter().map(|event| event.at).filter(|at| inside.contains(at)).min();
+        *ended = first_event.unwrap_or(*ended);
+    }
+}
+
+/// Whether the process of `workers` recorded its `last` event after it was seen to be dead.
+///
+/// The last fault that affected it is taken to be the kill. Returns `false` if any fault on it is
+/// unconfirmed.
+pub(crate) fn recorded_after_death(injections: &[Injection], workers: &[u32], last: Nanos) -> bool {
+    let hit = |injection: &&Injection| {
+        injection.workers.is_some() && workers.iter().any(|worker| injection.concerns(*worker))
+    };
+    let struck: Option<Vec<Nanos>> = injections.iter().filter(hit).map(Injection::struck).collect();
+    let died = struck.and_then(|struck| struck.into_iter().max());
+    died.is_some_and(|died| last > died.saturating_add(SLACK))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::event::{EventKind, OpId, StepOutcome};
+    use crate::history::injection::tests::pause;
+
+    const MS: Nanos = 1_000_000;
+
+    fn event(worker: u32, at: Nanos) -> Event {
+        let (op, kind, outcome) = (OpId::new(worker, 0), EventKind::Start, StepOutcome::Ok);
+        Event { at, op, key: 0, kind, outcome, flags: 0, arg: 0, seq: 0 }
+    }
+
+    /// Pauses workers 0 and 1 from 100 to 200 ms.
+    fn paused() -> Injection {
+        Injection { ended: Some(200 * MS), ..pause(100 * MS, Some(vec![(0, 1)])) }
+    }
+
+    #[test]
+    fn event_during_a_pause_makes_it_unconfirmed() {
+        let confirmed = |events: &[Event]| {
+            let mut injections = [paused()];
+            verify_pauses(events, &mut injections);
+            assert_eq!(injections[0].unproved.is_some(), injections[0].concerns(7));
+            injections[0].unproved.is_none()
+        };
+        assert!(confirmed(&[event(0, 99 * MS), event(1, 201 * MS)]), "before and after");
+        assert!(confirmed(&[event(0, 99 * MS), event(2, 150 * MS)]), "somebody else");
+        assert!(confirmed(&[event(1, 100 * MS + 900)]), "its last thread was about to stop");
+        assert!(!confirmed(&[event(2, 90 * MS), event(1, 150 * MS), event(1, 300 * MS)]));
+    }
+
+    #[test]
+    fn event_ends_a_host_stall() {
+        let mut standstills = [(100 * MS, 200 * MS), (300 * MS, 400 * MS)];
+        trim_stalls(
+            &[event(0, 100 * MS + 900), event(2, 350 * MS), event(1, 320 * MS)],
+            &mut standstills,
+        );
+        assert_eq!(standstills, [(100 * MS, 200 * MS), (300 * MS, 320 * MS)]);
+    }
+
+    #[test]
+    fn events_after_a_confirmed_kill_are_detected() {
+        let killed =
+            Injection { fault: "kill-client".into(), ..pause(300 * MS, Some(vec![(0, 1)])) };
+        let injections = [paused(), killed];
+        assert!(!recorded_after_death(&injections, &[1], 299 * MS));
+        assert!(recorded_after_death(&injections, &[1], 400 * MS));
+        assert!(!recorded_after_death(&injections, &[2], 400 * MS), "nothing is known of that one");
+        let doubtful = Injection { proof: None, ..paused() };
+        assert!(!recorded_after_death(&[doubtful, injections[0].clone()], &[1], 400 * MS));
+    }
+}
