@@ -327,7 +327,7 @@ impl OpenOperation {
     /// The operation merged over all its locks; `None` if it uses only one. Call it after `close`.
     #[inline]
     pub(crate) fn several(&self) -> Option<Operation> {
-        self.other.as_ref().map(|other| self.operation.beside(&other.together()))
+        self.other.as_ref().map(|other| self.operation.merge(&other.together()))
     }
 
     fn together(&self) -> Operation {

@@ -58,7 +58,7 @@ impl Checker for LostWakeUp {
                     longest_unobstructed(&history.injections, (gap.from, gap.to), waited);
             }
             for gap in gaps.into_iter().filter(|gap| gap.length() > self.bound_ns) {
-                if history.host.awake(gap.from, gap.to) > bound {
+                if history.host.running_time(gap.from, gap.to) > bound {
                     tally.violation_at(gap.from, || self.describe(holds, &gap));
                 } else if gap.exposed {
                     tally.remove_opportunity();

@@ -1,4 +1,4 @@
-//! What was found after everything had come to rest.
+//! The final state of a trial, read after all clients have stopped.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,33 +6,34 @@ use crate::history::books::{
     Account, Admissions, CacheEntry, Document, Job, OrderFile, PermitPool, Pool, Series,
 };
 
-/// The state of the register and of the lock service after quiescence.
+/// The final state of the protected resource and of the lock server.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Aftermath {
-    /// Each pool of things that was drawn from; `None` if the register could not be read.
+    /// The stock of each item and round; `None` if the resource could not be read.
     pub pools: Option<Vec<Pool>>,
-    /// Objects of the lock that were still there; `None` if nobody looked.
+    /// Lock objects that remained on the server; `None` if the server was not checked.
     pub leftovers: Option<Vec<Leftover>>,
-    /// Whom a limiter let in and whom it turned away, per user; `None` if there is none or it could not be read.
+    /// The rate limiter's decisions per user; `None` if there is no limiter or it could not be
+    /// read.
     #[serde(default)]
     pub admissions: Option<Vec<Admissions>>,
-    /// Who rebuilt what, per cached value; `None` if there is no cache or it could not be read.
+    /// The rebuilds of each cached value; `None` if there is no cache or it could not be read.
     #[serde(default)]
     pub cache: Option<Vec<CacheEntry>>,
-    /// Each series of numbers that was drawn from; `None` if there is none or it could not be read.
+    /// The serial number series; `None` if there are none or they could not be read.
     #[serde(default)]
     pub serials: Option<Vec<Series>>,
-    /// Each job that is to run once per tick; `None` as above.
+    /// The scheduled jobs; `None` if there are none or they could not be read.
     #[serde(default)]
     pub jobs: Option<Vec<Job>>,
-    /// Each file of orders; `None` as above.
+    /// The order state logs; `None` if there are none or they could not be read.
     #[serde(default)]
     pub orders: Option<Vec<OrderFile>>,
-    /// Each account; `None` as above.
+    /// The accounts; `None` if there are none or they could not be read.
     #[serde(default)]
     pub accounts: Option<Vec<Account>>,
-    /// Each document; `None` as above.
+    /// The documents; `None` if there are none or they could not be read.
     #[serde(default)]
     pub documents: Option<Vec<Document>>,
     /// The permits of each key; `None` for a lock without permits.
@@ -46,20 +47,21 @@ pub struct Aftermath {
 pub struct Leftover {
     /// Its name on the server, without the run's prefix.
     pub name: String,
-    /// Milliseconds until the server removes it by itself; `None` if it never will.
+    /// Time to live in milliseconds; `None` if it never expires.
     pub expires_in_ms: Option<u64>,
 }
 
-/// How the name of a leftover begins that is a channel.
+/// The name prefix that marks a leftover as a Pub/Sub channel.
 const CHANNEL: &str = "channel ";
 
 impl Leftover {
-    /// A channel to which somebody still listens. It goes with his connection, which may take its time on a slow link.
+    /// A channel that still has a subscriber. It counts as expiring, because the subscription ends
+    /// with its connection, which can take a while to close on a slow link.
     pub fn channel(name: &str) -> Self {
         Self { name: format!("{CHANNEL}{name}"), expires_in_ms: Some(0) }
     }
 
-    /// The name of the channel, if it is one.
+    /// Returns the channel name, if this leftover is a channel.
     pub fn as_channel(&self) -> Option<&str> {
         self.name.strip_prefix(CHANNEL)
     }

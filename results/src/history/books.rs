@@ -1,80 +1,85 @@
-//! The books that a register keeps for the oracle: who did what to it, in the order in which it happened.
+//! The logs that the protected resource keeps for the data checks: which operation changed what,
+//! and in which order.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::history::event::{Nanos, OpId};
 
-/// A number of things drawn from under the lock: the stock of one item in one round.
+/// The stock of one item in one round of a sale, decremented under the lock.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Pool {
-    /// For humans: `item 3, round 2`.
+    /// Display name, such as `item 3, round 2`.
     pub name: String,
     /// Index of the lock key that protects it.
     pub key: u32,
-    /// How many there were.
+    /// The initial stock.
     pub initial: i64,
-    /// What the register says is left.
+    /// The final value of the stock counter.
     pub remaining: i64,
-    /// Whether somebody was turned away because it seemed empty.
+    /// Whether a request was rejected as sold out.
     pub exhausted: bool,
-    /// Each taking that the register holds, in order, with repetitions as they are.
+    /// The operation behind each logged decrement, in order and including duplicates.
     pub takings: Vec<OpId>,
-    /// Takings that callers were told had succeeded: operations with a write that the register confirmed (from the
-    /// histories). Which pool a write went to is not recorded, so those of all pools of a key stand at its first.
+    /// The operations whose write the resource acknowledged, filled in from the histories. A
+    /// history does not record which pool a write went to, so the first pool of a key lists those
+    /// of all its pools.
     #[serde(default)]
     pub acknowledged: Vec<OpId>,
-    /// Number of the order behind each of the takings, in the same order; empty where every taking is an order of its own.
+    /// The order number of each entry in `takings`; empty if every entry is a separate order.
     #[serde(default)]
     pub orders: Vec<u64>,
-    /// First look to sold out, in nanoseconds of the witness's clock; `None` if it never sold out.
+    /// Time from the first read until the stock sold out, in nanoseconds on the resource store's
+    /// clock; `None` if it never sold out.
     pub sold_out_after: Option<Nanos>,
 }
 
-/// What a limiter decided about one user.
+/// The decisions of a rate limiter for one user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Admissions {
-    /// For humans: `user 3`.
+    /// Display name, such as `user 3`.
     pub name: String,
     /// Index of the lock key that protects it.
     pub key: u32,
-    /// What it allows.
+    /// The configured limit.
     pub rule: Rule,
-    /// Whether the lock itself is the limit: granted for one window and never given back. Then the times of grants
-    /// decide, and stamps are for humans.
+    /// Whether the lock itself is the limiter: it is acquired for one window and never released.
+    /// The check then uses acquisition times, and the timestamps are informational.
     #[serde(default)]
     pub lapse: bool,
-    /// Everybody who was let in, in no order.
+    /// The admitted operations, unordered.
     pub admitted: Vec<Admitted>,
-    /// Stamps of the decisions that turned somebody away, microseconds of the witness's clock.
+    /// Timestamps of the rejections, in microseconds on the resource store's clock.
     #[serde(default)]
     pub refused: Vec<u64>,
-    /// Whether the witness's clock ran backwards meanwhile: then stamps prove nothing.
+    /// Whether the resource store's clock moved backwards during the trial, which invalidates the
+    /// timestamps.
     #[serde(default)]
     pub clock_set_back: bool,
 }
 
-/// One operation that a limiter let in.
+/// An operation that a rate limiter admitted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Admitted {
-    /// Whose.
+    /// The admitted operation.
     pub op: OpId,
-    /// When that was decided, microseconds of the witness's clock: taken once, and carried from the check to the act.
+    /// Time of the decision, in microseconds on the resource store's clock. It is read once, at the
+    /// limit check, and reused for the write.
     pub stamp_us: u64,
 }
 
-/// A cached value and everybody who rebuilt it.
+/// A cached value and its rebuilds.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CacheEntry {
-    /// For humans: `entry 3`.
+    /// Display name, such as `entry 3`.
     pub name: String,
     /// Index of the lock key that protects it.
     pub key: u32,
-    /// Every rebuild that began, in no order.
+    /// Every rebuild that started, unordered.
     pub rebuilds: Vec<Rebuild>,
 }
 
@@ -82,18 +87,18 @@ pub struct CacheEntry {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Rebuild {
-    /// Whose.
+    /// The operation that rebuilt the value.
     pub op: OpId,
     /// Version of the value that was found expired; 0 if there was none yet.
     pub epoch: u64,
-    /// Sequence number of the witness when it began.
+    /// The resource store's sequence number at the start of the rebuild.
     pub began: u64,
-    /// Sequence number when it was written or given up; `None` if nothing was heard of it.
+    /// The sequence number at which it was written or abandoned; `None` if no end was logged.
     pub ended: Option<u64>,
     /// Whether it was written.
     #[serde(default)]
     pub written: bool,
-    /// Whether it was written over a value that was newer than what it was made from.
+    /// Whether it overwrote a value newer than the one it was based on.
     #[serde(default)]
     pub overwrote: bool,
     /// How many readers missed this epoch.
@@ -112,15 +117,15 @@ pub enum Algorithm {
     TokenBucket,
 }
 
-/// What a limiter allows each of its users.
+/// The rate limit for each user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Rule {
-    /// How it counts.
+    /// The algorithm that enforces the limit.
     pub algorithm: Algorithm,
-    /// How many.
+    /// Admissions per window.
     pub limit: u32,
-    /// In which time, microseconds.
+    /// Length of the window in microseconds.
     pub window_us: u64,
 }
 
@@ -135,39 +140,39 @@ impl std::fmt::Display for Rule {
     }
 }
 
-/// A series of numbers that are drawn one after the other, and used.
+/// A series of serial numbers, each of which is allocated and then used.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Series {
-    /// For humans: `series 3`.
+    /// Display name, such as `series 3`.
     pub name: String,
     /// Index of the lock key that protects it.
     pub key: u32,
-    /// Each number that was drawn, in order; the first is 1.
+    /// The allocated numbers, in order of allocation. The first is 1.
     pub drawn: Vec<Numbered>,
-    /// Each number that was used, in order.
+    /// The used numbers, in order of use.
     pub issued: Vec<Numbered>,
 }
 
-/// A number and the operation that drew or used it.
+/// A serial number and the operation that allocated or used it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Numbered {
     /// The number.
     pub number: u64,
-    /// Whose.
+    /// The operation.
     pub op: OpId,
 }
 
-/// A job that is to run once per tick.
+/// A scheduled job that must run once per tick.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Job {
-    /// For humans: `job 3`.
+    /// Display name, such as `job 3`.
     pub name: String,
     /// Index of the lock key that protects it.
     pub key: u32,
-    /// Each run that began, in order.
+    /// Every run that started, in order.
     pub runs: Vec<Run>,
 }
 
@@ -175,93 +180,93 @@ pub struct Job {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Run {
-    /// For which tick.
+    /// The tick that it ran for.
     pub tick: u64,
-    /// Whose.
+    /// The operation that ran the job.
     pub op: OpId,
-    /// Sequence number of the step with which it began.
+    /// The resource store's sequence number at the start of the run.
     pub begun: u64,
-    /// Sequence number of the step with which it took effect; `None` if it never did.
+    /// The sequence number at which it took effect; `None` if it never did.
     pub ended: Option<u64>,
 }
 
-/// A file of orders, each of which goes from state to state.
+/// A set of orders that share a lock key, with the log of their state transitions.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct OrderFile {
-    /// For humans: `file 3`.
+    /// Display name, such as `file 3`.
     pub name: String,
     /// Index of the lock key that protects it.
     pub key: u32,
-    /// What the states are called, by their number; 0 is that of a new order.
+    /// State names by state number. A new order is in state 0.
     pub states: Vec<String>,
     /// Each transition, in order.
     pub transitions: Vec<Transition>,
 }
 
-/// One step of an order from one state to another.
+/// One state transition of an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Transition {
-    /// Which order of the file.
+    /// The number of the order within its [`OrderFile`].
     pub order: u64,
-    /// The state that the caller had read.
+    /// The state that the client read.
     pub from: u64,
     /// The state that it wrote.
     pub to: u64,
-    /// Whose.
+    /// The operation that made the transition.
     pub op: OpId,
 }
 
-/// An account whose balance is read and written anew.
+/// An account whose balance is updated by read-modify-write.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Account {
-    /// For humans: `account 3`.
+    /// Display name, such as `account 3`.
     pub name: String,
     /// Index of the lock key that protects it.
     pub key: u32,
-    /// Its balance at the beginning.
+    /// The initial balance.
     pub initial: i64,
-    /// Its balance after everything had come to rest.
+    /// The final balance.
     pub balance: i64,
     /// Each write of its balance, in order.
     pub moves: Vec<Move>,
 }
 
-/// One write of a balance: half a transfer.
+/// One write of a balance. A transfer consists of two.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Move {
-    /// Whose.
+    /// The operation that wrote the balance.
     pub op: OpId,
-    /// The balance that the caller had read.
+    /// The balance that the client read.
     pub seen: i64,
     /// The balance that it wrote.
     pub left: i64,
 }
 
-/// A document that is read by many and written anew by a few.
+/// A document with many readers and few writers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Document {
-    /// For humans: `document 3`.
+    /// Display name, such as `document 3`.
     pub name: String,
     /// Index of the lock key that protects it.
     pub key: u32,
     /// Each revision, in the order in which they were written.
     pub revisions: Vec<Revision>,
-    /// Readers who found another revision at the end than at the beginning.
+    /// Read operations that saw the revision change between their first and last read.
     pub torn: Vec<OpId>,
 }
 
-/// One revision of a document. It has the number of the one that it was made from, and one more.
+/// One revision of a document. Its number is `seen + 1`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Revision {
-    /// Whose.
+    /// The operation that wrote the revision.
     pub op: OpId,
-    /// Number of the revision that its writer had read; 0 is the document as it was laid out.
+    /// The revision number that the writer read; 0 is the initial document.
     pub seen: u64,
 }
 
@@ -271,8 +276,8 @@ pub struct Revision {
 pub struct PermitPool {
     /// Index of the lock key.
     pub key: u32,
-    /// How many there are.
+    /// The configured number of permits.
     pub limit: u32,
-    /// How many could be had after everything had come to rest; `None` if nobody could count them.
+    /// The permits that could be acquired after the trial; `None` if they could not be counted.
     pub free: Option<u64>,
 }

@@ -1,4 +1,4 @@
-//! Replaces a finished history by its compressed form.
+//! Compresses a finished history in place.
 
 use std::io::{self, Read};
 use std::path::Path;
@@ -9,7 +9,7 @@ use crate::history::{HEADER_BYTES, MAGIC, packed};
 
 /// Compresses the history in `path`. A crash or an error leaves the original.
 ///
-/// One that is unfinished or damaged stays as it is, because how it ends is evidence.
+/// An unfinished or damaged history is left unchanged, because the way it ends is evidence.
 pub fn compress(path: &Path) -> io::Result<()> {
     let mut out = Vec::new();
     regular_file::open(path)?.take(HEADER_BYTES as u64).read_to_end(&mut out)?;

@@ -1,12 +1,12 @@
 //! How a history ends.
 
-/// How the iteration ended.
+/// Why a reader stopped returning events.
 #[derive(Debug)]
 pub(super) enum Ending {
-    /// At the end mark.
-    Whole,
-    /// Where the writer stopped without finishing; nothing before is damaged.
+    /// It reached the end mark.
+    Complete,
+    /// The writer stopped without an end mark. Everything before that point is intact.
     Unfinished(String),
-    /// At a damage.
+    /// It found corrupt data.
     Damaged(String),
 }

@@ -1,4 +1,4 @@
-//! One fact about one operation, and the words that facts are told in.
+//! The events of a history, and the ids, outcomes and flags that they carry.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -6,13 +6,14 @@ use zerocopy::{FromZeros, Immutable, IntoBytes, KnownLayout, TryFromBytes};
 
 use crate::hosts::ClockMap;
 
-/// A point on `CLOCK_MONOTONIC` of the host that recorded it, in nanoseconds.
+/// A `CLOCK_MONOTONIC` timestamp of the recording host, in nanoseconds.
 ///
-/// Points of different hosts, boots or time namespaces must never be compared;
-/// the header of a history says where its points come from.
+/// Timestamps from different hosts, boots or time namespaces must never be compared directly. The
+/// header of a history identifies its clock.
 pub type Nanos = u64;
 
-/// An operation, unique within a trial: worker in the upper 24 bits, the worker's running number in the lower 40.
+/// An operation id, unique within a trial: the worker in the upper 24 bits, and a per-worker
+/// counter in the lower 40.
 #[derive(
     Debug,
     Clone,
@@ -39,12 +40,12 @@ impl OpId {
         Self(((worker as u64) << 40) | (sequence & 0xff_ffff_ffff))
     }
 
-    /// The worker, counted over the whole trial.
+    /// The worker's number, unique within the trial.
     pub const fn worker(self) -> u32 {
         (self.0 >> 40) as u32
     }
 
-    /// The running number of the operation within its worker, from 0.
+    /// The index of the operation within its worker, from 0.
     pub const fn sequence(self) -> u64 {
         self.0 & 0xff_ffff_ffff
     }
@@ -67,58 +68,65 @@ impl OpId {
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum EventKind {
-    /// A worker took the operation. `arg`: intended start; `seq`: when the pacer released it.
+    /// A worker took the operation. `arg`: scheduled start; `seq`: when the pacer dispatched it.
     Start = 1,
-    /// Acquire is about to be called; read before any request is sent.
+    /// Acquire is about to be called. The clock is read before any request is sent.
     AcquireCall = 2,
-    /// Acquire returned. When granted, `arg`: when the request that won was sent; `seq`: valid-until (0 if the lease never ends).
+    /// Acquire returned. On success, `arg`: when the successful request was sent; `seq`: the end of
+    /// the lease (0 if it has none).
     AcquireReturn = 3,
-    /// The fencing token of the grant, in `arg`; only where the lock has tokens.
+    /// `arg`: the fencing token of the acquisition. Recorded only for locks with tokens.
     Token = 4,
-    /// The witness answered the entry into the section. `arg`: others present; `seq`: witness sequence number.
+    /// The resource store acknowledged entry into the critical section. `arg`: other clients
+    /// inside; `seq`: the store's sequence number.
     Enter = 5,
-    /// The register answered a read. `arg`: workload-specific; `seq`: witness sequence number.
+    /// The resource store answered a read. `arg`: workload-specific; `seq`: the store's sequence
+    /// number.
     Read = 6,
-    /// The register answered a write. `arg`: workload-specific; `seq`: witness sequence number. `Fail` is a write refused by the guard.
+    /// The resource store answered a write. `arg`: workload-specific; `seq`: the store's sequence
+    /// number. `Fail` means that the resource-side protection rejected the write.
     Write = 7,
-    /// The witness answered the way out of the section. `seq`: witness sequence number.
+    /// The resource store acknowledged exit from the critical section. `seq`: the store's sequence
+    /// number.
     Exit = 8,
-    /// The caller looked at its lease and found it good (`Ok`) or gone (`Fail`).
+    /// The client checked its lease and found it valid (`Ok`) or lost (`Fail`).
     Check = 9,
-    /// The lease told its holder that it was lost.
+    /// The lock notified its holder that the lease was lost.
     LostSignal = 10,
-    /// Release is about to be sent; read before any request is sent.
+    /// Release is about to be called. The clock is read before any request is sent.
     ReleaseCall = 11,
     /// Release returned. `arg`: a [`Released`] code.
     ReleaseReturn = 12,
     /// The operation ended. `arg`: an [`Outcome`] code.
     Finish = 13,
-    /// A renewal went out (`Info`) or was answered. `arg`: the new valid-until, 0 if the client does not tell.
+    /// A renewal was sent (`Info`) or answered. `arg`: the new end of the lease, or 0 if the client
+    /// does not report it.
     Renew = 14,
-    /// The place in the lock's queue was acknowledged (`Ok`) or lost (`Fail`). `arg`: the place, 0 if unknown.
+    /// A position in the lock's queue was acknowledged (`Ok`) or lost (`Fail`). `arg`: the
+    /// position, or 0 if unknown.
     Enqueued = 15,
     /// A fault began; written by the controller. `arg`: index of the fault.
     FaultBegin = 16,
     /// A fault was healed; written by the controller. `arg`: index of the fault.
     FaultEnd = 17,
-    /// A process is proved dead. `arg`: index of the agent.
+    /// An agent process was confirmed dead. `arg`: index of the agent.
     Obituary = 18,
     /// Waited for a pooled connection; `arg`: nanoseconds.
     PoolWait = 19,
     /// A named point was passed; `arg`: index of the point.
     Point = 20,
-    /// The holder is done and lets its lease run out, on purpose, instead of giving the lock back. `arg`: until when it
-    /// counts as held.
+    /// The holder finished and deliberately lets its lease expire instead of releasing the lock.
+    /// `arg`: when the hold ends.
     Lapse = 21,
 }
 
 impl EventKind {
-    /// Whether it is news of a fault or a death, and no step of an operation.
+    /// Whether the event reports a fault or an agent's death rather than a step of an operation.
     pub const fn is_news(self) -> bool {
         matches!(self, Self::FaultBegin | Self::FaultEnd | Self::Obituary)
     }
 
-    /// The kind behind an on-disk code, if this build knows it.
+    /// Decodes an on-disk code; `None` if this build does not know it.
     pub const fn from_code(code: u8) -> Option<Self> {
         Some(match code {
             1 => Self::Start,
@@ -168,12 +176,12 @@ pub enum StepOutcome {
     Ok = 0,
     /// It certainly did not happen.
     Fail = 1,
-    /// Perhaps it happened.
+    /// It may have happened.
     Info = 2,
 }
 
 impl StepOutcome {
-    /// The outcome behind an on-disk code.
+    /// Decodes an on-disk code.
     pub const fn from_code(code: u8) -> Option<Self> {
         Some(match code {
             0 => Self::Ok,
@@ -222,7 +230,7 @@ impl Outcome {
         }
     }
 
-    /// The outcome behind an on-disk code.
+    /// Decodes an on-disk code.
     pub const fn from_code(code: u64) -> Option<Self> {
         Some(match code {
             0 => Self::Granted,
@@ -236,21 +244,21 @@ impl Outcome {
     }
 }
 
-/// What a release reported to have done.
+/// The result that a release reported.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum Released {
-    /// The lock service removed a grant.
+    /// The server removed a lock.
     Removed = 0,
-    /// The lock service said that there was nothing of ours to remove.
+    /// The server replied that this client did not hold the lock.
     NotHeld = 1,
-    /// The lock has no way to tell.
+    /// The lock does not report the effect of a release.
     Unverified = 2,
 }
 
 impl Released {
-    /// The report behind an on-disk code.
+    /// Decodes an on-disk code.
     pub const fn from_code(code: u64) -> Option<Self> {
         Some(match code {
             0 => Self::Removed,
@@ -261,7 +269,8 @@ impl Released {
     }
 }
 
-/// One fact about one operation; 40 bytes on disk (see `docs/agent-protocol.md`), laid out as they are in memory.
+/// One step of an operation. It takes 40 bytes, with the same layout on disk as in memory (see
+/// `docs/agent-protocol.md`).
 #[derive(
     Debug,
     Clone,
@@ -277,9 +286,9 @@ impl Released {
 )]
 #[repr(C)]
 pub struct Event {
-    /// When, read on the recording thread.
+    /// The timestamp, taken on the recording thread.
     pub at: Nanos,
-    /// Whose.
+    /// The operation that the event belongs to.
     pub op: OpId,
     /// Index of the lock key within the trial.
     pub key: u32,
@@ -293,7 +302,7 @@ pub struct Event {
     /// Depends on the kind.
     #[serde(default)]
     pub arg: u64,
-    /// Witness sequence number, or as the kind says; 0 if none.
+    /// The resource store's sequence number, unless the kind defines another meaning; 0 if none.
     #[serde(default)]
     pub seq: u64,
 }
@@ -319,23 +328,27 @@ pub mod flags {
     pub const SHARED: u16 = 1;
     /// One of several permits.
     pub const PERMIT: u16 = 1 << 1;
-    /// The caller looks at its lease (`deadline` or `lost-signal`): the hold is definite only until its last passed check.
+    /// The client checks its lease (`deadline` or `lost-signal`), so the hold is definite only
+    /// until its last successful check.
     pub const CHECKING_CALLER: u16 = 1 << 2;
-    /// The grant came after waiting; clear for one that got the lock on its first try.
+    /// The lock was acquired after waiting, not on the first attempt.
     pub const WAITED: u16 = 1 << 3;
-    /// Of a start: the same caller tries again after it did not get what it wanted.
+    /// On `Start`: the client retries a request that did not succeed.
     pub const RETRY: u16 = 1 << 4;
-    /// Of a start: the same thing is submitted a second time.
+    /// On `Start`: a duplicate submission of an earlier request.
     pub const DOUBLE: u16 = 1 << 5;
-    /// The business goes on without the lock if it is denied.
+    /// The workload continues without the lock if the acquire is denied.
     pub const OPTIONAL: u16 = 1 << 6;
-    /// Of a read or a write: the register refused it, because its token was lower than one that it had seen.
+    /// On `Read` or `Write`: the resource rejected the access because it had already seen a higher
+    /// fencing token.
     pub const STALE: u16 = 1 << 7;
-    /// The business only reads under this lock, whether or not the lock knows readers.
+    /// The workload only reads under this lock, whether or not the lock has a shared mode.
     pub const READER: u16 = 1 << 8;
-    /// About a lock that the caller holds already and asks for once more.
+    /// The event belongs to a re-entry: a nested acquire or release of a lock that the client
+    /// already holds.
     pub const AGAIN: u16 = 1 << 9;
-    /// Of a release: it succeeded, and the server replied that the caller still holds the lock.
+    /// On `ReleaseReturn`: the release succeeded, but the server replied that the client still
+    /// holds the lock.
     pub const STILL_HELD: u16 = 1 << 10;
     /// An operation of a contender: an extra client that tries a lock once when a fault may have freed it. It is checked
     /// like any other, but is not part of the load.

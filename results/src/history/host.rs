@@ -1,19 +1,21 @@
-//! What the host of a trial did that bears on its verdicts.
+//! Host conditions that affect the verdicts of a trial.
 
 use serde::{Deserialize, Serialize};
 
 use crate::history::event::Nanos;
 use crate::hosts::RemoteHost;
 
-/// What is known of the host while a trial ran on it.
+/// Observations of the host during a trial.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct HostFacts {
-    /// How far its monotonic clock steps back from one core to another, nanoseconds; 0 if nobody could measure it.
+    /// The largest backward step of the monotonic clock between cores, in nanoseconds; 0 if it
+    /// could not be measured.
     pub clock_step_back_ns: Nanos,
-    /// What happened to its clocks meanwhile that nobody had planned, in words: it slept, or its time was set.
+    /// Describes an unplanned clock event during the trial: the host was suspended, or its clock
+    /// was set.
     pub anomaly: Option<String>,
-    /// From when to when everything on it stood still, as far as that was noticed. No two of them overlap.
+    /// The start and end of each detected stall of the whole host. The intervals do not overlap.
     pub standstills: Vec<(Nanos, Nanos)>,
     /// Utilisation of the available CPUs during the window, percent.
     #[serde(default)]
@@ -29,12 +31,12 @@ impl HostFacts {
         self.remote.iter().position(|host| host.agents.contains(&agent))
     }
 
-    /// For how much of the time `from..to` it did not stand still.
-    pub(crate) fn awake(&self, from: Nanos, to: Nanos) -> Nanos {
-        let still =
+    /// The length of `from..to`, excluding host stalls.
+    pub(crate) fn running_time(&self, from: Nanos, to: Nanos) -> Nanos {
+        let stalled =
             |&(begun, ended): &(Nanos, Nanos)| ended.min(to).saturating_sub(begun.max(from));
-        let still = self.standstills.iter().map(still).fold(0, Nanos::saturating_add);
-        to.saturating_sub(from).saturating_sub(still)
+        let stalled = self.standstills.iter().map(stalled).fold(0, Nanos::saturating_add);
+        to.saturating_sub(from).saturating_sub(stalled)
     }
 }
 
@@ -43,11 +45,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_host_is_awake_where_it_did_not_stand_still() {
+    fn running_time_excludes_stalls() {
         let standstills = vec![(10, 20), (50, 80)];
         let host = HostFacts { standstills, ..HostFacts::default() };
-        assert_eq!(host.awake(0, 100), 60);
-        assert_eq!(host.awake(15, 60), 30);
-        assert_eq!((host.awake(20, 50), host.awake(55, 70), host.awake(9, 3)), (30, 0, 0));
+        assert_eq!(host.running_time(0, 100), 60);
+        assert_eq!(host.running_time(15, 60), 30);
+        assert_eq!(
+            (host.running_time(20, 50), host.running_time(55, 70), host.running_time(9, 3)),
+            (30, 0, 0)
+        );
     }
 }

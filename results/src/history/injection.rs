@@ -1,4 +1,4 @@
-//! What was done to the clients and servers of a trial on purpose, and what proves that it had an effect.
+//! The faults injected during a trial, and the evidence that they took effect.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -7,35 +7,38 @@ use crate::history::event::{Nanos, OpId, Released, flags};
 use crate::history::hold::Hold;
 use crate::history::operation::Operation;
 
-/// One fault that was due in a trial.
+/// One scheduled injection of a fault.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Injection {
-    /// Which fault.
+    /// The name of the fault.
     pub fault: String,
-    /// Whom it hit, in words; empty if it came to nobody.
+    /// Describes the affected client or server; empty if there was none.
     pub target: String,
-    /// When it was due, nanoseconds of the monotonic clock.
+    /// The scheduled time, on the monotonic clock.
     pub planned: Nanos,
-    /// When its effect was seen; `None` if it never was.
+    /// When its effect was observed; `None` if it never was.
     pub begun: Option<Nanos>,
-    /// When it was undone; `None` if it never was, or cannot be.
+    /// When it was healed; `None` if it never was, or cannot be.
     pub ended: Option<Nanos>,
-    /// The workers that it hit, first and last of each range; `None` if it hit a server, and so all of them.
+    /// The affected workers, as inclusive ranges; `None` for a server fault, which affects all of
+    /// them.
     pub workers: Option<Vec<(u32, u32)>>,
-    /// Whether whom it hit served nobody until it ended: only who still works then can meet somebody else.
+    /// Whether the target served no client until the fault ended. If so, only a holder that is
+    /// still working at that time can overlap with another client.
     #[serde(default)]
     pub away: bool,
-    /// When another served in its place, if that was before it ended.
+    /// When another server took over, if that happened before the fault ended.
     #[serde(default)]
     pub back: Option<Nanos>,
-    /// What proves its effect: one sentence.
+    /// One sentence of evidence that the fault took effect.
     pub proof: Option<String>,
-    /// Why nobody knows whether it had an effect.
+    /// Why its effect could not be confirmed.
     pub unproved: Option<String>,
-    /// Why it certainly had none: nobody came to its point, or its turn never came.
+    /// Why it certainly had no effect: no client reached its injection point, or it was never
+    /// started.
     pub missed: Option<String>,
-    /// From when to when clients could reach a server that had lost its replicas or its quorum.
+    /// The interval in which clients could reach a server that had lost its replicas or its quorum.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub degraded: Option<(Nanos, Nanos)>,
     /// The sides, if it partitioned both servers and clients.
@@ -61,27 +64,28 @@ impl Cut {
 }
 
 impl Injection {
-    /// When it had its effect, if that is proved.
+    /// When the fault took effect, if that is confirmed.
     pub(crate) fn struck(&self) -> Option<Nanos> {
         self.begun.filter(|_| self.proof.is_some())
     }
 
-    /// From when to when it was at work, if it had its effect: for ever upon a client that it left dead, and for no time upon
-    /// a server that it did nothing lasting to.
+    /// The interval in which a confirmed fault was active. Without a recorded end, a client fault
+    /// lasts forever (the client was killed) and a server fault is instantaneous.
     pub(crate) fn at_work(&self) -> Option<(Nanos, Nanos)> {
         let from = self.struck()?;
-        let for_ever = if self.workers.is_some() { Nanos::MAX } else { from };
-        Some((from, self.ended.unwrap_or(for_ever).max(from)))
+        let default_end = if self.workers.is_some() { Nanos::MAX } else { from };
+        Some((from, self.ended.unwrap_or(default_end).max(from)))
     }
 
-    /// Whether it hit this worker.
+    /// Whether the fault affected `worker`.
     pub(crate) fn concerns(&self, worker: u32) -> bool {
         self.workers.as_ref().is_none_or(|ranges| {
             ranges.iter().any(|(first, last)| (*first..=*last).contains(&worker))
         })
     }
 
-    /// From when on somebody else could be granted what a holder whom it struck still works under; `None` if never.
+    /// The earliest time at which another client could acquire a lock that an affected holder is
+    /// still using; `None` if never.
     pub(crate) fn lets_in(&self) -> Option<Nanos> {
         if self.away { self.back.or(self.ended) } else { self.struck() }
     }
@@ -92,7 +96,8 @@ impl Injection {
         self.struck().and(self.ended).filter(|end| self.workers.is_some() && *end > load_end)
     }
 
-    /// Those of the `holds` of one key, sorted by start, whose clients it affected and that lasted `at` that time.
+    /// The holds of affected clients that were active at time `at`. `holds` belong to one key and
+    /// are sorted by start.
     pub(crate) fn holders<'a>(
         &self,
         holds: &'a [Hold],
@@ -136,7 +141,7 @@ pub struct Injections {
 }
 
 impl Injections {
-    /// The sum over trials; `None` if nothing was due in any.
+    /// Sums the counts of several trials; `None` if there are none.
     pub(crate) fn sum(trials: impl Iterator<Item = Self>) -> Option<Self> {
         trials.reduce(|sum, trial| Self {
             planned: sum.planned.saturating_add(trial.planned),
@@ -150,21 +155,28 @@ impl Injections {
     }
 }
 
-/// How long after the last fault that struck it a holder was told that its lock is gone; `None` if none did.
+/// The time from the last fault that affected a holder until it was notified of losing its lock;
+/// `None` if no fault preceded a notification.
 pub(crate) fn notice(injections: &[Injection], operation: &Operation) -> Option<Nanos> {
     let told = operation.told_of_loss;
-    last_struck(injections, operation, told).map(|at| told - at)
+    last_fault_during_hold(injections, operation, told).map(|at| told - at)
 }
 
-/// Whether a fault struck a holder who learned only from its release that its lock is gone.
+/// Whether a holder was affected by a fault and learned only from its release that it had lost the
+/// lock.
 pub(crate) fn untold(injections: &[Injection], operation: &Operation) -> bool {
     operation.told_of_loss == 0
         && operation.release == Some(Released::NotHeld)
-        && last_struck(injections, operation, operation.release_call).is_some()
+        && last_fault_during_hold(injections, operation, operation.release_call).is_some()
 }
 
-/// When the last fault struck the caller of `operation`, from its grant to `until`.
-fn last_struck(injections: &[Injection], operation: &Operation, until: Nanos) -> Option<Nanos> {
+/// The time of the last fault that affected the client of `operation` between its acquisition and
+/// `until`.
+fn last_fault_during_hold(
+    injections: &[Injection],
+    operation: &Operation,
+    until: Nanos,
+) -> Option<Nanos> {
     let held = operation.acquire_return..=until;
     injections
         .iter()
@@ -174,7 +186,7 @@ fn last_struck(injections: &[Injection], operation: &Operation, until: Nanos) ->
         .max()
 }
 
-/// Why the verdicts of a trial are in doubt, if nobody knows whether a fault had its effect.
+/// Returns the reason to distrust a trial's verdicts if the effect of any fault is unconfirmed.
 pub(crate) fn doubt(injections: &[Injection]) -> Option<String> {
     let why = |injection: &Injection| injection.unproved.clone();
     let unproved: Vec<String> = injections.iter().filter_map(why).collect();
@@ -209,10 +221,10 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn what_is_not_proved_casts_doubt() {
-        let silent =
+    fn only_unconfirmed_faults_make_verdicts_doubtful() {
+        let unconfirmed =
             Injection { proof: None, unproved: Some("it ran on".into()), ..pause(100, None) };
-        let told = doubt(&[pause(10, None), silent]);
+        let told = doubt(&[pause(10, None), unconfirmed]);
         let expected = "1 of 2 scheduled faults were not confirmed: it ran on";
         assert_eq!(told.as_deref(), Some(expected));
         assert_eq!(doubt(&[pause(10, None)]), None);

@@ -10,7 +10,7 @@ use crate::history::ending::Ending;
 use crate::history::event::Event;
 use crate::history::{Header, HistoryError};
 
-/// No line of a history in JSON lines is longer.
+/// The maximum length of a line.
 const LINE_BYTES_MAX: u64 = 64 * 1024;
 
 #[derive(Debug)]
@@ -28,7 +28,7 @@ pub(super) fn open_lines(path: &Path, file: File) -> Result<(Header, Lines), His
     Ok((header, lines))
 }
 
-/// The last line.
+/// The trailer line, which holds the number of events.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct End {
@@ -48,7 +48,7 @@ impl Lines {
             Err(error) => error,
         };
         match serde_json::from_str::<End>(&self.line) {
-            Ok(End { end }) if end == read => Err(Ending::Whole),
+            Ok(End { end }) if end == read => Err(Ending::Complete),
             Ok(End { end }) => {
                 let problem = format!("{read} events, but the trailer declares {end}");
                 Err(damaged(self.number, &problem))

@@ -1,4 +1,4 @@
-//! The history format: what a recording of one process looks like on disk, and what can be wrong with it.
+//! The on-disk format of a history, which holds the events of one instance, and its errors.
 //!
 //! A binary history (`.lbh`; every number little-endian):
 //!
@@ -11,8 +11,9 @@
 //! | 65536..131072 | the *slot*: the block that is being filled |
 //! | then, every 65,536 bytes | a full block, from number 1 on |
 //!
-//! Blocks lie at multiples of their size because the system takes them faster there. In an older history, with the magic
-//! `LBHIST01`, the slot follows the header at once, and the blocks the slot; the rest is the same.
+//! Blocks are aligned to their size because aligned writes are faster. In the older format with the
+//! magic `LBHIST01`, the slot directly follows the header and the blocks directly follow the slot.
+//! The rest is the same.
 //!
 //! A finished history is compressed and gets the magic `LBHIST03`: see [`packed`].
 //!
@@ -28,14 +29,18 @@
 //! | 24..32 | time of the first record | | 22..24 | flags |
 //! | 32..40 | zero | | 24..32 and 32..40 | arg and seq |
 //!
-//! The block in the slot is *open* while length and CRC are zero: its records are good up to the first whose kind is
-//! zero, because the kind is written last. When it is full it gets its length and CRC, is appended to the file, and
-//! the slot becomes an empty block with the next number. A reader that finds no good block with the next number looks
-//! whether it is in the slot: that is what makes the last events of a killed process readable.
-//! A history that was finished ends, in the place of the next block, with a head whose length is [`END_MARK`] and
-//! whose bytes 24..32 hold the number of all records. The number of its slot is [`NO_BLOCK`].
+//! The block in the slot is *open* while its length and CRC are zero. Its records are valid up to
+//! the first whose kind is zero, because the kind is written last. A full block gets its length and
+//! CRC and is appended to the file, and the slot is reset to an empty block with the next number. A
+//! reader that finds no valid block with the next number tries the slot, which recovers the last
+//! events of a killed process.
 //!
-//! The same in JSON lines (`.jsonl`): the header, one [`Event`] per line, and at last `{"end": N}`.
+//! A finished history has a trailer in place of the next block: a head whose length is [`END_MARK`]
+//! and whose bytes 24..32 hold the total number of records. The block number in its slot is
+//! [`NO_BLOCK`].
+//!
+//! The JSON lines format (`.jsonl`) has the header, one [`Event`] per line, and a final
+//! `{"end": N}`.
 
 pub mod aftermath;
 pub mod books;
@@ -70,7 +75,7 @@ use crate::history::event::{Event, EventKind};
 pub const FORMAT: u32 = 1;
 /// First bytes of a binary history.
 pub const MAGIC: [u8; 8] = *b"LBHIST02";
-/// First bytes of an older one.
+/// First bytes of a binary history in the older format.
 pub const OLDER_MAGIC: [u8; 8] = *b"LBHIST01";
 /// Bytes of the header, padding included.
 pub const HEADER_BYTES: usize = 4096;
@@ -80,20 +85,20 @@ pub const BLOCK_BYTES: usize = 64 * 1024;
 pub const BLOCK_HEAD_BYTES: usize = 40;
 /// Bytes of a record.
 pub const RECORD_BYTES: usize = 40;
-/// The number in the slot of a finished history.
+/// The block number in the slot of a finished history.
 pub const NO_BLOCK: u64 = u64::MAX;
-/// Where the block that is being filled lies.
+/// File offset of the slot, which holds the block that is being filled.
 pub(crate) const SLOT_START: u64 = BLOCK_BYTES as u64;
-/// Where it lies in an older history.
+/// File offset of the slot in the older format.
 pub(crate) const OLDER_SLOT_START: u64 = HEADER_BYTES as u64;
 /// How many records a block holds at most.
 pub const BLOCK_RECORDS: usize = (BLOCK_BYTES - BLOCK_HEAD_BYTES) / RECORD_BYTES;
 /// The length that marks the end of a finished history: `LBEN`.
 pub const END_MARK: u32 = u32::from_le_bytes(*b"LBEN");
-/// Larger files are refused: a terabyte is no history, but a mistake.
+/// Larger files are rejected, because no real history reaches a terabyte.
 pub const FILE_BYTES_MAX: u64 = 1 << 40;
 
-/// Whose history it is, and where its times come from.
+/// Identifies the trial, the process and the clock of a history.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Header {
     /// Version of the format: 1.
@@ -102,22 +107,22 @@ pub struct Header {
     pub run: String,
     /// Id of the cell.
     pub cell: String,
-    /// Which repetition, from 1.
+    /// The trial number, from 1.
     pub trial: u32,
     /// Number of the agent, from 0.
     pub agent: u32,
     /// Number of the instance within the trial, from 0.
     pub instance: u32,
-    /// Boot of the kernel whose clock was read.
+    /// The kernel's boot id, which identifies the clock.
     pub boot_id: String,
     /// Inode of the time namespace whose clock was read.
     pub time_namespace: u64,
     /// Name of the clock: `monotonic`.
     pub clock: String,
-    /// Largest backward step seen between the processors of the host, in nanoseconds; 0 if the process did not look. The
-    /// judge takes the largest that anybody tells.
+    /// The largest backward clock step seen between the cores of the host, in nanoseconds; 0 if the
+    /// process did not measure it. The checkers use the largest value reported for the trial.
     pub epsilon_ns: u64,
-    /// Process that recorded.
+    /// Id of the recording process.
     pub pid: u32,
     /// Name of the strategy.
     pub strategy: String,
@@ -125,14 +130,14 @@ pub struct Header {
     pub tool_version: String,
 }
 
-/// What a [`Header`] names besides the process and its clock.
+/// The fields of a [`Header`] that identify the trial and the instance.
 #[derive(Debug, Clone, Copy)]
 pub struct Origin<'a> {
     /// Id of the run.
     pub run: &'a str,
     /// Id of the cell.
     pub cell: &'a str,
-    /// Which repetition, from 1.
+    /// The trial number, from 1.
     pub trial: u32,
     /// Number of the agent, from 0.
     pub agent: u32,
@@ -143,11 +148,8 @@ pub struct Origin<'a> {
 }
 
 impl Header {
-    /// The header of a history that this process is about to write: its pid, boot and time namespace.
-    ///
-    /// # Errors
-    ///
-    /// [`HistoryError::File`] where `/proc` does not tell the boot or the time namespace.
+    /// Builds a header with the pid, boot id and time namespace of this process. Fails with
+    /// [`HistoryError::File`] if they cannot be read from `/proc`.
     pub fn of_this_process(origin: &Origin<'_>) -> Result<Self, HistoryError> {
         Ok(Self {
             format: FORMAT,
@@ -166,7 +168,7 @@ impl Header {
         })
     }
 
-    /// Whether times under both headers are points on the same clock.
+    /// Whether the timestamps of both histories come from the same clock.
     pub fn shares_clock_with(&self, other: &Self) -> bool {
         self.boot_id == other.boot_id
             && self.time_namespace == other.time_namespace
@@ -186,44 +188,44 @@ fn time_namespace() -> Result<u64, HistoryError> {
     std::fs::metadata(path).map(|m| m.ino()).map_err(|e| HistoryError::file("read", path, e))
 }
 
-/// Why a history could not be written, read or put together.
+/// An error while writing, reading or assembling a history.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum HistoryError {
-    /// The file system refused.
+    /// A file operation failed.
     #[error("could not {action} {}", path.display())]
     File {
-        /// What was tried: `create`, `extend`, `read`.
+        /// The failed action, such as `create`, `extend` or `read`.
         action: &'static str,
-        /// Which file.
+        /// The history file.
         path: PathBuf,
-        /// What it said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// The file is no history, or its header is damaged.
+    /// The file is not a history, or its header is damaged.
     #[error("{} is not a valid history: byte {offset}: {problem}", path.display())]
     Malformed {
-        /// Which file.
+        /// The history file.
         path: PathBuf,
-        /// Where, in bytes from its begin.
+        /// The byte offset of the problem.
         offset: u64,
         /// What is wrong there.
         problem: String,
     },
-    /// Recording stopped before the end: the file holds what was recorded until then.
+    /// Recording stopped early. The file holds the events recorded until then.
     #[error("{} stopped recording after {recorded} events: {reason}", path.display())]
     Stopped {
-        /// Which file.
+        /// The history file.
         path: PathBuf,
         /// How many events it holds.
         recorded: u64,
-        /// Why.
+        /// Why recording stopped.
         reason: String,
     },
-    /// The header does not fit into its place.
+    /// The header exceeds the space reserved for it.
     #[error("the header of {} is {length} bytes, over the limit of {}", path.display(), HEADER_BYTES - 16)]
     HeaderTooLong {
-        /// Which file.
+        /// The history file.
         path: PathBuf,
         /// Its length as JSON.
         length: usize,
@@ -239,20 +241,20 @@ pub enum HistoryError {
         /// The other.
         second: PathBuf,
     },
-    /// The history of another trial.
+    /// The history belongs to another trial.
     #[error("{} was recorded in {found}, not in {expected}: restore the correct file", path.display())]
     OtherTrial {
-        /// Which file.
+        /// The history file.
         path: PathBuf,
-        /// Where it was recorded.
+        /// The trial in the file's header.
         found: String,
-        /// Which trial names it.
+        /// The trial that lists the file.
         expected: String,
     },
-    /// A name in the facts of a trial that leads out of its directory.
+    /// `trial.json` lists a history path that leads outside the trial directory.
     #[error("the history `{name}` is not a file name within the trial directory")]
     Outside {
-        /// The name.
+        /// The listed path.
         name: String,
     },
 }
@@ -272,7 +274,7 @@ const _: () = assert!(
     "events are stored as they lie in memory"
 );
 
-/// The record of `event`, word by word; its kind is in the third.
+/// Encodes `event` as the words of a record. The third word holds the kind.
 #[inline]
 pub(crate) const fn words(event: Event) -> [u64; RECORD_BYTES / 8] {
     let Event { at, op, key, kind, outcome, flags, arg, seq } = event;
@@ -280,15 +282,15 @@ pub(crate) const fn words(event: Event) -> [u64; RECORD_BYTES / 8] {
     [at, op.0, what, arg, seq]
 }
 
-/// Where the block with this number lies once it is full, in a history whose slot is at `slot_start`.
+/// The file offset of full block `number`, in a history whose slot is at `slot_start`.
 pub(crate) const fn block_start(slot_start: u64, number: u64) -> u64 {
     slot_start + number * BLOCK_BYTES as u64
 }
 
-/// Where in a record its kind is.
+/// The byte offset of the kind within a record.
 pub(crate) const KIND_AT: usize = 20;
 
-/// The event in `record`; what is unknown about it otherwise.
+/// Decodes a record. The error names the unknown kind or outcome.
 pub(crate) fn decode(record: &[u8]) -> Result<Event, String> {
     Event::try_read_from_bytes(record).map_err(|_| match EventKind::from_code(record[KIND_AT]) {
         None => format!("unknown kind {}", record[KIND_AT]),
@@ -296,14 +298,14 @@ pub(crate) fn decode(record: &[u8]) -> Result<Event, String> {
     })
 }
 
-/// The eight-byte number at `at`, which must lie within `bytes`.
+/// Reads the little-endian `u64` at offset `at`, which must be in bounds.
 #[inline]
 pub(crate) fn number(bytes: &[u8], at: usize) -> u64 {
     u64::from_le_bytes(bytes[at..at + 8].try_into().expect("a slice of 8 bytes has 8 bytes"))
 }
 
-/// The four-byte number at `at`, which must lie within `bytes`.
+/// Reads the little-endian `u32` at offset `at`, which must be in bounds.
 #[inline]
-pub(crate) fn short_number(bytes: &[u8], at: usize) -> u32 {
+pub(crate) fn read_u32(bytes: &[u8], at: usize) -> u32 {
     u32::from_le_bytes(bytes[at..at + 4].try_into().expect("a slice of 4 bytes has 4 bytes"))
 }

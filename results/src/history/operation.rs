@@ -1,41 +1,42 @@
-//! An operation put together again from its events.
+//! An operation, reconstructed from its events.
 
 use crate::history::event::{Nanos, OpId, Outcome, Released, StepOutcome, flags};
 
-/// All times of one operation. Times that did not happen are 0.
+/// The timestamps and results of one operation. The time of a step that did not happen is 0.
 ///
-/// An operation that asks for several locks has waited when the last is granted, holds them while it has them all, and
-/// has released them when the last is given back; its key, lease and token are those of its first.
+/// An operation with several locks waits until the last is acquired, holds while it has all of
+/// them, and has released when the last release returns. Its key, lease and token are those of its
+/// first lock.
 ///
-/// Transient: the assembler hands out each operation once, when it is complete or the history ends.
-/// What the checkers keep is the smaller [`Hold`](crate::history::hold::Hold).
+/// Operations are not stored: the assembler yields each one once, when it is complete or the
+/// history ends. The checkers keep the smaller [`Hold`](crate::history::hold::Hold).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Operation {
-    /// Whose.
+    /// The operation's id.
     pub op: OpId,
     /// Index of the lock key.
     pub key: u32,
     /// Bits of [`flags`].
     pub flags: u16,
-    /// When the load wanted it to begin.
+    /// The scheduled start.
     pub intended: Nanos,
-    /// When the pacer let it go.
+    /// When the pacer dispatched it.
     pub released: Nanos,
     /// When a worker took it.
     pub taken: Nanos,
-    /// Acquire called; 0 if the workload turned the operation away before.
+    /// When acquire was called; 0 if the workload rejected the operation first.
     pub acquire_call: Nanos,
     /// Acquire returned; 0 if it never did.
     pub acquire_return: Nanos,
-    /// What acquire said; `Info` if it never returned.
+    /// The outcome of acquire; `Info` if it never returned.
     pub acquired: StepOutcome,
-    /// When the request that won was sent (granted only).
+    /// When the successful request was sent. Set only if the lock was acquired.
     pub request_sent: Nanos,
-    /// Until when the lease is good; `u64::MAX` for one without end (granted only).
+    /// The end of the lease; `u64::MAX` if it has none. Set only if the lock was acquired.
     pub valid_until: Nanos,
     /// Fencing token, 0 if none.
     pub token: u64,
-    /// When the client learned that the lease is gone; 0 if it did not.
+    /// When the client was notified that it had lost the lease; 0 if it was not.
     pub told_of_loss: Nanos,
     /// Release called.
     pub release_call: Nanos,
@@ -43,11 +44,11 @@ pub struct Operation {
     pub release_return: Nanos,
     /// What release reported; `None` if it failed or never returned.
     pub release: Option<Released>,
-    /// End of the interval in which the caller certainly held what it was granted; 0 without a grant.
+    /// The end of the definite hold; 0 if the lock was not acquired.
     pub definite_end: Nanos,
-    /// Whether its caller found the lease gone, and gave the work up.
+    /// Whether the client found its lease lost and abandoned the work.
     pub gave_up: bool,
-    /// Its attempt to take a lock that it held already, if it made one.
+    /// Its attempt to re-enter the lock, if it made one.
     pub again: Option<Again>,
     /// When the operation ended; 0 if its history stops before.
     pub finished: Nanos,
@@ -55,7 +56,8 @@ pub struct Operation {
     pub outcome: Outcome,
 }
 
-/// An attempt of a caller to take the lock that it holds once more. Times that did not happen are 0.
+/// An attempt to re-enter a lock that the client already holds. The time of a step that did not
+/// happen is 0.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Again {
     /// Acquire called.
@@ -67,7 +69,7 @@ pub struct Again {
 }
 
 impl Again {
-    /// Whether the lock let its own holder in, whose lease was good until then.
+    /// Whether the re-entry succeeded before the outer lease expired at `valid_until`.
     pub const fn entered(&self, valid_until: Nanos) -> bool {
         self.granted && self.returned < valid_until
     }
@@ -95,7 +97,7 @@ impl Operation {
         self
     }
 
-    /// Whether it was denied a lock that its business did not need.
+    /// Whether it was denied an optional lock, and so continued without it.
     pub(crate) const fn did_without(&self) -> bool {
         self.flags & flags::OPTIONAL != 0 && matches!(self.acquired, StepOutcome::Fail)
     }
@@ -106,7 +108,8 @@ impl Operation {
             && matches!(self.outcome, Outcome::Granted | Outcome::Denied | Outcome::Refused)
     }
 
-    /// Whether its caller could do what it came for: who loses the lock under his work was granted it, and did not.
+    /// Whether the client completed its work. A client that acquired the lock but abandoned the
+    /// work, or was fenced out, did not.
     pub(crate) const fn was_carried_out(&self) -> bool {
         !self.gave_up && self.flags & flags::STALE == 0
     }
@@ -123,13 +126,14 @@ impl Operation {
         answered && !self.only_release_failed()
     }
 
-    /// The time by which rates count it: the return of acquire, or its end if there was none.
+    /// The time at which it counts towards rates: when acquire returned, or else when the operation
+    /// finished.
     pub(crate) const fn counted_at(&self) -> Nanos {
         if self.acquire_return == 0 { self.finished } else { self.acquire_return }
     }
 
-    /// The same operation, with what it had to do with another lock taken into account.
-    pub(crate) fn beside(&self, other: &Self) -> Self {
+    /// Merges in `other`, the same operation's use of another lock.
+    pub(crate) fn merge(&self, other: &Self) -> Self {
         if self.acquire_call == 0 {
             return Self { key: self.key, ..other.within(self) };
         }
@@ -139,7 +143,7 @@ impl Operation {
         let all = |one: Nanos, two: Nanos| if one == 0 || two == 0 { 0 } else { one.max(two) };
         let either = |one: Nanos, two: Nanos| if one == 0 { two } else { one };
         let released = [self.release_call, other.release_call].into_iter().filter(|at| *at != 0);
-        let given_back = if self.release_call == 0 || other.release_call == 0 {
+        let release_return = if self.release_call == 0 || other.release_call == 0 {
             either(self.release_return, other.release_return)
         } else {
             all(self.release_return, other.release_return)
@@ -148,15 +152,15 @@ impl Operation {
             flags: self.flags | other.flags,
             acquire_call: self.acquire_call.min(other.acquire_call),
             acquire_return: all(self.acquire_return, other.acquire_return),
-            acquired: worse(self.acquired, other.acquired),
+            acquired: combine_outcomes(self.acquired, other.acquired),
             release_call: released.min().unwrap_or(0),
-            release_return: given_back,
+            release_return,
             gave_up: self.gave_up || other.gave_up,
             ..*self
         }
     }
 
-    /// What another lock saw, in the frame of the whole.
+    /// This lock's times, combined with the start, end and outcome of the `whole` operation.
     fn within(&self, whole: &Self) -> Self {
         Self {
             intended: whole.intended,
@@ -169,8 +173,9 @@ impl Operation {
     }
 }
 
-/// All granted, or one denied, or nobody knows.
-fn worse(one: StepOutcome, other: StepOutcome) -> StepOutcome {
+/// Combines two acquire outcomes: `Ok` if both succeeded, `Fail` if either was denied, and unknown
+/// otherwise.
+fn combine_outcomes(one: StepOutcome, other: StepOutcome) -> StepOutcome {
     match (one, other) {
         (StepOutcome::Ok, StepOutcome::Ok) => StepOutcome::Ok,
         (StepOutcome::Fail, _) | (_, StepOutcome::Fail) => StepOutcome::Fail,

@@ -20,21 +20,21 @@ use zerocopy::IntoBytes;
 
 use crate::history::ending::Ending;
 use crate::history::event::Event;
-use crate::history::{HEADER_BYTES, decode, short_number, words};
+use crate::history::{HEADER_BYTES, decode, read_u32, words};
 
 pub(super) const MAGIC: [u8; 8] = *b"LBHIST03";
 pub(super) const CHUNK_EVENTS: usize = 8192;
 const WORDS: usize = 5;
 /// The word with key, kind, outcome and flags.
-const WHAT: usize = 2;
-/// More than the numbers of a chunk can take, compressed or not.
+const KIND_WORD: usize = 2;
+/// An upper bound on the size of a chunk, compressed or not.
 const CHUNK_BYTES_MAX: usize = CHUNK_EVENTS * WORDS * 11;
 
 type Record = [u64; WORDS];
 
-/// Which previous value the word in `column` of `record` is a difference to.
+/// Selects the previous value that the word in `column` of `record` is delta-encoded against.
 const fn context(record: &Record, column: usize) -> usize {
-    if column > WHAT { record[WHAT].to_le_bytes()[4] as usize } else { 0 }
+    if column > KIND_WORD { record[KIND_WORD].to_le_bytes()[4] as usize } else { 0 }
 }
 
 fn checksum(before: u64, frame: &[u8]) -> u32 {
@@ -51,7 +51,7 @@ pub(super) fn append(events: &[Event], before: u64, out: &mut Vec<u8>) -> io::Re
             let word = record[column];
             let step =
                 word.wrapping_sub(std::mem::replace(&mut previous[context(record, column)], word));
-            let mut number = if column == WHAT {
+            let mut number = if column == KIND_WORD {
                 word.rotate_left(32)
             } else {
                 (step << 1) ^ (step >> 63).wrapping_neg()
@@ -81,7 +81,7 @@ fn unpack(bytes: &[u8]) -> io::Result<Vec<Event>> {
         for (record, number) in records.iter_mut().zip(&numbers[column * count..]) {
             let word = &mut previous[context(record, column)];
             *word = word.wrapping_add((number >> 1) ^ (number & 1).wrapping_neg());
-            record[column] = if column == WHAT { number.rotate_left(32) } else { *word };
+            record[column] = if column == KIND_WORD { number.rotate_left(32) } else { *word };
         }
     }
     records.iter().map(|record| decode(record.as_bytes()).map_err(io::Error::other)).collect()
@@ -101,14 +101,14 @@ impl Chunks {
         Self { file, offset: HEADER_BYTES as u64, events: Vec::new(), next: 0 }
     }
 
-    /// The event after `read` others.
+    /// Returns the next event. `read` is the number of events returned so far.
     pub(super) fn step(&mut self, read: u64) -> Result<Event, Ending> {
         self.fill(read)?;
         self.next += 1;
         Ok(self.events[self.next - 1])
     }
 
-    /// The rest of the chunk after `read` events.
+    /// Returns the rest of the current chunk. `read` is the number of events returned so far.
     pub(super) fn batch(&mut self, read: u64) -> (&[Event], Option<Ending>) {
         let ending = self.fill(read).err();
         (&self.events[std::mem::replace(&mut self.next, self.events.len())..], ending)
@@ -121,15 +121,15 @@ impl Chunks {
                 self.load(read).map_err(|error| Ending::Damaged(format!("byte {at}: {error}")))?;
             self.next = 0;
         }
-        if self.events.is_empty() { Err(Ending::Whole) } else { Ok(()) }
+        if self.events.is_empty() { Err(Ending::Complete) } else { Ok(()) }
     }
 
     fn load(&mut self, read: u64) -> io::Result<Vec<Event>> {
         let mut head = [0; 8];
         self.file.read_exact_at(&mut head, self.offset)?;
-        let mut frame = vec![0; (short_number(&head, 0) as usize).min(CHUNK_BYTES_MAX)];
+        let mut frame = vec![0; (read_u32(&head, 0) as usize).min(CHUNK_BYTES_MAX)];
         self.file.read_exact_at(&mut frame, self.offset + 8)?;
-        if checksum(read, &frame) != short_number(&head, 4) {
+        if checksum(read, &frame) != read_u32(&head, 4) {
             return Err(io::Error::other("checksum mismatch"));
         }
         self.offset += 8 + frame.len() as u64;

@@ -1,4 +1,4 @@
-//! Reads a history back, whatever state it is in.
+//! Reads a history, including an unfinished or damaged one.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;
@@ -14,13 +14,13 @@ use crate::history::packed::{self, Chunks};
 use crate::history::{
     BLOCK_BYTES, BLOCK_HEAD_BYTES, BLOCK_RECORDS, END_MARK, FILE_BYTES_MAX, FORMAT, HEADER_BYTES,
     Header, HistoryError, KIND_AT, MAGIC, OLDER_MAGIC, OLDER_SLOT_START, RECORD_BYTES, SLOT_START,
-    block_start, decode, number, short_number,
+    block_start, decode, number, read_u32,
 };
 
-/// The events of one history file, binary or JSON lines, in the order in which they were recorded.
+/// Iterates over the events of one history file, binary or JSON lines, in recording order.
 ///
-/// Memory is bounded by one block or line, whatever the file holds. The first damage ends the iteration;
-/// [`truncated`](Self::truncated) then says where and what.
+/// Memory use is limited to one block or line, whatever the file contains. Iteration stops at the
+/// first corrupt data, and [`truncated`](Self::truncated) then describes it.
 #[derive(Debug)]
 pub struct HistoryReader {
     path: PathBuf,
@@ -28,8 +28,8 @@ pub struct HistoryReader {
     source: Source,
     ending: Option<Ending>,
     read: u64,
-    /// Events that could not be handed out where they lie.
-    few: Vec<Event>,
+    /// A buffer for events that cannot be borrowed directly from the block.
+    buffer: Vec<Event>,
 }
 
 #[derive(Debug)]
@@ -42,25 +42,24 @@ enum Source {
 #[derive(Debug)]
 struct Blocks {
     file: File,
-    /// Where its slot lies.
+    /// File offset of the slot.
     slot_start: u64,
-    /// The block, in words so that its records lie as events do in memory.
+    /// The current block. It is stored as words so that its records are aligned like [`Event`].
     words: Vec<u64>,
-    /// The records not yet handed out.
+    /// `next..end` is the byte range of the records not yet returned.
     next: usize,
     end: usize,
     /// Number of the block in `words`, from 1; 0 before the first.
     block: u64,
-    /// Whether it was still open.
+    /// Whether the writer was still filling this block.
     open: bool,
 }
 
 impl HistoryReader {
     /// Opens a history: JSON lines if its name ends in `.jsonl`, binary otherwise.
     ///
-    /// # Errors
-    ///
-    /// [`HistoryError::File`] if it cannot be read, [`HistoryError::Malformed`] if its header is not that of a history.
+    /// Fails with [`HistoryError::File`] if it cannot be read, and with [`HistoryError::Malformed`]
+    /// if its header is invalid.
     pub fn open(path: &Path) -> Result<Self, HistoryError> {
         let file = regular_file::open(path).map_err(|e| HistoryError::file("open", path, e))?;
         let length = file.metadata().map_err(|e| HistoryError::file("read", path, e))?.len();
@@ -77,23 +76,32 @@ impl HistoryReader {
             let problem = format!("unsupported format {}, expected {FORMAT}", header.format);
             return Err(HistoryError::malformed(path, 16, problem));
         }
-        Ok(Self { path: path.to_owned(), header, source, ending: None, read: 0, few: Vec::new() })
+        Ok(Self {
+            path: path.to_owned(),
+            header,
+            source,
+            ending: None,
+            read: 0,
+            buffer: Vec::new(),
+        })
     }
 
-    /// The events of the next block or line; `None` after the end, with which the last of them may come.
+    /// Returns the events of the next block or line, or `None` once the history has ended. The call
+    /// that reaches the end may still return events.
     ///
-    /// The same events as the iterator's, faster: those of a good block are handed out where they were read to.
+    /// This yields the same events as the iterator but is faster, because a valid block is not
+    /// copied.
     pub(crate) fn batch(&mut self) -> Option<&[Event]> {
         if self.ending.is_some() {
             return None;
         }
-        self.few.clear();
+        self.buffer.clear();
         let (events, ending) = match &mut self.source {
-            Source::Blocks(blocks) => blocks.batch(self.read, &mut self.few),
+            Source::Blocks(blocks) => blocks.batch(self.read, &mut self.buffer),
             Source::Packed(chunks) => chunks.batch(self.read),
             Source::Lines(lines) => {
-                let step = lines.step(self.read).map(|event| self.few.push(event));
-                (self.few.as_slice(), step.err())
+                let step = lines.step(self.read).map(|event| self.buffer.push(event));
+                (self.buffer.as_slice(), step.err())
             }
         };
         self.read += events.len() as u64;
@@ -101,20 +109,21 @@ impl HistoryReader {
         Some(events)
     }
 
-    /// Whose history it is.
+    /// The header of the history.
     pub const fn header(&self) -> &Header {
         &self.header
     }
 
-    /// The file.
+    /// The path of the file.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Why the history is not whole, if it is not: `truncated at block 7: checksum differs`. Known after the iteration.
+    /// Why the history is incomplete, if it is, such as `truncated at block 7: checksum mismatch`.
+    /// Call it after the iteration.
     pub fn truncated(&self) -> Option<String> {
         match &self.ending {
-            Some(Ending::Whole) => None,
+            Some(Ending::Complete) => None,
             Some(Ending::Unfinished(what) | Ending::Damaged(what)) => {
                 Some(format!("truncated at {what}"))
             }
@@ -122,7 +131,7 @@ impl HistoryReader {
         }
     }
 
-    /// Whether it stops where its writer did, without an end mark but without damage: all that was recorded was read.
+    /// Whether the history is intact but has no end mark. Every recorded event was then read.
     pub const fn unfinished(&self) -> bool {
         matches!(self.ending, Some(Ending::Unfinished(_)))
     }
@@ -164,13 +173,13 @@ fn open_blocks(path: &Path, file: File) -> Result<(Header, Source), HistoryError
             return Err(HistoryError::malformed(path, 0, problem));
         }
     };
-    let length = short_number(&bytes, 8) as usize;
+    let length = read_u32(&bytes, 8) as usize;
     if length > HEADER_BYTES - 16 {
         let problem = format!("invalid header length of {length} bytes");
         return Err(HistoryError::malformed(path, 8, problem));
     }
     let text = &bytes[16..16 + length];
-    if crc32c::crc32c(text) != short_number(&bytes, 12) {
+    if crc32c::crc32c(text) != read_u32(&bytes, 12) {
         return Err(HistoryError::malformed(path, 12, "header checksum mismatch"));
     }
     let header = serde_json::from_slice(text)
@@ -193,17 +202,17 @@ impl Blocks {
         Ok(event)
     }
 
-    /// What is left of the block at hand, or the whole next one: where it lies if all of it is good, or else copied to
-    /// `few` up to where it stops.
+    /// Returns the rest of the current block, or the whole next one. A fully valid block is
+    /// borrowed; otherwise its valid prefix is copied to `buffer`.
     fn batch<'a>(
         &'a mut self,
         read: u64,
-        few: &'a mut Vec<Event>,
+        buffer: &'a mut Vec<Event>,
     ) -> (&'a [Event], Option<Ending>) {
         if self.next >= self.end
             && let Err(ending) = self.load(read)
         {
-            return (few, Some(ending));
+            return (buffer, Some(ending));
         }
         let records = self.next..self.end;
         self.next = self.end;
@@ -213,11 +222,11 @@ impl Blocks {
         }
         for at in records.step_by(RECORD_BYTES) {
             match blocks.event_at(at) {
-                Ok(event) => few.push(event),
-                Err(ending) => return (few, Some(ending)),
+                Ok(event) => buffer.push(event),
+                Err(ending) => return (buffer, Some(ending)),
             }
         }
-        (few, None)
+        (buffer, None)
     }
 
     fn bytes(&self) -> &[u8] {
@@ -228,7 +237,7 @@ impl Blocks {
     fn event_at(&self, at: usize) -> Result<Event, Ending> {
         let record = &self.bytes()[at..at + RECORD_BYTES];
         if self.open && record[KIND_AT] == 0 {
-            return Err(self.stops_here());
+            return Err(self.unfinished());
         }
         decode(record).map_err(|problem| {
             Ending::Damaged(format!("block {}, byte {at}: {problem}", self.block))
@@ -239,17 +248,18 @@ impl Blocks {
     #[cold]
     fn load(&mut self, read: u64) -> Result<(), Ending> {
         if self.open {
-            return Err(self.stops_here());
+            return Err(self.unfinished());
         }
         let block = self.block + 1;
         let found = self.load_from(block_start(self.slot_start, block), block, read);
-        if matches!(found, Ok(()) | Err(Ending::Whole)) {
+        if matches!(found, Ok(()) | Err(Ending::Complete)) {
             return found;
         }
         if self.load_from(self.slot_start, block, read).is_ok() {
             return Ok(());
         }
-        // A writer that stopped after this many blocks left the number of the last or of the next one in its slot.
+        // If the writer stopped here, its slot has the number of the last block or the next one.
+        // Any other number means that the file was cut short.
         let slot = number(self.bytes(), 8);
         match found {
             Err(Ending::Unfinished(_)) if slot.checked_add(1) != Some(block) => {
@@ -259,17 +269,17 @@ impl Blocks {
         }
     }
 
-    /// Reads the block with number `block`, which is said to lie at `start`.
+    /// Reads and validates block number `block` at file offset `start`.
     fn load_from(&mut self, start: u64, block: u64, read: u64) -> Result<(), Ending> {
         let damaged = |problem: &str| Ending::Damaged(format!("block {block}: {problem}"));
         let length = fill(&self.file, self.words.as_mut_bytes(), start)
             .map_err(|error| damaged(&format!("could not be read: {error}")))?;
         let bytes = &self.bytes()[..length];
         if length < BLOCK_HEAD_BYTES {
-            return Err(if length == 0 { self.stops_here() } else { damaged("incomplete data") });
+            return Err(if length == 0 { self.unfinished() } else { damaged("incomplete data") });
         }
-        let (size, checksum) = (short_number(bytes, 0), short_number(bytes, 4));
-        let (found, records) = (number(bytes, 8), short_number(bytes, 16) as usize);
+        let (size, checksum) = (read_u32(bytes, 0), read_u32(bytes, 4));
+        let (found, records) = (number(bytes, 8), read_u32(bytes, 16) as usize);
         if found != block {
             return Err(damaged(&format!("unexpected block number {found}")));
         }
@@ -293,7 +303,7 @@ impl Blocks {
         if ended {
             let total = number(bytes, 24);
             return Err(if total == read {
-                Ending::Whole
+                Ending::Complete
             } else {
                 damaged(&format!("{read} records, but the trailer declares {total}"))
             });
@@ -310,7 +320,7 @@ impl Blocks {
     }
 
     #[cold]
-    fn stops_here(&self) -> Ending {
+    fn unfinished(&self) -> Ending {
         Ending::Unfinished(format!("block {}: its writer never finished", self.block.max(1)))
     }
 }

@@ -1,4 +1,5 @@
-//! How long the servers of a lock wait for a sign of life of a client before they free what it holds.
+//! The session timeout: how long the servers wait for a client's heartbeat before they release its
+//! locks.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! What is known about one trial besides its histories: `trial.json`, written before anything is judged.
+//! `trial.json`: the trial's metadata, written before its histories are checked.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -12,8 +12,9 @@ use crate::history::session_timeout::SessionTimeout;
 use crate::history::verdict::ViolationKind;
 use crate::history::wake_ups::WakeUps;
 
-/// The facts of a trial that the judge needs. A trial directory holds `trial.json` (this), `aftermath.json`
-/// ([`Aftermath`](crate::history::aftermath::Aftermath)) and one `history-<instance>.lbh` (or `.jsonl`) per instance.
+/// The metadata needed to check a trial. A trial directory holds `trial.json` (this type),
+/// `aftermath.json` ([`Aftermath`](crate::history::aftermath::Aftermath)) and one
+/// `history-<instance>.lbh` (or `.jsonl`) per instance.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TrialFacts {
@@ -23,40 +24,43 @@ pub struct TrialFacts {
     pub run: String,
     /// Id of the cell.
     pub cell: String,
-    /// Which repetition, from 1.
+    /// The trial number, from 1.
     pub trial: u32,
-    /// Measuring begins: operations whose intended start is earlier are warm-up.
+    /// Start of the measurement window. Operations scheduled earlier are warm-up.
     pub window_start: Nanos,
-    /// Measuring ends: operations whose intended start is later do not count.
+    /// End of the measurement window. Operations scheduled later do not count.
     pub window_end: Nanos,
-    /// Workers that load the cell.
+    /// The number of workers that generate load.
     pub workers: u32,
     /// Distinct lock names.
     pub keys: u32,
-    /// Whether the load has a schedule (`constant`); then operations have intended starts of their own.
+    /// Whether the load is open-loop (`constant`), so that each operation has its own scheduled
+    /// start.
     pub open_load: bool,
-    /// Operations that the schedule wanted within the window; `None` for a closed load.
+    /// The number of operations scheduled within the window; `None` for closed-loop load.
     pub scheduled: Option<u64>,
-    /// What a response must not exceed to count as good; `None` if the scenario has no service level.
+    /// The response time limit of the SLO; `None` if the scenario has no SLO.
     pub slo_response_ns: Option<Nanos>,
-    /// What to look for, and with which bounds.
+    /// The checks to run, with their parameters.
     pub checks: Vec<Check>,
-    /// The kinds that count as violations of this cell: all safety kinds that the guard does not excuse, and what the strategy claims.
+    /// The kinds that count towards this cell's verdict: all safety kinds that the resource-side
+    /// protection does not cover, and those that the strategy guarantees.
     pub counted: Vec<ViolationKind>,
     /// One entry per agent.
     pub agents: Vec<AgentFacts>,
     /// Cost of the servers, by backend name (`redis`, `witness`).
     pub servers: BTreeMap<String, ServerFacts>,
-    /// Between which two looks at the counters of the servers this cost arose. A busy machine looks late: then it is not that of
-    /// the whole window, and only the locks granted between the looks were paid with it. `None` if nobody knows: the window.
+    /// When the server counters were sampled. A busy machine samples late, so `servers` then covers
+    /// a different interval than the window, and is divided by the acquisitions in this interval
+    /// only. `None` if unknown; the window is then assumed.
     #[serde(default)]
     pub servers_seen: Option<(Nanos, Nanos)>,
-    /// Why the trial is not whole, if it is not (an agent lost, disk full, interrupted).
+    /// Why the trial is incomplete, if it is: a lost agent, a full disk or an interrupt.
     pub partial: Option<String>,
-    /// What was done to clients and servers on purpose, in the order in which it was due.
+    /// The fault injections, in scheduled order.
     #[serde(default)]
     pub injections: Vec<Injection>,
-    /// What the host did meanwhile.
+    /// Observations of the host during the trial.
     #[serde(default)]
     pub host: HostFacts,
     /// The length of a lease whose end is not recorded, because it is renewed or a driver holds it; not of a session.
@@ -70,55 +74,55 @@ pub struct TrialFacts {
     pub driver_cpu_us: Option<u64>,
 }
 
-/// One thing to look for.
+/// A check to run on a trial, with its parameters.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Check {
     /// Overlapping exclusive holds.
     MutualExclusion,
-    /// A writer beside a reader or another writer.
+    /// A writer that overlaps a reader or another writer.
     ReaderWriterOverlap,
-    /// More holders than permits, or another number of permits in the end.
+    /// More holders than permits, or a changed number of permits after the trial.
     PermitOverIssue {
         /// How many permits each key has.
         limit: u32,
     },
-    /// A write that was taken after a later holder had come.
+    /// A write that was accepted after a later holder had accessed the resource.
     StaleWriteAccepted,
-    /// A release that removed somebody else's grant.
+    /// A release that removed another client's lock.
     NonOwnerRelease,
-    /// A grant whose lease had ended.
+    /// A lease that had expired when acquire returned.
     GrantBornDead,
-    /// A later grant without a higher fencing token.
+    /// A later acquisition without a higher fencing token.
     TokenNotMonotonic,
-    /// A free lock with a waiter that nobody woke for longer than this.
+    /// A lock that stayed free for longer than `bound_ns` while a client waited.
     LostWakeUp {
         /// The strategy's own longest sleep, plus slack for the machine, in nanoseconds.
         bound_ns: Nanos,
     },
-    /// A waiter passed over too often.
+    /// A waiter that was overtaken too often.
     Starvation,
     /// Objects left on the lock's server.
     Leak,
-    /// More takings than things.
+    /// More units sold than were in stock.
     Oversell,
-    /// Takings that the register forgot.
+    /// Stock decrements that were lost.
     LostUpdate,
-    /// Numbers of a series that came twice, out of order or never.
+    /// Serial numbers that were duplicated, reordered or skipped.
     SerialNumber,
     /// A job that ran more than once for one tick.
     DoubleRun,
     /// Transitions from a state that was no longer current.
     StaleTransition,
-    /// Balances that were overwritten, and transfers with one half only.
+    /// Overwritten balances and half-applied transfers.
     Balance,
-    /// Revisions of a document that undid others.
+    /// Document revisions that overwrote newer ones.
     Revisions,
     /// Admitted more than the rule allows.
     OverAdmission,
-    /// More visitors at a resource than it stands.
+    /// More concurrent clients at a resource than its limit allows.
     Overcrowding {
-        /// How many it stands.
+        /// The concurrency limit.
         limit: u32,
     },
     /// A cached value rebuilt more than once.
@@ -155,38 +159,40 @@ pub struct AgentFacts {
     pub agent: u32,
     /// Files of its instances, relative to the trial directory.
     pub histories: Vec<String>,
-    /// `None` if it ended as it should; otherwise how it ended, in words.
+    /// Describes how it ended if that was unexpected; `None` otherwise.
     pub lost: Option<String>,
-    /// If it was killed on purpose: the proof of its death, in words. It is not lost then.
+    /// The evidence of its death, if a fault killed it. It then does not count as lost.
     #[serde(default)]
     pub obituary: Option<String>,
-    /// CPU time used within the window, in microseconds; `None` if it could not tell.
+    /// CPU time used within the window, in microseconds; `None` if unavailable.
     pub cpu_us: Option<u64>,
     /// The same for each second of the window; the last may be shorter.
     #[serde(default)]
     pub cpu_per_second_us: Option<Vec<u64>>,
-    /// Operations it says it finished in the whole trial, for the conservation check; `None` if it died.
+    /// The operations that it reported as finished in the whole trial, to be compared with its
+    /// histories; `None` if it died.
     pub finished: Option<u64>,
     /// Errors by class (`lost`, `refused`, `unreachable`, ...), whole trial.
     pub errors: BTreeMap<String, u64>,
     /// Failed requests with their reasons, including background and per-node requests.
     #[serde(default)]
     pub request_errors: RequestErrors,
-    /// Scripts loaded again because a server had forgotten them.
+    /// Scripts reloaded because a server no longer had them cached.
     pub scripts_reloaded: u64,
     /// Requests of its locks to Redis or PostgreSQL, in the whole trial.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requests: Option<u64>,
-    /// What woke its callers before they were granted a lock, whole trial; `None` if it died.
+    /// What woke its waiters before they acquired a lock, over the whole trial; `None` if it died.
     #[serde(default)]
     pub wake_ups: Option<WakeUps>,
-    /// The longest timeout of its sessions; `None` for a lock that does not live by any.
+    /// The longest timeout of its sessions; `None` for a lock without sessions.
     #[serde(default)]
     pub session_timeout: Option<SessionTimeout>,
 }
 
 impl TrialFacts {
-    /// Workers of one application instance: all have as many, and a history each.
+    /// Workers per application instance. Every instance has the same number of workers, and one
+    /// history.
     pub(crate) fn workers_per_instance(&self) -> u32 {
         let instances: usize = self.agents.iter().map(|agent| agent.histories.len()).sum();
         let instances = u32::try_from(instances).unwrap_or(u32::MAX).max(1);
@@ -195,13 +201,14 @@ impl TrialFacts {
 }
 
 impl AgentFacts {
-    /// Whether it did not come to its own end.
+    /// Whether the agent was lost or killed.
     pub const fn gone(&self) -> bool {
         self.lost.is_some() || self.obituary.is_some()
     }
 }
 
-/// What one server did between two looks at it, at the begin and the end of the window. `None` where the counter includes other people's traffic or cannot be read.
+/// The change in one server's counters between the start and the end of the window. A counter is
+/// `None` if it includes other clients' traffic or cannot be read.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ServerFacts {
@@ -211,13 +218,13 @@ pub struct ServerFacts {
     pub bytes: Option<u64>,
     /// CPU time in microseconds.
     pub cpu_us: Option<u64>,
-    /// How often its log was put on the disk.
+    /// How often it synced its log to disk.
     #[serde(default)]
     pub syncs: Option<u64>,
-    /// How long it waited for that, microseconds.
+    /// Time spent in those syncs, in microseconds.
     #[serde(default)]
     pub sync_us: Option<u64>,
-    /// How often it told a client of a change that it had watched for.
+    /// Watch notifications sent to clients.
     #[serde(default)]
     pub watches: Option<u64>,
     /// Requests of clients; a script or a pipeline is one.

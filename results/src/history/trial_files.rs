@@ -1,4 +1,5 @@
-//! The histories of a trial, opened: each within its directory, of that trial, and on one clock per host.
+//! Opens the histories of a trial, and verifies that each is inside the trial directory, belongs to
+//! that trial, and uses the same clock as the others of its host.
 
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
@@ -8,7 +9,8 @@ use crate::history::reader::HistoryReader;
 use crate::history::trial::{AgentFacts, TrialFacts};
 use crate::history::{Header, HistoryError};
 
-/// The header and the events of every history named in `facts` that is there, on the controller's clock.
+/// The header and events of every existing history listed in `facts`, with times on the
+/// controller's clock.
 pub(crate) fn readers(
     directory: &Path,
     facts: &TrialFacts,
@@ -35,7 +37,11 @@ pub(crate) fn readers(
 pub(crate) struct Clock(BTreeMap<Option<usize>, (PathBuf, Header)>);
 
 impl Clock {
-    fn admit(&mut self, host: Option<usize>, reader: &HistoryReader) -> Result<(), HistoryError> {
+    fn ensure_shared(
+        &mut self,
+        host: Option<usize>,
+        reader: &HistoryReader,
+    ) -> Result<(), HistoryError> {
         let (path, header) = self
             .0
             .entry(host)
@@ -47,8 +53,8 @@ impl Clock {
     }
 }
 
-/// A history of another trial tells nothing about this one, whatever it is called.
-fn belongs(reader: &HistoryReader, facts: &TrialFacts) -> Result<(), HistoryError> {
+/// Rejects a history whose header names another trial, whatever its file name.
+fn ensure_same_trial(reader: &HistoryReader, facts: &TrialFacts) -> Result<(), HistoryError> {
     let Header { run, cell, trial, .. } = reader.header();
     if (run, cell, *trial) == (&facts.run, &facts.cell, facts.trial) {
         return Ok(());
@@ -61,7 +67,7 @@ fn belongs(reader: &HistoryReader, facts: &TrialFacts) -> Result<(), HistoryErro
     })
 }
 
-/// Opens one history of `agent`; `None` if it is missing and the agent is gone.
+/// Opens one history of `agent`; `None` if the file is missing and the agent was lost or killed.
 pub(crate) fn open(
     directory: &Path,
     name: &str,
@@ -74,8 +80,8 @@ pub(crate) fn open(
     }
     match HistoryReader::open(&directory.join(name)) {
         Ok(reader) => {
-            belongs(&reader, facts)?;
-            clock.admit(facts.host.of_agent(agent.agent), &reader)?;
+            ensure_same_trial(&reader, facts)?;
+            clock.ensure_shared(facts.host.of_agent(agent.agent), &reader)?;
             Ok(Some(reader))
         }
         Err(HistoryError::File { source, .. })
@@ -87,16 +93,13 @@ pub(crate) fn open(
     }
 }
 
-/// The events of all histories named in `facts`, in order of time on the controller's clock.
-///
-/// # Errors
-///
-/// As [`assemble`](crate::analysis::assemble::assemble).
+/// Merges the events of all histories listed in `facts`, ordered by time on the controller's clock.
+/// Fails in the same cases as [`assemble`](crate::analysis::assemble::assemble).
 pub fn events(
     directory: &Path,
     facts: &TrialFacts,
 ) -> Result<impl Iterator<Item = Event> + use<>, HistoryError> {
-    // Of simultaneous events, that of the earlier file comes first.
+    // Ties are broken by file order.
     let files = readers(directory, facts)?.into_iter().enumerate();
     let files = files.map(|(file, (_, events))| events.map(move |event| (file, event)));
     Ok(itertools::kmerge_by(files, |a: &(_, Event), b: &(_, Event)| (a.1.at, a.0) < (b.1.at, b.0))

@@ -1,4 +1,4 @@
-//! What the judge may say, and the kinds of violation it knows.
+//! Verdicts, violation kinds and findings.
 
 use std::collections::BTreeMap;
 
@@ -72,14 +72,15 @@ pub enum ViolationKind {
     GrantBornDead,
 }
 
-/// What kind of promise a violation breaks.
+/// The class of guarantee that a violation breaks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Promise {
-    /// Nothing bad happens: always counted.
+    /// Nothing bad happens. Always counted.
     Safety,
-    /// Something good happens in the end: counted where the strategy claims it.
+    /// Something good eventually happens. Counted if the strategy guarantees it.
     Liveness,
-    /// The lock is honest and tidy: counted where the strategy claims it.
+    /// The lock reports its state correctly and behaves as documented. Counted if the strategy
+    /// guarantees it.
     Hygiene,
 }
 
@@ -134,7 +135,7 @@ impl ViolationKind {
         }
     }
 
-    /// What a violation of this kind breaks, as a sentence without its full stop.
+    /// The requirement that this kind violates, as a sentence without a full stop.
     pub const fn demand(self) -> &'static str {
         match self {
             Self::MutualExclusion => "A lock has one holder at a time",
@@ -168,7 +169,7 @@ impl ViolationKind {
         }
     }
 
-    /// What a violation of this kind breaks.
+    /// The class of guarantee that this kind violates.
     pub const fn promise(self) -> Promise {
         match self {
             Self::MutualExclusion
@@ -191,17 +192,18 @@ impl ViolationKind {
         }
     }
 
-    /// Whether this build looks for violations of this kind.
+    /// Whether this build has a checker for this kind.
     pub const fn is_judged(self) -> bool {
         true
     }
 
-    /// Whether a violation of this kind is two or more that hold a lock at the same time and must not.
+    /// Whether this kind is an overlap of holds that must exclude each other.
     pub const fn is_overlap(self) -> bool {
         matches!(self, Self::MutualExclusion | Self::ReaderWriterOverlap | Self::PermitOverIssue)
     }
 
-    /// Whether a violation of this kind is harm done to the register, rather than to the lock.
+    /// Whether this kind is a data anomaly in the protected resource, rather than a failure of the
+    /// lock itself.
     pub const fn is_damage(self) -> bool {
         matches!(
             self,
@@ -245,16 +247,17 @@ impl Proof {
     }
 }
 
-/// One proved breach.
+/// One proved violation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Violation {
-    /// What was breached.
+    /// The kind of violation.
     pub kind: ViolationKind,
-    /// For overlaps: both holders rightly believed in their lease at the same instant. `None` if nobody knows when one ended.
+    /// For overlaps: whether both leases were valid at the same instant. `None` if the end of a
+    /// lease is unknown.
     pub within_lease: Option<bool>,
-    /// One sentence for a human, with names and figures.
+    /// A one-sentence description, with the operations and values involved.
     pub what: String,
-    /// The events that prove it, in order of time; a few at most.
+    /// A few events that prove it, in time order.
     pub evidence: Vec<Event>,
     /// What proves it, in a distributed trial.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -264,29 +267,30 @@ pub struct Violation {
 /// What one checker found in one trial.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// What was looked for.
+    /// The kind that was checked.
     pub kind: ViolationKind,
-    /// The answer.
+    /// The result of the check.
     pub verdict: Verdict,
-    /// How often it was breached.
+    /// The number of violations.
     pub count: u64,
-    /// Of these, with both leases good (overlaps only; 0 elsewhere).
+    /// Overlaps during which both leases were valid; 0 for other kinds.
     pub within_lease: u64,
-    /// Of these, after a lease had ended (overlaps only; 0 elsewhere).
+    /// Overlaps that began after a lease had expired; 0 for other kinds.
     pub past_lease: u64,
-    /// How often it could have been breached.
+    /// The number of opportunities for a violation.
     pub exposures: u64,
-    /// Why the verdict is `unknown`, in words.
+    /// Why the verdict is `unknown`.
     pub reason: Option<String>,
-    /// Whether all was seen, and the case in which it could have been breached never came up: then it decides nothing.
+    /// Whether the history is complete but the precondition for this kind never arose. The finding
+    /// then does not affect the trial's verdict.
     #[serde(default)]
     pub untried: bool,
-    /// The first few breaches.
+    /// The first few violations.
     pub violations: Vec<Violation>,
-    /// The count by what proves it; empty unless the trial was distributed.
+    /// Violation counts by proof; empty unless the trial was distributed.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub proofs: BTreeMap<Proof, u64>,
-    /// When each breach came about that did so at an instant. Not saved.
+    /// The time of each violation that has one. Not saved.
     #[serde(skip)]
     pub instants: Vec<Nanos>,
 }

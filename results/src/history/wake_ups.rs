@@ -1,4 +1,4 @@
-//! What wakes those who wait for a lock.
+//! Counts of what woke waiting clients.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -13,7 +13,7 @@ pub struct WakeUps {
 }
 
 impl WakeUps {
-    /// These and `more`.
+    /// The sum of both counts.
     #[must_use]
     pub const fn plus(self, more: Self) -> Self {
         Self {
@@ -22,7 +22,7 @@ impl WakeUps {
         }
     }
 
-    /// Those of several; `None` if one does not know.
+    /// Sums all counts; `None` if any is unknown.
     pub(crate) fn sum(all: impl Iterator<Item = Option<Self>>) -> Option<Self> {
         all.reduce(|sum, more| Some(sum?.plus(more?))).flatten()
     }

@@ -17,14 +17,14 @@ use crate::history::{
 
 /// Appends events to a history file.
 ///
-/// The open block lies in a shared mapping of one place in the file, so the page cache keeps what was pushed when the
-/// process is killed; a full block is appended with one write. Mapping the whole file instead would cost a page fault
-/// every hundred events, in the middle of what is measured.
+/// The open block is a shared memory mapping of the file's slot, so its events survive in the page
+/// cache if the process is killed. A full block is appended with one write. Mapping the whole file
+/// would instead cause a page fault every hundred events, during the measurement.
 #[derive(Debug)]
 pub struct HistoryWriter {
     path: PathBuf,
     file: File,
-    /// The place of the open block.
+    /// The mapping of the open block.
     slot: MmapMut,
     /// Records in the open block.
     records: usize,
@@ -37,10 +37,8 @@ pub struct HistoryWriter {
 impl HistoryWriter {
     /// Creates the file, which must not exist yet, and writes its header.
     ///
-    /// # Errors
-    ///
-    /// [`HistoryError::File`] if the file cannot be created, given space or mapped,
-    /// [`HistoryError::HeaderTooLong`] if the header does not fit.
+    /// Fails with [`HistoryError::File`] if the file cannot be created, allocated or mapped, and
+    /// with [`HistoryError::HeaderTooLong`] if the header does not fit.
     pub fn create(path: &Path, header: &Header) -> Result<Self, HistoryError> {
         let text = header_text(path, header)?;
         let file = OpenOptions::new()
@@ -69,11 +67,12 @@ impl HistoryWriter {
             }
         }
         let [at, op, what, arg, seq] = words(event);
-        let place = &places(&mut self.slot)[self.records];
+        let place = &record_words(&mut self.slot)[self.records];
         for (word, value) in [(0, at), (1, op), (3, arg), (4, seq)] {
             place[word].store(value, Ordering::Relaxed);
         }
-        // The kind is in this word and makes the record good: it must not become visible before the rest.
+        // This word holds the kind, which marks the record as valid, so it must become visible
+        // last.
         place[2].store(what, Ordering::Release);
         self.records += 1;
         self.recorded += 1;
@@ -89,11 +88,10 @@ impl HistoryWriter {
         self.stopped.as_deref()
     }
 
-    /// Appends the last block and marks the end. Returns the number of events.
+    /// Appends the last block and the end mark, and returns the number of events.
     ///
-    /// # Errors
-    ///
-    /// [`HistoryError::Stopped`] if recording had stopped before, [`HistoryError::File`] if the end cannot be written.
+    /// Fails with [`HistoryError::Stopped`] if recording had already stopped, and with
+    /// [`HistoryError::File`] if the end mark cannot be written.
     pub fn finish(mut self) -> Result<u64, HistoryError> {
         if self.records > 0 {
             self.next_block();
@@ -121,7 +119,7 @@ impl HistoryWriter {
         let block = &mut self.slot[..BLOCK_HEAD_BYTES + length];
         let length = u32::try_from(length).expect("a block is shorter than 4 GiB");
         write_head(block, length, self.number, first);
-        // With the zeros behind its records it fills its place: the system takes whole pages faster.
+        // Write the zero padding too, because writing whole pages is faster.
         if let Err(error) = self.file.write_all_at(&self.slot, block_start(SLOT_START, self.number))
         {
             self.stopped = Some(format!("could not append a block: {error}"));
@@ -130,8 +128,8 @@ impl HistoryWriter {
         self.open_block();
     }
 
-    /// Makes the slot an empty block with the next number. Its number changes last: until then a reader finds the
-    /// block before in the file, and looks no further.
+    /// Resets the slot to an empty block with the next number. The number changes last: until then,
+    /// a reader finds the previous block in the file and ignores the slot.
     fn open_block(&mut self) {
         self.slot[0..8].fill(0);
         compiler_fence(Ordering::Release);
@@ -143,10 +141,11 @@ impl HistoryWriter {
     }
 }
 
-/// The places for records in `slot`, each as words. These are stored one by one: a copy of the whole would have to wait until
-/// the words that the caller has just put together are out of the processor's store buffer.
+/// Views the record area of `slot` as words. They are stored one by one, because copying a whole
+/// record would stall until the words that the caller has just written leave the CPU's store
+/// buffer.
 #[inline]
-fn places(slot: &mut [u8]) -> &[[AtomicU64; RECORD_BYTES / 8]] {
+fn record_words(slot: &mut [u8]) -> &[[AtomicU64; RECORD_BYTES / 8]] {
     let records = &mut slot[BLOCK_HEAD_BYTES..][..BLOCK_RECORDS * RECORD_BYTES];
     <[[AtomicU64; RECORD_BYTES / 8]]>::mut_from_bytes(records)
         .expect("a page begins at a whole word")
@@ -160,7 +159,7 @@ fn write_head(block: &mut [u8], length: u32, number: u64, first: u64) {
     block[16..20].copy_from_slice(&records.to_le_bytes());
     block[24..32].copy_from_slice(&first.to_le_bytes());
     let checksum = crc32c::crc32c(&block[8..]);
-    // One store of eight bytes: a process killed in between leaves an open block or a closed one.
+    // A single 8-byte store, so that a killed process leaves the block either open or closed.
     let closing = (u64::from(checksum) << 32) | u64::from(length);
     compiler_fence(Ordering::Release);
     block[0..8].copy_from_slice(&closing.to_le_bytes());
@@ -185,7 +184,8 @@ fn write_header(file: &File, text: &[u8]) -> std::io::Result<()> {
     file.write_all_at(&header, 0)
 }
 
-/// Gives the place of the open block its space, then maps it: a full disk is an error here, not a signal later.
+/// Allocates disk space for the slot before mapping it, so that a full disk is an error here and
+/// not a `SIGBUS` later.
 fn map_slot(file: &File) -> std::io::Result<MmapMut> {
     let offset = i64::try_from(SLOT_START).map_err(std::io::Error::other)?;
     let length = i64::try_from(BLOCK_BYTES).map_err(std::io::Error::other)?;
@@ -198,7 +198,7 @@ fn map_slot(file: &File) -> std::io::Result<MmapMut> {
     reason = "only a shared mapping keeps the last events of a killed process, and mapping a file is unsafe"
 )]
 fn map(file: &File) -> std::io::Result<MmapMut> {
-    // SAFETY: the file was created by this process under a name that did not exist, and the range was allocated
-    // just before. Nobody cuts the file, and nobody else writes to it; a reader of a live file copies its bytes.
+    // SAFETY: this process created the file under a new name and has just allocated the range. No
+    // other process truncates or writes the file, and a reader of a live file copies its bytes.
     unsafe { MmapOptions::new().offset(SLOT_START).len(BLOCK_BYTES).map_mut(file) }
 }

@@ -76,7 +76,7 @@ impl<'a> Key<'a> {
             .filter(|wait| !wait.perhaps && wait.to < until);
         let first = rejected.next()?;
         let to = rejected.map(|wait| wait.to).max()?;
-        (self.history.host.awake(first.from, to) > SLACK + self.history.clocks.widest)
+        (self.history.host.running_time(first.from, to) > SLACK + self.history.clocks.widest)
             .then_some((first.from, to))
     }
 
@@ -99,7 +99,7 @@ impl<'a> Key<'a> {
         let waits = self.waits.iter().filter(|wait| wait.to > free_from);
         let from = waits.clone().next()?.from.max(free_from);
         let to = waits.map(|wait| wait.to).max()?;
-        let stalled = self.history.host.awake(from, to) > self.handoff.expiry_ns;
+        let stalled = self.history.host.running_time(from, to) > self.handoff.expiry_ns;
         stalled.then(|| self.lockout(self.holds.len(), from, to, false))
     }
 

@@ -30,7 +30,7 @@ pub(crate) fn find<'a>(
         let skipped: Vec<&[Hold]> = pairs.collect();
         let (first, last) = (&skipped.first()?[0], &skipped.last()?[1]);
         let (from, to, worker) = (first.last_seen(), last.start, first.op.worker());
-        (skipped.len() >= SKIPPED_MIN && history.host.awake(from, to) > SLACK + history.clocks.widest).then(|| {
+        (skipped.len() >= SKIPPED_MIN && history.host.running_time(from, to) > SLACK + history.clocks.widest).then(|| {
             let times = skipped.len();
             let cause = format!("worker {worker} released and reacquired the key {times} times ahead of queued clients, which timed out");
             Lockout { key: first.key, from, to, after: Some(first), owner: Some(worker), proved: true, cause }
