@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The error of a clock without bounds: years, yet small enough to add up without overflow.
+/// The error assigned to a clock without bounds. It amounts to years, but sums of it do not
+/// overflow.
 pub(crate) const UNBOUNDED: u64 = 1 << 56;
 
 /// The most that two clocks drift apart in `nanos`: 1,000 ppm, because NTP may slew each by 500 ppm.
@@ -77,7 +78,7 @@ impl ClockMap {
         Self { knots: vec![(0, offset)], error: UNBOUNDED }
     }
 
-    /// The estimated lead of the host's clock when it shows `at`.
+    /// The estimated offset of the host's clock at host time `at`; positive if the host is ahead.
     pub fn offset(&self, at: u64) -> i64 {
         let next = self.knots.partition_point(|knot| knot.0 <= at);
         let (from, offset) = self.knots[next.saturating_sub(1)];
@@ -91,7 +92,8 @@ impl ClockMap {
         Self::shift(at, self.offset(at))
     }
 
-    /// `at` less `offset`. The markers 0 (did not happen) and `u64::MAX` (never) are kept.
+    /// Subtracts `offset` from `at`. The sentinels 0 (did not happen) and `u64::MAX` (never) are
+    /// kept.
     pub(crate) fn shift(at: u64, offset: i64) -> u64 {
         if at == 0 || at == u64::MAX { at } else { at.saturating_sub_signed(offset).max(1) }
     }

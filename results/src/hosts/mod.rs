@@ -16,11 +16,11 @@ pub struct RemoteHost {
     pub agents: Vec<u32>,
     /// The first and last worker of each of its instances.
     pub workers: Vec<(u32, u32)>,
-    /// The offset of its clock, as estimated when the start was ordered.
+    /// The offset of its clock, as estimated when the controller sent the start command.
     pub offset_ns: i64,
-    /// The ordered start, on its clock.
+    /// The requested start time, on its clock.
     pub start: u64,
-    /// How long after that the order reached its agents; 0 if it was in time.
+    /// How long after `start` the command reached its agents; 0 if it was in time.
     pub late_ns: u64,
     /// How far its clock steps back between cores.
     pub clock_step_back_ns: u64,
