@@ -1,14 +1,11 @@
-//! Files that are there whole or not at all.
+//! Atomic file writes.
 
 use std::fs::File;
 use std::io::{self, Write};
 use std::path::Path;
 
-/// Writes `path` through a temporary file beside it: written, synced, renamed. A crash leaves the old file or the new one.
-///
-/// # Errors
-///
-/// What the file system says; then the old file, if any, is still there.
+/// Writes and syncs a temporary file in the same directory, then renames it to `path`. A crash or
+/// an error leaves either the old file or the new one.
 pub fn write(path: &Path, contents: &[u8]) -> io::Result<()> {
     let directory = path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let name = path.file_name().ok_or(io::ErrorKind::InvalidInput)?.display();
@@ -32,7 +29,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_is_replaced_whole_and_nothing_is_left_beside_it() {
+    fn write_replaces_the_file_and_leaves_no_temporary() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("run.json");
         write(&path, b"old").unwrap();

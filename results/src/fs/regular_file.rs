@@ -1,30 +1,23 @@
-//! Files that nobody vouches for. Only regular ones are opened: a pipe or a device would keep its reader for ever.
+//! Reads untrusted paths. Only regular files are opened, because a pipe or a device could block the
+//! reader forever.
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read};
 use std::path::Path;
 
-/// Opens the file at `path`.
-///
-/// # Errors
-///
-/// What the system says, or that something else than a regular file is there.
+/// Opens `path` for reading. Fails if it is not a regular file.
 pub fn open(path: &Path) -> io::Result<File> {
-    // Looked at before it is opened: opening a pipe waits for somebody at its other end.
+    // Check before opening, because opening a pipe blocks until it has a writer.
     if !fs::metadata(path)?.is_file() {
         return Err(io::Error::new(ErrorKind::InvalidInput, "not a regular file"));
     }
     File::open(path)
 }
 
-/// Reads no more than `most` bytes of the file at `path`.
-///
-/// # Errors
-///
-/// As [`open`], and what the system says while it is read.
-pub fn read(path: &Path, most: u64) -> io::Result<Vec<u8>> {
+/// Reads at most `limit` bytes of the regular file at `path`.
+pub fn read(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
     let mut content = Vec::new();
-    open(path)?.take(most).read_to_end(&mut content)?;
+    open(path)?.take(limit).read_to_end(&mut content)?;
     Ok(content)
 }
 
@@ -33,7 +26,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_no_file_is_not_waited_for() {
+    fn only_regular_files_are_opened() {
         let folder = tempfile::tempdir().expect("a folder");
         for path in [folder.path(), Path::new("/dev/zero")] {
             assert_eq!(open(path).expect_err("no file").to_string(), "not a regular file");
