@@ -1,27 +1,29 @@
-//! Durations as people write them: numbers with their units.
+//! Parses durations with units.
 
-/// Reads the duration at the begin of `text`, such as `80ms`, `1.5 s` or `1m 30s`: nanoseconds, and what stands behind it.
-/// `None` if there is none.
+/// Parses the duration at the start of `text`, such as `80ms`, `1.5 s` or `1m 30s`. Returns it in
+/// nanoseconds with the remaining text, or `None` if there is no valid duration.
 pub fn read(text: &str) -> Option<(f64, &str)> {
     let (mut nanos, mut rest) = (0.0, text);
     loop {
-        let (number, behind) = split(rest, |c| c.is_ascii_digit() || c == '.');
-        let (word, behind) = split(behind, char::is_alphabetic);
+        let (number, tail) = split(rest, |c| c.is_ascii_digit() || c == '.');
+        let (word, tail) = split(tail, char::is_alphabetic);
         nanos += number.parse::<f64>().ok()? * unit(word)?;
-        rest = behind;
+        rest = tail;
         if !rest.starts_with(|c: char| c.is_ascii_digit()) {
             return nanos.is_finite().then_some((nanos, rest));
         }
     }
 }
 
-/// The characters at the begin of `text` that `belong` together, and what stands behind them and the space there.
-fn split(text: &str, belong: impl Fn(char) -> bool) -> (&str, &str) {
-    let end = text.find(|c| !belong(c)).unwrap_or(text.len());
+/// Splits `text` into the prefix whose characters satisfy `accept`, and the rest without leading
+/// whitespace.
+fn split(text: &str, accept: impl Fn(char) -> bool) -> (&str, &str) {
+    let end = text.find(|c| !accept(c)).unwrap_or(text.len());
     (&text[..end], text[end..].trim_start())
 }
 
-/// Nanoseconds in the unit `word`, as in the options of strategies. Nothing longer than a day: `M` would be a month.
+/// Nanoseconds in the unit `word`, using the same units as strategy options. Units longer than a
+/// day are rejected, because `M` would mean a month.
 fn unit(word: &str) -> Option<f64> {
     let unit = humantime::parse_duration(&format!("1{}", word.replace(['µ', 'μ'], "u"))).ok()?;
     (unit.as_secs() <= 86_400).then_some(unit.as_nanos() as f64)
@@ -32,7 +34,7 @@ mod tests {
     use super::read;
 
     #[test]
-    fn a_duration_ends_where_no_number_follows() {
+    fn parses_a_leading_duration_and_returns_the_rest() {
         assert_eq!(read("80ms"), Some((80e6, "")));
         assert_eq!(read("1.5 s where load == closed"), Some((1.5e9, "where load == closed")));
         assert_eq!(read("1m 30s where"), Some((90e9, "where")));

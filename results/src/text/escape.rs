@@ -1,11 +1,12 @@
-//! Text of strangers, made harmless: names, messages of servers, whatever stands in a result file.
+//! Escapes untrusted text, such as names, server messages and the contents of result files.
 
 use std::fmt::Write;
 
-/// The most characters of one piece that are shown.
+/// The maximum number of characters shown of one string.
 const LENGTH_MAX: usize = 300;
 
-/// `text` on one line, without anything that a terminal obeys or that reorders what is read; cut where it is very long.
+/// Makes `text` a single line by escaping control, bidirectional and invisible characters, and
+/// truncates it to 300 characters.
 pub fn plain(text: &str) -> String {
     let mut shown = String::with_capacity(text.len().min(LENGTH_MAX));
     for (place, c) in text.chars().enumerate() {
@@ -22,8 +23,8 @@ pub fn plain(text: &str) -> String {
     shown
 }
 
-/// `text` for a cell or a line of Markdown: nothing in it is markup. Only what would be is escaped, so that it can be read
-/// as it is, too.
+/// Escapes `text` for a Markdown line or table cell. Only characters that would be read as markup
+/// are escaped, so the source stays readable.
 pub(crate) fn markdown(text: &str) -> String {
     let plain = plain(text);
     let mut shown = String::new();
@@ -41,11 +42,11 @@ pub(crate) fn markdown(text: &str) -> String {
             ':' if rest.starts_with("//") => shown.push_str("&#58;"),
             '.' if plain[..place].to_lowercase().ends_with("www") => shown.push_str("&#46;"),
             '\\' | '*' | '`' | '|' | '#' | '~' | '$' | '@' => shown.extend(['\\', c]),
-            // Inside a word it is a letter as others.
+            // An underscore inside a word is not markup.
             '_' if !(in_word(before) && in_word(next)) => shown.push_str("\\_"),
-            // What follows a name in brackets makes a link or a footnote of it.
+            // After a closing bracket, these would form a link or a footnote.
             '(' | '[' | ':' if before == Some(']') => shown.extend(['\\', c]),
-            // A list, a quotation, a box to tick, a line below a heading.
+            // At the start of a line: a list, block quote, checkbox or heading underline.
             '>' | '[' if before.is_none() => shown.extend(['\\', c]),
             '-' | '+' | '=' if before.is_none() && at(" -=") => shown.extend(['\\', c]),
             c => shown.push(c),
@@ -55,13 +56,14 @@ pub(crate) fn markdown(text: &str) -> String {
     shown
 }
 
-/// `command` for a line of Markdown, as code, unless a name in it could end that.
+/// Formats `command` as inline Markdown code. If it contains markup, which could end the code span,
+/// it is escaped as text instead.
 pub(crate) fn code(command: &str) -> String {
     let shown = markdown(command);
     if shown == command { format!("`{command}`") } else { shown }
 }
 
-/// `text` for a field of a spreadsheet: no formula.
+/// Escapes `text` for a CSV field, so that a spreadsheet does not evaluate it as a formula.
 pub(crate) fn field(text: &str) -> String {
     let plain = plain(text);
     if plain.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']) {
@@ -75,7 +77,7 @@ pub(crate) fn xml_text(text: &str) -> String {
     plain(text).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}")
 }
 
-/// `text` for an attribute or the inside of an element of XML: no markup.
+/// Escapes `text` for an XML attribute or element content.
 pub(crate) fn xml(text: &str) -> String {
     let mut shown = String::new();
     for c in xml_text(text).chars() {
@@ -91,19 +93,20 @@ pub(crate) fn xml(text: &str) -> String {
     shown
 }
 
-/// `text` for the value of a label in the text format of Prometheus.
+/// Escapes `text` for a label value in the Prometheus text format.
 pub(crate) fn label(text: &str) -> String {
     plain(text).replace('\\', "\\\\").replace('"', "\\\"")
 }
 
-/// `json`, with every character that is dangerous outside JSON written as an escape. Such characters occur in strings only.
+/// Rewrites the characters of `json` that are unsafe in a terminal or in HTML as `\u` escapes. They
+/// can occur only inside strings, so the value does not change.
 pub fn json(json: &str) -> String {
     let mut shown = String::with_capacity(json.len());
     let mut units = [0; 2];
     for c in json.chars() {
         if c != '\n' && is_dangerous(c) || matches!(c, '<' | '>' | '&') {
             for unit in c.encode_utf16(&mut units) {
-                let _ = write!(shown, "\\u{unit:04x}"); // A string takes everything.
+                let _ = write!(shown, "\\u{unit:04x}"); // Writing to a string cannot fail.
             }
         } else {
             shown.push(c);
@@ -112,7 +115,7 @@ pub fn json(json: &str) -> String {
     shown
 }
 
-/// Controls, separators of lines, marks that change the direction of text, and characters that cannot be seen.
+/// Whether `c` is a control character, a line separator, a bidirectional mark or invisible.
 fn is_dangerous(c: char) -> bool {
     c.is_control()
         || matches!(c,
@@ -120,13 +123,13 @@ fn is_dangerous(c: char) -> bool {
             | '\u{2060}'..='\u{206f}' | '\u{feff}' | '\u{fff9}'..='\u{fffb}' | '\u{e0000}'..='\u{e007f}')
 }
 
-/// `word` as one argument of a shell command.
+/// Quotes `word` as one shell argument.
 pub fn shell(word: impl std::fmt::Display) -> String {
     // Only a NUL cannot be quoted, and no argument contains one.
     shlex::try_quote(&word.to_string().replace('\0', "")).unwrap_or_default().into_owned()
 }
 
-/// Output with its line breaks and tabs, and with other dangerous characters as escapes.
+/// Escapes dangerous characters for a terminal, keeping line breaks and tabs.
 pub fn for_terminal(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for (place, c) in text.char_indices() {
@@ -139,7 +142,7 @@ pub fn for_terminal(text: &str) -> String {
     shown
 }
 
-/// `text` with its line breaks, and with other dangerous characters as escapes.
+/// Escapes dangerous characters, keeping line breaks.
 pub(crate) fn visible(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     // A checkout may have given the templates CRLF line endings.
@@ -158,7 +161,7 @@ mod tests {
     use super::{code, markdown};
 
     #[test]
-    fn what_markdown_would_not_interpret_stays_as_it_is() {
+    fn markdown_keeps_plain_text() {
         for text in [
             "valid [1]: 402 [388..410] (<0.0024%)",
             "a <- b & c > d, 50 % of it, really!",
@@ -170,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn what_it_would_interpret_is_escaped() {
+    fn markdown_escapes_markup() {
         let cases = [
             ("<b>&lt;", "&lt;b>&amp;lt;"),
             ("[x](y)", "\\[x]\\(y)"),

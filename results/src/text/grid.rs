@@ -1,4 +1,4 @@
-//! A table for a terminal: columns under their heads, names to the left, figures to the right.
+//! Tables for the terminal and for Markdown.
 
 use comfy_table::{CellAlignment, ContentArrangement, Table, presets};
 use itertools::Itertools;
@@ -6,7 +6,8 @@ use textwrap::core::display_width;
 
 use crate::text::escape::{markdown, plain};
 
-/// The table of `rows`; the first `names` columns hold names.
+/// Renders a terminal table. The first `names` columns are left-aligned, and the others
+/// right-aligned.
 pub(crate) fn grid(columns: &[impl AsRef<str>], rows: &[Vec<String>], names: usize) -> String {
     let mut table = Table::new();
     table
@@ -25,7 +26,7 @@ pub(crate) fn grid(columns: &[impl AsRef<str>], rows: &[Vec<String>], names: usi
     table.trim_fmt()
 }
 
-/// The same table in Markdown.
+/// Renders a Markdown table.
 pub(crate) fn markdown_grid(columns: &[impl AsRef<str>], rows: &[Vec<String>]) -> String {
     let head = columns.iter().map(|text| markdown(text.as_ref())).join(" | ");
     let rule = vec!["---"; columns.len()].join(" | ");

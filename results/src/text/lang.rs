@@ -11,7 +11,7 @@ pub enum Lang {
 }
 
 impl Lang {
-    /// The English or the Chinese text.
+    /// Selects the English or the Chinese text.
     pub const fn pick<'a>(self, en: &'a str, zh: &'a str) -> &'a str {
         match self {
             Self::En => en,
@@ -19,7 +19,7 @@ impl Lang {
         }
     }
 
-    /// `names` as an enumeration of at most five.
+    /// Joins at most five of `names`, followed by the number of the rest.
     pub(crate) fn list(self, names: &[&str]) -> String {
         let (shown, rest) = names.split_at(names.len().min(5));
         let (shown, more) = (shown.join(self.pick(", ", "、")), rest.len());

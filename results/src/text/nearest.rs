@@ -1,9 +1,9 @@
-//! The name that somebody probably meant.
+//! Suggests a correction for a misspelled name.
 
-/// The word of `known` that is most like `word`, if any is near enough to be meant.
+/// The entry of `known` that is most similar to `word`, if any is similar enough.
 pub fn nearest<'a>(word: &str, known: &[&'a str]) -> Option<&'a str> {
     let word: String = word.chars().take(80).collect::<String>().to_lowercase();
-    let likeness = |candidate: &str| {
+    let similarity = |candidate: &str| {
         let part = candidate.split('-').any(|part| part.len() > 2 && part == word);
         strsim::jaro_winkler(&word, candidate)
             .max(strsim::normalized_damerau_levenshtein(&word, candidate))
@@ -11,8 +11,8 @@ pub fn nearest<'a>(word: &str, known: &[&'a str]) -> Option<&'a str> {
     };
     known
         .iter()
-        .map(|candidate| (likeness(candidate), *candidate))
-        .filter(|(likeness, _)| *likeness >= 0.8)
+        .map(|candidate| (similarity(candidate), *candidate))
+        .filter(|(similarity, _)| *similarity >= 0.8)
         .max_by(|a, b| a.0.total_cmp(&b.0))
         .map(|(_, candidate)| candidate)
 }
@@ -22,7 +22,7 @@ mod tests {
     use super::nearest;
 
     #[test]
-    fn far_words_are_not_guessed() {
+    fn only_similar_names_are_suggested() {
         assert_eq!(nearest("redis-lau", &["redis-lua", "redlock"]), Some("redis-lua"));
         assert_eq!(nearest("zzz", &["redis-lua", "redlock"]), None);
     }

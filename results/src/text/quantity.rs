@@ -1,8 +1,9 @@
-//! How many there are of something, in words.
+//! Counts with pluralised nouns.
 
 use std::fmt::Display;
 
-/// `1 cell`, `2 cells`, `0 breaches`: `one` is what a single one is called.
+/// Formats a count with the singular noun `one`, pluralised as needed: `1 cell`, `2 cells`,
+/// `0 batches`.
 pub fn quantity(count: impl Display, one: &str) -> String {
     let count = count.to_string();
     let ending = match one {
@@ -18,7 +19,7 @@ mod tests {
     use super::quantity;
 
     #[test]
-    fn one_of_something_is_not_several() {
+    fn noun_is_plural_unless_the_count_is_one() {
         assert_eq!(quantity(1, "cell"), "1 cell");
         assert_eq!(quantity(0_u64, "cell"), "0 cells");
         assert_eq!([1, 212].map(|count| quantity(count, "breach")), ["1 breach", "212 breaches"]);

@@ -1,13 +1,13 @@
-//! A writer of SVG: elements and text, escaped.
+//! A minimal SVG writer that escapes text and attributes.
 
 use std::fmt::{Display, Write as _};
 
 use crate::text::escape::xml;
 
-/// The attributes of an element; numbers as they are, text escaped.
+/// The names and values of an element's attributes. Values are escaped when written.
 pub(crate) type Attributes<'a> = &'a [(&'a str, &'a dyn Display)];
 
-/// A picture while it is being drawn.
+/// An SVG document under construction.
 #[derive(Default)]
 pub(crate) struct Svg {
     text: String,
@@ -21,14 +21,14 @@ impl Svg {
         self.text.push_str("/>\n");
     }
 
-    /// An element that holds `words`.
+    /// An element with `words` as its text.
     pub(crate) fn words(&mut self, name: &str, attributes: Attributes<'_>, words: &str) {
         self.begin(name, attributes);
         let words = xml(words);
-        let _ = writeln!(self.text, ">{words}</{name}>"); // A string takes everything.
+        let _ = writeln!(self.text, ">{words}</{name}>"); // Writing to a string cannot fail.
     }
 
-    /// An element that holds what `content` draws.
+    /// An element whose children are drawn by `content`.
     pub(crate) fn group(
         &mut self,
         name: &str,
@@ -44,7 +44,6 @@ impl Svg {
         let _ = writeln!(self.text, "</{name}>");
     }
 
-    /// A straight line.
     pub(crate) fn line(&mut self, class: &str, from: (f64, f64), to: (f64, f64)) {
         let (x1, y1, x2, y2) = (Px(from.0), Px(from.1), Px(to.0), Px(to.1));
         let ends: Attributes<'_> =
@@ -52,7 +51,7 @@ impl Svg {
         self.empty("line", ends);
     }
 
-    /// A rectangle from its upper left corner, with round corners.
+    /// A rectangle with its upper left corner at `at`, and corner radius `round`.
     pub(crate) fn rect(&mut self, class: &str, at: (f64, f64), size: (f64, f64), round: u32) {
         let (x, y, width, height) = (Px(at.0), Px(at.1), Px(size.0), Px(size.1));
         let place: Attributes<'_> = &[
@@ -66,22 +65,21 @@ impl Svg {
         self.empty("rect", place);
     }
 
-    /// A circle.
     pub(crate) fn circle(&mut self, class: &str, (x, y): (f64, f64), radius: u32) {
         self.empty("circle", &[("class", &class), ("cx", &Px(x)), ("cy", &Px(y)), ("r", &radius)]);
     }
 
-    /// A line of text that begins, has its middle or ends at a point, as its class says.
+    /// A line of text at a point. Its CSS class determines the anchor: start, middle or end.
     pub(crate) fn text(&mut self, class: &str, (x, y): (f64, f64), words: &str) {
         self.words("text", &[("class", &class), ("x", &Px(x)), ("y", &Px(y))], words);
     }
 
-    /// Text of ours that is written as it stands.
+    /// Appends trusted markup without escaping it.
     pub(crate) fn verbatim(&mut self, text: &str) {
         self.text.push_str(text);
     }
 
-    /// What was drawn.
+    /// Returns the markup.
     pub(crate) fn finish(self) -> String {
         self.text
     }
@@ -100,7 +98,7 @@ impl Svg {
     }
 }
 
-/// A place in a picture, to a tenth of a unit.
+/// A coordinate, displayed to one decimal place.
 pub(crate) struct Px(pub(crate) f64);
 
 impl Display for Px {
