@@ -1,6 +1,6 @@
-//! The middle of some values.
+//! The median.
 
-/// The median; `None` without any.
+/// Returns `None` if `values` is empty.
 pub(crate) fn median(mut values: Vec<f64>) -> Option<f64> {
     values.sort_by(f64::total_cmp);
     let middle = values.len().checked_sub(1)? / 2;

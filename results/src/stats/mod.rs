@@ -1,4 +1,4 @@
-//! Statistics that know nothing of locks.
+//! General statistics, independent of locks.
 
 pub mod change_points;
 pub mod intervals;

@@ -1,4 +1,4 @@
-//! A few points of a distribution of latencies, as results show them.
+//! The latency percentiles that results report.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -29,7 +29,7 @@ pub struct Percentiles {
     pub clipped: u64,
 }
 
-/// Which point of the distribution.
+/// Selects one of the reported percentiles.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Percentile {
     /// The median.
@@ -45,7 +45,7 @@ pub enum Percentile {
 }
 
 impl Percentile {
-    /// Every point.
+    /// All percentiles, in ascending order.
     pub const ALL: [Self; 5] = [Self::P50, Self::P90, Self::P99, Self::P999, Self::Max];
 
     /// The name used in gates and run.json.
@@ -59,7 +59,8 @@ impl Percentile {
         }
     }
 
-    /// The share of samples that lie beyond it. Those beyond the maximum are nobody's claim: it is that of what was seen.
+    /// The fraction of samples above this percentile. For `Max` it is 1, because the maximum
+    /// describes only the observed samples and makes no claim about the rest.
     pub const fn beyond(self) -> f64 {
         match self {
             Self::P50 => 0.5,
@@ -70,7 +71,7 @@ impl Percentile {
         }
     }
 
-    /// How many samples it needs to mean anything: one is expected beyond it.
+    /// The minimum number of samples: enough to expect one above this percentile.
     pub const fn samples_needed(self) -> u64 {
         match self {
             Self::P50 => 2,

@@ -1,12 +1,12 @@
-//! How often something came about in so many tries, and what that says about the next one.
+//! The proportion of trials in which something occurred, with its confidence interval.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The chance of being wrong that is taken.
+/// The significance level.
 const LEVEL: f64 = 0.05;
-/// Halvings of the interval in which a bound is looked for: more than a number can tell apart.
-const HALVINGS: u32 = 50;
+/// Bisection steps when searching for a bound, which is about the precision of an `f64`.
+const BISECTION_STEPS: u32 = 50;
 
 /// Trials with an occurrence out of all trials, with the exact (Clopper-Pearson) 95% confidence interval.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -22,12 +22,12 @@ pub struct Rate {
 }
 
 impl Rate {
-    /// `seen` trials of so many; `None` without any trial.
+    /// The rate of `seen` out of `of` trials; `None` if there are no trials or `seen` exceeds `of`.
     pub fn new(seen: u32, of: u32) -> Option<Self> {
         if of == 0 || seen > of {
             return None;
         }
-        // Where nothing or everything was seen there is one side to be wrong on.
+        // The interval is one-sided if it occurred in no trial or in all of them.
         let level = if seen == 0 || seen == of { LEVEL } else { LEVEL / 2.0 };
         let low = if seen == 0 { 0.0 } else { bound(seen - 1, of, 1.0 - level) };
         let high = if seen == of { 1.0 } else { bound(seen, of, level) };
@@ -35,19 +35,20 @@ impl Rate {
     }
 }
 
-/// The share with which at most `seen` of so many are as likely as `chance`.
-fn bound(seen: u32, of: u32, chance: f64) -> f64 {
+/// Finds by bisection the proportion at which at most `seen` occurrences in `of` trials have the
+/// given `probability`.
+fn bound(seen: u32, of: u32, probability: f64) -> f64 {
     let (mut low, mut high) = (0.0, 1.0);
-    for _ in 0..HALVINGS {
+    for _ in 0..BISECTION_STEPS {
         let middle = f64::midpoint(low, high);
-        if at_most(seen, of, middle) > chance { low = middle } else { high = middle }
+        if binomial_cdf(seen, of, middle) > probability { low = middle } else { high = middle }
     }
     f64::midpoint(low, high)
 }
 
-/// How likely at most `seen` of so many are, each with the chance `share`. In logarithms, because the first summand of many
-/// is too small for a number.
-fn at_most(seen: u32, of: u32, share: f64) -> f64 {
+/// The probability of at most `seen` occurrences in `of` trials that each have probability `share`.
+/// Terms are computed as logarithms, because the first one underflows for many trials.
+fn binomial_cdf(seen: u32, of: u32, share: f64) -> f64 {
     let odds = share.ln() - (-share).ln_1p();
     let mut summand = f64::from(of) * (-share).ln_1p();
     let mut sum = summand.exp();
@@ -63,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bounds_are_those_of_the_tables() {
+    fn bounds_match_published_tables() {
         // Clopper and Pearson, 95 %; one-sided at the ends.
         for (seen, of, low, high) in [
             (0, 10, 0.0, 0.2589),

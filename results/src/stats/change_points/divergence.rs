@@ -1,19 +1,19 @@
-//! How unlike two neighbouring stretches of a window are: the divergence of E-divisive means.
+//! The E-divisive divergence, which measures how much two adjacent segments of a window differ.
 
 use std::ops::Range;
 
 /// The distances between the values of a window.
 pub(super) struct Divergence {
-    /// For each begin and end of a stretch, the sum of the distances between any two of its values.
+    /// For each start and end of a segment, the sum of the pairwise distances between its values.
     within: Vec<Vec<f64>>,
 }
 
-/// The best split of a stretch.
+/// The best split of a segment.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Split {
-    /// The first value of its second part.
+    /// The index at which the second part starts.
     pub(super) at: usize,
-    /// How unlike its parts are.
+    /// The divergence between the two parts.
     pub(super) divergence: f64,
 }
 
@@ -30,13 +30,13 @@ impl Divergence {
         Self { within: (0..window.len()).map(from).collect() }
     }
 
-    /// The split of `stretch` into two parts that are most unlike each other; the second may end before the stretch does.
-    /// `None` for a stretch of a single value.
-    pub(super) fn best(&self, stretch: &Range<usize>) -> Option<Split> {
+    /// Finds the split of `segment` with the greatest divergence. The second part may end before
+    /// the segment does. Returns `None` for a segment with a single value.
+    pub(super) fn best(&self, segment: &Range<usize>) -> Option<Split> {
         let mut best: Option<Split> = None;
-        for at in stretch.start + 1..stretch.end {
-            for end in stretch.start + 2..=stretch.end {
-                let divergence = if at < end { self.between(stretch.start, at, end) } else { 0.0 };
+        for at in segment.start + 1..segment.end {
+            for end in segment.start + 2..=segment.end {
+                let divergence = if at < end { self.between(segment.start, at, end) } else { 0.0 };
                 if best.is_none_or(|best| divergence > best.divergence) {
                     best = Some(Split { at, divergence });
                 }
@@ -45,7 +45,7 @@ impl Divergence {
         best
     }
 
-    /// The divergence between the values from `begin` to `at` and those from there to `end`.
+    /// The divergence between `begin..at` and `at..end`.
     fn between(&self, begin: usize, at: usize, end: usize) -> f64 {
         let (left, right) = (self.within[begin][at], self.within[at][end]);
         let across = self.within[begin][end] - left - right;

@@ -1,13 +1,13 @@
-//! What a stretch of a series is like: how many values, around which mean, how far apart.
+//! Summary statistics of one segment of a series.
 
-/// A stretch without changes.
+/// The statistics of a segment without change points.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Level {
-    /// How many values.
+    /// The number of values.
     pub(crate) count: f64,
     /// Their mean.
     pub(crate) mean: f64,
-    /// Their mean squared distance from it.
+    /// Their population variance.
     pub(crate) variance: f64,
 }
 

@@ -1,13 +1,17 @@
-//! Where a series of measurements changes its level.
+//! Detects the points at which the mean of a series changes.
 //!
-//! E-divisive means as Hunter refined it: Matteson and James, "A nonparametric approach for multiple change point analysis
-//! of multivariate data", <https://doi.org/10.48550/arXiv.1306.4933>; Fleming et al., "Hunter: Using change point detection
-//! to hunt for performance regressions", <https://doi.org/10.1145/3578244.3583719>. In every window of the series the split
-//! is sought that parts two stretches as unlike as can be, and kept if a t-test tells them apart; what does not stand up
-//! to the stricter test over the whole series is dropped again, the weakest first. The answers are those of Apache Otava,
-//! down to its t-test, which divides by n where a textbook divides by n - 1 (short stretches look a little surer than they
-//! are), but for one thing: when one is dropped, both its neighbours are tested again, as the paper says. Otava 0.8.0
-//! tests the next one and the one after that, and so may drop the one before, which would have stood up.
+//! The algorithm is E-divisive means with Hunter's refinements: Matteson and James, "A
+//! nonparametric approach for multiple change point analysis of multivariate data",
+//! <https://doi.org/10.48550/arXiv.1306.4933>; Fleming et al., "Hunter: Using change point
+//! detection to hunt for performance regressions", <https://doi.org/10.1145/3578244.3583719>. In
+//! each window, the split with the greatest divergence becomes a candidate if a t-test finds it
+//! significant. Candidates that fail a stricter test over the whole series are then removed,
+//! weakest first.
+//!
+//! The results match Apache Otava, including its t-test, which divides by n instead of n - 1 and so
+//! slightly overstates the significance of short segments. There is one difference. After removing
+//! a candidate, this code retests both neighbours, as the paper specifies. Otava 0.8.0 retests the
+//! next two instead, and so may remove a previous candidate that would have passed.
 
 mod divergence;
 pub(crate) mod level;
@@ -18,38 +22,38 @@ use level::Level;
 use std::ops::Range;
 use t_test::p_value;
 
-/// Values that are looked at together.
+/// The number of values searched at a time.
 const WINDOW: usize = 50;
-/// A change must be shown with a p-value of less than this.
+/// A change point must have a p-value below this.
 pub const P_MAX: f64 = 0.001;
-/// With this it may be a change at first sight.
-const P_FIRST: f64 = 10.0 * P_MAX;
+/// The looser p-value limit for candidates.
+const P_CANDIDATE: f64 = 10.0 * P_MAX;
 
-/// A place at which the level changes.
+/// A point at which the mean of a series changes.
 #[derive(Debug, Clone, Copy, PartialEq, serde::Serialize)]
 pub struct ChangePoint {
-    /// The first value of the new level, from 0.
+    /// The index of the first value after the change.
     pub index: usize,
-    /// Mean of the values from the change before to this one.
+    /// The mean from the previous change point to this one.
     pub before: f64,
     /// Mean of the values from this change to the next.
     pub after: f64,
-    /// How likely a difference as large as this is without any change.
+    /// The p-value: the probability of so large a difference if nothing changed.
     pub p: f64,
 }
 
 impl ChangePoint {
-    /// The change as a share of the level before; `None` if that was nothing.
+    /// The relative change of the mean; `None` if the previous mean was 0.
     pub fn change(&self) -> Option<f64> {
         (self.before != 0.0).then(|| self.after / self.before - 1.0)
     }
 }
 
-/// The places at which `series`, of finite values, changes its level, in order.
+/// Finds the change points of `series`, in order. All values must be finite.
 pub fn change_points(series: &[f64]) -> Vec<ChangePoint> {
     let mut places = candidates(series);
     loop {
-        let points: Vec<ChangePoint> = stretches(&places, series.len())
+        let points: Vec<ChangePoint> = segments(&places, series.len())
             .windows(2)
             .map(|pair| tested(series, &pair[0], &pair[1]))
             .collect();
@@ -58,14 +62,14 @@ pub fn change_points(series: &[f64]) -> Vec<ChangePoint> {
                 if points[place].p > points[weakest].p { place } else { weakest }
             });
         match weakest {
-            // With one gone, its neighbours part longer stretches.
+            // Removing it lengthens its neighbours' segments, so they are tested again.
             Some(weakest) => places.remove(weakest),
             None => return points,
         };
     }
 }
 
-/// Where there may be a change, in order, each place once.
+/// The indices of candidate change points, sorted and without duplicates.
 fn candidates(series: &[f64]) -> Vec<usize> {
     let mut places = Vec::new();
     let mut start = 0;
@@ -81,12 +85,12 @@ fn candidates(series: &[f64]) -> Vec<usize> {
     places
 }
 
-/// The changes of one window at first sight, in order.
+/// The candidates within one window, sorted.
 fn of_window(window: &[f64]) -> Vec<usize> {
     let divergence = Divergence::new(window);
     let mut places = Vec::new();
     loop {
-        let parts = stretches(&places, window.len());
+        let parts = segments(&places, window.len());
         let splits = parts.into_iter().filter_map(|part| Some((divergence.best(&part)?, part)));
         let best = splits.reduce(
             |best, split| {
@@ -95,7 +99,7 @@ fn of_window(window: &[f64]) -> Vec<usize> {
         );
         let Some((split, part)) = best else { return places };
         let point = tested(window, &(part.start..split.at), &(split.at..part.end));
-        if point.p > P_FIRST {
+        if point.p > P_CANDIDATE {
             return places;
         }
         places.push(split.at);
@@ -103,14 +107,14 @@ fn of_window(window: &[f64]) -> Vec<usize> {
     }
 }
 
-/// The stretches between `places` in a series of `length` values.
-fn stretches(places: &[usize], length: usize) -> Vec<Range<usize>> {
+/// Splits `0..length` into segments at `places`.
+fn segments(places: &[usize], length: usize) -> Vec<Range<usize>> {
     let begins = std::iter::once(0).chain(places.iter().copied());
     let ends = places.iter().copied().chain([length]);
     begins.zip(ends).map(|(begin, end)| begin..end).collect()
 }
 
-/// The change from one stretch of `series` to the next.
+/// Tests the difference between two adjacent segments of `series`.
 fn tested(series: &[f64], before: &Range<usize>, after: &Range<usize>) -> ChangePoint {
     let (one, other) = (Level::of(&series[before.clone()]), Level::of(&series[after.clone()]));
     let p = p_value(&one, &other).unwrap_or(1.0);
@@ -126,9 +130,10 @@ mod tests {
     struct Golden {
         about: String,
         series: Vec<f64>,
-        /// By Otava's own steps, with both neighbours of what is dropped tested again.
+        /// The result of Otava's algorithm when both neighbours of a removed candidate are
+        /// retested.
         found: Vec<Found>,
-        /// Whether that is what Otava itself answers.
+        /// Whether unmodified Otava gives the same result.
         as_otava: bool,
     }
 
@@ -166,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_and_next_to_nothing_have_no_change() {
+    fn very_short_series_have_no_change_points() {
         assert_eq!(change_points(&[]), []);
         assert_eq!(change_points(&[1.0]), []);
         assert_eq!(change_points(&[1.0, 5.0]), []);

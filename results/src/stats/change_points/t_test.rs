@@ -1,10 +1,11 @@
-//! Whether two stretches have the same mean: Student's t-test, as Apache Otava carries it out.
+//! Student's t-test for the means of two segments, as implemented by Apache Otava.
 
 use statrs::function::beta::beta_reg;
 
 use crate::stats::change_points::level::Level;
 
-/// How likely means as different as these are if nothing changed; `None` if neither side varies nor differs.
+/// The two-sided p-value for the difference of the means; `None` if both segments are constant and
+/// equal.
 pub(crate) fn p_value(one: &Level, other: &Level) -> Option<f64> {
     let freedom = one.count + other.count - 2.0;
     if freedom <= 0.0 {
