@@ -1,4 +1,4 @@
-//! Histories, checkers, figures, gates and reports.
+//! Histories, checkers, metrics, gates and reports.
 //!
 //! A [`history`] records events in files that survive a crash. [`analysis`] rebuilds operations from them, and the
 //! [`checkers`] are pure functions from those to findings. [`check`] does this for a saved trial, [`summary`] combines
