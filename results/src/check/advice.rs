@@ -1,4 +1,5 @@
-//! Why no injection of a trial was an opportunity for a violation, and what to change in the scenario.
+//! Explains why no injection of a trial was an opportunity for a violation, and what to change in
+//! the scenario.
 
 use itertools::Itertools as _;
 
@@ -22,13 +23,14 @@ const LONGER_CUT: &str = "lengthen `for`, or use more clients per key";
 const LONGER_LOAD: &str = "increase `measure`, or use more clients per key";
 const LONGER_WORK: &str = "make the work last longer, or use more clients per key";
 
-/// Every remedy that names an option and that an `unknown` verdict can advise for `fault`.
+/// The suggested scenario changes that an `unknown` verdict can give for `fault`. Includes only
+/// those that name an option.
 pub fn remedies(fault: &str) -> Vec<&'static str> {
     let cut = (fault == "isolate-leader").then_some(LONGER_CUT);
     [LONGER_LOAD, aim(fault)].into_iter().chain(cut).collect()
 }
 
-/// How to make `fault` hit a holder.
+/// Suggests how to inject `fault` while a lock is held.
 fn aim(fault: &str) -> &'static str {
     match fault {
         // Each repetition would need another agent.
@@ -41,8 +43,8 @@ fn aim(fault: &str) -> &'static str {
     }
 }
 
-/// The reason for `unknown` if none of `injections` was an opportunity. They affected so many held `locks`, and no operation
-/// started after `load_end`.
+/// The reason for `unknown` if none of `injections` was an opportunity. `locks` is the number of
+/// held locks that they affected. No operation started after `load_end`.
 pub(super) fn untested(injections: &[Injection], locks: u64, load_end: Nanos) -> String {
     if injections.iter().any(|it| it.cut.is_some()) {
         return format!("the two sides did not compete for a key during the cut; {LONGER_CUT}");

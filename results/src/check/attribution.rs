@@ -4,10 +4,12 @@ use crate::history::event::Nanos;
 use crate::history::injection::Injection;
 use crate::history::verdict::Finding;
 
-/// How many proved injections had a violation before the next injection; `None` if different faults act together.
+/// Counts the confirmed injections that were followed by a violation before the next injection;
+/// `None` if the trial mixes different faults.
 ///
-/// A violation that only the final state of the resource shows has no time. If there are no others, it is attributed
-/// to a single injection, and the result for several is `None`.
+/// A violation that shows only in the final state of the resource has no timestamp. If all
+/// violations are of that type, they can be attributed to a single injection, but with several
+/// injections the result is `None`.
 pub(super) fn violated(injections: &[Injection], findings: &[&Finding]) -> Option<u64> {
     let instants: Vec<Nanos> = findings.iter().flat_map(|it| &it.instants).copied().collect();
     count(injections, &instants, findings.iter().any(|it| it.count > 0))

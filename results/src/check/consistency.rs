@@ -6,7 +6,7 @@ use crate::history::event::{Outcome, StepOutcome};
 use crate::history::operation::Operation;
 use crate::history::trial::{AgentFacts, TrialFacts};
 
-/// Whether an operation claims a success that it cannot have had.
+/// Whether an operation is recorded as granted although its acquire did not succeed.
 pub(super) fn is_contradiction(operation: &Operation) -> bool {
     let asked = operation.acquire_call != 0;
     let got = operation.acquired == StepOutcome::Ok || operation.did_without();
@@ -19,21 +19,24 @@ pub(super) fn false_grants(count: u64) -> Option<String> {
     })
 }
 
-/// Every agent ended well and tells how many operations it finished: then the histories must hold just as many.
+/// Describes a mismatch between the number of operations that the agents report as finished and the
+/// number `recorded` in their histories. Checked only if every agent exited normally and reported a
+/// count.
 pub(super) fn imbalance(facts: &TrialFacts, history: &History, recorded: u64) -> Option<String> {
     if history.cut || facts.agents.iter().any(AgentFacts::gone) {
         return None;
     }
-    let told = facts.agents.iter().map(|agent| agent.finished);
-    let told = told.reduce(|sum, finished| Some(sum?.saturating_add(finished?))).flatten()?;
-    (told != recorded).then(|| {
-        format!("agents finished {told} operations, but their histories contain {recorded}")
+    let reported = facts.agents.iter().map(|agent| agent.finished);
+    let reported =
+        reported.reduce(|sum, finished| Some(sum?.saturating_add(finished?))).flatten()?;
+    (reported != recorded).then(|| {
+        format!("agents finished {reported} operations, but their histories contain {recorded}")
     })
 }
 
-/// Whom the register saw and the histories do not know. Of a trial with faults, or without all its histories, nobody can
-/// tell.
-pub(super) fn strangers(history: &History) -> Option<String> {
+/// Describes concurrent accesses that the resource recorded but the histories cannot explain. Not
+/// checked if the trial has faults or incomplete histories.
+pub(super) fn unexplained_accesses(history: &History) -> Option<String> {
     if history.cut || !history.injections.is_empty() {
         return None;
     }

@@ -1,4 +1,4 @@
-//! Names failed requests as the reason for `unknown`, where they left nothing to check.
+//! Gives failed requests as the reason for `unknown` when they left nothing to check.
 
 use crate::analysis::checker::History;
 use crate::analysis::tally::UNCONTENDED;
@@ -6,7 +6,7 @@ use crate::check::trial_result::TrialFigures;
 use crate::history::verdict::{Finding, Verdict};
 use crate::text::quantity::quantity;
 
-/// Replaces "too little contention" and the like in a trial in which no acquire succeeded.
+/// Replaces reasons such as "too little contention" if no acquire of the trial succeeded.
 pub(super) fn explain(history: &History, figures: &TrialFigures, findings: &mut [Finding]) {
     let outcomes = figures.outcomes;
     let failed = outcomes.error.saturating_add(outcomes.unknown);

@@ -1,4 +1,4 @@
-//! How grants are shared out among workers.
+//! How evenly acquisitions are distributed among workers.
 
 use std::collections::HashMap;
 
@@ -8,7 +8,7 @@ use crate::analysis::window::Window;
 use crate::history::event::Nanos;
 use crate::history::hold::Hold;
 
-/// Grants per worker.
+/// Acquisitions per worker.
 #[derive(Default)]
 pub(crate) struct Shares(HashMap<u32, u64>);
 
@@ -23,7 +23,8 @@ impl Shares {
         self.0.entry(worker).or_default();
     }
 
-    /// Jain's index over `workers`, those without a grant included: (Σx)² / (n Σx²). `None` without grants.
+    /// Jain's fairness index, (Σx)² / (n Σx²), over `workers`, including those that never acquired.
+    /// `None` if there were no acquisitions.
     pub(crate) fn jain(&self, workers: u32) -> Option<f64> {
         let sum: f64 = self.0.values().map(|grants| *grants as f64).sum();
         let squares: f64 = self.0.values().map(|grants| (*grants as f64).powi(2)).sum();
@@ -32,8 +33,8 @@ impl Shares {
     }
 }
 
-/// Grants of one key within `window` that passed over at least one operation which had called acquire earlier and was
-/// still waiting. `holds` and `waits` are those of the key, in order.
+/// Counts the acquisitions within `window` that overtook at least one earlier, still waiting
+/// acquire. `holds` and `waits` belong to one key and are sorted by time.
 pub(crate) fn overtakes(holds: &[Hold], waits: &[Wait], window: Window) -> u64 {
     let ends = latest_ends(waits);
     let mut earliest_later = Nanos::MAX;

@@ -11,9 +11,9 @@ use crate::history::injection::doubt;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::{Finding, Promise, Verdict};
 
-/// Counts the injections that tested the lock and those that broke it. Nothing is `valid` without one that tested it, or with
-/// an unconfirmed one.
-pub(super) fn weigh(
+/// Counts the injections that were opportunities for a violation, and those that caused one. A
+/// finding cannot be `valid` if there was no opportunity, or if an injection is unconfirmed.
+pub(super) fn apply(
     facts: &TrialFacts,
     history: &History,
     figures: &mut TrialFigures,
@@ -24,10 +24,10 @@ pub(super) fn weigh(
     figures.violated_injections =
         attribution::violated(&history.injections, &findings.iter().filter(counted).collect_vec());
     // An overlap tests a guard even where it does not decide the verdict.
-    let breaches = findings
+    let relevant = findings
         .iter()
         .filter(|it| it.kind.is_overlap() || counted(it) && it.kind.promise() == Promise::Safety);
-    let violations = breaches.flat_map(|it| &it.instants).copied().sorted().collect_vec();
+    let violations = relevant.flat_map(|it| &it.instants).copied().sorted().collect_vec();
     injections.hit = opportunity::count(history, unrecorded_lease(facts), &violations);
 
     let doubt = doubt(&history.injections).or_else(|| {
@@ -49,7 +49,8 @@ pub(super) fn weigh(
     }
 }
 
-/// The length of a session, or of a lease whose end the history does not have.
+/// The session timeout, or else the duration of a renewed lease. The history records the expiry of
+/// neither.
 fn unrecorded_lease(facts: &TrialFacts) -> Option<Nanos> {
     let session = facts.agents.iter().find_map(|agent| agent.session_timeout);
     session.map(|it| it.granted_us.saturating_mul(1_000)).or(facts.renewed_lease_ns)

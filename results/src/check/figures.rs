@@ -1,13 +1,13 @@
-//! What was measured in a trial: how fast, how fair, at what cost.
+//! Computes the throughput, latency, fairness and cost metrics of one trial.
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::wait::Wait;
 use crate::analysis::window::{SECOND, Window};
 use crate::check::fairness::{Shares, overtakes};
-use crate::check::hand_over::{KeyFlow, flow};
+use crate::check::handoff::{KeyFlow, flow};
 use crate::check::neighbour::NeighbourFacts;
-use crate::check::recovery::aftershocks;
+use crate::check::recovery::measure_recovery;
 use crate::check::series::Series;
 use crate::check::trial_result::TrialFigures;
 use crate::history::aftermath::Aftermath;
@@ -27,28 +27,28 @@ use crate::workload::reading::reading;
 use crate::workload::reentry::Reentry;
 use crate::workload::sale::{Crowd, Sale, sale};
 
-/// The longest window that is read, seconds: a month.
+/// The longest accepted measurement window, in seconds (31 days).
 const WINDOW_MAX: u64 = 31 * 24 * 3_600;
 
-/// A trial whose facts make no sense.
+/// The saved facts of a trial are invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum FiguresError {
-    /// The window ends before it begins, or is longer than anyone measures.
+    /// The measurement window is empty or longer than 31 days.
     #[error("the window of the trial lasts from {start} to {end}, expected up to a month")]
     Window {
-        /// Its begin, nanoseconds.
+        /// Start of the window, in nanoseconds.
         start: Nanos,
-        /// Its end, nanoseconds.
+        /// End of the window, in nanoseconds.
         end: Nanos,
     },
 }
 
-/// Figures while operations come in.
+/// Accumulates the metrics of a trial, one operation at a time.
 pub struct Figures<'a> {
     facts: &'a TrialFacts,
     window: Window,
-    /// Between the two looks at the counters of the servers.
+    /// The interval between the two samples of the server counters.
     seen: Window,
     outcomes: PerOutcome<u64>,
     outside: u64,
@@ -73,11 +73,7 @@ pub struct Figures<'a> {
 }
 
 impl<'a> Figures<'a> {
-    /// Figures of the trial that `facts` tell of.
-    ///
-    /// # Errors
-    ///
-    /// [`FiguresError`] if its window makes no sense.
+    /// Creates an empty accumulator for a trial. Fails if its measurement window is invalid.
     pub fn new(facts: &'a TrialFacts) -> Result<Self, FiguresError> {
         let window = Window { start: facts.window_start, end: facts.window_end };
         if window.length() == 0 || window.length() / SECOND > WINDOW_MAX {
@@ -111,10 +107,11 @@ impl<'a> Figures<'a> {
         })
     }
 
-    /// Takes one operation into account.
+    /// Adds one operation.
     ///
-    /// Grants are counted by when they happened, because that is what the lock did in the window; everything else by the
-    /// intended start, because that is what the window asked for.
+    /// Acquisitions are assigned to the window by completion time, to measure what the lock
+    /// achieved in it. Everything else is assigned by scheduled start, to measure the load offered
+    /// in it.
     pub fn operation(&mut self, operation: &Operation) {
         self.finished += u64::from(operation.finished != 0);
         self.turned_away += u64::from(operation.flags & flags::STALE != 0);
@@ -162,13 +159,13 @@ impl<'a> Figures<'a> {
     fn record(&mut self, operation: &Operation) {
         let outcome = operation.outcome;
         let cancelled = outcome == Outcome::Cancelled;
-        // What a cancelled operation completed is an ordinary sample.
+        // The phases that a cancelled operation completed count as ordinary samples.
         let of = |kind, completed: bool| match (cancelled, completed) {
             (true, true) => Tag::new(kind, Outcome::Granted),
             (true, false) => Tag::unfinished(kind),
             (false, _) => Tag::new(kind, outcome),
         };
-        // Operations that no worker took are recorded under numbers above those of the workers.
+        // Operations that never reached a worker are recorded with an out-of-range worker number.
         let taken = operation.op.worker() < self.facts.workers;
         let released = operation.flags & flags::RELEASE_FAILED == 0;
         if self.facts.open_load {
@@ -198,7 +195,7 @@ impl<'a> Figures<'a> {
         self.add(of(LatencyKind::Response, false), response);
         let in_time = self.facts.slo_response_ns.zip(response).is_some_and(|(slo, at)| at <= slo);
         let done = operation.was_carried_out();
-        // A read that a cache served without its lock is as good as any.
+        // Cache hits count too, although they never take the lock.
         self.good += u64::from(in_time && done && operation.outcome == Outcome::Granted);
     }
 
@@ -208,7 +205,7 @@ impl<'a> Figures<'a> {
         }
     }
 
-    /// Takes into account what a neighbour of the lock felt.
+    /// Adds the latencies of the neighbour probe, an unrelated client of the lock server.
     pub fn neighbour(&mut self, facts: &'a NeighbourFacts) {
         self.neighbour = Some(facts);
         for (kind, samples) in [
@@ -221,24 +218,24 @@ impl<'a> Figures<'a> {
         }
     }
 
-    /// Takes into account when what was found came about.
+    /// Adds the violations of the counted kinds to the time series.
     pub fn findings(&mut self, findings: &[Finding]) {
         let counted = |finding: &&Finding| self.facts.counted.contains(&finding.kind);
         findings.iter().filter(counted).for_each(|finding| self.series.violations(finding));
     }
 
-    /// Operations that ended, over the whole trial.
+    /// The number of finished operations, including those outside the window.
     pub const fn finished(&self) -> u64 {
         self.finished
     }
 
-    /// The figures, and the histograms behind them.
+    /// Returns the metrics and their latency histograms.
     pub fn finish(mut self, history: &History) -> (TrialFigures, LatencySet) {
         let begun = self.outcomes.total();
-        let (hand_overs, busiest) = self.follow(history);
+        let (hand_overs, busiest) = self.handoffs(history);
         let per_instance = self.facts.workers_per_instance();
         let (injections, recoveries) =
-            aftershocks(&history.injections, history, per_instance, self.window.end);
+            measure_recovery(&history.injections, history, per_instance, self.window.end);
         for recovery in recoveries {
             self.latencies.record(Tag::whole(LatencyKind::Recovery), recovery);
         }
@@ -282,7 +279,7 @@ impl<'a> Figures<'a> {
             .map(|(holds, waits)| overtakes(holds, waits, self.window))
             .sum();
         figures.add_costs(self.facts);
-        // The neighbour's commands are not the lock's.
+        // Exclude the neighbour probe's commands from the cost of the lock.
         let probes = self.neighbour.map_or(0, |neighbour| neighbour.loaded_ns.len() as u64);
         let overlap = self
             .seen
@@ -316,9 +313,9 @@ impl<'a> Figures<'a> {
         Some(if unopposed { 1.0 } else { jain })
     }
 
-    /// Follows one key after the other: how the locks went on, and the flow of the key with most grants. Nothing is kept
-    /// of the others, of which there may be a million.
-    fn follow(&mut self, history: &History) -> (HandOvers, Option<KeyFlow>) {
+    /// Returns the handoff counts over all keys, and the statistics of the key with the most
+    /// acquisitions. Those of other keys are dropped, because there may be a million keys.
+    fn handoffs(&mut self, history: &History) -> (HandOvers, Option<KeyFlow>) {
         let mut sum = HandOvers::default();
         let mut busiest: Option<KeyFlow> = None;
         for (holds, waits) in by_key(&history.holds, &history.waits) {
@@ -378,7 +375,8 @@ pub(super) fn granted(operation: &Operation) -> bool {
     operation.acquired == StepOutcome::Ok && operation.outcome == Outcome::Granted
 }
 
-/// From one time to another; `None` if either did not happen. Times of one thread never run backwards.
+/// The elapsed time, or `None` if either event did not happen (timestamp 0). The timestamps of one
+/// thread are monotonic.
 fn between(from: Nanos, to: Nanos) -> Option<Nanos> {
     if from == 0 || to == 0 { None } else { Some(to.saturating_sub(from)) }
 }

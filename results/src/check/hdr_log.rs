@@ -1,7 +1,9 @@
-//! `latency.hlog`: the latencies of a trial as an `HdrHistogram` V2 interval log, readable by `HdrHistogram`'s own tools.
+//! `latency.hlog`: the latencies of a trial as an `HdrHistogram` V2 interval log, readable by the
+//! standard `HdrHistogram` tools.
 //!
-//! One line per tag (`response.granted`, `hand-over`, ...), values in nanoseconds. Times are seconds of the monotonic
-//! clock, because a recording knows no other: start and base time are 0.
+//! There is one line per tag (`response.granted`, `hand-over`, ...), with values in nanoseconds.
+//! Timestamps are seconds of the monotonic clock, the only clock that histories record, so the
+//! start time and base time are 0.
 
 use std::io;
 use std::time::{Duration, SystemTime};
@@ -19,12 +21,13 @@ use crate::metrics::latency::{LONGEST, LatencySet, Tag};
 
 /// The largest log that is read, in bytes.
 pub const SIZE_MAX: u64 = 64 << 20;
-/// The largest encoded histogram that is read, in bytes of base64: ours have at most 30,000 slots of 9 bytes.
+/// The largest encoded histogram that is read, in bytes of base64. Those that lockbench writes have
+/// at most 30,000 buckets of 9 bytes.
 const ENCODED_MAX: usize = 1 << 20;
-/// Nanoseconds per millisecond: the unit of the column that is meant for humans.
+/// Nanoseconds per millisecond, the unit of the human-readable `Interval_Max` column.
 const MAX_DIVISOR: f64 = 1e6;
 
-/// The line that names the columns.
+/// The column header line.
 const LEGEND: &str =
     "\"StartTimestamp\",\"Interval_Length\",\"Interval_Max\",\"Interval_Compressed_Histogram\"";
 
@@ -32,19 +35,19 @@ const LEGEND: &str =
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum HdrLogError {
-    /// Not a line of a log.
+    /// A line cannot be parsed.
     #[error("line {line} of the histogram log is malformed")]
     Malformed {
-        /// Counted over the entries, from 1.
+        /// The number of the entry, from 1.
         line: usize,
     },
-    /// A line that says what this build does not know.
+    /// A line has a tag that this build does not know.
     #[error("the histogram log contains an unknown histogram `{tag}`")]
     UnknownTag {
-        /// What it is called.
+        /// The tag, truncated to 40 characters.
         tag: String,
     },
-    /// What stands behind a tag is no histogram of ours.
+    /// A histogram is corrupt, too large, or has values out of range.
     #[error("the histogram `{tag}` cannot be decoded")]
     Undecodable {
         /// Its tag.
@@ -52,11 +55,7 @@ pub enum HdrLogError {
     },
 }
 
-/// Writes `latencies`, recorded from `from` to `to`.
-///
-/// # Errors
-///
-/// What the writer says.
+/// Writes `latencies` as one interval that lasts from `from` to `to`.
 pub fn write(
     latencies: &LatencySet,
     from: Nanos,
@@ -85,11 +84,8 @@ pub fn write(
     Ok(())
 }
 
-/// Reads what [`write()`] wrote. Several lines with one tag are given one by one.
-///
-/// # Errors
-///
-/// [`HdrLogError`] at the first line that is not understood.
+/// Parses a log produced by [`write()`], and fails at the first invalid line. Lines with the same
+/// tag are not merged.
 pub fn read(log: &[u8]) -> Result<Vec<(Tag, Histogram<u64>)>, HdrLogError> {
     let mut deserializer = Deserializer::new();
     let mut found = Vec::new();

@@ -1,4 +1,4 @@
-//! From the saved files of a trial to its result.
+//! Checks a trial from its saved files, and saves and loads the result.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ use crate::analysis::across;
 use crate::analysis::assemble::assemble_by_host;
 use crate::analysis::checker::History;
 use crate::analysis::tally::UNCONTENDED;
-use crate::check::consistency::{false_grants, imbalance, is_contradiction, strangers};
+use crate::check::consistency::{false_grants, imbalance, is_contradiction, unexplained_accesses};
 use crate::check::failures;
 use crate::check::faulted;
 use crate::check::figures::{Figures, FiguresError};
@@ -28,94 +28,94 @@ use crate::history::verdict::{Finding, Verdict};
 use crate::metrics::latency::{Latencies, LatencySet};
 use crate::metrics::service::ServiceTally;
 
-/// What is known about a trial besides its histories.
+/// The trial's metadata: everything recorded outside its histories.
 pub const TRIAL_FILE: &str = "trial.json";
-/// The state of the register and the lock service after quiescence.
+/// The final state of the protected resource and the lock service, after quiescence.
 pub const AFTERMATH_FILE: &str = "aftermath.json";
-/// What a neighbour of the lock felt; only where the scenario asked for one.
+/// The latencies of the neighbour probe; present only if the scenario enables it.
 pub const NEIGHBOUR_FILE: &str = "neighbour.json";
 /// The result of a trial.
 pub const RESULT_FILE: &str = "result.json";
 /// The histograms of a trial.
 pub const LATENCY_FILE: &str = "latency.hlog";
 
-/// The largest JSON file of a trial that is read, in bytes: takings of millions of orders fit.
+/// The largest JSON file of a trial that is read, in bytes. Large enough for the records of
+/// millions of orders.
 const SIZE_MAX: u64 = 1 << 30;
 /// Version of `trial.json` that this build reads.
 const TRIAL_FORMAT: u32 = 1;
 
-/// A trial that cannot be judged, or whose result cannot be saved or read.
+/// A trial cannot be checked, or its result cannot be saved or loaded.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum JudgeError {
     /// A file cannot be read or written.
     #[error("{path}")]
     File {
-        /// Which.
+        /// The file.
         path: PathBuf,
-        /// What the system says.
+        /// The I/O error.
         source: io::Error,
     },
     /// A file is larger than any that this build writes.
     #[error("{path} is larger than {SIZE_MAX} bytes")]
     TooLarge {
-        /// Which.
+        /// The file.
         path: PathBuf,
     },
-    /// A file is not what it should be.
+    /// A file is not valid JSON of the expected shape.
     #[error("{path}")]
     Malformed {
-        /// Which.
+        /// The file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The JSON error.
         source: serde_json::Error,
     },
-    /// A file of another version.
+    /// A file has an unsupported format version.
     #[error("{path} has format {found}, this build reads {expected}")]
     Format {
-        /// Which.
+        /// The file.
         path: PathBuf,
         /// Its version.
         found: u32,
-        /// Ours.
+        /// The version that this build reads.
         expected: u32,
     },
     /// The histories cannot be read.
     #[error(transparent)]
     History(#[from] HistoryError),
-    /// The facts make no sense.
+    /// The trial's metadata is invalid.
     #[error(transparent)]
     Figures(#[from] FiguresError),
     /// The histograms cannot be read.
     #[error("{path}")]
     Histograms {
-        /// Which.
+        /// The file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The parse error.
         source: HdrLogError,
     },
-    /// The histograms are not those of the result.
+    /// The histograms do not match `result.json`.
     #[error("the histograms in {path} do not match the trial result")]
     Mismatch {
-        /// Which.
+        /// The histogram log.
         path: PathBuf,
     },
 }
 
-/// A judged trial: its result, and the histograms behind its percentiles.
+/// A checked trial: its result, and the histograms from which its percentiles were computed.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Judgement {
-    /// Findings and figures.
+    /// Findings and metrics.
     pub result: TrialResult,
     /// Latencies by tag.
     pub latencies: LatencySet,
 }
 
-/// Judges the trial in `directory` from its saved files. Writes nothing.
+/// Checks and measures the trial saved in `directory`. Writes nothing.
 ///
-/// # Errors
-///
-/// [`JudgeError`] if a file is missing or is not what it should be. Violations and truncated histories are no errors.
+/// Fails if a file is missing or invalid. Violations and truncated histories are reported in the
+/// result, not as errors.
 pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
     let facts = read_facts(directory)?;
     let aftermath: Aftermath = read(directory.join(AFTERMATH_FILE))?;
@@ -147,22 +147,22 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
         history = History { truncated: Some(failure), cut: true, ..History::default() };
     }
     let mut findings = hosts::findings(&facts, &mut history);
-    // What decides the verdict comes first, and so do the numbers of its violations.
+    // Counted kinds come first, so their violations get the lowest numbers.
     findings.sort_by_key(|finding| !facts.counted.contains(&finding.kind));
     let imbalance = imbalance(&facts, &history, figures.finished() + contenders)
         .or_else(|| false_grants(contradictions))
-        .or_else(|| strangers(&history));
+        .or_else(|| unexplained_accesses(&history));
     figures.findings(&findings);
-    let met = history.holds.iter().filter(|hold| hold.contended).count() as u64;
+    let contended = history.holds.iter().filter(|hold| hold.contended).count() as u64;
     for finding in &mut findings {
-        bound_chances(finding, met);
+        cap_opportunities(finding, contended);
     }
     let (mut figures, latencies) = without_contenders(&mut history, |it| figures.finish(it));
     figures.service = Some(service.finish(figures.offered));
     failures::explain(&history, &figures, &mut findings);
     figures.impact = impact::measure(&facts, &history, &findings, &losses);
     add_usage(&mut figures, &facts, &history);
-    faulted::weigh(&facts, &history, &mut figures, &mut findings);
+    faulted::apply(&facts, &history, &mut figures, &mut findings);
     figures.hosts = by_host;
     let anomaly = facts.host.anomaly.clone().or_else(|| across::doubt(&history));
     if let Some(anomaly) = &anomaly {
@@ -222,7 +222,7 @@ fn without_contenders<T>(history: &mut History, measure: impl FnOnce(&History) -
     measured
 }
 
-/// Whether some findings that count are not `valid`, all of them for lack of contention.
+/// Whether some counted findings are not `valid`, and lack of contention is the only reason.
 fn only_uncontended(facts: &TrialFacts, findings: &[Finding]) -> bool {
     let mut open = findings
         .iter()
@@ -235,18 +235,18 @@ fn only_uncontended(facts: &TrialFacts, findings: &[Finding]) -> bool {
         && open.all(|it| it.reason.as_ref().is_some_and(|reason| reason.ends_with(UNCONTENDED)))
 }
 
-/// Harm is done to a register only where two operations meet, of which there were so many: whatever else was written was no
-/// chance for it.
-fn bound_chances(finding: &mut Finding, met: u64) {
+/// Caps the opportunities for a data anomaly at the number of `contended` holds, because an
+/// uncontended write cannot cause one.
+fn cap_opportunities(finding: &mut Finding, contended: u64) {
     if finding.kind.is_damage() {
-        finding.exposures = finding.exposures.min(met.max(finding.count));
+        finding.exposures = finding.exposures.min(contended.max(finding.count));
         if finding.exposures == 0 {
             finding.cast_doubt(&format!("no other client requested a held lock{UNCONTENDED}"));
         }
     }
 }
 
-/// What a neighbour felt; `None` if nobody probed.
+/// Reads the latencies of the neighbour probe; `None` if it did not run.
 fn neighbour(directory: &Path) -> Result<Option<NeighbourFacts>, JudgeError> {
     match read(directory.join(NEIGHBOUR_FILE)) {
         Err(JudgeError::File { source, .. }) if source.kind() == io::ErrorKind::NotFound => {
@@ -256,11 +256,7 @@ fn neighbour(directory: &Path) -> Result<Option<NeighbourFacts>, JudgeError> {
     }
 }
 
-/// Saves `judgement` in `directory` as `latency.hlog` and, last, `result.json`; each is there whole or not at all.
-///
-/// # Errors
-///
-/// [`JudgeError::File`] if the disk is full or not ours.
+/// Writes `latency.hlog` and then `result.json` to `directory`, each atomically.
 pub fn save(directory: &Path, judgement: &Judgement) -> Result<(), JudgeError> {
     let figures = &judgement.result.figures;
     let (from, to) =
@@ -276,11 +272,7 @@ pub fn save(directory: &Path, judgement: &Judgement) -> Result<(), JudgeError> {
     atomic_file::write(&path, &json).map_err(|source| unreadable(path, source))
 }
 
-/// Reads what [`save`] wrote.
-///
-/// # Errors
-///
-/// [`JudgeError`] if a file is missing or is not what it should be.
+/// Loads the files written by [`save`]. Fails if one is missing or invalid.
 pub fn load(directory: &Path) -> Result<Judgement, JudgeError> {
     let result = load_result(directory)?;
     let path = directory.join(LATENCY_FILE);
@@ -298,11 +290,7 @@ pub fn load(directory: &Path) -> Result<Judgement, JudgeError> {
     Ok(Judgement { result, latencies })
 }
 
-/// Reads what [`save`] wrote, without the histograms.
-///
-/// # Errors
-///
-/// As [`load`].
+/// Like [`load`], but without the histograms.
 pub fn load_result(directory: &Path) -> Result<TrialResult, JudgeError> {
     let path = directory.join(RESULT_FILE);
     let result: TrialResult = read(path.clone())?;

@@ -7,7 +7,7 @@ pub(crate) mod failures;
 mod fairness;
 mod faulted;
 pub mod figures;
-pub(crate) mod hand_over;
+pub(crate) mod handoff;
 pub mod hdr_log;
 mod hosts;
 mod impact;

@@ -1,4 +1,4 @@
-//! What a neighbour of the lock felt: `neighbour.json`, beside a trial in which the lock's server was probed.
+//! `neighbour.json`: latencies of the neighbour probe, an unrelated client of the lock server.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,19 +7,19 @@ use crate::run::NeighbourLatency;
 use crate::run::wording::{NO_DATA, duration, point};
 use crate::stats::percentiles::{Percentile, Percentiles};
 
-/// How long a plain GET on the lock's server took, each time, from when it was due.
+/// Latencies of plain GETs on the lock server, each from its scheduled start.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NeighbourFacts {
     /// Before the load began, nanoseconds.
     pub quiet_ns: Vec<Nanos>,
-    /// Beside the load, within the window, nanoseconds.
+    /// Under load, within the window, nanoseconds.
     pub loaded_ns: Vec<Nanos>,
-    /// Probes without an answer, before and beside the load.
+    /// Probes without a reply, both before and under load.
     pub failed: u64,
 }
 
-/// One line for humans.
+/// A one-line summary for reports.
 pub(crate) fn remark(latency: &NeighbourLatency) -> String {
     let side = |side: Option<&Percentiles>| {
         let max = side.and_then(|side| side.max).map_or_else(|| NO_DATA.to_owned(), duration);

@@ -16,14 +16,15 @@ const IN_TRANSIT: Nanos = 1_000_000;
 /// How a fault can lead to a violation.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Effect {
-    /// It can silently drop the locks that are held at that moment. Only an answer of the service shows whether it did.
+    /// It can silently drop the locks that are held at that moment. Only a reply from the service
+    /// shows whether it did.
     Loss,
-    /// It hinders clients or servers while it lasts.
-    Hindrance,
+    /// It slows or blocks clients or servers while it lasts.
+    Disruption,
     /// It changes the conditions of every later operation.
     Change,
-    /// It drops release notifications, which concerns only waiters.
-    Deafness,
+    /// It drops release notifications, which affects only waiters.
+    LostNotifications,
 }
 
 impl Effect {
@@ -35,8 +36,8 @@ impl Effect {
             "evict" | "flush-all" | "clock-jump" | "expire-session" | "restart-server" => {
                 Self::Loss
             }
-            "drop-subscriptions" => Self::Deafness,
-            _ => Self::Hindrance,
+            "drop-subscriptions" => Self::LostNotifications,
+            _ => Self::Disruption,
         }
     }
 }
@@ -60,8 +61,9 @@ struct Acquires<'a> {
     lease: Option<Nanos>,
 }
 
-/// How many confirmed injections were opportunities for a violation. One that is followed by one of the `violations`, which
-/// are sorted times, always was. `lease` is the length of a lease or session whose end is not recorded.
+/// Counts the confirmed injections that were opportunities for a violation. An injection followed
+/// by one of `violations` (sorted timestamps) always counts. `lease` is the length of a lease or
+/// session whose expiry is not recorded.
 pub(super) fn count(history: &History, lease: Option<Nanos>, violations: &[Nanos]) -> u64 {
     let acquires = Acquires::of(history, lease);
     let confirmed = history.injections.iter().filter(|it| it.unproved.is_none());
@@ -100,10 +102,11 @@ impl<'a> Acquires<'a> {
         Self { history, all, lease }
     }
 
-    /// Whether they tested `injection`, which took effect `at` that time and was repeated at `next`.
+    /// Whether these acquires tested `injection`, which took effect at `at` and was repeated at
+    /// `next`.
     fn test(&self, injection: &Injection, at: Nanos, next: Nanos) -> bool {
         let (effect, ended) = (Effect::of(injection), injection.ended.unwrap_or(at));
-        if effect == Effect::Deafness {
+        if effect == Effect::LostNotifications {
             let waiting = |it: &Acquire| it.called < at && at < it.returned;
             return self.all.iter().any(|it| waiting(it) && injection.concerns(it.op.worker()));
         }
@@ -112,10 +115,10 @@ impl<'a> Acquires<'a> {
             return true;
         }
         let affects_later = |hold: &Hold| match effect {
-            Effect::Hindrance if partition.is_some() => false,
+            Effect::Disruption if partition.is_some() => false,
             // A delayed reply can arrive after the fault has ended.
-            Effect::Hindrance if injection.fault == "delay" => hold.request_sent() < ended,
-            Effect::Hindrance => hold.start < ended,
+            Effect::Disruption if injection.fault == "delay" => hold.request_sent() < ended,
+            Effect::Disruption => hold.start < ended,
             _ => effect == Effect::Change,
         };
         by_key(&self.history.holds, &[]).any(|(holds, _)| {
@@ -125,12 +128,13 @@ impl<'a> Acquires<'a> {
                 .take_while(|hold| hold.start < next)
                 .filter(|hold| injection.concerns(hold.op.worker()) && affects_later(hold));
             let mut affected = injection.holders(holds, at).chain(later);
-            affected.any(|hold| self.challenge(injection, effect, hold, holds))
+            affected.any(|hold| self.is_contested(injection, effect, hold, holds))
         })
     }
 
-    /// Whether another client asked for the key of `hold` while the fault could have freed it and its holder still worked.
-    fn challenge(
+    /// Whether another client requested the key of `hold` while the fault could have freed it and
+    /// its holder was still working.
+    fn is_contested(
         &self,
         injection: &Injection,
         effect: Effect,

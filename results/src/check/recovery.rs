@@ -1,4 +1,4 @@
-//! What followed the faults of a trial: which struck somebody who held a lock, and how soon that was granted again.
+//! Which injections affected a held lock, and how soon its key was acquired again.
 
 use std::collections::BTreeSet;
 
@@ -10,10 +10,13 @@ use crate::history::event::Nanos;
 use crate::history::hold::Hold;
 use crate::history::injection::{Injection, Injections};
 
-/// How the injections of a trial went, and how long each key that was held when one struck took to be granted again,
-/// to whomever. A key that was not granted again has no such time. Each application instance has `per_instance` workers.
-/// No operation starts after `load_end`. The caller counts the opportunities.
-pub(crate) fn aftershocks(
+/// Returns the injection counts of a trial and its recovery times: for each key held at an
+/// injection, the time until any client acquired it again. A key that was never acquired again has
+/// no recovery time.
+///
+/// Each application instance has `per_instance` workers. No operation starts after `load_end`. The
+/// count of opportunities, `hit`, is left for the caller to fill in.
+pub(crate) fn measure_recovery(
     injections: &[Injection],
     history: &History,
     per_instance: u32,
@@ -25,12 +28,12 @@ pub(crate) fn aftershocks(
     let mut counts = Injections { planned: injections.len() as u64, ..Injections::default() };
     let mut recoveries = Vec::new();
     for injection in injections {
-        let believed = injection.struck().filter(|_| injection.unproved.is_none());
-        let Some(at) = believed else { continue };
+        let confirmed_at = injection.struck().filter(|_| injection.unproved.is_none());
+        let Some(at) = confirmed_at else { continue };
         counts.proved += 1;
         let (mut locks, mut instances) = (0, BTreeSet::new());
         for (holds, waits) in by_key(&history.holds, &history.waits) {
-            // Sorted by start: whoever held it at that moment began before.
+            // Holds are sorted by start, so all holders at `at` come before `next`.
             let next = holds.partition_point(|hold| hold.start <= at);
             let before = locks;
             for hold in injection.holders(holds, at) {
@@ -39,7 +42,7 @@ pub(crate) fn aftershocks(
             }
             if locks > before {
                 match recovered(holds, next, next_fault(injections, at), load_end) {
-                    Some(next) => recoveries.push(next.start - wanted(waits, next, at)),
+                    Some(next) => recoveries.push(next.start - first_demand(waits, next, at)),
                     None => {
                         counts.stuck +=
                             u64::from(next < holds.len() || waits.iter().any(|wait| wait.to > at));
@@ -63,8 +66,9 @@ fn next_fault(injections: &[Injection], at: Nanos) -> Nanos {
         .unwrap_or(Nanos::MAX)
 }
 
-/// The acquisition, from index `next` on, that shows the key to be available again. Re-entering a leftover hold does not, and
-/// a leftover that expired only because the load ended has not recovered.
+/// The first acquisition, from index `next` on, that shows the key to be available again.
+/// Re-entering a leftover hold does not count, nor does a leftover that expired only because the
+/// load ended.
 fn recovered(holds: &[Hold], mut next: usize, next_fault: Nanos, load_end: Nanos) -> Option<&Hold> {
     while let Some(run) = leftover::next_run(holds, next)
         && (run.start == next || holds[run.start].start < next_fault)
@@ -77,11 +81,12 @@ fn recovered(holds: &[Hold], mut next: usize, next_fault: Nanos, load_end: Nanos
     holds.get(next)
 }
 
-/// From when on, after the fault at `struck`, somebody wanted the key that was granted next to `next`.
-fn wanted(waits: &[Wait], next: &Hold, struck: Nanos) -> Nanos {
-    let in_vain = waits.iter().filter(|wait| wait.to > struck && wait.from < next.start);
-    let first = in_vain.map(|wait| wait.from).fold(next.wait_start(), Nanos::min);
-    first.max(struck)
+/// When a client first waited for the key, between the injection at `injected_at` and the
+/// acquisition `next`.
+fn first_demand(waits: &[Wait], next: &Hold, injected_at: Nanos) -> Nanos {
+    let unsuccessful = waits.iter().filter(|wait| wait.to > injected_at && wait.from < next.start);
+    let first = unsuccessful.map(|wait| wait.from).fold(next.wait_start(), Nanos::min);
+    first.max(injected_at)
 }
 
 #[cfg(test)]
@@ -92,13 +97,14 @@ mod tests {
 
     const MS: Nanos = 1_000_000;
 
-    /// Somebody who waits for a key in vain.
+    /// An acquire that times out.
     fn wait(key: u32, from: Nanos, to: Nanos) -> Wait {
         let op = OpId::new(9, from);
         Wait { op, key, from, to, flags: 0, perhaps: false, unanswered: false }
     }
 
-    /// Worker, key, start; each hold is never released, and each key is always wanted.
+    /// A history of `(worker, key, start)` holds. None is released, and every key always has a
+    /// waiter.
     fn history(holds: &[(u32, u32, Nanos)]) -> History {
         let hold = |(worker, key, start): &(u32, u32, Nanos)| {
             Hold::begun(OpId::new(*worker, *start), *key, *start)
@@ -111,37 +117,43 @@ mod tests {
     fn a_key_recovers_when_it_is_granted_again() {
         let history = history(&[(0, 1, 10), (3, 1, 170), (2, 2, 20), (3, 2, 120)]);
         let after = |at, workers| {
-            let (counts, recoveries) = aftershocks(&[pause(at, workers)], &history, 2, Nanos::MAX);
+            let (counts, recoveries) =
+                measure_recovery(&[pause(at, workers)], &history, 2, Nanos::MAX);
             (counts.unwrap().locks, recoveries)
         };
-        // Worker 0 held key 1; nobody of the victims held key 2.
+        // Worker 0 held key 1; no affected worker held key 2.
         assert_eq!(after(100, Some(vec![(0, 1)])), (1, vec![70]));
-        // A server's fault concerns everybody who holds.
+        // A server fault affects every holder.
         assert_eq!(after(100, None), (2, vec![70, 20]));
-        // Nobody held anything yet.
+        // No lock was held yet.
         assert_eq!(after(5, None), (0, vec![]));
-        // Never granted again: no time.
+        // Never acquired again, so there is no recovery time.
         assert_eq!(after(500, None), (2, vec![]));
-        assert_eq!(aftershocks(&[], &history, 2, Nanos::MAX), (None, vec![]));
+        assert_eq!(measure_recovery(&[], &history, 2, Nanos::MAX), (None, vec![]));
     }
 
     #[test]
-    fn a_key_that_nobody_wanted_recovers_from_when_somebody_does() {
+    fn recovery_time_starts_at_the_first_request() {
         let holds = history(&[(0, 1, 10), (3, 1, 170)]).holds;
         let recovered = |waits| {
-            aftershocks(&[pause(100, None)], &History::new(holds.clone(), waits, 10), 2, Nanos::MAX)
-                .1
+            measure_recovery(
+                &[pause(100, None)],
+                &History::new(holds.clone(), waits, 10),
+                2,
+                Nanos::MAX,
+            )
+            .1
         };
         assert_eq!(recovered(vec![wait(1, 150, 160)]), [20]);
         assert_eq!(recovered(vec![wait(1, 20, 90)]), [0], "he had given up");
     }
 
     #[test]
-    fn the_locks_that_go_with_one_session_are_counted() {
+    fn affected_locks_and_sessions_are_counted() {
         // Workers 0 and 1 share an instance, 2 and 3 another.
         let history = history(&[(0, 1, 10), (1, 2, 20), (2, 3, 30), (3, 4, 200)]);
         let lost = |injections: &[Injection]| {
-            let counts = aftershocks(injections, &history, 2, Nanos::MAX).0.unwrap();
+            let counts = measure_recovery(injections, &history, 2, Nanos::MAX).0.unwrap();
             (counts.locks, counts.sessions)
         };
         assert_eq!(lost(&[pause(100, Some(vec![(0, 1)]))]), (2, 1));
@@ -154,8 +166,12 @@ mod tests {
     fn a_key_that_is_wanted_and_never_granted_again_is_stuck() {
         let stuck = |waits| {
             let holds = history(&[(0, 1, 10)]).holds;
-            let found =
-                aftershocks(&[pause(100, None)], &History::new(holds, waits, 4), 2, Nanos::MAX);
+            let found = measure_recovery(
+                &[pause(100, None)],
+                &History::new(holds, waits, 4),
+                2,
+                Nanos::MAX,
+            );
             (found.0.unwrap().stuck, found.1)
         };
         assert_eq!(stuck(vec![wait(1, 20, 200)]), (1, vec![]));
@@ -163,10 +179,10 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_proved_counts_for_nothing() {
+    fn unconfirmed_injection_counts_only_as_planned() {
         let silent = Injection { proof: None, ..pause(100, None) };
         let history = history(&[(0, 1, 10), (3, 1, 170)]);
-        let (counts, recoveries) = aftershocks(&[silent], &history, 2, Nanos::MAX);
+        let (counts, recoveries) = measure_recovery(&[silent], &history, 2, Nanos::MAX);
         assert_eq!(counts, Some(Injections { planned: 1, ..Injections::default() }));
         assert!(recoveries.is_empty());
     }
@@ -177,7 +193,7 @@ mod tests {
         history.holds[1].flags = flags::STILL_HELD;
         history.holds[2].flags = flags::STILL_HELD;
         let after = |load_end| {
-            let (counts, recoveries) = aftershocks(&[pause(100, None)], &history, 2, load_end);
+            let (counts, recoveries) = measure_recovery(&[pause(100, None)], &history, 2, load_end);
             (counts.unwrap().stuck, recoveries)
         };
         assert_eq!(after(1_000), (0, vec![800]));

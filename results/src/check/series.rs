@@ -1,4 +1,4 @@
-//! What happened in every second of the window.
+//! Per-second time series over the measurement window.
 
 use crate::analysis::window::{SECOND, Window};
 use crate::history::event::{Nanos, Outcome};
@@ -8,7 +8,7 @@ use crate::history::trial::TrialFacts;
 use crate::history::verdict::Finding;
 use crate::run::{Activity, TrialSeries};
 
-/// Counts per second, by when it happened; the warm-up is left out.
+/// Counts per second, by event time. Excludes the warm-up.
 pub(crate) struct Series {
     window: Window,
     counts: TrialSeries,
@@ -62,7 +62,7 @@ impl Series {
         }
     }
 
-    /// Counts the breaches of `finding` that came about at an instant.
+    /// Counts the violations of `finding` that have a timestamp.
     pub(crate) fn violations(&mut self, finding: &Finding) {
         for at in &finding.instants {
             let second = self.second(*at);
@@ -70,7 +70,7 @@ impl Series {
         }
     }
 
-    /// Counts a fault in each second in which it was at work.
+    /// Counts a fault in each second in which it was active.
     fn fault(&mut self, from: Nanos, to: Nanos) {
         let micros =
             |at: Nanos| at.min(self.window.end).saturating_sub(self.window.start) as f64 / 1e3;
@@ -99,7 +99,7 @@ fn add(column: &mut [u64], second: Option<usize>) {
     }
 }
 
-/// What all agents used together in each second; `None` if one of them did not tell.
+/// Total CPU time of the agents in each second; `None` if any agent did not report it.
 fn cpu(facts: &TrialFacts) -> Option<Vec<u64>> {
     let each = facts.agents.iter().map(|agent| agent.cpu_per_second_us.clone());
     each.reduce(|sum, more| {

@@ -1,4 +1,4 @@
-//! What was found out about one trial: `result.json`, without its histograms, which stand beside it in `latency.hlog`.
+//! `result.json`, the result of one trial. Its histograms are saved separately, in `latency.hlog`.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +25,7 @@ use crate::workload::sale::Sale;
 /// Version of `result.json` that this build writes and reads.
 pub const FORMAT: u32 = 1;
 
-/// The findings and figures of one trial.
+/// The findings and metrics of one trial.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct TrialResult {
     /// Version of this file: 1.
@@ -34,15 +34,15 @@ pub struct TrialResult {
     pub run: String,
     /// Id of the cell.
     pub cell: String,
-    /// Which repetition, from 1.
+    /// Trial number, from 1.
     pub trial: u32,
-    /// Why the trial is not whole, if it is not.
+    /// Why the trial is incomplete, if it is.
     pub partial: Option<String>,
     /// One entry per check.
     pub findings: Vec<Finding>,
-    /// What was measured.
+    /// The metrics.
     pub figures: TrialFigures,
-    /// How the books do not balance, if they do not: then this is a bug of lockbench.
+    /// An inconsistency between the trial's records, if any. It indicates a bug in lockbench.
     pub imbalance: Option<String>,
 }
 
@@ -52,36 +52,37 @@ impl TrialResult {
         self.figures.served_per_second().is_none()
     }
 
-    /// The breaches that were put into words, each with its number: from 1, check by check, those that count first.
+    /// The violations that have a description, numbered from 1 in the order of the findings
+    /// (counted kinds first).
     ///
-    /// The numbers are those of footnotes, of `places` in run.json, and of `lockbench history --violation`.
+    /// Footnotes, `places` in run.json and `lockbench history --violation` use these numbers.
     pub fn violations(&self) -> impl Iterator<Item = (u32, &Violation)> {
         (1..).zip(self.findings.iter().flat_map(|finding| &finding.violations))
     }
 }
 
-/// What was measured in one trial. Rates are per second; what was not measured is `None`.
+/// The metrics of one trial. Rates are per second; a metric that was not measured is `None`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct TrialFigures {
-    /// Begin of the window, nanoseconds of the monotonic clock.
+    /// Start of the measurement window, nanoseconds of the monotonic clock.
     pub window_start_ns: u64,
     /// Length of the window, nanoseconds.
     pub window_ns: u64,
-    /// Operations that began before the window or after it: they count nowhere.
+    /// Operations scheduled before or after the window, and so excluded from `outcomes`.
     pub outside: u64,
-    /// Operations of the window by how they ended.
+    /// Operations scheduled within the window, by outcome.
     pub outcomes: PerOutcome<u64>,
-    /// Operations granted the lock within the window, but for those that were turned away under it.
+    /// Acquisitions within the window, excluding requests that the workload then rejected.
     pub grants: u64,
-    /// Grants per second.
+    /// `grants` per second.
     pub throughput: f64,
     /// Operations offered in the window.
     pub offered: u64,
-    /// Operations granted and carried out within the service level; `None` without a service level.
+    /// Operations that succeeded and completed their work within the SLO; `None` without an SLO.
     pub good: Option<u64>,
-    /// Whether operations had a schedule.
+    /// Whether the load was open-loop.
     pub open_load: bool,
-    /// Whether lack of contention is the only reason why findings that count are `unknown`.
+    /// Whether lack of contention is the only reason why counted findings are `unknown`.
     #[serde(default)]
     pub uncontended: bool,
     /// CPU utilisation of the host, percent.
@@ -90,66 +91,69 @@ pub struct TrialFigures {
     /// The load hosts of a distributed run, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub hosts: BTreeMap<String, HostLoad>,
-    /// Points of every latency by tag. Percentiles over trials come from the histograms; `max` and `clipped` from here.
+    /// Percentiles of each latency, by tag. Merging trials uses the histograms, but takes `max` and
+    /// `clipped` from here.
     pub latencies: BTreeMap<String, Percentiles>,
-    /// How hand-overs went.
+    /// Handoffs by type.
     pub hand_overs: HandOvers,
-    /// Jain's index of the grants per worker.
+    /// Jain's fairness index of the acquisitions per worker.
     pub jain: Option<f64>,
-    /// Grants that passed over an operation which had called acquire earlier.
+    /// Acquisitions that overtook an earlier acquire call.
     pub overtakes: u64,
     /// The longest wait, nanoseconds.
     pub longest_wait_ns: Option<u64>,
-    /// Where a wall second of the busiest key goes.
+    /// Breakdown of wall time on the busiest key.
     pub time_split: Option<TimeSplit>,
-    /// Grants per second that the busiest key could carry, and that it carried.
+    /// The throughput limit of the busiest key and its achieved throughput, in acquisitions per
+    /// second.
     pub ceiling: Option<(f64, f64)>,
-    /// Locks that were granted within the window, also to those who then found that there was nothing to do; `None` in results of
-    /// earlier versions, which say `grants` for it.
+    /// All acquisitions within the window, including requests that the workload then rejected.
+    /// `None` in results of earlier versions; use `grants` there.
     #[serde(default)]
     pub locks: Option<u64>,
-    /// The same between the two looks at the counters of the servers, which is what their costs are for.
+    /// Like `locks`, but between the two samples of the server counters. Server costs are divided
+    /// by this.
     #[serde(default)]
     pub locks_seen: Option<u64>,
-    /// Commands of the lock's server.
+    /// Commands that the lock's server executed.
     pub commands: Option<u64>,
     /// Bytes in and out of the lock's server.
     pub bytes: Option<u64>,
     /// CPU time of the lock's server, microseconds.
     pub server_cpu_us: Option<u64>,
-    /// How often the lock's servers had their log put on the disk.
+    /// Log fsyncs on the lock servers.
     #[serde(default)]
     pub syncs: Option<u64>,
-    /// How long they waited for that, microseconds.
+    /// Time spent waiting for those fsyncs, microseconds.
     #[serde(default)]
     pub sync_us: Option<u64>,
-    /// How often they told a client of a change that it had watched for.
+    /// Watch notifications sent to clients.
     #[serde(default)]
     pub watches: Option<u64>,
     /// CPU time of all agents, microseconds.
     pub agent_cpu_us: Option<u64>,
-    /// Why the load generator was saturated, one reason each.
+    /// The reasons why the load generator was saturated; empty if it was not.
     pub generator_saturated: Vec<String>,
-    /// Whether the witness was saturated; `None` if nobody can tell.
+    /// Whether the resource store was saturated; `None` if unknown.
     pub witness_saturated: Option<bool>,
-    /// What was sold.
+    /// Flash sale results.
     pub sale: Option<Sale>,
-    /// Whom a limiter let in.
+    /// Rate limiter results.
     #[serde(default)]
     pub admission: Option<Admission>,
-    /// How well a cache served.
+    /// Cache results.
     #[serde(default)]
     pub cache: Option<Cache>,
-    /// Probes of the lock's server that had no answer; `None` if nobody probed it.
+    /// Neighbour probes that got no reply; `None` if the probe did not run.
     #[serde(default)]
     pub neighbour_failed: Option<u64>,
-    /// How faults went; `None` if none was due.
+    /// Injection counts; `None` if no injection was scheduled.
     #[serde(default)]
     pub injections: Option<Injections>,
-    /// Grants before, during and after faults; `None` if none had its effect.
+    /// Acquisitions before, during and after faults; `None` if no fault took effect.
     #[serde(default)]
     pub availability: Option<Availability>,
-    /// What the faults did; `None` if none was proved.
+    /// The impact of the faults; `None` if no injection was confirmed.
     #[serde(default)]
     pub impact: Option<Impact>,
     /// The time that all clients spent in acquire while `commands` were counted.
@@ -167,17 +171,17 @@ pub struct TrialFigures {
     /// Requests that the servers counted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub server_requests: Option<u64>,
-    /// What the workload did to its register, besides selling.
+    /// The results of the other workloads.
     #[serde(flatten)]
     pub business: Business,
-    /// Operations that a fence turned away, whole trial.
+    /// Operations rejected by fencing, over the whole trial.
     #[serde(default)]
     pub turned_away: u64,
-    /// Every second of the window.
+    /// Per-second time series of the window.
     pub series: TrialSeries,
     /// Slow logs by server.
     pub slowlog: BTreeMap<String, Vec<SlowCommand>>,
-    /// Errors of locks and registers by class.
+    /// Lock and resource errors by class.
     pub errors: BTreeMap<String, u64>,
     /// Failed requests with their reasons, including background and per-node requests.
     #[serde(default)]
@@ -185,12 +189,13 @@ pub struct TrialFigures {
     /// Operations of the window whose release failed, and whose outcome is neither `error`, `unknown` nor `cancelled`.
     #[serde(default)]
     pub failed_releases: Option<u64>,
-    /// Scripts loaded again because a server had forgotten them.
+    /// Scripts reloaded because a server no longer had them cached.
     pub scripts_reloaded: u64,
     /// Requests that the clients counted, and acquisitions, in the whole trial; `None` if an agent did not report.
     #[serde(default)]
     pub requests: Option<(u64, u64)>,
-    /// Proved injections that a counted violation followed, if that can be told.
+    /// Confirmed injections that were followed by a counted violation; `None` if violations cannot
+    /// be attributed.
     #[serde(default)]
     pub violated_injections: Option<u64>,
     /// The window in steps for a chart.
@@ -199,13 +204,14 @@ pub struct TrialFigures {
     /// The requests served; in results of 0.1.0, only for open-loop trials with an SLO.
     #[serde(default)]
     pub service: Option<Service>,
-    /// What woke callers before they were granted a lock, whole trial; `None` if an agent died.
+    /// What woke waiters before they acquired a lock, over the whole trial; `None` if an agent
+    /// died.
     #[serde(default)]
     pub wake_ups: Option<WakeUps>,
-    /// Channels of the lock to which somebody still listened when all clients had gone.
+    /// Lock channels that still had subscribers after all clients exited.
     #[serde(default)]
     pub channels_left: Vec<String>,
-    /// The longest timeout of a session; `None` for a lock that does not live by any.
+    /// The longest session timeout; `None` if the lock uses no sessions.
     #[serde(default)]
     pub session_timeout: Option<SessionTimeout>,
 }

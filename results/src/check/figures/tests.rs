@@ -43,7 +43,8 @@ fn facts() -> TrialFacts {
     }
 }
 
-/// Worker `worker` wants the lock from `from`, has it from `got` to `gave`, milliseconds of the window.
+/// An operation that calls acquire at `from` and holds the lock from `got` to `gave`, in
+/// milliseconds since the start of the window.
 fn operation(worker: u32, [from, got, gave]: [u64; 3]) -> Operation {
     let at = |ms: u64| BEGIN + ms * MS;
     Operation {
@@ -111,7 +112,7 @@ fn measured(facts: &TrialFacts, operations: &[Operation]) -> (TrialFigures, Late
 }
 
 #[test]
-fn outcomes_count_by_intended_start_and_grants_by_when_they_came() {
+fn outcomes_count_by_scheduled_start_and_acquisitions_by_completion() {
     let mut early = operation(0, [0, 100, 110]);
     early.intended = BEGIN - MS;
     let late = operation(1, [1_990, 2_010, 2_020]);
@@ -133,7 +134,7 @@ fn goodput_is_a_share_of_what_was_scheduled() {
 }
 
 #[test]
-fn who_lost_the_lock_under_his_work_is_no_goodput() {
+fn goodput_excludes_operations_that_lost_the_lock() {
     let gave_up = Operation { gave_up: true, ..operation(1, [10, 11, 15]) };
     let refused = Operation { flags: flags::STALE, ..operation(2, [20, 21, 25]) };
     let (figures, _) = measured(&facts(), &[operation(0, [0, 1, 5]), gave_up, refused]);
@@ -141,7 +142,7 @@ fn who_lost_the_lock_under_his_work_is_no_goodput() {
 }
 
 #[test]
-fn what_fell_to_an_agent_that_died_counts_against_goodput_and_saturates_nobody() {
+fn dead_agent_lowers_goodput_without_saturation() {
     let mut facts = facts();
     facts.agents = vec![AgentFacts {
         agent: 0,
@@ -161,7 +162,7 @@ fn what_fell_to_an_agent_that_died_counts_against_goodput_and_saturates_nobody()
 }
 
 #[test]
-fn a_denial_never_flatters_a_grant() {
+fn denied_and_granted_latencies_are_separate() {
     let (_, latencies) = measured(&facts(), &[operation(0, [0, 10, 30]), denied(1, [0, 2])]);
     let max = |kind, outcome| latencies.percentiles(Tag::new(kind, outcome)).unwrap().max;
     assert_eq!(max(LatencyKind::Wait, Outcome::Granted), Some(10_000.0));
@@ -181,9 +182,10 @@ fn a_closed_load_has_neither_lag_nor_queue() {
 }
 
 #[test]
-fn the_lock_goes_to_waiters_bargers_and_newcomers() {
-    // 1 waits from 2 and gets it at 11; 2 comes at 22 after the release at 20 while 3 waits since 15; 3 gets it at 31;
-    // 0 comes back to an idle lock.
+fn handoffs_are_classified_as_waiter_barged_or_idle() {
+    // Worker 1 waits from 2 and acquires at 11. Worker 2 arrives at 22, after the release at 20,
+    // and overtakes worker 3, which waits from 15 and acquires at 31. Worker 0 then finds the lock
+    // idle.
     let (figures, latencies) = measured(
         &facts(),
         &[
@@ -199,13 +201,13 @@ fn the_lock_goes_to_waiters_bargers_and_newcomers() {
     let hand_over = latencies.percentiles(Tag::whole(LatencyKind::HandOver)).unwrap();
     assert_eq!((hand_over.count, hand_over.max), (2, Some(1_000.0)));
     assert_eq!(figures.overtakes, 1);
-    // Holds of 9, 9, 7, 9 and 9; taken over after 1, 3 and 1 while somebody waited.
+    // The holds last 9, 9, 7, 9 and 9 ms; the contended handoffs take 1, 3 and 1 ms.
     let (possible, _) = figures.ceiling.unwrap();
     assert!((possible - 1e3 / (43.0 / 5.0 + 5.0 / 3.0)).abs() < 0.01, "{possible}");
 }
 
 #[test]
-fn a_barger_past_a_denied_waiter_is_a_barger() {
+fn overtaking_a_denied_waiter_counts_as_barging() {
     let (figures, _) = measured(
         &facts(),
         &[operation(0, [0, 1, 10]), operation(1, [12, 13, 20]), denied(2, [5, 50])],
@@ -214,7 +216,7 @@ fn a_barger_past_a_denied_waiter_is_a_barger() {
 }
 
 #[test]
-fn a_hold_that_was_never_released_hands_nothing_over() {
+fn unreleased_hold_has_no_handoff() {
     let mut dead = operation(0, [0, 1, 10]);
     (dead.release_call, dead.release_return, dead.release) = (0, 0, None);
     dead.outcome = Outcome::Unknown;
@@ -223,7 +225,7 @@ fn a_hold_that_was_never_released_hands_nothing_over() {
 }
 
 #[test]
-fn where_a_second_of_the_busiest_key_goes() {
+fn time_split_and_throughput_limit_of_the_busiest_key() {
     let (figures, _) =
         measured(&facts(), &[operation(0, [0, 0, 500]), operation(1, [100, 600, 1_100])]);
     let split = figures.time_split.unwrap();
@@ -274,7 +276,7 @@ fn each_second_has_its_faults_its_violations_and_its_cpu() {
 }
 
 #[test]
-fn costs_that_nobody_knows_stay_unknown() {
+fn unreported_costs_stay_unknown() {
     let mut facts = facts();
     let agent = AgentFacts {
         agent: 0,
@@ -304,7 +306,7 @@ fn costs_that_nobody_knows_stay_unknown() {
 }
 
 #[test]
-fn servers_that_were_looked_at_late_are_paid_for_by_the_grants_since_then() {
+fn server_costs_use_acquisitions_between_counter_samples() {
     let mut facts = facts();
     facts.servers_seen = Some((BEGIN + 500 * MS, BEGIN + 2_300 * MS));
     let grants = [100, 600, 2_100, 2_400].map(|at| operation(0, [at - 1, at, at + 1]));
@@ -329,7 +331,7 @@ fn pool(takings: &[u64], exhausted: bool, sold_out_after: Option<Nanos>) -> Pool
 }
 
 #[test]
-fn what_was_sold() {
+fn sale_metrics() {
     let pools = vec![pool(&[1, 2, 2], true, Some(4 * MS)), pool(&[4, 5, 6], true, Some(2 * MS))];
     let history = History {
         aftermath: Aftermath { pools: Some(pools), ..Aftermath::default() },
@@ -342,7 +344,7 @@ fn what_was_sold() {
 }
 
 #[test]
-fn who_lost_the_lock_under_his_work_made_no_order() {
+fn order_rate_excludes_operations_that_lost_the_lock() {
     let gave_up = Operation { gave_up: true, ..operation(1, [10, 11, 15]) };
     let refused = Operation { flags: flags::STALE, ..operation(2, [20, 21, 25]) };
     let facts = facts();
@@ -357,21 +359,22 @@ fn who_lost_the_lock_under_his_work_made_no_order() {
     assert_eq!((figures.grants, figures.throughput), (3, 1.5), "the lock was granted all the same");
 }
 
-/// What the register shows, with operation 9 cut short.
+/// The workload metrics for this final state, with operation 9 interrupted.
 fn business(aftermath: Aftermath) -> Business {
     let history = History { aftermath, cut_short: vec![OpId(9)], ..History::default() };
     Figures::new(&facts()).unwrap().finish(&history).0.business
 }
 
 #[test]
-fn what_became_of_numbers() {
+fn serial_number_metrics() {
     let all = |numbers: &[(u64, u64)]| {
         numbers.iter().map(|&(number, op)| Numbered { number, op: OpId(op) }).collect()
     };
     let series = Series {
         name: "series 0".to_owned(),
         key: 0,
-        // 2 was drawn twice; 3 by one that was cut short, and never used; 4 and 5 were used the wrong way round.
+        // 2 was allocated twice; 3 went to an interrupted operation and was never used; 4 and 5
+        // were used in reverse order.
         drawn: all(&[(1, 1), (2, 2), (2, 3), (3, 9), (4, 4), (5, 5), (6, 6)]),
         issued: all(&[(1, 1), (2, 2), (2, 3), (5, 5), (4, 4)]),
     };
@@ -382,16 +385,16 @@ fn what_became_of_numbers() {
 }
 
 #[test]
-fn what_became_of_ticks() {
+fn scheduled_job_metrics() {
     let run = |tick, op, begun, ended| Run { tick, op: OpId(op), begun, ended };
     let runs = vec![
         run(10, 1, 1, Some(3)),
         run(10, 2, 2, Some(4)),
-        // Nobody ran 11; 12 was begun by one that was cut short, and run by another.
+        // Tick 11 was missed. The first run of 12 was interrupted, and another client reran it.
         run(12, 9, 5, None),
         run(12, 3, 6, Some(7)),
         run(13, 4, 8, Some(9)),
-        // Given up.
+        // Abandoned.
         run(14, 5, 10, None),
     ];
     let jobs = Some(vec![Job { name: "job 0".to_owned(), key: 0, runs }]);
@@ -401,7 +404,7 @@ fn what_became_of_ticks() {
 }
 
 #[test]
-fn what_became_of_orders_and_accounts() {
+fn order_state_and_transfer_metrics() {
     let step = |order, from, to, op| Transition { order, from, to, op: OpId(op) };
     let transitions = vec![step(1, 0, 1, 1), step(2, 0, 1, 2), step(1, 0, 1, 3), step(1, 0, 4, 9)];
     let states = ["new", "paid"].map(str::to_owned).to_vec();
@@ -417,7 +420,8 @@ fn what_became_of_orders_and_accounts() {
         balance,
         moves: moves.iter().map(|&(op, seen, left)| Move { op: OpId(op), seen, left }).collect(),
     };
-    // The write of 9, which was cut short, came late; that of 3 did not know of the one before.
+    // Operation 9 was interrupted and its write arrived late. Operation 3 missed the preceding
+    // write.
     let one = account(0, 80, &[(1, 100, 90), (9, 90, 88), (2, 90, 85), (3, 90, 80)]);
     let other = account(1, 125, &[(1, 100, 110), (2, 110, 115), (3, 115, 125)]);
     let accounts = Some(vec![one, other]);
@@ -428,7 +432,7 @@ fn what_became_of_orders_and_accounts() {
 }
 
 #[test]
-fn a_window_that_makes_no_sense_is_refused() {
+fn invalid_window_is_rejected() {
     let backwards = TrialFacts { window_end: 5, ..facts() };
     assert!(Figures::new(&backwards).is_err());
     let endless = TrialFacts { window_end: u64::MAX, ..facts() };

@@ -13,7 +13,7 @@ fn logged(latencies: &LatencySet) -> Vec<u8> {
 }
 
 #[test]
-fn the_log_looks_as_the_tools_of_hdr_histogram_expect() {
+fn log_has_the_standard_hdr_histogram_format() {
     let mut latencies = LatencySet::default();
     latencies.record(RESPONSE, 2_000_000);
     let log = String::from_utf8(logged(&latencies)).unwrap();
@@ -30,11 +30,11 @@ fn the_log_looks_as_the_tools_of_hdr_histogram_expect() {
 }
 
 #[test]
-fn what_is_no_log_is_refused() {
-    let told = |log: &str| read(log.as_bytes()).unwrap_err().to_string();
-    assert_eq!(told("nonsense\n"), "line 1 of the histogram log is malformed");
-    assert!(told("Tag=speed,1.0,2.0,3.0,HISTFAAA\n").contains("`speed`"));
-    assert!(told("Tag=queue,1.0,2.0,3.0,HISTFAAA\n").contains("cannot be decoded"));
+fn malformed_log_is_rejected() {
+    let message = |log: &str| read(log.as_bytes()).unwrap_err().to_string();
+    assert_eq!(message("nonsense\n"), "line 1 of the histogram log is malformed");
+    assert!(message("Tag=speed,1.0,2.0,3.0,HISTFAAA\n").contains("`speed`"));
+    assert!(message("Tag=queue,1.0,2.0,3.0,HISTFAAA\n").contains("cannot be decoded"));
     assert!(read(b"").unwrap().is_empty());
 }
 
@@ -63,7 +63,7 @@ proptest! {
     }
 
     #[test]
-    fn any_bytes_are_read_or_refused(log in prop::collection::vec(any::<u8>(), 0..300)) {
+    fn arbitrary_bytes_do_not_panic(log in prop::collection::vec(any::<u8>(), 0..300)) {
         drop(read(&log));
     }
 }

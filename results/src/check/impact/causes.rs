@@ -1,4 +1,4 @@
-//! Tells a lock that was granted twice from a holder that ran past its lease or session.
+//! Distinguishes a lock that was granted twice from a holder that ran past its lease or session.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -20,7 +20,8 @@ enum Cause {
     Unknown,
 }
 
-/// An impact with only its overlaps. `learned` has the time at which each holder learned of a loss.
+/// Counts overlaps by cause; the other fields of the result are empty. `learned` has the time at
+/// which each holder learned that it had lost its lock.
 pub(super) fn count(
     facts: &TrialFacts,
     history: &History,
@@ -48,7 +49,8 @@ pub(super) fn count(
         add(Cause::Overrun, it.past_lease, None);
         add(Cause::Unknown, it.count - it.within_lease - it.past_lease, None);
     }
-    // Clients that check their lease have shorter definite holds than their servers honour.
+    // A client that checks its lease stops before the server expires the lock, so a double grant
+    // may show no overlap of definite holds.
     if let Some(split) = findings.iter().find(|it| it.kind == ViolationKind::SplitGrant) {
         split.instants.iter().for_each(|at| add(Cause::DoubleGrant, 0, Some(*at)));
         let (sum, _) = &mut found[Cause::DoubleGrant as usize];
@@ -75,7 +77,8 @@ fn cause(
     match within_leases(history, earlier, later) {
         Some(true) => Cause::DoubleGrant,
         Some(false) => Cause::Overrun,
-        // A lease ended within the clock bounds of the acquisition, and its holder certainly worked on.
+        // A lease expired within the clock error of the acquisition, and its holder definitely kept
+        // working past the expiry.
         None if history.clocks.widest > 0
             && both.iter().all(|it| it.valid_until() != Nanos::MAX)
             && both.iter().any(|it| it.end() > it.valid_until()) =>
@@ -116,7 +119,8 @@ fn could_not_renew(facts: &TrialFacts, hold: &Hold, learned: Option<&Nanos>, at:
         };
         let long =
             session.or(facts.renewed_lease_ns).is_some_and(|lease| to.min(at) - from >= lease / 3);
-        // Nobody can renew during an election, so a client on the majority side may give up its session too.
+        // No client can renew during an election, so one on the majority side may abandon its
+        // session too.
         let gave_up = session.is_some()
             && injection.fault.ends_with("-leader")
             && learned.is_some_and(|it| (from..at).contains(it));

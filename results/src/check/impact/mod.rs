@@ -33,7 +33,7 @@ impl Loss {
     }
 }
 
-/// `None` if no injection was proved.
+/// `None` if no injection was confirmed.
 pub(super) fn measure(
     facts: &TrialFacts,
     history: &History,

@@ -12,7 +12,8 @@ struct Acquire {
     called: Nanos,
     returned: Nanos,
     granted: bool,
-    /// Since when this acquire, or one that returned later, wanted a key that was not in use.
+    /// The earliest time at which this acquire, or one that returned later, was waiting for a key
+    /// that was not in use.
     demand: Nanos,
 }
 
@@ -27,7 +28,7 @@ impl Acquires {
                 .filter(|wait| include(wait.op) && wait.flags & flags::CONTENDER == 0)
                 .map(|wait| (wait.from, wait.to, false));
             all.extend(granted.chain(others).map(|(called, returned, granted)| {
-                // Waiting for one of these clients to finish its work is no outage.
+                // Waiting for one of these clients to finish its work is not an outage.
                 let holder = holds[..holds.partition_point(|hold| hold.start < returned)].last();
                 let demand = match holder.and_then(|hold| hold.release_call()) {
                     Some(released) if released <= returned => called.max(released),

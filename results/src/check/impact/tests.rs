@@ -18,7 +18,7 @@ fn golden(name: &str, edit: impl Fn(&mut TrialFacts)) -> Impact {
     notified(name, edit, None)
 }
 
-/// The same if the holder `learned` of its loss at another time.
+/// Like `golden`, but `learned` overrides the time at which the holder learned of its loss.
 fn notified(name: &str, edit: impl Fn(&mut TrialFacts), learned: Option<Nanos>) -> Impact {
     let (directory, file) =
         (Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/histories"), format!("{name}.jsonl"));

@@ -57,7 +57,8 @@ fn writer(directory: &Path) -> HistoryWriter {
     HistoryWriter::create(&directory.join("history-0.lbh"), &header).unwrap()
 }
 
-/// Two workers take turns for `rounds`, 10 ms each; `overlap` makes each come 1 ms early.
+/// Two workers alternate for `rounds` holds of 10 ms each. Every acquisition is `overlap`
+/// nanoseconds early.
 fn record(directory: &Path, rounds: u64, overlap: Nanos) {
     let mut writer = writer(directory);
     for round in 0..rounds {
@@ -93,7 +94,7 @@ fn describe(folder: &Path, facts: &TrialFacts) {
 }
 
 #[test]
-fn a_trial_is_judged_from_its_files() {
+fn trial_is_checked_from_its_files() {
     let folder = trial(100, 0, &facts(100));
     let Judgement { result, latencies } = judge(folder.path()).unwrap();
     let figures = &result.figures;
@@ -109,7 +110,7 @@ fn a_trial_is_judged_from_its_files() {
 }
 
 #[test]
-fn an_overlap_is_convicted_and_no_hand_over() {
+fn overlap_is_a_violation_and_not_a_handoff() {
     let folder = trial(100, 1_000_000, &facts(100));
     let result = judge(folder.path()).unwrap().result;
     assert_eq!(result.findings[0].verdict, Verdict::Violated);
@@ -121,15 +122,16 @@ fn an_overlap_is_convicted_and_no_hand_over() {
 }
 
 #[test]
-fn books_that_do_not_balance_are_told() {
+fn operation_count_mismatch_is_reported() {
     let folder = trial(100, 0, &facts(101));
     let imbalance = judge(folder.path()).unwrap().result.imbalance.unwrap();
     assert!(imbalance.contains("101") && imbalance.contains("100"), "{imbalance}");
 }
 
-/// Worker 0 has the lock for 10 ms and worker 1 begins `after` so many; the register tells the latter that somebody is there.
-/// Whether it saw the former leave is `left`.
-fn meeting(after: Nanos, left: StepOutcome) -> Option<String> {
+/// Returns the consistency error, if any, of this trial: worker 0 holds the lock for 10 ms, and
+/// worker 1 starts `after` ms and finds another client inside the resource. `left` is the outcome
+/// of worker 0's exit from the resource.
+fn consistency_error(after: Nanos, left: StepOutcome) -> Option<String> {
     let folder = tempfile::tempdir().unwrap();
     let mut writer = writer(folder.path());
     for (worker, begin, others, left) in [(0, 0, 0, left), (1, after, 1, StepOutcome::Ok)] {
@@ -151,15 +153,15 @@ fn meeting(after: Nanos, left: StepOutcome) -> Option<String> {
 }
 
 #[test]
-fn a_register_that_sees_somebody_whom_the_histories_do_not_know_is_told() {
-    let told = meeting(20, StepOutcome::Ok).unwrap();
-    assert!(told.contains("during 1 operations") && told.contains("worker 1"), "{told}");
-    assert_eq!(meeting(5, StepOutcome::Ok), None, "they had the lock together");
-    assert_eq!(meeting(20, StepOutcome::Info), None, "the first may be there for ever");
+fn unexplained_resource_access_is_reported() {
+    let message = consistency_error(20, StepOutcome::Ok).unwrap();
+    assert!(message.contains("during 1 operations") && message.contains("worker 1"), "{message}");
+    assert_eq!(consistency_error(5, StepOutcome::Ok), None, "they had the lock together");
+    assert_eq!(consistency_error(20, StepOutcome::Info), None, "the first may be there for ever");
 }
 
 #[test]
-fn an_overlap_that_the_clocks_may_have_made_convicts_nobody() {
+fn overlap_within_clock_error_is_not_a_violation() {
     let count = |clock_step_back_ns| {
         let host = HostFacts { clock_step_back_ns, ..HostFacts::default() };
         let folder = trial(100, 1_000_000, &TrialFacts { host, ..facts(100) });
@@ -169,7 +171,7 @@ fn an_overlap_that_the_clocks_may_have_made_convicts_nobody() {
 }
 
 #[test]
-fn a_clock_that_was_set_leaves_open_what_was_not_seen() {
+fn clock_anomaly_makes_valid_unknown_but_keeps_violations() {
     let verdict = |overlap| {
         let host = HostFacts { anomaly: Some("it slept".to_owned()), ..HostFacts::default() };
         let folder = trial(100, overlap, &TrialFacts { host, ..facts(100) });
@@ -181,7 +183,7 @@ fn a_clock_that_was_set_leaves_open_what_was_not_seen() {
 }
 
 #[test]
-fn the_dead_come_to_no_end_of_their_own() {
+fn complete_history_of_a_killed_agent_makes_the_trial_partial() {
     let mut facts = facts(100);
     let agent = &mut facts.agents[0];
     (agent.obituary, agent.finished) = (Some("was killed by SIGKILL".to_owned()), None);
@@ -191,7 +193,7 @@ fn the_dead_come_to_no_end_of_their_own() {
 }
 
 #[test]
-fn a_judgement_comes_back_as_it_was_saved() {
+fn result_round_trips_through_save_and_load() {
     let folder = trial(100, 0, &facts(100));
     let judgement = judge(folder.path()).unwrap();
     assert!(!folder.path().join(RESULT_FILE).exists());
@@ -204,7 +206,7 @@ fn a_judgement_comes_back_as_it_was_saved() {
 }
 
 #[test]
-fn files_that_are_not_what_they_should_be_are_told() {
+fn invalid_files_are_reported() {
     let folder = trial(2, 0, &facts(2));
     let judgement = judge(folder.path()).unwrap();
     save(folder.path(), &judgement).unwrap();

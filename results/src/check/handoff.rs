@@ -1,4 +1,4 @@
-//! How an exclusive lock goes from one holder to the next, and where the time of its key goes.
+//! Handoffs of an exclusive lock between holders, and the time breakdown of its key.
 
 use crate::analysis::checker::Wait;
 use crate::analysis::wait::latest_ends;
@@ -8,31 +8,32 @@ use crate::history::hold::Hold;
 use crate::metrics::latency::Latencies;
 use crate::run::{HandOvers, TimeSplit};
 
-/// The hand-overs of one key.
+/// Handoff statistics of one key.
 #[derive(Debug, Default)]
 pub(crate) struct KeyFlow {
-    /// Grants within the window.
+    /// Acquisitions within the window.
     pub(crate) grants: u64,
-    /// How the lock went on.
+    /// Handoffs by type.
     pub(crate) counts: HandOvers,
-    /// Release sent to grant, where the next holder was already waiting.
+    /// Time from the release call to the next acquisition, if the next holder was already waiting.
     pub(crate) latencies: Option<Latencies>,
-    /// From release to the next grant, where somebody waited, whoever got it, nanoseconds.
+    /// Total nanoseconds from a release to the next acquisition while any client was waiting, even
+    /// if a new arrival got the lock.
     free_sum: u128,
-    /// Sum of the holds that began within the window, nanoseconds.
+    /// Total nanoseconds of the holds that began within the window.
     hold_sum: u128,
-    /// Nanoseconds of the window in which somebody held the key.
+    /// Nanoseconds of the window in which the key was held.
     work: Nanos,
-    /// Nanoseconds of the window in which it was free and wanted.
+    /// Nanoseconds of the window in which the key was free and had waiters.
     wanted: Nanos,
 }
 
-/// Follows one key. `holds` and `waits` are those of the key, in order. A key that is shared is not handed from one to the
-/// next: it has no flow.
+/// Computes the handoff statistics of one key from its sorted `holds` and `waits`. They are empty
+/// for a key with shared holds or permits, which has no handoffs.
 ///
-/// The lock goes on from the release that was sent last before the grant. A hold that was never released hands nothing
-/// over, and a grant before that release is an overlap and no hand-over: nothing here is ever negative. Across hosts, an overlap
-/// within the clock `margin` is a handoff of length 0.
+/// A handoff starts at the last release call before an acquisition. A hold that was never released
+/// starts none. An acquisition before that release counts as an overlap, so latencies are never
+/// negative. Across hosts, an overlap within the clock `margin` is a handoff of length 0.
 pub(crate) fn flow(holds: &[Hold], waits: &[Wait], window: Window, margin: Nanos) -> KeyFlow {
     if holds.iter().any(|hold| hold.has(flags::SHARED | flags::PERMIT)) {
         return KeyFlow::default();
@@ -41,12 +42,12 @@ pub(crate) fn flow(holds: &[Hold], waits: &[Wait], window: Window, margin: Nanos
     let wanted = wanted_since(&exclusive);
     let ends = latest_ends(waits);
     let mut flow = KeyFlow::default();
-    // When the lock was last given up, and whether by a release.
-    let mut given_up: Option<(Nanos, bool)> = None;
+    // When the latest hold ended, and whether it ended with a release.
+    let mut last_end: Option<(Nanos, bool)> = None;
     for (place, hold) in exclusive.iter().enumerate() {
         let over = hold.release_call().unwrap_or(hold.end()).max(hold.end());
-        flow.held(hold.start.max(given_up.map_or(0, |(at, _)| at)), over, hold, window);
-        if let Some((free_from, released)) = given_up {
+        flow.held(hold.start.max(last_end.map_or(0, |(at, _)| at)), over, hold, window);
+        if let Some((free_from, released)) = last_end {
             let unproved = margin > 0 && free_from.min(over) <= hold.start.saturating_add(margin);
             let free_from = if unproved { free_from.min(hold.start) } else { free_from };
             let denied = waits.partition_point(|wait| wait.from <= free_from);
@@ -57,12 +58,12 @@ pub(crate) fn flow(holds: &[Hold], waits: &[Wait], window: Window, margin: Nanos
             }
             flow.wanted += window.share(wanted[place].max(free_from), hold.start);
         }
-        given_up = given_up.max(Some((over, hold.release_call().is_some())));
+        last_end = last_end.max(Some((over, hold.release_call().is_some())));
     }
     flow
 }
 
-/// For each hold: the earliest call of acquire among it and the later ones.
+/// For each hold, the earliest acquire call among it and all later holds.
 fn wanted_since(holds: &[&Hold]) -> Vec<Nanos> {
     let mut earliest = Nanos::MAX;
     let mut wanted: Vec<Nanos> = holds
@@ -106,18 +107,19 @@ impl KeyFlow {
         }
     }
 
-    /// Where a wall second of the key goes.
+    /// Splits the window into the fractions in which the key was held, being handed off, and idle.
     pub(crate) fn time_split(&self, window: Window) -> TimeSplit {
         let share = |nanos: Nanos| nanos as f64 / window.length().max(1) as f64;
         let (work, hand_over) = (share(self.work), share(self.wanted));
         TimeSplit { work, hand_over, idle: (1.0 - work - hand_over).max(0.0) }
     }
 
-    /// Grants per second that the key could carry, 1 / (mean hold + mean hand-over), and that it carried.
+    /// The key's throughput limit, 1 / (mean hold time + mean handoff latency), and its achieved
+    /// throughput, both per second.
     ///
-    /// A newcomer that barges in takes the key over like a waiter, only quicker, so its hand-over counts here too: with
-    /// the waiters' alone a key would carry more than it can. `None` where nobody ever waited, or where holds overlapped:
-    /// then the lock is not serial.
+    /// Handoffs to barging clients are included. They are faster than handoffs to waiters, so
+    /// without them the achieved rate could exceed the limit. `None` if no client ever waited, or
+    /// if holds overlapped, because the lock is then not serial.
     pub(crate) fn ceiling(&self, window: Window) -> Option<(f64, f64)> {
         let HandOvers { to_waiter, barged, overlapped, .. } = self.counts;
         let hand_overs = to_waiter + barged;
