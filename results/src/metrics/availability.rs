@@ -1,4 +1,4 @@
-//! How much was granted before, during and after the faults of a trial.
+//! Acquisition rates before, during and after the faults of a trial.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -29,7 +29,7 @@ pub struct Phase {
 }
 
 impl Phase {
-    /// Grants per second; `None` for a part that took no time.
+    /// Acquisitions per second; `None` if the phase has zero length.
     pub fn rate(self) -> Option<f64> {
         (self.ns > 0).then(|| self.grants as f64 / (self.ns as f64 / 1e9))
     }
@@ -43,7 +43,7 @@ impl Phase {
 }
 
 impl Availability {
-    /// The sum over trials; `None` if no fault had its effect in any.
+    /// The sum over trials; `None` if no fault took effect in any.
     pub(crate) fn sum(trials: impl Iterator<Item = Self>) -> Option<Self> {
         trials.reduce(|sum, trial| Self {
             before: sum.before.plus(trial.before),
@@ -53,16 +53,16 @@ impl Availability {
     }
 }
 
-/// Counts grants by the phase in which they happened.
+/// Counts acquisitions by the phase in which they happened.
 #[derive(Debug)]
 pub(crate) struct Phases {
-    /// When a fault was at work, within the window: in order, apart from each other.
+    /// Sorted, disjoint intervals of the window in which a fault was active.
     at_work: Vec<(Nanos, Nanos)>,
     counts: Availability,
 }
 
 impl Phases {
-    /// The phases of a trial; `None` if no fault had its effect in its window.
+    /// The phases of a trial; `None` if no fault took effect within its window.
     pub(crate) fn of(injections: &[Injection], window: Window) -> Option<Self> {
         let mut all: Vec<(Nanos, Nanos)> =
             injections.iter().filter_map(Injection::at_work).collect();
@@ -82,7 +82,7 @@ impl Phases {
         Some(Self { at_work, counts })
     }
 
-    /// Counts a grant of the window.
+    /// Counts an acquisition at `at`, which must be within the window.
     pub(crate) fn count(&mut self, at: Nanos) {
         let next = self.at_work.partition_point(|(from, _)| *from <= at);
         let phase = match next.checked_sub(1).map(|last| self.at_work[last]) {
@@ -93,7 +93,6 @@ impl Phases {
         phase.grants += 1;
     }
 
-    /// What was counted.
     pub(crate) const fn finish(&self) -> Availability {
         self.counts
     }
@@ -137,14 +136,14 @@ mod tests {
     }
 
     #[test]
-    fn grants_count_where_they_happened() {
+    fn acquisitions_count_in_their_phase() {
         let pause = injection(Some(300), Some(500));
         let found = counted(&[pause], &[100, 299, 300, 499, 500, 1_099]);
         assert_eq!(found, Some(phases((2, 200), (2, 200), (2, 600))));
     }
 
     #[test]
-    fn faults_side_by_side_are_one_time_and_those_apart_are_not() {
+    fn overlapping_faults_merge_and_disjoint_ones_do_not() {
         let faults = [(700, 800), (300, 500), (400, 600)];
         let faults = faults.map(|(from, to)| injection(Some(from), Some(to)));
         let found = counted(&faults, &[350, 550, 650, 750, 900]);
@@ -152,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn one_that_outlasts_the_window_ends_with_it_and_one_that_does_not_last_takes_no_time() {
+    fn long_fault_is_clipped_and_instant_fault_takes_no_time() {
         let found = counted(&[injection(Some(600), Some(5_000))], &[600]);
         assert_eq!(found, Some(phases((0, 500), (1, 500), (0, 0))));
         let found = counted(&[injection(Some(600), None)], &[600]).expect("it had its effect");
@@ -161,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn what_had_no_effect_in_the_window_makes_no_phases() {
+    fn no_phases_without_a_fault_in_the_window() {
         assert_eq!(counted(&[], &[]), None);
         assert_eq!(counted(&[injection(None, Some(400))], &[]), None);
         assert_eq!(counted(&[injection(Some(50), Some(90))], &[]), None);

@@ -1,4 +1,4 @@
-//! What a grant costs.
+//! The cost of an acquisition.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

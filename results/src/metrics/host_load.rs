@@ -24,11 +24,12 @@ pub struct HostLoad {
     pub(crate) saturated: bool,
     /// Its estimated start minus the planned one, in microseconds.
     pub(crate) start_skew_us: Option<f64>,
-    /// The lead of its monotonic clock over the controller's at the first trial, in microseconds.
+    /// The offset of its monotonic clock from the controller's in the first trial, in microseconds;
+    /// positive if it is ahead.
     pub(crate) clock_offset_us: Option<f64>,
     /// The largest possible error of its converted times, in microseconds; `null` if it has no bound.
     pub(crate) clock_error_us: Option<f64>,
-    /// Whether its results of a trial are missing.
+    /// Whether its results are missing for any trial.
     pub(crate) lost: bool,
 }
 

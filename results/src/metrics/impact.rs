@@ -1,9 +1,10 @@
-//! What faults did to safety and availability.
+//! The impact of faults on safety and availability.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The effect of the proved injections. Counts are sums, and times are those of the worst injection.
+/// The effect of the confirmed injections. Counts are sums, and times are those of the worst
+/// injection.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Impact {
@@ -15,7 +16,8 @@ pub struct Impact {
     pub unattributed: Overlaps,
     /// Injections during which the lock refused all requests.
     pub refused: u64,
-    /// The longest time with requests but no acquisition; on the majority side if there are sides. `null` for client faults.
+    /// The longest time with requests but no acquisition; on the majority side if there is a
+    /// partition. `null` for client faults.
     pub outage: Option<Span>,
     /// The side of an isolated leader.
     pub minority: Option<Side>,
@@ -29,7 +31,7 @@ pub struct Impact {
 pub struct Overlaps {
     /// Pairs of holds.
     pub count: u64,
-    /// Injections that at least one followed.
+    /// Injections followed by at least one such overlap.
     pub injections: u64,
 }
 
@@ -47,11 +49,11 @@ pub struct Span {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Side {
-    /// Acquires that were pending at the cut, or called during it.
+    /// Acquires that were pending when the partition began, or were called during it.
     pub requests: u64,
     /// Of these, the ones that succeeded before it healed.
     pub served: u64,
-    /// Of these, the ones that the servers certainly granted after the cut.
+    /// Of these, the ones that the servers definitely granted after the partition began.
     pub new_acquisitions: u64,
     /// Injections with at least one new acquisition.
     pub granting_injections: u64,
@@ -59,7 +61,8 @@ pub struct Side {
     pub outage: Option<Span>,
     /// From healing to the next acquisition.
     pub recovery: Option<Span>,
-    /// From the cut until a client that held a lock then learned of its loss, by a signal or from its release; `null` if none did.
+    /// From the start of the partition until a client that held a lock then learned of its loss, by
+    /// a signal or from its release; `null` if none did.
     pub loss_notice: Option<Span>,
 }
 

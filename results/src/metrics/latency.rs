@@ -10,43 +10,44 @@ use crate::stats::percentiles::{Percentile, Percentiles};
 
 /// The longest sample that is kept, nanoseconds: 120 s.
 pub const LONGEST: Nanos = 120_000_000_000;
-/// Shorter samples count as this, nanoseconds: 1 µs.
+/// The shortest sample, nanoseconds: 1 µs. Shorter ones are rounded up to it.
 pub const SHORTEST: Nanos = 1_000;
 /// Significant digits that are kept.
 const DIGITS: u8 = 3;
 const NANOS_PER_MICRO: f64 = 1e3;
 
-/// Which stretch of an operation.
+/// The interval that a latency measures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum LatencyKind {
-    /// Intended start to released by the pacer: our own lateness.
+    /// From the scheduled start to dispatch by the pacer: the load generator's own lag.
     PacerLag,
-    /// Released by the pacer to taken by a worker.
+    /// From dispatch by the pacer until a worker takes the operation.
     Queue,
-    /// Acquire called to granted or denied.
+    /// From the acquire call to acquisition or denial.
     Wait,
-    /// Granted to release sent.
+    /// From acquisition to the release call.
     Hold,
-    /// Release sent to acknowledged.
+    /// From the release call to its reply.
     Release,
-    /// Intended start to release acknowledged.
+    /// From the scheduled start to the reply to the release.
     Response,
-    /// Release sent by one holder to the grant of one that was already waiting.
+    /// Handoff latency: from one holder's release call to the acquisition by a client that was
+    /// already waiting.
     HandOver,
-    /// Acquire called to granted, of readers of a cache that then found the value rebuilt by another one; or to granted or
-    /// given up, of readers of a document.
+    /// For a cache: from the acquire call to acquisition, for readers that then found the value
+    /// already rebuilt. For a document: from a reader's acquire call to acquisition or timeout.
     ReaderWait,
-    /// Acquire called to granted or given up, of writers of a document.
+    /// From a document writer's acquire call to acquisition or timeout.
     WriterWait,
-    /// From asking for a lock that the caller holds already to the answer.
+    /// From a reentrant acquire call to its return.
     Again,
-    /// Due to answered, of a plain GET on the lock's server beside the load.
+    /// From the scheduled start of a plain GET on the lock server to its reply, under load.
     Neighbour,
     /// The same before the load began.
     NeighbourQuiet,
-    /// Fault begins to the next grant of a key that was held then.
+    /// From an injection to the next acquisition of a key that was held at that time.
     Recovery,
-    /// A fault had its effect to the holder being told that its lock is gone.
+    /// From a fault taking effect until the holder is notified that it has lost its lock.
     LossNotice,
 }
 
@@ -89,18 +90,18 @@ impl LatencyKind {
         }
     }
 
-    /// Whether it is kept apart for each outcome.
+    /// Whether it has a separate histogram for each outcome.
     pub const fn by_outcome(self) -> bool {
         matches!(self, Self::Wait | Self::Hold | Self::Release | Self::Response)
     }
 }
 
-/// What a histogram holds: a stretch, and the outcome of its operations where they are kept apart.
+/// Identifies a histogram by latency kind and, if the kind is split by outcome, by outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Tag {
-    /// Which stretch.
+    /// The interval measured.
     pub kind: LatencyKind,
-    /// How the operations ended; `None` for a kind that is not kept apart.
+    /// The outcome of the operations; `None` if the kind is not split by outcome.
     pub outcome: Option<Outcome>,
 }
 
@@ -110,17 +111,18 @@ impl Tag {
         Self { kind, outcome: kind.by_outcome().then_some(outcome) }
     }
 
-    /// The tag of a kind that is not kept apart.
+    /// The tag of a kind that is not split by outcome.
     pub const fn whole(kind: LatencyKind) -> Self {
         Self { kind, outcome: None }
     }
 
-    /// The tag of the stretches of `kind` that the end of the trial cut short. Their samples are the time elapsed until then.
+    /// The tag for intervals of `kind` that were still open when the trial ended. Their samples are
+    /// the time elapsed until then.
     pub(crate) const fn unfinished(kind: LatencyKind) -> Self {
         Self { kind, outcome: Some(Outcome::Cancelled) }
     }
 
-    /// The tag written as `text`, such as `response.granted`.
+    /// Parses a tag such as `response.granted`.
     pub fn named(text: &str) -> Option<Self> {
         let (kind, outcome) = match text.split_once('.') {
             Some((kind, outcome)) => (kind, Some(outcome)),
@@ -142,13 +144,11 @@ impl fmt::Display for Tag {
     }
 }
 
-/// Latencies of one kind.
+/// A histogram of latencies of one kind, in nanoseconds.
 ///
-/// # Shape and units
-///
-/// Nanoseconds, kept to three significant digits between 1 µs and 120 s (about 200 kB, whatever the number of
-/// samples). Shorter samples count as 1 µs. Longer ones are not squeezed in: they are counted in
-/// [`clipped`](Self::clipped). The largest sample is kept exactly.
+/// It keeps three significant digits between 1 µs and 120 s, and takes about 200 kB regardless of
+/// the number of samples. Shorter samples count as 1 µs. Longer ones are not clamped into the
+/// histogram but counted in [`clipped`](Self::clipped). The maximum is kept exactly.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Latencies {
     histogram: Histogram<u64>,
@@ -157,12 +157,12 @@ pub struct Latencies {
 }
 
 impl Latencies {
-    /// No samples yet.
+    /// Creates an empty histogram.
     pub fn new() -> Self {
         Self { histogram: histogram(), clipped: 0, max: None }
     }
 
-    /// Latencies from what was saved; `None` if `histogram` does not fit into the bounds.
+    /// Restores saved latencies; `None` if `histogram` has values out of range.
     pub fn from_saved(
         histogram: &Histogram<u64>,
         clipped: u64,
@@ -190,7 +190,7 @@ impl Latencies {
         self.max = self.max.max(other.max);
     }
 
-    /// The same with `count` more samples that are longer than all others.
+    /// A copy with `count` extra samples that rank above all others.
     pub(crate) fn with_endless(&self, count: u64) -> Self {
         let mut all = self.clone();
         all.histogram.saturating_record_n(LONGEST, count);
@@ -217,7 +217,7 @@ impl Latencies {
         &self.histogram
     }
 
-    /// The points that results show.
+    /// The percentiles that results report.
     pub fn percentiles(&self) -> Percentiles {
         Percentiles {
             count: self.count(),
@@ -235,12 +235,12 @@ impl Latencies {
         if count < percentile.samples_needed() {
             return None;
         }
-        // The quantile among the kept samples that has the same rank as the wanted one among all.
+        // Clipped samples rank last, so rescale the quantile to the samples in the histogram.
         let among_kept = quantile * count as f64 / kept as f64;
         if kept == 0 || among_kept > 1.0 {
             return Some(micros(LONGEST));
         }
-        // The upper end of the slot that it fell into may lie above everything that was seen.
+        // The upper bound of a bucket can exceed the largest sample.
         let value = self.histogram.value_at_quantile(among_kept).min(self.max.unwrap_or(LONGEST));
         Some(micros(value))
     }
@@ -288,7 +288,7 @@ impl LatencySet {
         }
     }
 
-    /// The points of one of them; `None` without samples.
+    /// The percentiles of `tag`; `None` without samples.
     pub fn percentiles(&self, tag: Tag) -> Option<Percentiles> {
         self.get(tag).map(Latencies::percentiles)
     }
@@ -298,7 +298,7 @@ impl LatencySet {
         self.0.get(&tag).filter(|latencies| latencies.count() > 0)
     }
 
-    /// All of them.
+    /// Iterates over the histograms in tag order.
     pub fn iter(&self) -> impl Iterator<Item = (Tag, &Latencies)> {
         self.0.iter().map(|(tag, latencies)| (*tag, latencies))
     }
@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_too_long_is_counted_and_never_squeezed_in() {
+    fn samples_above_the_limit_are_counted_as_clipped() {
         let p = of((0..90).map(|_| 2_000_000).chain((0..10).map(|_| 130 * 1_000_000_000)));
         assert_eq!((p.count, p.clipped), (100, 10));
         assert_eq!((p.p99, p.max), (Some(120e6), Some(130e6)));
@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn tags_are_read_as_written() {
+    fn tags_round_trip() {
         for kind in LatencyKind::ALL {
             for outcome in Outcome::ALL {
                 let tag = Tag::new(kind, outcome);

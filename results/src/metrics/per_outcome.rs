@@ -1,4 +1,4 @@
-//! Figures kept apart by how operations ended.
+//! Metrics split by operation outcome.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -24,7 +24,7 @@ pub struct PerOutcome<T> {
     pub cancelled: T,
 }
 
-/// A latency, apart for each outcome; `null` for an outcome without samples.
+/// A latency split by outcome; `null` for an outcome without samples.
 pub type LatencyByOutcome = PerOutcome<Option<Percentiles>>;
 
 impl<T> PerOutcome<T> {
@@ -52,7 +52,7 @@ impl<T> PerOutcome<T> {
         }
     }
 
-    /// The value of `outcome`, to change it.
+    /// A mutable reference to the value of `outcome`.
     pub const fn get_mut(&mut self, outcome: Outcome) -> &mut T {
         match outcome {
             Outcome::Granted => &mut self.granted,
@@ -66,7 +66,7 @@ impl<T> PerOutcome<T> {
 }
 
 impl PerOutcome<u64> {
-    /// All of them together.
+    /// The sum over all outcomes.
     pub fn total(&self) -> u64 {
         Outcome::ALL.iter().fold(0, |sum, outcome| sum.saturating_add(*self.get(*outcome)))
     }

@@ -1,21 +1,22 @@
-//! Whether something else than the lock was the limit of a trial.
+//! Detects whether something other than the lock was the bottleneck of a trial.
 
 use crate::analysis::window::Window;
 use crate::history::trial::{AgentFacts, TrialFacts};
 use crate::stats::percentiles::Percentiles;
 
-/// From this share of a core on, whoever uses it is the limit.
+/// The CPU utilisation, per core, at which a process counts as saturated.
 const BUSY: f64 = 0.9;
-/// A pacer whose lag exceeds this at p99 measures itself, microseconds.
+/// The highest acceptable p99 of the pacer's lag, in microseconds. Beyond it, latencies measure the
+/// load generator instead of the lock.
 pub(crate) const LAG_MAX_US: f64 = 10_000.0;
-/// At least this share of the schedule has to be begun.
+/// The minimum fraction of scheduled operations that must have started.
 const BEGUN_MIN: f64 = 0.99;
 const NANOS_PER_MICRO: f64 = 1e3;
 
-/// Why the load generator was saturated, one reason each; empty if it was not.
+/// The reasons why the load generator was saturated; empty if it was not.
 ///
-/// Each instance has one thread, so an agent is busy when it uses nine tenths of one core per instance. A machine with
-/// fewer cores than instances is busy before that: [`cores`] judges it.
+/// Each instance has one thread, so an agent is saturated at 90% of one core per instance. A
+/// machine with fewer cores than instances saturates earlier, which [`machine`] detects.
 pub(crate) fn generator(
     facts: &TrialFacts,
     window: Window,
@@ -26,9 +27,9 @@ pub(crate) fn generator(
     if let Some(lag) = lag.and_then(|lag| lag.p99).filter(|lag| *lag > LAG_MAX_US) {
         reasons.push(format!("pacer-lag p99 was {:.1}ms", lag / 1e3));
     }
-    // What fell to an agent after its end was nobody's to begin.
-    let whole = !facts.agents.iter().any(AgentFacts::gone);
-    let missed = |scheduled: &u64| whole && (begun as f64) < BEGUN_MIN * *scheduled as f64;
+    // Operations assigned to a dead agent never start, which is not saturation.
+    let all_alive = !facts.agents.iter().any(AgentFacts::gone);
+    let missed = |scheduled: &u64| all_alive && (begun as f64) < BEGUN_MIN * *scheduled as f64;
     if let Some(scheduled) = facts.scheduled.filter(missed) {
         reasons.push(format!("only {begun} of {scheduled} scheduled operations were started"));
     }
@@ -43,7 +44,7 @@ pub(crate) fn agent(agent: &AgentFacts, window: Window) -> Option<String> {
         .then(|| format!("agent {} used {used:.2} of {threads} cores", agent.agent))
 }
 
-/// Whether the witness was saturated: it is single-threaded. `None` if nobody can tell.
+/// Whether the resource store, which is single-threaded, was saturated; `None` if unknown.
 pub(crate) fn witness(facts: &TrialFacts, window: Window) -> Option<bool> {
     let cpu = facts.servers.get("witness")?.cpu_us?;
     Some(cores(cpu, window.length()) >= BUSY)
@@ -54,7 +55,7 @@ pub(crate) fn host(percent: Option<u64>) -> bool {
     percent.is_some_and(|percent| percent as f64 / 100.0 >= BUSY)
 }
 
-/// How many cores `cpu_us` of CPU time are, spent within `window_ns`.
+/// The mean number of cores in use, given `cpu_us` of CPU time within `window_ns`.
 pub(crate) fn cores(cpu_us: u64, window_ns: u64) -> f64 {
     cpu_us as f64 * NANOS_PER_MICRO / window_ns.max(1) as f64
 }

@@ -72,7 +72,7 @@ impl ServiceTally {
     pub(crate) fn count(&mut self, operation: &Operation) {
         let served = operation.was_served(self.lapse);
         self.in_window += u64::from(served && self.window.holds(operation.counted_at()));
-        // Behind a backlog, workers spend the window on operations that were scheduled before it.
+        // With a backlog, workers spend the window on operations that were scheduled before it.
         if operation.op.worker() < self.workers {
             let taken = operation.taken.max(operation.intended);
             self.busy_ns += self.window.share(taken, operation.finished) as f64;
@@ -117,7 +117,8 @@ mod tests {
 
     const MS: Nanos = 1_000_000;
 
-    /// A window of one second with an SLO of 50 ms, in which 1,000 of `offered` operations end as `end` says.
+    /// A one-second window with an SLO of 50 ms. Of `offered` operations 1,000 finish, with the
+    /// outcome and latency that `end` returns.
     fn service(offered: u64, end: impl Fn(u64) -> (Outcome, Nanos)) -> Service {
         let window = Window { start: 0, end: 1000 * MS };
         let mut tally = ServiceTally {

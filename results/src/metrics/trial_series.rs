@@ -1,4 +1,4 @@
-//! A trial second by second.
+//! Time series of a trial.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
