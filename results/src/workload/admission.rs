@@ -1,4 +1,4 @@
-//! Whom a limiter let in and whom it turned away, from the state of its register.
+//! Rate limiter results, computed from the final state of the resource.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -22,7 +22,7 @@ pub struct Admission {
 }
 
 impl Admission {
-    /// What all of `parts` did together; `None` without any.
+    /// Sums `parts`; `None` if there are none.
     pub(crate) fn sum<'a>(parts: impl Iterator<Item = &'a Self>) -> Option<Self> {
         parts.copied().reduce(|sum, more| Self {
             users: sum.users.saturating_add(more.users),
@@ -36,7 +36,7 @@ impl Admission {
     }
 }
 
-/// What a limiter did; `None` for a workload that limits nothing, or if the register could not be read.
+/// `None` if the workload is not a rate limiter, or if the resource could not be read.
 pub(crate) fn admission(history: &History) -> Option<Admission> {
     let sets = history.aftermath.admissions.as_ref().filter(|sets| !sets.is_empty())?;
     let admitted = sets.iter().map(|set| set.admitted.len() as u64).sum();
@@ -54,7 +54,7 @@ pub(crate) fn admission(history: &History) -> Option<Admission> {
     })
 }
 
-/// Refusals at a time when the rule had room.
+/// Counts the requests that were rejected while under the limit.
 fn wrongly_refused(set: &Admissions) -> u64 {
     let mut count = 0;
     replay(set, |decision, left| {

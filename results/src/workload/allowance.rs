@@ -1,4 +1,5 @@
-//! How many a limiter may let in: the three usual rules, replayed over the stamps of its decisions.
+//! Replays a rate limiter's timestamped decisions against a fixed window, sliding log or token
+//! bucket.
 
 use std::collections::VecDeque;
 
@@ -7,14 +8,13 @@ use crate::history::books::{Admissions, Admitted, Algorithm, Rule};
 /// A decision of a limiter.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Decision<'a> {
-    /// Let in.
     Admitted(&'a Admitted),
-    /// Turned away.
     Refused,
 }
 
-/// Goes through the decisions of `set` in order of their stamps, and tells with each how many more the rule allowed
-/// just before it: below 1, there was no room. Of equal stamps, admissions come first: that accuses no refusal.
+/// Calls `each` for every decision of `set` in timestamp order, with the quota that remained just
+/// before it. A quota below 1 means that the limit was reached. On equal timestamps admissions come
+/// first, so that a tie never makes a rejection look wrong.
 pub(crate) fn replay(set: &Admissions, mut each: impl FnMut(Decision<'_>, i64)) {
     let mut admitted: Vec<&Admitted> = set.admitted.iter().collect();
     admitted.sort_by_key(|one| one.stamp_us);
@@ -34,14 +34,15 @@ pub(crate) fn replay(set: &Admissions, mut each: impl FnMut(Decision<'_>, i64)) 
     }
 }
 
-/// What is left of what a rule allows. Asked in order of time; everybody who was let in counts, rightly or not.
+/// The remaining quota under a rule. Must be queried in time order. Every admission uses quota,
+/// even one beyond the limit.
 struct Allowance {
     rule: Rule,
-    /// Fixed: the window, and how many it has let in.
+    /// Fixed window: the index of the current window, and its admissions.
     window: (u64, i64),
-    /// Sliding log: stamps within the last window.
+    /// Sliding log: the timestamps of admissions within the last window.
     recent: VecDeque<u64>,
-    /// Token bucket: tokens times the length of a window, and when that was so.
+    /// Token bucket: tokens multiplied by the window length, and the time of the last refill.
     level: (i128, u64),
 }
 
@@ -51,7 +52,7 @@ impl Allowance {
         Self { rule, window: (0, 0), recent: VecDeque::new(), level: (full, 0) }
     }
 
-    /// How many more may come in at `at`.
+    /// How many more requests may be admitted at `at`.
     fn left(&mut self, at: u64) -> i64 {
         let Rule { algorithm, limit, window_us } = self.rule;
         let window_us = window_us.max(1);
@@ -78,7 +79,7 @@ impl Allowance {
         }
     }
 
-    /// One came in at the time that [`Allowance::left`] was asked for last.
+    /// Records an admission. `at` must be the time last passed to [`Allowance::left`].
     fn admit(&mut self, at: u64) {
         match self.rule.algorithm {
             Algorithm::Fixed => self.window.1 += 1,
@@ -109,8 +110,8 @@ mod tests {
     }
 
     #[test]
-    fn fixed_windows_begin_anew() {
-        // Twice the limit around an edge is what a fixed window allows.
+    fn fixed_window_resets_at_its_boundary() {
+        // A fixed window allows twice the limit around a window boundary.
         assert_eq!(left(Algorithm::Fixed, 2, &[8, 9, 10, 11, 12], &[9]), [2, 1, 0, 2, 1, 0]);
     }
 
@@ -127,9 +128,9 @@ mod tests {
         assert_eq!(left(Algorithm::TokenBucket, 2, &[0, 0, 100, 100, 100], &[]), [2, 1, 2, 1, 0]);
     }
 
-    /// Every stretch that begins and ends with an admission, counted by hand.
+    /// Compares with a brute-force count over every interval between two admissions.
     #[test]
-    fn sliding_log_and_bucket_agree_with_counting_every_stretch() {
+    fn sliding_log_and_bucket_match_brute_force() {
         let mut seed = 7_u64;
         for _ in 0..300 {
             let mut next = |bound: u64| {

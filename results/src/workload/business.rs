@@ -1,4 +1,5 @@
-//! What a workload did to its register, besides selling: one part for each kind of business, of which a workload has one.
+//! Workload-specific results, other than those of sales, rate limiters and caches. Each workload
+//! fills in its own field.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -33,7 +34,8 @@ pub struct Business {
 }
 
 impl Business {
-    /// What the register of a trial shows; what only its operations tell is left out.
+    /// Computes the results that follow from the final state of the resource. Leaves `reading` and
+    /// `reentry` empty, because they need the operations.
     pub(crate) fn of(history: &History) -> Self {
         Self {
             numbers: numbers(history),
@@ -46,7 +48,7 @@ impl Business {
         }
     }
 
-    /// The business of all `parts` together.
+    /// Sums `parts` field by field.
     pub(crate) fn sum<'a>(parts: impl Iterator<Item = &'a Self> + Clone) -> Self {
         Self {
             numbers: Numbers::sum(parts.clone().filter_map(|part| part.numbers)),

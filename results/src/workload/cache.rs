@@ -1,4 +1,4 @@
-//! How well a cache served, from its operations and the state of its register.
+//! Cache results, computed from the operations and the final state of the resource.
 
 use std::collections::HashSet;
 
@@ -37,12 +37,12 @@ pub struct Cache {
     pub stale_overwrites: u64,
 }
 
-/// Reads, while operations come in. What they mean only a cache knows.
+/// Read counters. They are updated for every workload, but meaningful only for a cache.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Reads {
-    /// Served without asking for the lock.
+    /// Served without requesting the lock.
     hits: u64,
-    /// Asked for the lock.
+    /// Requested the lock.
     missed: u64,
     /// Served although the lock was denied.
     stale: u64,
@@ -60,8 +60,8 @@ impl Reads {
     }
 }
 
-/// What a cache did, and how long each reader waited that found the value rebuilt by another one, within `window`;
-/// `None` for a workload that is no cache, or if the register could not be read.
+/// Returns the cache results, and the wait time of each reader within `window` that found the value
+/// already rebuilt. `None` if the workload is not a cache, or if the resource could not be read.
 pub(crate) fn cache(
     history: &History,
     reads: Reads,
@@ -93,7 +93,7 @@ pub(crate) fn cache(
 }
 
 impl Cache {
-    /// All of `caches` together; rates are not known yet.
+    /// Sums `caches` and computes the hit ratio. The caller fills in `reader_wait_us`.
     pub(crate) fn sum<'a>(caches: impl Iterator<Item = &'a Self>) -> Option<Self> {
         let sum = caches.copied().reduce(|sum, more| Self {
             hits: sum.hits.saturating_add(more.hits),

@@ -1,4 +1,4 @@
-//! Runs of scheduled jobs: which ticks were run, more than once, or by nobody.
+//! Scheduled job results: which ticks ran once, more than once, or not at all.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -24,7 +24,7 @@ pub struct Runs {
 }
 
 impl Runs {
-    /// One for all of `parts`; `None` without any.
+    /// Sums `parts`; `None` if there are none.
     pub(crate) fn sum(parts: impl Iterator<Item = Self>) -> Option<Self> {
         parts.reduce(|sum, part| Self {
             ticks: sum.ticks.saturating_add(part.ticks),
@@ -36,7 +36,7 @@ impl Runs {
     }
 }
 
-/// What became of the ticks; `None` for a workload without any, or if the register could not be read.
+/// `None` if the workload has no scheduled jobs, or if the resource could not be read.
 pub(crate) fn runs(history: &History) -> Option<Runs> {
     let jobs = history.aftermath.jobs.as_ref()?;
     Runs::sum(jobs.iter().map(|job| {
@@ -51,7 +51,7 @@ pub(crate) fn runs(history: &History) -> Option<Runs> {
     }))
 }
 
-/// A look at one job.
+/// The analysis of one job's runs.
 #[derive(Default)]
 pub(crate) struct Review {
     /// Ticks for which a run took effect.
@@ -62,11 +62,11 @@ pub(crate) struct Review {
     pub(crate) doubled: Vec<Doubled>,
 }
 
-/// A run too many.
+/// A duplicate run of a tick.
 pub(crate) struct Doubled {
-    /// One that ran before.
+    /// An earlier run of the same tick.
     pub(crate) first: Run,
-    /// The one too many.
+    /// The duplicate.
     pub(crate) again: Run,
     /// Whether both ran at once.
     pub(crate) overlapping: bool,
@@ -82,7 +82,7 @@ impl Review {
         marks.sort_by_key(|run| run.ended);
         let mut review = Self::default();
         for runs in by_tick.values() {
-            review.tick(runs, history, |run| set_back(run, &marks, history));
+            review.tick(runs, history, |run| read_rolled_back_marker(run, &marks, history));
         }
         let span = by_tick.first_key_value().zip(by_tick.last_key_value());
         let span = span.map_or(0, |((first, _), (last, _))| (last - first).saturating_add(1));
@@ -90,8 +90,9 @@ impl Review {
         review
     }
 
-    /// Judges the runs of one tick. Those of callers that were cut short may have taken effect, and accuse nobody; nor
-    /// does a run that is `excused`.
+    /// Checks the runs of one tick. An interrupted run may have taken effect, but never counts as a
+    /// duplicate or as the original of one. A run that overlaps no other is also skipped if it is
+    /// `excused`.
     fn tick(&mut self, runs: &[Run], history: &History, excused: impl Fn(&Run) -> bool) {
         let effective: Vec<&Run> = runs.iter().filter(|run| run.ended.is_some()).collect();
         self.ticks += u64::from(!effective.is_empty());
@@ -118,9 +119,10 @@ fn overlap(earlier: &Run, again: &Run) -> bool {
     earlier.ended.is_some_and(|ended| again.begun < ended)
 }
 
-/// Whether the mark that `run` read had been set back by a caller that was cut short, whose write may have been under
-/// way for any length of time. `marks` are the runs in the order in which they marked their ticks done.
-fn set_back(run: &Run, marks: &[&Run], history: &History) -> bool {
+/// Whether `run` read a last-completed-tick marker that an interrupted client had rolled back. Such
+/// a client's write can arrive arbitrarily late. `marks` are the runs in the order in which they
+/// wrote the marker.
+fn read_rolled_back_marker(run: &Run, marks: &[&Run], history: &History) -> bool {
     let before = marks.partition_point(|mark| mark.ended.is_some_and(|ended| ended < run.begun));
     let read = before.checked_sub(1).and_then(|place| marks.get(place));
     read.is_some_and(|mark| mark.tick < run.tick && history.interrupted(mark.op))

@@ -1,4 +1,5 @@
-//! Locks that are let lapse on purpose, so that the lock itself is a limit: one grant per key and window.
+//! Locks used as rate limiters: they are left to expire, which allows one acquisition per key and
+//! window.
 
 use std::collections::HashMap;
 
@@ -9,22 +10,22 @@ use crate::history::event::{Nanos, OpId};
 use crate::history::hold::Hold;
 use crate::hosts::drift;
 
-/// How much later than told a server may end a key: it counts in milliseconds, and looks when it is asked.
+/// How late a server may expire a key: it has millisecond resolution and expires keys lazily.
 const SLACK: Nanos = 2_000_000;
 
-/// Two grants of one key that were certainly less than a window apart.
+/// Two acquisitions of one key that were definitely less than a window apart.
 pub(crate) struct Pair<'a> {
     pub(crate) earlier: &'a Hold,
     pub(crate) later: &'a Hold,
-    /// At most so far apart, nanoseconds.
+    /// Upper bound on the time between them, nanoseconds.
     pub(crate) apart: Nanos,
 }
 
-/// Each admission of `set` whose grant was certainly less than a window away from that of an earlier one, with that
-/// one. A grant was given between its request and its answer, whatever any clock but the callers' says.
+/// Pairs each admission of `set` with an earlier one that was definitely less than a window away,
+/// if there is one. Uses only client clocks: a lock was granted between its request and its reply.
 pub(crate) fn too_close<'a>(history: &'a History, set: &Admissions) -> Vec<Pair<'a>> {
     let window = set.rule.window_us.saturating_mul(1_000);
-    // The clocks of two processors may differ by as much.
+    // The clocks of two CPUs can differ by this much.
     let mut step = history.host.clock_step_back_ns;
     if history.clocks.is_distributed() {
         step = step.saturating_add(history.clocks.widest + drift(window));
@@ -42,25 +43,26 @@ pub(crate) fn too_close<'a>(history: &'a History, set: &Admissions) -> Vec<Pair<
     pairs
 }
 
-/// How far two grants were apart at most.
+/// Upper bound on the time between two acquisitions.
 fn apart(one: &Hold, other: &Hold) -> Nanos {
     let forth = other.start.saturating_sub(one.request_sent());
     forth.max(one.start.saturating_sub(other.request_sent()))
 }
 
-/// The grants behind the admissions of `set`.
+/// The holds of the admitted operations of `set`.
 fn admitted<'a>(history: &'a History, set: &Admissions) -> Vec<&'a Hold> {
     let holds = history.holds_of(set.key);
     let by_op: HashMap<OpId, &Hold> = holds.iter().map(|hold| (hold.op, hold)).collect();
     set.admitted.iter().filter_map(|one| by_op.get(&one.op).copied()).collect()
 }
 
-/// Grants of the key of `set` that somebody else asked for while they were in force.
+/// Counts the holds of the key of `set` during which another client requested it.
 pub(crate) fn wanted(history: &History, set: &Admissions) -> u64 {
     history.holds_of(set.key).iter().filter(|hold| hold.contended).count() as u64
 }
 
-/// Denials, and how many of them came although no grant of their key, certain or perhaps, could still be in force.
+/// Returns the number of denials, and how many of them were wrong: no definite or possible
+/// acquisition of the key could still have been in force.
 pub(crate) fn denials(history: &History, window: Nanos) -> (u64, u64) {
     let (mut denied, mut wrongly) = (0, 0);
     for waits in history.waits.chunk_by(|a, b| a.key == b.key) {
@@ -78,7 +80,7 @@ pub(crate) fn denials(history: &History, window: Nanos) -> (u64, u64) {
     (denied, wrongly)
 }
 
-/// When grants of one key were perhaps in force, by begin.
+/// The intervals in which one key may have been locked, sorted by start.
 fn in_force(holds: &[Hold], waits: &[Wait], window: Nanos) -> Vec<Wait> {
     let until = |answered: Nanos| answered.saturating_add(window).saturating_add(SLACK);
     let granted = holds.iter().map(|hold| Wait {
@@ -113,14 +115,14 @@ mod tests {
             unanswered: false,
         };
         let ms = 1_000_000;
-        // Perhaps granted at 0 to 1 ms for 10 ms; denied at 5, 12 and 20 ms.
+        // Possibly acquired between 0 and 1 ms, for 10 ms; denied at 5, 12 and 20 ms.
         let waits =
             vec![wait(0, ms, true), wait(5 * ms, 6 * ms, false), wait(12 * ms, 13 * ms, false)];
         let mut history = History { waits, ..History::default() };
         assert_eq!(denials(&history, 10 * ms), (2, 0));
         history.waits.push(wait(20 * ms, 21 * ms, false));
         assert_eq!(denials(&history, 10 * ms), (3, 1));
-        // One that died unheard may have been granted the lock much later.
+        // The request of a client that died without a reply may have been granted much later.
         history.waits[0].unanswered = true;
         assert_eq!(denials(&history, 10 * ms), (3, 0));
     }

@@ -1,5 +1,5 @@
-//! Writes of callers that were cut short. They may have been under way for any length of time, and arrive when the lock
-//! rightly is somebody else's: what they spoil is held against nobody.
+//! Late writes of interrupted clients. Such a write can arrive arbitrarily late, when another
+//! client legitimately holds the lock, so the anomalies that it causes are not violations.
 
 use std::collections::HashMap;
 
@@ -8,8 +8,8 @@ use crate::history::books::Pool;
 use crate::history::event::OpId;
 use crate::history::hold::Hold;
 
-/// What the next caller may have read in a register: what was last written by one that came to its own end, or what
-/// callers that were cut short have written since.
+/// The values that the next client may legitimately read from a resource: the last write of an
+/// uninterrupted operation, and any later writes of interrupted ones.
 #[derive(Debug)]
 pub(crate) struct Current<T>(Vec<T>);
 
@@ -18,11 +18,11 @@ impl<T: PartialEq> Current<T> {
         Self(vec![state])
     }
 
-    /// Whether the write of `left` by a caller that had `seen` something follows from what may have been current. One that
-    /// was `cut_short` is not asked.
-    pub(crate) fn follows(&mut self, (seen, left): (T, T), cut_short: bool) -> bool {
-        let follows = cut_short || self.0.contains(&seen);
-        if !cut_short {
+    /// Records a write of `left` by a client that had read `seen`, and returns whether `seen` could
+    /// have been current. Always true for an `interrupted` client.
+    pub(crate) fn follows(&mut self, (seen, left): (T, T), interrupted: bool) -> bool {
+        let follows = interrupted || self.0.contains(&seen);
+        if !interrupted {
             self.0.clear();
         }
         self.0.push(left);
@@ -30,8 +30,9 @@ impl<T: PartialEq> Current<T> {
     }
 }
 
-/// How many takings the counter of `pool` may have forgotten through writes that were under way: each undoes what was taken
-/// since its caller had read, and is undone itself by a holder who had read before it arrived.
+/// Upper bound on the decrements of `pool` that late writes may have lost. Each late write undoes
+/// the decrements since its client's read, and can itself be undone by a holder that read before it
+/// arrived.
 pub(crate) fn forgotten(history: &History, pool: &Pool) -> u64 {
     let late = || pool.takings.iter().enumerate().filter(|(_, op)| history.interrupted(**op));
     if late().next().is_none() {
@@ -51,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whoever_reads_before_or_after_a_late_write_is_innocent() {
+    fn read_before_or_after_a_late_write_is_valid() {
         let late = || {
             let mut current = Current::new(900);
             assert!(current.follows((500, 501), true));

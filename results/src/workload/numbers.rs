@@ -1,4 +1,5 @@
-//! Serial numbers: which were used twice or out of order, which never, and what of that a death explains.
+//! Serial number results: duplicates, reordering and gaps, and which gaps interrupted clients
+//! explain.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -26,7 +27,7 @@ pub struct Numbers {
 }
 
 impl Numbers {
-    /// One for all of `parts`; `None` without any.
+    /// Sums `parts`; `None` if there are none.
     pub(crate) fn sum(parts: impl Iterator<Item = Self>) -> Option<Self> {
         parts.reduce(|sum, part| Self {
             drawn: sum.drawn.saturating_add(part.drawn),
@@ -38,7 +39,7 @@ impl Numbers {
     }
 }
 
-/// What became of the numbers; `None` for a workload without any, or if the register could not be read.
+/// `None` if the workload has no serial numbers, or if the resource could not be read.
 pub(crate) fn numbers(history: &History) -> Option<Numbers> {
     let serials = history.aftermath.serials.as_ref()?;
     Numbers::sum(serials.iter().map(|series| {
@@ -53,14 +54,15 @@ pub(crate) fn numbers(history: &History) -> Option<Numbers> {
     }))
 }
 
-/// A look at one series.
+/// The analysis of one series of numbers.
 pub(crate) struct Review {
-    /// Draws that did not know the one before, and uses in another order than the draws, by operations that came to
-    /// their end.
+    /// Allocations that missed the previous one, and numbers used out of allocation order. Excludes
+    /// interrupted operations.
     pub(crate) out_of_order: Vec<Numbered>,
-    /// Draws of numbers that were never used, by operations that came to their end; one per number.
+    /// Numbers that an uninterrupted operation allocated but that were never used; one entry per
+    /// number.
     pub(crate) gaps: Vec<Numbered>,
-    /// Numbers never used that only operations drew which did not come to their end.
+    /// Unused numbers that only interrupted operations allocated.
     pub(crate) torn: u64,
 }
 
@@ -69,10 +71,10 @@ impl Review {
         let used: HashSet<u64> = series.issued.iter().map(|used| used.number).collect();
         let mut unused: BTreeMap<u64, Option<OpId>> = BTreeMap::new();
         for drawn in series.drawn.iter().filter(|drawn| !used.contains(&drawn.number)) {
-            let guilty = unused.entry(drawn.number).or_default();
-            *guilty = guilty.or((!history.interrupted(drawn.op)).then_some(drawn.op));
+            let offending = unused.entry(drawn.number).or_default();
+            *offending = offending.or((!history.interrupted(drawn.op)).then_some(drawn.op));
         }
-        let torn = unused.values().filter(|guilty| guilty.is_none()).count() as u64;
+        let torn = unused.values().filter(|offending| offending.is_none()).count() as u64;
         let gaps = unused.into_iter().filter_map(|(number, op)| Some(Numbered { number, op: op? }));
         Self { out_of_order: out_of_order(series, history), gaps: gaps.collect(), torn }
     }
@@ -81,22 +83,22 @@ impl Review {
 fn out_of_order(series: &Series, history: &History) -> Vec<Numbered> {
     let mut next = Current::new(1);
     let mut places: HashMap<OpId, usize> = HashMap::new();
-    let mut guilty = Vec::new();
+    let mut offending = Vec::new();
     for (place, drawn) in series.drawn.iter().enumerate() {
         places.insert(drawn.op, place);
         let step = (drawn.number, drawn.number.saturating_add(1));
         if !next.follows(step, history.interrupted(drawn.op)) {
-            guilty.push(*drawn);
+            offending.push(*drawn);
         }
     }
-    let stale: HashSet<OpId> = guilty.iter().map(|drawn| drawn.op).collect();
+    let stale: HashSet<OpId> = offending.iter().map(|drawn| drawn.op).collect();
     let mut latest = None;
     for used in series.issued.iter().filter(|used| !history.interrupted(used.op)) {
         let place = places.get(&used.op).copied();
         if place < latest && !stale.contains(&used.op) {
-            guilty.push(*used);
+            offending.push(*used);
         }
         latest = latest.max(place);
     }
-    guilty
+    offending
 }

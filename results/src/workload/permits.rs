@@ -1,4 +1,4 @@
-//! Permits: how many were out at the same time, and how many are there in the end.
+//! Semaphore results: the peak number of permits in use, and how many remain at the end.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -28,7 +28,7 @@ pub struct Permits {
 }
 
 impl Permits {
-    /// One for all of `parts`; `None` without any.
+    /// Merges `parts`; `None` if there are none.
     pub(crate) fn sum(parts: impl Iterator<Item = Self>) -> Option<Self> {
         let add = |one: Option<u64>, other: Option<u64>| Some(one?.saturating_add(other?));
         parts.reduce(|sum, part| Self {
@@ -40,7 +40,7 @@ impl Permits {
     }
 }
 
-/// What became of the permits; `None` for a workload that wants none.
+/// `None` if the workload uses no permits.
 pub(crate) fn permits(history: &History) -> Option<Permits> {
     let pools = history.aftermath.permits.as_ref()?;
     let mut most = 0;
@@ -59,10 +59,10 @@ pub(crate) fn permits(history: &History) -> Option<Permits> {
     Some(sum.unwrap_or_default())
 }
 
-/// Those who hold a permit, by when they certainly do no longer.
+/// The current permit holders, with the earliest end of a definite hold on top.
 pub(crate) type Inside<'a> = BinaryHeap<Reverse<Ending<'a>>>;
 
-/// A hold, in the order of the ends.
+/// A hold, ordered by its end.
 #[derive(Clone, Copy)]
 pub(crate) struct Ending<'a>(pub(crate) &'a Hold);
 
@@ -92,10 +92,11 @@ impl Ord for Ending<'_> {
     }
 }
 
-/// Goes through the definite holds of one key, in order of their start, and hands each to `see` together with all that
-/// lasted for more than `epsilon` beside it from then on, itself among them. Shorter holds prove nothing.
+/// Sweeps over the definite holds of one key in start order. Calls `see` with each hold and all
+/// holds that last more than `epsilon` past its start, including itself. Holds no longer than
+/// `epsilon` prove nothing and are skipped.
 ///
-/// The most that were out at one time were so when one of them began: so nothing is missed in between.
+/// Concurrency can only peak at the start of a hold, so no maximum is missed.
 pub(crate) fn sweep<'a>(
     holds: &'a [Hold],
     epsilon: Nanos,
@@ -114,11 +115,11 @@ pub(crate) fn sweep<'a>(
     }
 }
 
-/// Those who are at a resource, by the step in which they go.
+/// The operations inside a resource, with the earliest exit sequence number on top.
 pub(crate) type Visitors = BinaryHeap<Reverse<(u32, OpId)>>;
 
-/// Goes through the visits under `holds`, in the order of the witness's steps, and hands each to `see` together with those
-/// who were there already. One that never came to its end counts for nobody.
+/// Sweeps over the resource accesses of `holds` in the resource store's sequence order. Calls `see`
+/// with each one and the operations already inside. Accesses that never finished are ignored.
 pub(crate) fn visit<'a>(holds: &'a [Hold], mut see: impl FnMut(&'a Hold, &Visitors)) {
     let mut visits: Vec<&Hold> =
         holds.iter().filter(|hold| hold.entered != 0 && hold.wrote > hold.entered).collect();
@@ -133,8 +134,9 @@ pub(crate) fn visit<'a>(holds: &'a [Hold], mut see: impl FnMut(&'a Hold, &Visito
     }
 }
 
-/// How many holds were granted while more operations wanted or had a permit than there are: the chances to give out one too
-/// many. `None` if there seem to be some, and none can be ordered across hosts.
+/// Counts the opportunities to over-issue a permit: acquisitions made while more operations wanted
+/// or held a permit than `limit`. `None` if there seem to be some, but none can be ordered across
+/// hosts.
 pub(crate) fn scarce(history: &History, limit: u32) -> Option<u64> {
     let (clocks, limit) = (&history.clocks, limit as usize);
     let (mut estimated, mut resolved) = (0, 0);
@@ -158,7 +160,8 @@ pub(crate) fn scarce(history: &History, limit: u32) -> Option<u64> {
     (resolved > 0 || estimated == 0).then_some(resolved)
 }
 
-/// Counts the others that wanted or had a permit from `margin` before the start of a hold until `margin` after it.
+/// Returns a function that counts the other operations that wanted or held a permit from `margin`
+/// before the start of a hold until `margin` after it.
 fn rivals(holds: &[Hold], waits: &[Wait], margin: Nanos) -> impl Fn(&Hold) -> usize {
     let certain =
         move |from: Nanos, to: Nanos| from.saturating_add(margin)..=to.saturating_sub(margin);
@@ -175,8 +178,8 @@ fn rivals(holds: &[Hold], waits: &[Wait], margin: Nanos) -> impl Fn(&Hold) -> us
     }
 }
 
-/// How many permits of one key may be gone through no fault of the lock: whoever died, was cancelled or got no answer may
-/// have one still.
+/// How many permits of `key` may be missing without a defect in the lock. A client that died, was
+/// cancelled or got no reply may still hold one.
 pub(crate) fn excused(history: &History, key: u32) -> u64 {
     let holds = history.holds.iter().filter(|hold| hold.key == key);
     let kept = holds.filter(|hold| hold.release == NO_RELEASE || history.interrupted(hold.op));

@@ -1,4 +1,4 @@
-//! Documents that many read and few write: how readers and writers fared, and what they spoilt for each other.
+//! Results of the read-mostly document workload: rates, wait times, torn reads and lost updates.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -28,7 +28,7 @@ pub struct Reading {
 }
 
 impl Reading {
-    /// One for all of `parts`, one per trial; `None` without any. Waits are not known yet.
+    /// Merges `parts`, one per trial; `None` if there are none. The caller fills in the wait times.
     pub(crate) fn sum(parts: impl Iterator<Item = Self> + Clone) -> Option<Self> {
         let trials = parts.clone().count() as f64;
         let sum = parts.reduce(|sum, part| Self {
@@ -46,7 +46,7 @@ impl Reading {
     }
 }
 
-/// How long readers and writers waited, each in vain or not.
+/// Wait times of readers and writers, whether or not they acquired the lock.
 #[derive(Debug, Default)]
 pub(crate) struct Waits {
     pub(crate) readers: Vec<Nanos>,
@@ -60,7 +60,8 @@ impl Waits {
     }
 }
 
-/// How readers and writers fared within `window`; `None` for a workload without documents, or if they could not be read.
+/// Reader and writer results within `window`; `None` if the workload has no documents, or if they
+/// could not be read.
 pub(crate) fn reading(history: &History, window: Window) -> Option<(Reading, Waits)> {
     let documents = history.aftermath.documents.as_ref()?;
     let granted = || history.holds.iter().filter(|hold| window.holds(hold.start));
@@ -88,15 +89,15 @@ pub(crate) fn reading(history: &History, window: Window) -> Option<(Reading, Wai
     Some((reading, waits))
 }
 
-/// A revision that was made from one that was no longer current, and the one that had replaced that.
+/// A lost update: a revision based on a stale one, and the revision that it overwrote.
 pub(crate) struct Undone {
-    /// The later one.
+    /// The revision based on a stale read.
     pub(crate) revision: Revision,
-    /// The one that it undid; `None` if it was made from what never was.
+    /// The overwritten revision; `None` if this was the first write and its base never existed.
     pub(crate) before: Option<Revision>,
 }
 
-/// The revisions of `document` that undid another, by operations that came to their own end.
+/// The lost updates of `document`, excluding writes of interrupted operations.
 pub(crate) fn undone(document: &Document, history: &History) -> Vec<Undone> {
     let (mut current, mut before) = (Current::new(0), None);
     let mut undone = Vec::new();

@@ -1,34 +1,36 @@
-//! Rebuilds of cached values beyond the first of their epoch, and what excuses them.
+//! Finds and classifies duplicate rebuilds: those after the first of a cache entry's epoch.
 
 use std::collections::BTreeMap;
 
 use crate::analysis::checker::History;
 use crate::history::books::{CacheEntry, Rebuild};
 
-/// How a rebuild stands to those of the same epoch that began before it.
+/// How a rebuild relates to the earlier rebuilds of the same epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// One of them was certainly still being made.
+    /// One of them was definitely still in progress.
     Concurrent,
-    /// One of them had been written.
+    /// One of them had already written its value.
     Serial,
-    /// They had ended without a value, or nobody knows how or when they ended.
+    /// They ended without a value, or their outcome or end time is unknown. Not a violation.
     Excused,
 }
 
-/// A rebuild that was not the first.
+/// A duplicate rebuild, `again`, and an earlier one of the same epoch, `first`.
 pub(crate) struct Duplicate<'a> {
     pub(crate) kind: Kind,
     pub(crate) first: &'a Rebuild,
     pub(crate) again: &'a Rebuild,
 }
 
-/// Every rebuild of `entry` beyond the first of its epoch, in order. Those of callers that were cut short may have been under
-/// way for any length of time: they accuse nobody, and where one set the value back, its epochs come again.
+/// Returns every rebuild of `entry` after the first of its epoch, in order.
+///
+/// The write of an interrupted client can arrive arbitrarily late, so it is never evidence of a
+/// violation. If it rolled the value back, the later epochs are legitimately rebuilt again.
 pub(crate) fn duplicates<'a>(entry: &'a CacheEntry, history: &History) -> Vec<Duplicate<'a>> {
     let late = |rebuild: &Rebuild| history.interrupted(rebuild.op);
-    let set_back = entry.rebuilds.iter().filter(|one| one.overwrote && late(one));
-    let set_back: Vec<u64> = set_back.filter_map(|one| one.ended).collect();
+    let rollbacks = entry.rebuilds.iter().filter(|one| one.overwrote && late(one));
+    let rollbacks: Vec<u64> = rollbacks.filter_map(|one| one.ended).collect();
     let mut by_epoch: BTreeMap<u64, Vec<&Rebuild>> = BTreeMap::new();
     for rebuild in &entry.rebuilds {
         by_epoch.entry(rebuild.epoch).or_default().push(rebuild);
@@ -39,10 +41,11 @@ pub(crate) fn duplicates<'a>(entry: &'a CacheEntry, history: &History) -> Vec<Du
         for (place, again) in rebuilds.iter().copied().enumerate().skip(1) {
             let before = rebuilds[..place].iter().copied();
             let certain = before.filter(|one| !late(one) && !late(again));
-            let under_way = certain.clone().find(|one| one.ended.is_some_and(|e| e > again.began));
-            let stands = |from| !set_back.iter().any(|at| (from..again.began).contains(at));
+            let in_progress =
+                certain.clone().find(|one| one.ended.is_some_and(|e| e > again.began));
+            let stands = |from| !rollbacks.iter().any(|at| (from..again.began).contains(at));
             let written = certain.clone().find(|one| one.written && one.ended.is_some_and(stands));
-            let (kind, first) = match (under_way, written) {
+            let (kind, first) = match (in_progress, written) {
                 (Some(first), _) => (Kind::Concurrent, first),
                 (None, Some(first)) => (Kind::Serial, first),
                 (None, None) => (Kind::Excused, rebuilds[0]),
@@ -58,7 +61,7 @@ mod tests {
     use super::*;
     use crate::history::event::OpId;
 
-    /// Each operation has the number of the step in which it began; that of 9 was cut short.
+    /// Each operation's id is the sequence number at which it began. Operation 9 was interrupted.
     fn kinds(rebuilds: &[(u64, u64, Option<u64>, bool)]) -> Vec<Kind> {
         let rebuild = |&(epoch, began, ended, written)| Rebuild {
             op: OpId(began),
@@ -84,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn duplicates_are_told_apart() {
+    fn duplicates_are_classified_as_concurrent_or_serial() {
         let (first, again) = ((0, 1, Some(4), true), (0, 3, Some(6), true));
         assert_eq!(kinds(&[first, again]), [Kind::Concurrent]);
         assert_eq!(kinds(&[(0, 1, Some(2), true), again]), [Kind::Serial]);
@@ -95,12 +98,12 @@ mod tests {
         let again = (0, 3, Some(6), true);
         assert_eq!(kinds(&[(0, 1, Some(2), false), again]), [Kind::Excused], "it gave up");
         assert_eq!(kinds(&[(0, 1, None, false), again]), [Kind::Excused], "it died");
-        // It gave up only when the other one was at it.
+        // The first rebuild was abandoned only after the second had begun.
         assert_eq!(kinds(&[(0, 1, Some(4), false), again]), [Kind::Concurrent]);
     }
 
     #[test]
-    fn what_arrives_late_of_one_that_was_cut_short_accuses_nobody() {
+    fn late_write_of_an_interrupted_rebuild_is_excused() {
         let late = (0, 9, Some(14), true);
         assert_eq!(kinds(&[late, (0, 12, Some(16), true)]), [Kind::Excused], "it had left");
         let again = |began| [(1, 10, Some(12), true), late, (1, began, Some(20), true)];

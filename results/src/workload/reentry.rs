@@ -1,4 +1,4 @@
-//! Callers that take the lock which they hold: whether it lets them in, or makes them wait for themselves.
+//! Reentrant acquires: whether a holder re-enters its lock or blocks on it.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -21,7 +21,7 @@ pub struct Reentry {
 }
 
 impl Reentry {
-    /// One for all of `parts`; `None` without any. Waits are not known yet.
+    /// Sums `parts`; `None` if there are none. The caller fills in `wait_us`.
     pub(crate) fn sum(parts: impl Iterator<Item = Self>) -> Option<Self> {
         parts.reduce(|sum, part| Self {
             entered: sum.entered.saturating_add(part.entered),
@@ -31,7 +31,8 @@ impl Reentry {
         })
     }
 
-    /// Takes `operation` into account, if it asked again and was answered; how long that took.
+    /// Adds the reentrant acquire of `operation` to `sum` and returns its latency; `None` if there
+    /// was none or it did not return.
     pub(crate) fn count(sum: &mut Option<Self>, operation: &Operation) -> Option<Nanos> {
         let again = operation.again.filter(|again| again.called != 0 && again.returned != 0)?;
         let sum = sum.get_or_insert_default();

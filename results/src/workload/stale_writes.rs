@@ -1,4 +1,4 @@
-//! Writes of holders who came after a later one: what the register took of them, and what its fence turned away.
+//! Stale writes: how many the resource accepted, and how many fencing rejected.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Transfers between accounts: which writes overwrote another, which transfers are there by half, what is missing.
+//! Account transfer results: lost updates, half-applied transfers and missing money.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ pub struct Transfers {
 }
 
 impl Transfers {
-    /// One for all of `parts`; `None` without any.
+    /// Sums `parts`; `None` if there are none.
     pub(crate) fn sum(parts: impl Iterator<Item = Self>) -> Option<Self> {
         parts.reduce(|sum, part| Self {
             made: sum.made.saturating_add(part.made),
@@ -35,7 +35,7 @@ impl Transfers {
     }
 }
 
-/// What became of the money; `None` for a workload without accounts, or if the registers could not be read.
+/// `None` if the workload has no accounts, or if they could not be read.
 pub(crate) fn transfers(history: &History) -> Option<Transfers> {
     let accounts = history.aftermath.accounts.as_ref().filter(|accounts| !accounts.is_empty())?;
     let review = Review::of(accounts, history);
@@ -48,24 +48,25 @@ pub(crate) fn transfers(history: &History) -> Option<Transfers> {
     })
 }
 
-/// A look at all accounts.
+/// The analysis of all accounts.
 pub(crate) struct Review {
     made: u64,
-    /// Breaks in the chain of balances, those by operations that did not come to their end apart.
+    /// Balances that do not follow from the previous one. Excludes writes of interrupted
+    /// operations.
     pub(crate) overwritten: Vec<Overwritten>,
-    /// Operations that came to their end and made only one half of their transfer.
+    /// Uninterrupted operations that applied only one side of their transfer.
     pub(crate) halves: Vec<OpId>,
-    /// Halves of operations that did not come to their end.
+    /// Half-applied transfers of interrupted operations.
     pub(crate) torn: u64,
 }
 
-/// A break in the chain of balances of one account.
+/// A balance of one account that does not follow from the previous one.
 pub(crate) struct Overwritten {
-    /// Place of the account.
+    /// Index of the account.
     pub(crate) account: usize,
-    /// The write whose balance was forgotten; `None` if it was the balance at the beginning.
+    /// The write that was lost; `None` if it was the initial balance.
     pub(crate) before: Option<Move>,
-    /// The write that did not know of it; `None` if the register itself holds something else in the end.
+    /// The write that ignored it; `None` if the mismatch is in the account's final balance.
     pub(crate) after: Option<Move>,
 }
 
@@ -89,7 +90,8 @@ impl Review {
     }
 }
 
-/// Follows the balances of `account` and tells of each that does not follow from the one before.
+/// Replays the writes of `account`, and calls `broken` for each balance that does not follow from
+/// the previous one.
 fn chain(account: &Account, history: &History, mut broken: impl FnMut(Option<Move>, Option<Move>)) {
     let (mut current, mut before) = (Current::new(account.initial), None);
     for step in &account.moves {

@@ -1,4 +1,4 @@
-//! Transitions of orders: which left a state that was not current.
+//! Order state results: transitions made from a stale state.
 
 use std::collections::HashMap;
 
@@ -21,7 +21,7 @@ pub struct Transitions {
 }
 
 impl Transitions {
-    /// One for all of `parts`; `None` without any.
+    /// Sums `parts`; `None` if there are none.
     pub(crate) fn sum(parts: impl Iterator<Item = Self>) -> Option<Self> {
         parts.reduce(|sum, part| Self {
             orders: sum.orders.saturating_add(part.orders),
@@ -31,7 +31,7 @@ impl Transitions {
     }
 }
 
-/// What became of the orders; `None` for a workload without any, or if the register could not be read.
+/// `None` if the workload has no order states, or if the resource could not be read.
 pub(crate) fn transitions(history: &History) -> Option<Transitions> {
     let files = history.aftermath.orders.as_ref()?;
     Transitions::sum(files.iter().map(|file| {
@@ -41,18 +41,17 @@ pub(crate) fn transitions(history: &History) -> Option<Transitions> {
     }))
 }
 
-/// A look at one file.
+/// The analysis of the orders under one lock key.
 pub(crate) struct Review {
     orders: u64,
-    /// Transitions from a state that was not current, by operations that came to their end.
+    /// Transitions from a stale state. Excludes interrupted operations.
     pub(crate) stale: Vec<Stale>,
 }
 
 /// A transition from a state that was not current.
 pub(crate) struct Stale {
-    /// The transition.
     pub(crate) step: Transition,
-    /// The transition that had made another state current; `None` if there was none yet.
+    /// The order's previous transition; `None` if there was none.
     pub(crate) before: Option<Transition>,
 }
 
