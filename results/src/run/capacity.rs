@@ -117,7 +117,7 @@ pub struct ProbeResult {
     pub backlog_grew: bool,
     /// Whether it had a counted violation.
     pub violated: bool,
-    /// Whether it met the SLO without either.
+    /// Whether it met the SLO with no growing backlog and no violation.
     pub passed: bool,
 }
 
@@ -199,7 +199,7 @@ pub enum Scalability {
 }
 
 impl Bottleneck {
-    /// Whether it belongs to the test set-up, so that the lock may take more.
+    /// Whether it is part of the test set-up, in which case the lock's capacity may be higher.
     pub(crate) const fn is_setup(self) -> bool {
         !matches!(self, Self::HotKey | Self::ServerCpu | Self::Fsync | Self::Violation | Self::Slo)
     }

@@ -1,4 +1,4 @@
-//! One point of the matrix, as results name it.
+//! The identity of a cell, one point of the test matrix.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -36,27 +36,28 @@ pub struct CellHead {
 }
 
 impl CellHead {
-    /// The strategy as the id names it: with the options in which it differs from others of the same name.
+    /// The strategy's label in the cell id: its name, plus the options that distinguish it from
+    /// others of that name.
     pub(crate) fn strategy_label(&self) -> &str {
         self.label(0, &self.strategy)
     }
 
-    /// The workload as the id names it.
+    /// The workload's label in the cell id.
     pub(crate) fn workload_label(&self) -> &str {
         self.label(1, &self.workload)
     }
 
-    /// The load as the id names it.
+    /// The load's label in the cell id.
     pub(crate) fn load_label(&self) -> &str {
         self.label(2, &self.load)
     }
 
-    /// The fault as the id names it.
+    /// The fault's label in the cell id.
     pub(crate) fn fault_label(&self) -> &str {
         self.label(5, &self.fault)
     }
 
-    /// An id is made of the labels of the axes with dots between them, in which there are none.
+    /// An id is the labels of the axes joined by dots. Labels contain no dots.
     fn label<'h>(&'h self, place: usize, name: &'h str) -> &'h str {
         let label = self.id.split('.').nth(place);
         label.filter(|label| label.starts_with(name)).unwrap_or(name)

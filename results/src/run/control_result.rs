@@ -1,4 +1,4 @@
-//! What became of a control of a run.
+//! The result of a control: a strategy with a known verdict, run to validate the checkers.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -25,12 +25,12 @@ pub struct ControlResult {
 }
 
 impl ControlResult {
-    /// Whether it gave the right answer.
+    /// Whether it got the expected verdict.
     pub fn right(&self) -> bool {
         self.verdict == Some(self.expected)
     }
 
-    /// Whether it gave the wrong answer; one that was not run, or was cut off, gave none.
+    /// Whether it got the opposite verdict. False if it was not run or was inconclusive.
     pub fn wrong(&self) -> bool {
         matches!(self.verdict, Some(Verdict::Valid | Verdict::Violated)) && !self.right()
     }

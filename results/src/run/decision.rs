@@ -31,7 +31,7 @@ pub struct Candidate {
     pub served: Option<f64>,
     /// Its longest time in the recovery rows that all strategies ran; `null` if a key never recovered.
     pub recovery: Option<Span>,
-    /// Whether it meets all gates; `null` if none concerns it.
+    /// Whether it meets all gates; `null` if none applies to it.
     pub requirements: Option<GateOutcome>,
     /// The gates that it is not shown to meet.
     pub unmet: Vec<Unmet>,
@@ -71,7 +71,7 @@ pub struct Row {
 pub struct Entry {
     /// The id of its cell; `null` if the strategy has none under this condition.
     pub cell: Option<String>,
-    /// The result for people.
+    /// The result as human-readable text.
     pub text: String,
     /// The metric; for safety, the injections with that result. `null` if there is only a lower bound.
     pub value: Option<f64>,

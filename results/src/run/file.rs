@@ -1,4 +1,4 @@
-//! `run.json` on disk: written whole, read with distrust, described by a JSON Schema.
+//! Reads `run.json` as untrusted input, writes it atomically, and generates its JSON Schema.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -16,45 +16,45 @@ const SIZE_MAX: u64 = 256 << 20;
 /// The most cells, controls or gates that are read.
 const ENTRIES_MAX: usize = 100_000;
 
-/// A result of a run that cannot be read or written.
+/// A run result cannot be read or written.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RunFileError {
     /// The file cannot be read or written.
     #[error("{path}")]
     File {
-        /// Which.
+        /// The file.
         path: PathBuf,
-        /// What the system says.
+        /// The I/O error.
         source: io::Error,
     },
-    /// The file holds something else.
+    /// The file is not a supported run result.
     #[error("{path}: {why}")]
     Unfit {
-        /// Which.
+        /// The file.
         path: PathBuf,
         /// Why it is not a result.
         why: Unfit,
     },
 }
 
-/// Why a text is not the result of a run that this build can read, and what to do about it.
+/// Why the input is not a run result that this build can read.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Unfit {
-    /// Larger than any result.
+    /// The input exceeds the size limit.
     #[error("larger than {SIZE_MAX} bytes, the limit for a run result")]
     TooLarge,
-    /// More entries than any result has.
+    /// A list exceeds the entry limit.
     #[error("more than {ENTRIES_MAX} {what}, the limit for a run result")]
     TooMany {
-        /// Of what.
+        /// The name of the list.
         what: &'static str,
     },
-    /// Not the result of a run.
+    /// The input is not valid JSON of the expected shape.
     #[error("not a valid run result: {0}; restore an unmodified copy, or run the scenario again")]
     Malformed(serde_json::Error),
-    /// Written by another version.
+    /// The input has an unsupported format version.
     #[error(
         "format {found}, but this build reads {FORMAT}; use the lockbench version that wrote it"
     )]
@@ -64,17 +64,14 @@ pub enum Unfit {
     },
 }
 
-/// Only what tells the version.
+/// Just the format version, which is checked before the rest is parsed.
 #[derive(Deserialize)]
 struct Version {
     format: u64,
 }
 
-/// Reads the result of a run from text that nobody vouches for. Bounded in size, depth and entries.
-///
-/// # Errors
-///
-/// [`Unfit`] if it is anything else than a result of this version.
+/// Parses a run result from untrusted input, with limits on size, depth and entries. Rejects other
+/// format versions.
 pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
     if json.len() as u64 > SIZE_MAX {
         return Err(Unfit::TooLarge);
@@ -89,7 +86,7 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
     if let Some((_, what)) = sizes.into_iter().find(|(size, _)| *size > ENTRIES_MAX) {
         return Err(Unfit::TooMany { what });
     }
-    // An older file does not know the newer kinds: nobody looked for them.
+    // Mark violation kinds that are newer than the file as not checked.
     for cell in &mut run.cells {
         for kind in ViolationKind::ALL {
             cell.violations.entry(kind).or_insert(None);
@@ -98,22 +95,14 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
     Ok(run)
 }
 
-/// Reads the result of a run.
-///
-/// # Errors
-///
-/// [`RunFileError`] if the file cannot be read or is [`Unfit`].
+/// Reads and [`parse`]s the run result at `path`.
 pub fn load(path: &Path) -> Result<RunResult, RunFileError> {
     let json = regular_file::read(path, SIZE_MAX + 1)
         .map_err(|source| RunFileError::File { path: path.to_owned(), source })?;
     parse(&json).map_err(|why| RunFileError::Unfit { path: path.to_owned(), why })
 }
 
-/// Writes the result of a run, whole or not at all.
-///
-/// # Errors
-///
-/// [`RunFileError::File`] if the disk is full or not ours.
+/// Writes a run result atomically.
 pub fn save(path: &Path, run: &RunResult) -> Result<(), RunFileError> {
     let written = serde_json::to_vec_pretty(run).map_err(io::Error::from).and_then(|mut json| {
         json.push(b'\n');

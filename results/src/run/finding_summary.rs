@@ -1,4 +1,4 @@
-//! What was found of one kind of violation in a cell, over all its trials.
+//! The findings of a cell for one kind of violation.
 
 use std::collections::BTreeMap;
 
@@ -39,7 +39,7 @@ pub struct FindingSummary {
     /// Where the examples are, in the same order; empty in results of older versions.
     #[serde(default)]
     pub places: Vec<Place>,
-    /// The count by what proves it; only in distributed runs.
+    /// The count by type of evidence; only in distributed runs.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub proofs: BTreeMap<Proof, u64>,
 }

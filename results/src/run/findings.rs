@@ -4,7 +4,8 @@ use super::{CellResult, FindingSummary, Impact, ViolationKind};
 use crate::run::finding_summary::Place;
 
 impl CellResult {
-    /// Where the first violation of a counted kind is; `None` if there is none, or an older version judged.
+    /// The location of the first violation of a counted kind; `None` if there is none, or if the
+    /// result is from an older version.
     pub fn first_violation(&self) -> Option<Place> {
         let places = |kind: &ViolationKind| self.finding(*kind)?.places.first().copied();
         let mut kinds = self.counted.clone();
@@ -12,7 +13,7 @@ impl CellResult {
         kinds.iter().find_map(places)
     }
 
-    /// What was found of `kind`; `None` if nobody looked.
+    /// The finding for `kind`; `None` if it was not checked.
     pub fn finding(&self, kind: ViolationKind) -> Option<&FindingSummary> {
         self.violations.get(&kind)?.as_ref()
     }
@@ -25,7 +26,8 @@ impl CellResult {
             .find_map(|kind| self.finding(kind))
     }
 
-    /// Its impact, with the overlaps of trials that have none attributed by their leases alone.
+    /// The cell's impact, including overlaps from trials without impact data. Those are attributed
+    /// by their leases alone.
     pub(crate) fn causes(&self) -> Option<Impact> {
         let (all, mut impact) = (self.overlaps()?, self.impact.unwrap_or_default());
         impact.double_grants.count = impact.double_grants.count.max(all.within_lease);
@@ -38,7 +40,7 @@ impl CellResult {
         Some(impact)
     }
 
-    /// Violations of the counted kinds together; `None` if none of them was looked for.
+    /// The total violations of the counted kinds; `None` if none of them was checked.
     pub fn violation_count(&self) -> Option<u64> {
         let counts: Vec<u64> =
             self.counted.iter().filter_map(|kind| Some(self.finding(*kind)?.count)).collect();
@@ -46,8 +48,9 @@ impl CellResult {
             .then(|| counts.iter().fold(0_u64, |sum, count| sum.saturating_add(*count)))
     }
 
-    /// The chances that stand beside the number of violations: those of the kind that was breached most often; without a
-    /// breach those of an overlap where it is counted, otherwise the fewest of any counted kind.
+    /// The number of opportunities to show next to the violation count. It is that of the most
+    /// violated counted kind. Without violations, it is that of the counted overlap kind, or else
+    /// the lowest of any counted kind.
     pub fn exposures(&self) -> Option<u64> {
         let findings = || self.counted.iter().filter_map(|kind| self.finding(*kind));
         let worst = findings().filter(|finding| finding.count > 0).max_by_key(|f| f.count);

@@ -1,4 +1,4 @@
-//! What became of the rules of a scenario.
+//! The results of a scenario's gates.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

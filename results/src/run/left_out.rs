@@ -1,4 +1,4 @@
-//! What a run left out because only a part of its scenario was asked for.
+//! The parts of a scenario that a filter excluded from a run.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -17,7 +17,7 @@ pub struct LeftOut {
 }
 
 impl LeftOut {
-    /// It in one line.
+    /// A one-line description.
     pub fn words(&self) -> String {
         let Self { only, cells, gates } = self;
         let cells = quantity(cells.len(), "cell");

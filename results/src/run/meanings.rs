@@ -1,4 +1,5 @@
-//! What figures mean that are both columns of the matrix and metrics of gates: the one source of these words.
+//! Descriptions of the metrics that are both report columns and gate metrics, so that the two
+//! agree.
 
 use crate::run::metric::Latency;
 
@@ -10,10 +11,9 @@ pub(crate) const THROUGHPUT: &str = "Requests per second that acquired the lock 
 
 pub(crate) const GOODPUT: &str = "Share of all requests that succeeded within the SLO. Business rejections count against it, so it falls when a faster lock rejects more.";
 
-/// The price of a lock.
 pub(crate) const COMMANDS: &str = "Commands that the lock's servers executed per acquisition. Redis also counts those inside a script.";
 
-/// What a latency is, from where to where.
+/// Describes the start and end points of `latency`.
 pub(crate) const fn latency(latency: Latency) -> &'static str {
     match latency {
         Latency::Response => "From the scheduled start of a successful operation to its release.",

@@ -1,4 +1,4 @@
-//! What a gate can ask about: names, units, and where a result says it.
+//! The metrics that gates can test: their names, their units, and how to read them from a result.
 
 use crate::history::event::Outcome;
 use crate::history::verdict::{Verdict, ViolationKind};
@@ -14,19 +14,19 @@ pub enum Metric {
     Violations,
     /// Violations of one kind.
     Kind(ViolationKind),
-    /// Trials with a violation of this kind, or else of any that counts.
+    /// Trials with a violation of this kind or, with `None`, of any counted kind.
     BrokenTrials(Option<ViolationKind>),
-    /// Harm done to the register.
+    /// Data anomalies in the protected resource.
     Damage,
-    /// Grants per second, median of the trials.
+    /// Acquisitions per second, median of the trials.
     Throughput,
-    /// Share of offered operations granted and carried out within the service level.
+    /// Share of offered operations that succeeded within the SLO.
     Goodput,
-    /// A point of a latency.
+    /// A percentile of a latency.
     Latency(Latency, Percentile),
-    /// Commands of the lock's server per grant.
+    /// Commands executed by the lock's server per acquisition.
     CostCommands,
-    /// Operations that ended with an error or unknown, or whose release failed, as a share of all.
+    /// Share of operations that ended with an error or an unknown outcome, or whose release failed.
     ErrorShare,
     /// The result of a capacity search. It is in the run, not in the cell.
     Capacity,
@@ -38,26 +38,26 @@ pub enum Metric {
     RoundTrips,
 }
 
-/// A latency that a gate can ask about; those kept by outcome are those of granted operations.
+/// A latency that a gate can test. Latencies that are split by outcome use granted operations only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Latency {
-    /// Intended start to release acknowledged.
+    /// From the scheduled start to the reply to the release.
     Response,
-    /// Acquire called to granted.
+    /// From the acquire call to acquisition.
     Wait,
-    /// Granted to release sent.
+    /// From acquisition to the release call.
     Hold,
-    /// Release sent to acknowledged.
+    /// From the release call to its reply.
     Release,
-    /// Intended start to released by the pacer.
+    /// From the scheduled start to dispatch by the pacer.
     PacerLag,
-    /// Released by the pacer to taken by a worker.
+    /// From dispatch by the pacer until a worker takes the operation.
     Queue,
-    /// Release sent to the grant of a waiter.
+    /// Handoff latency: from a release call to the acquisition by a waiting client.
     HandOver,
-    /// Fault begins to the next grant.
+    /// From an injection to the next acquisition of a key that was held.
     Recovery,
-    /// Lease lost to the holder being told.
+    /// From the loss of a lock until its holder is notified.
     LossNotice,
 }
 
@@ -90,7 +90,7 @@ impl Latency {
         }
     }
 
-    /// What `cell` says of it.
+    /// Its percentiles in `cell`; `None` if it was not measured.
     pub fn of(self, cell: &CellResult) -> Option<&Percentiles> {
         let by_outcome = match self {
             Self::Response => &cell.response_us,
@@ -106,9 +106,9 @@ impl Latency {
         by_outcome.as_ref()?.get(Outcome::Granted).as_ref()
     }
 
-    /// What had not ended when its trial did, so that nobody knows how long it would have taken, if it matters at
-    /// `percentile`.
-    pub(crate) fn endless(self, percentile: Percentile, cell: &CellResult) -> Option<String> {
+    /// Describes the intervals that were still open when their trial ended, if they make
+    /// `percentile` a lower bound.
+    pub(crate) fn unfinished(self, percentile: Percentile, cell: &CellResult) -> Option<String> {
         let (what, count) = match self {
             Self::Recovery => ("keys that never recovered", cell.injections?.stuck),
             Self::LossNotice => ("holders that were never notified", cell.injections?.untold),
@@ -121,7 +121,7 @@ impl Latency {
     }
 }
 
-/// How values of a metric are written.
+/// The unit of a metric, which determines how its values are written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Unit {
     /// A whole number.
@@ -136,7 +136,7 @@ pub enum Unit {
     Number,
 }
 
-/// What follows the kind in the name of a number of trials.
+/// The suffix of metrics that count trials, as in `oversell.trials`.
 const TRIALS: &str = "trials";
 
 impl Metric {
@@ -175,7 +175,7 @@ impl Metric {
         ))
     }
 
-    /// Every name that [`named`](Self::named) understands.
+    /// Every name that [`named`](Self::named) accepts.
     pub fn names() -> Vec<String> {
         let single = [
             "violations",
@@ -199,7 +199,7 @@ impl Metric {
         single.into_iter().chain(kinds).map(str::to_owned).chain(broken).chain(latencies).collect()
     }
 
-    /// How its values are written.
+    /// The unit of its values.
     pub const fn unit(self) -> Unit {
         match self {
             Self::Violations
@@ -214,7 +214,7 @@ impl Metric {
         }
     }
 
-    /// A value of it for a human.
+    /// Formats `value` with the unit of this metric.
     pub fn show(self, value: f64) -> String {
         match self.unit() {
             Unit::Count => format!("{value:.0}"),
@@ -227,7 +227,7 @@ impl Metric {
         }
     }
 
-    /// What `cell` says; `None` if it was not measured.
+    /// Its value in `cell`; `None` if it was not measured.
     pub fn measure(self, cell: &CellResult) -> Option<f64> {
         match self {
             Self::Capacity => None,
@@ -254,7 +254,7 @@ impl Metric {
         }
     }
 
-    /// Why `cell` says nothing about a percentile although it was measured, if that is so.
+    /// Explains a missing percentile if the cause is too few samples.
     pub fn scarcity(self, cell: &CellResult) -> Option<String> {
         let Self::Latency(latency, percentile) = self else { return None };
         let (name, needed) = (percentile.name(), percentile.samples_needed());
@@ -263,7 +263,8 @@ impl Metric {
         scarce.then(|| format!("too few samples for {name}, which needs {needed}"))
     }
 
-    /// Why what `cell` says about a latency is not what its callers felt, if it is not.
+    /// Explains why a latency of `cell` may not be what clients experienced: the load generator was
+    /// saturated, or operations were unfinished. `None` if it is reliable.
     pub fn distrust(self, cell: &CellResult) -> Option<String> {
         let Self::Latency(latency, percentile) = self else { return None };
         let names = [latency.name().to_owned(), format!("{PER_TRIAL}{}", latency.name())];
@@ -282,17 +283,18 @@ impl Metric {
         saturated.then(|| "the load generator was saturated".to_owned())
     }
 
-    /// Why what `cell` says is no more than a lower bound, if it is: a kind that the metric counts was not judged in every
-    /// trial, or what it times had not ended when its trial did.
+    /// Explains why the value in `cell` is only a lower bound, or returns `None` if it is exact.
+    /// For example, a violation kind was not checked in every trial, or a timed interval was still
+    /// open when its trial ended.
     pub fn doubt(self, cell: &CellResult) -> Option<String> {
         if let Self::Latency(latency, percentile) = self {
-            return latency.endless(percentile, cell);
+            return latency.unfinished(percentile, cell);
         }
         if self == Self::Outage && cell.impact?.outage?.at_least {
             return Some("the lock was still unavailable when the trial ended".to_owned());
         }
         if self == Self::Outage
-            && let Some(why) = Latency::Recovery.endless(Percentile::Max, cell)
+            && let Some(why) = Latency::Recovery.unfinished(Percentile::Max, cell)
         {
             return Some(why);
         }
@@ -326,7 +328,7 @@ impl Metric {
         })
     }
 
-    /// The chances that stand behind what `cell` says; `None` if there were none to count.
+    /// The opportunities for a violation behind its value in `cell`; `None` if nothing was checked.
     pub fn exposures(self, cell: &CellResult) -> Option<u64> {
         match self {
             Self::Kind(_) | Self::BrokenTrials(Some(_)) | Self::Damage => {
@@ -337,7 +339,7 @@ impl Metric {
         }
     }
 
-    /// Where the first violation is that it counts.
+    /// The location of the first violation that it counts.
     pub(crate) fn first_violation(self, cell: &CellResult) -> Option<Place> {
         let mut kinds = self.kinds(cell).into_iter();
         kinds.find_map(|kind| cell.finding(kind)?.places.first().copied())

@@ -1,7 +1,8 @@
-//! The result of a run: `run.json`, the contract with machines.
+//! `run.json`, the machine-readable result of a run.
 //!
-//! Durations are microseconds, rates per second, shares between 0 and 1. What was not measured is `null`, never 0.
-//! Fields are added, never renamed; `docs/run.schema.json` is its JSON Schema.
+//! Durations are in microseconds, rates per second, and shares between 0 and 1. A value that was
+//! not measured is `null`, never 0. Fields are added but never renamed. The JSON Schema is
+//! `docs/run.schema.json`.
 
 pub mod capacity;
 pub mod cell;
@@ -106,13 +107,14 @@ pub struct RunResult {
 }
 
 impl RunResult {
-    /// What commands call it: its folder if that is known. By its name alone it is found only where runs are kept unless
-    /// somebody says otherwise.
+    /// How to refer to the run on a command line: its directory if known, otherwise its id. An id
+    /// alone is looked up only in the default runs directory.
     pub fn place(&self) -> &str {
         self.folder.as_deref().unwrap_or(&self.run)
     }
 
-    /// A saved `command`, which calls it by its name, as it is to be typed where it is now.
+    /// Rewrites a saved `command`, which names the run by its id, to use the run's current
+    /// location.
     pub fn command_here(&self, command: &str) -> String {
         command.replacen(&self.run, &shell(self.place()), 1)
     }
@@ -123,7 +125,7 @@ impl RunResult {
         (cells > 0).then(|| format!("safety was not exercised in {}: too little contention; use fewer keys or a longer hold to test it", quantity(cells, "cell")))
     }
 
-    /// Why nothing in it is to be believed, if so.
+    /// Why the run is untrusted; `None` if it is trusted.
     pub fn distrust(&self) -> Option<&'static str> {
         let why = if self.trusted {
             return None;
@@ -205,7 +207,8 @@ pub struct CellResult {
     /// Requests that clients sent to the lock's servers for each acquisition, retries and renewals included.
     #[serde(default)]
     pub round_trips_per_grant: Option<f64>,
-    /// Proved injections that a counted violation followed; `null` without faults, or if that cannot be told.
+    /// Confirmed injections that were followed by a counted violation; `null` without faults, or if
+    /// violations cannot be attributed.
     #[serde(default)]
     pub violated_injections: Option<u64>,
     /// The first trial in steps that are fine enough for a chart.
@@ -309,19 +312,19 @@ fn save_cells<S: Serializer>(cells: &[CellResult], out: S) -> Result<S::Ok, S::E
 }
 
 impl CellResult {
-    /// Whether more operations were never answered than `percentile` leaves out: then nobody knows it, because the
-    /// latencies of the others say nothing about it.
+    /// Whether `percentile` is censored: the share of unfinished operations exceeds the share above
+    /// the percentile, so the finished ones do not determine it.
     pub fn cuts(&self, percentile: Percentile) -> bool {
         self.unanswered() > percentile.beyond()
     }
 
-    /// Which share of the operations had no answer yet when their trials ended.
+    /// The share of operations that were unfinished when their trials ended.
     pub fn unanswered(&self) -> f64 {
         self.outcomes
             .map_or(0.0, |outcomes| outcomes.cancelled as f64 / outcomes.total().max(1) as f64)
     }
 
-    /// A cell of which nothing was measured.
+    /// Creates a result with no measurements.
     pub fn empty(head: CellHead, counted: Vec<ViolationKind>) -> Self {
         Self {
             head,

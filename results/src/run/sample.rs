@@ -1,4 +1,4 @@
-//! A small result of a run, for tests.
+//! A small run result for tests.
 
 use serde_json::json;
 
@@ -122,14 +122,14 @@ fn cells() -> Vec<CellResult> {
         ..Percentiles::default()
     };
     saturated.response_us = Some(PerOutcome { granted: Some(clipped), ..PerOutcome::default() });
-    let mut senseless = CellResult::empty(head("redis-lua", "closed", "fence"), Vec::new());
-    senseless.head.applicable = false;
-    senseless.head.reason = Some("redis-lua has no tokens for a fence".to_owned());
+    let mut inapplicable = CellResult::empty(head("redis-lua", "closed", "fence"), Vec::new());
+    inapplicable.head.applicable = false;
+    inapplicable.head.reason = Some("redis-lua has no tokens for a fence".to_owned());
     vec![
         measured("redis-lua", "closed", 0, Verdict::Valid),
         measured("redis-set-nx", "closed", 7, Verdict::Violated),
         lost,
-        senseless,
+        inapplicable,
         saturated,
     ]
 }

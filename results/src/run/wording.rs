@@ -1,19 +1,19 @@
-//! Figures in words.
+//! Formats metric values for display.
 
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::GateOutcome;
 use crate::stats::percentiles::{Percentile, Percentiles};
 
-/// What was not measured.
+/// Shown for a value that was not measured.
 pub(crate) const NO_DATA: &str = "no data";
-/// What makes no sense.
+/// Shown for a value that is not applicable.
 pub(crate) const DASH: &str = "–";
-/// A percentile without enough samples.
+/// Shown for a percentile with too few samples.
 pub(crate) const FEW: &str = "too few samples";
-/// Latencies are kept up to this, microseconds.
+/// The upper limit of the latency histograms, in microseconds.
 pub(crate) const LONGEST_US: f64 = 120e6;
 
-/// A duration in microseconds, with its unit.
+/// Formats a duration given in microseconds, choosing the unit.
 pub(crate) fn duration(micros: f64) -> String {
     match micros {
         us if us >= LONGEST_US => format!("{:.0}s", us / 1e6),
@@ -25,7 +25,7 @@ pub(crate) fn duration(micros: f64) -> String {
     }
 }
 
-/// A point of a latency.
+/// Formats a percentile of `latency`, or the reason why it is missing.
 pub(crate) fn point(latency: Option<&Percentiles>, percentile: Percentile) -> String {
     let Some(latency) = latency.filter(|latency| latency.count > 0) else {
         return NO_DATA.to_owned();
@@ -37,7 +37,7 @@ pub(crate) fn point(latency: Option<&Percentiles>, percentile: Percentile) -> St
     }
 }
 
-/// A number, with as many digits as are worth reading.
+/// Formats a number with about three significant digits.
 pub(crate) fn number(value: f64) -> String {
     match value.abs() {
         v if v >= 1e7 => format!("{:.2}M", value / 1e6),
@@ -47,7 +47,7 @@ pub(crate) fn number(value: f64) -> String {
     }
 }
 
-/// A share of 1 as a percentage.
+/// Formats a fraction of 1 as a percentage.
 pub(crate) fn percentage(share: f64) -> String {
     let percent = share * 100.0;
     match percent {
@@ -58,7 +58,7 @@ pub(crate) fn percentage(share: f64) -> String {
     }
 }
 
-/// Each reason once, with the kinds of violation that have it.
+/// Groups violation kinds by reason, as `(comma-separated kinds, reason)`.
 pub(crate) fn by_reason(
     reasons: impl Iterator<Item = (ViolationKind, String)>,
 ) -> impl Iterator<Item = (String, String)> {
@@ -72,7 +72,6 @@ pub(crate) fn by_reason(
     groups.into_iter().map(|(kinds, reason)| (kinds.join(", "), reason))
 }
 
-/// A verdict.
 pub(crate) const fn verdict(verdict: Option<Verdict>) -> &'static str {
     match verdict {
         Some(Verdict::Valid) => "valid",
@@ -82,7 +81,6 @@ pub(crate) const fn verdict(verdict: Option<Verdict>) -> &'static str {
     }
 }
 
-/// The answer of a gate.
 pub(crate) const fn gate(outcome: GateOutcome) -> &'static str {
     match outcome {
         GateOutcome::Pass => "pass",
@@ -106,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_point_says_why() {
+    fn missing_percentile_shows_the_reason() {
         assert_eq!(point(None, Percentile::P99), "no data");
         let few = Percentiles { count: 5, p50: Some(3.0), ..Percentiles::default() };
         assert_eq!(point(Some(&few), Percentile::P99), FEW);
@@ -115,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn tiny_shares_are_not_rounded_to_nothing() {
+    fn tiny_shares_are_not_rounded_to_zero() {
         assert_eq!(percentage(0.0024), "0.24%");
         assert_eq!(percentage(3e-7), "3e-5%");
         assert_eq!(percentage(0.0), "0.0%");

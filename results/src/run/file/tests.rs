@@ -10,7 +10,7 @@ fn sample_value() -> Value {
 }
 
 #[test]
-fn a_result_comes_back_as_it_was_saved() {
+fn result_round_trips_through_save_and_load() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("run.json");
     save(&path, &sample::run()).unwrap();
@@ -28,7 +28,7 @@ fn every_kind_of_violation_is_a_key() {
 }
 
 #[test]
-fn the_contract_has_its_fields() {
+fn cell_has_the_released_fields() {
     let cell = &sample_value()["cells"][0];
     for field in [
         "id",
@@ -69,7 +69,7 @@ fn the_contract_has_its_fields() {
 }
 
 #[test]
-fn the_sample_keeps_the_schema() {
+fn sample_matches_the_schema() {
     let schema = schema();
     let validator = jsonschema::validator_for(&schema).unwrap();
     let errors: Vec<String> =
@@ -95,25 +95,25 @@ fn the_schema_in_the_docs_is_fresh() {
 }
 
 #[test]
-fn what_is_no_result_is_refused_in_words() {
-    let told = |json: &[u8]| parse(json).unwrap_err().to_string();
-    let unfit = |json: &[u8]| told(json).starts_with("not a valid run result: ");
-    assert!(told(br#"{"format": 2}"#).starts_with("format 2, but this build reads 1"));
-    assert!(told(b"[1, 2]").contains("line 1 column"));
+fn invalid_input_gets_a_readable_error() {
+    let message = |json: &[u8]| parse(json).unwrap_err().to_string();
+    let unfit = |json: &[u8]| message(json).starts_with("not a valid run result: ");
+    assert!(message(br#"{"format": 2}"#).starts_with("format 2, but this build reads 1"));
+    assert!(message(b"[1, 2]").contains("line 1 column"));
     let deep = format!(r#"{{"format": 1, "scenario": {}"#, r#"{"a":"#.repeat(100_000));
     for text in [b"".as_slice(), b"[1, 2]", "[".repeat(100_000).as_bytes(), deep.as_bytes()] {
-        assert!(unfit(text), "{}", told(text));
+        assert!(unfit(text), "{}", message(text));
     }
 }
 
 #[test]
-fn a_file_that_is_no_result_is_named() {
+fn error_names_the_invalid_file() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("run.json");
     std::fs::write(&path, "[").unwrap();
-    let told = super::load(&path).unwrap_err().to_string();
-    assert!(told.starts_with(path.to_str().unwrap()), "{told}");
-    assert!(told.contains("not a valid run result: "), "{told}");
+    let message = super::load(&path).unwrap_err().to_string();
+    assert!(message.starts_with(path.to_str().unwrap()), "{message}");
+    assert!(message.contains("not a valid run result: "), "{message}");
 }
 
 #[test]
@@ -155,7 +155,7 @@ fn number() -> impl Strategy<Value = Option<f64>> {
 
 proptest! {
     #[test]
-    fn numbers_survive(count in any::<u64>(), p50 in number(), p99 in number(), good in number()) {
+    fn numbers_round_trip(count in any::<u64>(), p50 in number(), p99 in number(), good in number()) {
         let mut run = sample::run();
         let latency = run.cells[0].response_us.as_mut().unwrap();
         latency.granted = Some(Percentiles { count, p50, p99, ..Percentiles::default() });
@@ -166,7 +166,7 @@ proptest! {
     }
 
     #[test]
-    fn damaged_results_are_read_or_refused(at in any::<prop::sample::Index>(), byte in any::<u8>()) {
+    fn corrupted_results_do_not_panic(at in any::<prop::sample::Index>(), byte in any::<u8>()) {
         let mut json = serde_json::to_vec(&sample::run()).unwrap();
         let at = at.index(json.len());
         json[at] = byte;
