@@ -1,4 +1,4 @@
-//! From the trials of a cell to its entry in `run.json`.
+//! Merges the trials of a cell into its entry in `run.json`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,10 +36,12 @@ use crate::workload::sale::Sale;
 /// Slow commands that are kept per server and cell.
 const SLOW_MAX: usize = 10;
 
-/// The entry of a cell: counts are added, histograms merged, rates shown with their spread.
+/// Summarises the trials of a cell: sums the counts, merges the histograms, and reports rates with
+/// their spread.
 ///
-/// `counted` are the kinds that decide its verdict, `cores` how many cores the agents may use, if that is known.
-/// Without trials, or for a cell that makes no sense, nothing is measured and everything is `None`.
+/// `counted` lists the violation kinds that decide the verdict, and `cores` is the number of cores
+/// available to the agents, if known. All metrics are `None` if there are no trials or the cell is
+/// not applicable.
 pub fn cell_result(
     head: &CellHead,
     counted: &[ViolationKind],
@@ -66,7 +68,7 @@ pub struct CellSummary<'a> {
 }
 
 impl<'a> CellSummary<'a> {
-    /// A summary of no trials.
+    /// Creates an empty summary.
     pub fn new(head: &'a CellHead, counted: &'a [ViolationKind], cores: Option<f64>) -> Self {
         Self {
             head,
@@ -118,7 +120,7 @@ impl<'a> CellSummary<'a> {
     }
 }
 
-/// The entry without what single trials said.
+/// The result of the cell, except for `per_trial`.
 fn summary_of(
     head: &CellHead,
     counted: &[ViolationKind],
@@ -131,13 +133,13 @@ fn summary_of(
         return cell;
     }
     cell.trials = u32::try_from(trials.len()).unwrap_or(u32::MAX);
-    cell_verdict::judge(&mut cell, trials);
+    cell_verdict::merge_findings(&mut cell, trials);
     let figures: Vec<&TrialFigures> = trials.iter().map(|trial| &trial.result.figures).collect();
     measure(&mut cell, &figures);
     let whole = trials.iter().filter(|trial| trial.result.partial.is_none());
     let whole: Vec<&TrialFigures> = whole.map(|trial| &trial.result.figures).collect();
-    rate_by_time(&mut cell, &whole);
-    show_latencies(&mut cell, latencies);
+    add_rates(&mut cell, &whole);
+    add_latencies(&mut cell, latencies);
     cell.host_cpu_percent = figures.iter().filter_map(|f| f.host_cpu_percent).max();
     cell.hosts = host_load::merge(figures.iter().map(|f| &f.hosts));
     // The controller's cores do not limit remote agents.
@@ -207,8 +209,8 @@ fn measure(cell: &mut CellResult, figures: &[&TrialFigures]) {
     cell.slowlog = slowlog(figures);
 }
 
-/// What is so much in so much time, from trials of which the `whole` window was measured.
-fn rate_by_time(cell: &mut CellResult, whole: &[&TrialFigures]) {
+/// Computes the time-based metrics, from the trials that ran for their `whole` window.
+fn add_rates(cell: &mut CellResult, whole: &[&TrialFigures]) {
     let seconds: f64 = whole.iter().map(|f| f.window_ns as f64 / 1e9).sum();
     let offered = saturating_sum(whole.iter().map(|f| f.offered));
     cell.throughput = Spread::of(whole.iter().map(|f| f.throughput).collect());
@@ -222,7 +224,7 @@ fn rate_by_time(cell: &mut CellResult, whole: &[&TrialFigures]) {
     }
 }
 
-fn show_latencies(cell: &mut CellResult, latencies: &LatencySet) {
+fn add_latencies(cell: &mut CellResult, latencies: &LatencySet) {
     let mut bounds = Vec::new();
     let mut rank = |kind| ranked(latencies, kind, &mut bounds);
     let mut by_outcome = |kind| -> Option<LatencyByOutcome> {
@@ -278,7 +280,8 @@ fn cost(figures: &[&TrialFigures]) -> Cost {
     }
 }
 
-/// Redis and PostgreSQL clients count their requests. What ZooKeeper and etcd count as commands are requests.
+/// Redis and PostgreSQL clients count their own requests. For ZooKeeper and etcd, the server's
+/// command count is the request count.
 fn round_trips(figures: &[&TrialFigures]) -> Option<f64> {
     if figures.iter().any(|f| f.driver.is_some()) {
         let acquisitions = total(figures, |f| f.locks_seen).filter(|sum| *sum > 0)?;
@@ -343,11 +346,11 @@ fn annotate(cell: &mut CellResult, trials: &[Judgement], cores: Option<f64>) {
             cell.notes.push(format!("trial {trial}: {count} lock channels still had subscribers after all clients exited, such as {channel}"));
         }
     }
-    cell.notes.extend(cell.session_timeout.and_then(other_than_asked));
+    cell.notes.extend(cell.session_timeout.and_then(session_timeout_note));
 }
 
-/// What is to be known of sessions that last for another time than their clients asked for.
-fn other_than_asked(timeout: SessionTimeout) -> Option<String> {
+/// A note if the servers granted a different session timeout than the clients requested.
+fn session_timeout_note(timeout: SessionTimeout) -> Option<String> {
     let SessionTimeout { granted_us, asked_us } = timeout;
     let [granted, asked] = [granted_us, asked_us].map(|us| wording::duration(us as f64));
     (granted_us != asked_us).then(|| {
@@ -367,7 +370,7 @@ fn slowlog(figures: &[&TrialFigures]) -> BTreeMap<String, Vec<SlowCommand>> {
     slow
 }
 
-/// The sum over all trials; `None` if one of them does not know.
+/// The sum over all trials; `None` if any trial lacks the value.
 fn total(figures: &[&TrialFigures], field: fn(&TrialFigures) -> Option<u64>) -> Option<u64> {
     figures.iter().map(|f| field(f)).reduce(|sum, more| Some(sum?.saturating_add(more?))).flatten()
 }

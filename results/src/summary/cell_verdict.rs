@@ -1,4 +1,4 @@
-//! What all trials of a cell found, and the verdict that follows.
+//! Merges the findings of a cell's trials and derives its verdict.
 
 use itertools::Itertools;
 
@@ -11,15 +11,15 @@ use crate::stats::rate::Rate;
 use crate::text::quantity::quantity;
 use crate::workload::stale_writes::StaleWrites;
 
-/// Breaches that are put into words per kind and cell.
+/// The most violation descriptions kept per kind and cell.
 const EXAMPLES_MAX: usize = 3;
-/// The guard under which a register turns late holders away.
+/// The guard with which the resource rejects stale holders.
 const FENCE: &str = "fence";
-/// With 95 % confidence, nothing in `n` independent trials means a rate below 3 / n.
+/// No event in `n` independent trials bounds the rate below 3 / n, with 95% confidence.
 const RULE_OF_THREE: f64 = 3.0;
 
-/// Sets what was found of each kind, and the verdict that follows from the counted ones.
-pub(crate) fn judge(cell: &mut CellResult, trials: &[Judgement]) {
+/// Fills in the findings of `cell` for each kind, and derives its verdict from the counted kinds.
+pub(crate) fn merge_findings(cell: &mut CellResult, trials: &[Judgement]) {
     for kind in ViolationKind::ALL {
         let summary = summary(kind, trials).map(|found| with_examples(found, kind, trials));
         cell.violations.insert(kind, summary);
@@ -52,8 +52,8 @@ pub(crate) fn judge(cell: &mut CellResult, trials: &[Judgement]) {
     cell.damage = (!damage.is_empty()).then(|| sum(damage.into_iter()));
 }
 
-/// The worst of the kinds that are `counted`. One that was not looked for leaves the trial undecided; one whose case never
-/// came up says nothing.
+/// The worst verdict among the `counted` kinds. A kind that was not checked makes it `unknown`; a
+/// kind that the trial never exercised is ignored.
 fn verdict(counted: &[ViolationKind], trial: &Judgement) -> Verdict {
     let of = |kind: &ViolationKind| match finding(*kind, trial) {
         Some(finding) if finding.untried => None,
@@ -63,7 +63,7 @@ fn verdict(counted: &[ViolationKind], trial: &Judgement) -> Verdict {
     counted.iter().filter_map(of).max().unwrap_or(Verdict::Unknown)
 }
 
-/// How many trials were violated, of those that were decided.
+/// The violated trials among the conclusive ones.
 fn broken(verdicts: impl Iterator<Item = Verdict>) -> Option<Rate> {
     let decided: Vec<Verdict> = verdicts.filter(|verdict| *verdict != Verdict::Unknown).collect();
     let broken = decided.iter().filter(|verdict| **verdict == Verdict::Violated).count();
@@ -74,7 +74,7 @@ fn finding(kind: ViolationKind, trial: &Judgement) -> Option<&Finding> {
     trial.result.findings.iter().find(|finding| finding.kind == kind)
 }
 
-/// Why the case of `kind` came up in none of the trials, all of which looked for it; `None` if it did, or nobody knows.
+/// Why `kind` was never exercised, if every trial checked it and none exercised it.
 fn untried(kind: ViolationKind, trials: &[Judgement]) -> Option<String> {
     let reasons = trials.iter().map(|trial| {
         finding(kind, trial).filter(|finding| finding.untried).map(|finding| finding.reason.clone())
@@ -82,11 +82,11 @@ fn untried(kind: ViolationKind, trials: &[Judgement]) -> Option<String> {
     reasons.collect::<Option<Vec<_>>>()?.into_iter().next()?
 }
 
-/// What all trials found of one kind in which its case came up; `None` if it did in none, or none looked for it.
+/// Merges the findings of `kind` from the trials that exercised it; `None` if there are none.
 fn summary(kind: ViolationKind, trials: &[Judgement]) -> Option<FindingSummary> {
-    let looked = || trials.iter().filter_map(|trial| finding(kind, trial));
-    let missing = trials.len() - looked().count();
-    let found: Vec<&Finding> = looked().filter(|finding| !finding.untried).collect();
+    let checked = || trials.iter().filter_map(|trial| finding(kind, trial));
+    let missing = trials.len() - checked().count();
+    let found: Vec<&Finding> = checked().filter(|finding| !finding.untried).collect();
     let all = |field: fn(&Finding) -> u64| sum(found.iter().map(|f| field(f)));
     let mut verdict = found.iter().map(|finding| finding.verdict).max()?;
     let undecided = found.iter().filter(|finding| finding.verdict == Verdict::Unknown);
@@ -127,18 +127,18 @@ fn summary(kind: ViolationKind, trials: &[Judgement]) -> Option<FindingSummary> 
     })
 }
 
-/// The same, with the first few breaches of its `kind` in words and where they are.
+/// Adds the descriptions and locations of the first few violations of `kind`.
 fn with_examples(
     found: FindingSummary,
     kind: ViolationKind,
     trials: &[Judgement],
 ) -> FindingSummary {
-    let told = trials.iter().flat_map(|trial| {
+    let located = trials.iter().flat_map(|trial| {
         let violations = trial.result.violations();
         violations.map(|(violation, it)| (Place { trial: trial.result.trial, violation }, it))
     });
     let shown: Vec<(Place, &Violation)> =
-        told.filter(|(_, violation)| violation.kind == kind).take(EXAMPLES_MAX).collect();
+        located.filter(|(_, violation)| violation.kind == kind).take(EXAMPLES_MAX).collect();
     FindingSummary {
         examples: shown.iter().map(|(_, violation)| violation.what.clone()).collect(),
         places: shown.iter().map(|(place, _)| *place).collect(),

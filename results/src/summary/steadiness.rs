@@ -1,4 +1,4 @@
-//! Whether a cell was still changing while it was measured: the first seconds of its windows beside the last.
+//! Detects cells that were not in a steady state, within their windows or across their trials.
 
 use crate::analysis::window::SECOND;
 use crate::check::trial_result::TrialFigures;
@@ -6,24 +6,24 @@ use crate::run::cell::CellHead;
 use crate::run::wording;
 use crate::stats::median::median;
 
-/// Loads under which nothing is meant to change.
-const EVEN: [&str; 2] = ["closed", "constant"];
-/// The fewest seconds on each side that say anything.
+/// Loads whose rate is meant to be constant.
+const STEADY_LOADS: [&str; 2] = ["closed", "constant"];
+/// The minimum number of one-second samples on each side of the comparison.
 const SECONDS_MIN: usize = 5;
-/// A smaller part of the rate is not worth a word.
-const PART_MIN: f64 = 0.1;
-/// So many standard errors apart, two means are hardly those of the same thing.
+/// A smaller relative change of the rate is not reported.
+const CHANGE_MIN: f64 = 0.1;
+/// How many standard errors two means must differ by to count as a change.
 const ERRORS_MIN: f64 = 4.0;
 
-/// A remark if the grants per second of the first third of the windows are others than those of the last; `None` with a
-/// fault, under a load that changes, and where the windows are too short to tell.
+/// A note if the acquisition rate differs between the first and the last third of the windows.
+/// `None` with a fault, under a varying load, or if the windows are too short.
 pub(crate) fn remark(head: &CellHead, trials: &[&TrialFigures]) -> Option<String> {
-    if head.fault != "none" || !EVEN.contains(&head.load.as_str()) {
+    if head.fault != "none" || !STEADY_LOADS.contains(&head.load.as_str()) {
         return None;
     }
     let (mut first, mut last) = (Vec::new(), Vec::new());
     for trial in trials {
-        // The last second may be a part of one.
+        // The last second may be incomplete.
         let whole = usize::try_from(trial.window_ns / SECOND).ok()?;
         let seconds = trial.series.granted.get(..whole)?;
         let third = whole / 3;
@@ -36,7 +36,7 @@ pub(crate) fn remark(head: &CellHead, trials: &[&TrialFigures]) -> Option<String
     let ((early, early_error), (late, late_error)) = (mean(&first), mean(&last));
     let apart = (early - late).abs();
     let noise = ERRORS_MIN * early_error.hypot(late_error);
-    (apart > noise && apart > PART_MIN * early.max(late)).then(|| {
+    (apart > noise && apart > CHANGE_MIN * early.max(late)).then(|| {
         format!(
             "not steady: {} acquisitions/s in the first third of the windows, {} in the last; increase warmup, unless a resource is being depleted",
             wording::number(early),
@@ -51,7 +51,7 @@ const DRIFT_MIN: f64 = 0.2;
 /// The threshold when a third is a single trial, which is noisier than a median.
 const DRIFT_MIN_SINGLE: f64 = 1.0 / 3.0;
 
-/// Trials with fewer acquisitions differ by chance.
+/// With fewer acquisitions than this, differences between trials are noise.
 const GRANTS_MIN: u64 = 100;
 
 /// A remark if the served rate moved in one direction across the trials: the first and the last third do not overlap, and
@@ -91,21 +91,21 @@ mod tests {
         TrialFigures { window_ns: granted.len() as u64 * SECOND, series, ..TrialFigures::default() }
     }
 
-    fn told(load: &str, trials: &[TrialFigures]) -> Option<String> {
+    fn note(load: &str, trials: &[TrialFigures]) -> Option<String> {
         remark(&head("redis-lua", load, "none"), &trials.iter().collect::<Vec<_>>())
     }
 
     #[test]
-    fn what_changes_by_more_than_its_noise_is_told() {
+    fn change_beyond_noise_is_reported() {
         let rising = [200, 210, 205, 300, 310, 300, 405, 400, 395];
         let trials = [trial(&rising), trial(&rising)];
-        let words = told("closed", &trials).expect("it doubled");
+        let words = note("closed", &trials).expect("it doubled");
         assert!(
             words.contains("205 acquisitions/s in the first third of the windows, 400 in"),
             "{words}"
         );
-        assert_eq!(told("ramp", &trials), None, "it is meant to rise");
-        assert_eq!(told("closed", &trials[..1]), None, "three seconds a side are too few");
+        assert_eq!(note("ramp", &trials), None, "it is meant to rise");
+        assert_eq!(note("closed", &trials[..1]), None, "three seconds a side are too few");
         let mut paused = head("redis-lua", "closed", "none");
         paused.fault = "pause-client".to_owned();
         assert_eq!(remark(&paused, &trials.iter().collect::<Vec<_>>()), None);
@@ -114,19 +114,19 @@ mod tests {
     #[test]
     fn noise_is_no_change() {
         let noisy = [200, 900, 250, 0, 0, 0, 700, 300, 100];
-        assert_eq!(told("closed", &[trial(&noisy), trial(&noisy)]), None);
+        assert_eq!(note("closed", &[trial(&noisy), trial(&noisy)]), None);
         let almost = [400, 401, 399, 0, 0, 0, 420, 421, 419];
-        assert_eq!(told("constant", &[trial(&almost), trial(&almost)]), None);
+        assert_eq!(note("constant", &[trial(&almost), trial(&almost)]), None);
         let nothing = [0; 9];
-        assert_eq!(told("closed", &[trial(&nothing), trial(&nothing)]), None);
+        assert_eq!(note("closed", &[trial(&nothing), trial(&nothing)]), None);
     }
 
     #[test]
-    fn a_second_that_was_cut_off_does_not_count() {
+    fn incomplete_last_second_is_ignored() {
         let mut cut =
             trial(&[300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 300, 1]);
         cut.window_ns -= SECOND / 2;
-        assert_eq!(told("closed", &[cut]), None);
+        assert_eq!(note("closed", &[cut]), None);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! The counters that servers and agents reported for a trial, added up.
+//! Sums the counters that servers and agents reported for a trial.
 
 use std::collections::BTreeMap;
 
@@ -6,13 +6,13 @@ use crate::check::trial_result::TrialFigures;
 use crate::history::trial::{ServerFacts, TrialFacts};
 use crate::history::wake_ups::WakeUps;
 
-/// The server whose costs are not the costs of the lock.
-const REGISTER_SERVER: &str = "witness";
+/// The name of the resource store, whose costs are not attributed to the lock.
+const RESOURCE_STORE: &str = "witness";
 
 impl TrialFigures {
     pub(crate) fn add_costs(&mut self, facts: &TrialFacts) {
-        let of_lock = || facts.servers.iter().filter(|(name, _)| *name != REGISTER_SERVER);
-        // If one of several servers does not tell, the sum is not known.
+        let of_lock = || facts.servers.iter().filter(|(name, _)| *name != RESOURCE_STORE);
+        // The sum is unknown if any server did not report the counter.
         let sum = |cost: fn(&ServerFacts) -> Option<u64>| {
             let costs = of_lock().map(|(_, server)| cost(server));
             costs.reduce(|sum, cost| Some(sum?.saturating_add(cost?))).flatten()

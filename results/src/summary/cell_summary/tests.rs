@@ -61,7 +61,7 @@ fn of(trials: &[Judgement]) -> CellResult {
 }
 
 #[test]
-fn counts_are_added_and_rates_spread() {
+fn counts_are_summed_and_rates_have_a_spread() {
     let valid = || vec![found(OVERLAP, 0, 150, Verdict::Valid)];
     let cell = of(&[trial(50.0, valid()), trial(40.0, valid()), trial(60.0, valid())]);
     assert_eq!(cell.verdict, Some(Verdict::Valid));
@@ -96,7 +96,7 @@ fn violated_beats_unknown_beats_valid() {
 }
 
 #[test]
-fn a_kind_that_nobody_looked_for_leaves_the_cell_undecided() {
+fn unchecked_kind_makes_the_verdict_unknown() {
     assert_eq!(of(&[trial(1.0, Vec::new())]).verdict, Some(Verdict::Unknown));
     let half =
         of(&[trial(1.0, vec![found(OVERLAP, 0, 9, Verdict::Valid)]), trial(1.0, Vec::new())]);
@@ -104,7 +104,7 @@ fn a_kind_that_nobody_looked_for_leaves_the_cell_undecided() {
 }
 
 #[test]
-fn a_kind_whose_case_never_came_up_decides_nothing() {
+fn unexercised_kind_does_not_affect_the_verdict() {
     const SALE: ViolationKind = ViolationKind::Oversell;
     let head = head("redis-lua", "closed", "none");
     let counted = [OVERLAP, SALE];
@@ -122,7 +122,7 @@ fn a_kind_whose_case_never_came_up_decides_nothing() {
 }
 
 #[test]
-fn trials_that_decided_nothing_are_no_clean_ones() {
+fn inconclusive_trials_do_not_count_as_clean() {
     let unknown = || trial(1.0, vec![found(OVERLAP, 0, 0, Verdict::Unknown)]);
     let violated = || trial(1.0, vec![found(OVERLAP, 2, 9, Verdict::Violated)]);
     let undecided = of(&[unknown(), unknown()]);
@@ -138,7 +138,7 @@ fn trials_that_decided_nothing_are_no_clean_ones() {
 }
 
 #[test]
-fn a_trial_that_was_cut_off_has_no_rates() {
+fn partial_trial_is_excluded_from_rates() {
     let valid = |throughput| trial(throughput, vec![found(OVERLAP, 0, 9, Verdict::Valid)]);
     let cell = of(&[valid(50.0), cut_off(valid(10.0))]);
     assert_eq!(cell.throughput.unwrap().per_trial, [50.0]);
@@ -149,7 +149,7 @@ fn a_trial_that_was_cut_off_has_no_rates() {
 }
 
 #[test]
-fn kinds_that_do_not_count_are_shown_and_damage_is_added() {
+fn uncounted_anomalies_are_summed_without_changing_the_verdict() {
     let findings = vec![
         found(OVERLAP, 0, 9, Verdict::Valid),
         found(ViolationKind::Oversell, 3, 9, Verdict::Violated),
@@ -171,7 +171,7 @@ fn agents_that_use_the_whole_machine_are_saturated() {
 }
 
 #[test]
-fn nothing_is_measured_of_a_cell_that_makes_no_sense() {
+fn inapplicable_cell_has_no_metrics() {
     let mut head = head("redis-lua", "closed", "fence");
     head.applicable = false;
     let cell = cell_result(&head, &[], None, &[]);
@@ -180,7 +180,7 @@ fn nothing_is_measured_of_a_cell_that_makes_no_sense() {
 }
 
 #[test]
-fn what_a_reader_should_know_of_sessions_and_channels_is_a_note() {
+fn changed_session_timeout_and_leftover_channels_are_noted() {
     let mut trial = trial(1.0, vec![found(OVERLAP, 0, 9, Verdict::Valid)]);
     trial.result.figures.session_timeout =
         Some(SessionTimeout { granted_us: 4_000_000, asked_us: 1_000_000 });
