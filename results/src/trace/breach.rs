@@ -1,4 +1,4 @@
-//! The instant at which a violation came about.
+//! Locates a violation on the timeline of its trace.
 
 use crate::history::event::{Event, EventKind, Nanos};
 use crate::history::hold::UNIT;
@@ -7,21 +7,22 @@ use crate::trace::lane::{Lane, collision, harmful};
 
 pub(super) const OVERCROWDED: &str = "one client too many";
 
-/// When, and in a few words what was wrong from then on.
+/// When and in which lane a violation occurred, with a short label.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Breach {
-    /// The first instant at which something was wrong.
+    /// The start of the violation.
     pub from: Nanos,
-    /// The last, if it lasted; otherwise the same.
+    /// Its end; equal to `from` for an instantaneous violation.
     pub to: Nanos,
-    /// In which lane that happened, from 0.
+    /// The index of the offending lane.
     pub lane: usize,
-    /// What was wrong.
+    /// A short description of the violation.
     pub words: &'static str,
 }
 
 impl Breach {
-    /// Whether what happened `at` an instant in a lane is the breach itself. Evidence keeps times to about a microsecond.
+    /// Whether the event at `at` in `lane` is the start of the violation. Allows for the resolution
+    /// of evidence timestamps, about a microsecond.
     pub fn is(&self, at: Nanos, lane: usize) -> bool {
         self.lane == lane && at.abs_diff(self.from) <= UNIT
     }
@@ -36,7 +37,7 @@ impl Breach {
         Some(Self { from: entry.at, to: entry.at, lane, words: OVERCROWDED })
     }
 
-    /// When `violation`, of which `lanes` are the operations, came about; `None` if it is no matter of an instant.
+    /// Locates `violation` among the operations in `lanes`; `None` if it has no specific time.
     pub(crate) fn of(violation: &Violation, lanes: &[Lane]) -> Option<Self> {
         let evidence = violation.evidence.as_slice();
         let at = |event: &Event| lanes.iter().position(|lane| lane.op == event.op);
@@ -58,11 +59,15 @@ impl Breach {
             }
             ViolationKind::LostWakeUp => {
                 let waiter = last(EventKind::AcquireCall)?;
-                (waiter, woken(waiter, evidence, lanes, true)?, "lock is free, no waiter is woken")
+                (
+                    waiter,
+                    wait_end(waiter, evidence, lanes, true)?,
+                    "lock is free, no waiter is woken",
+                )
             }
             ViolationKind::Starvation => {
                 let waiter = last(EventKind::AcquireCall)?;
-                (waiter, woken(waiter, evidence, lanes, false)?, "overtaken by later requests")
+                (waiter, wait_end(waiter, evidence, lanes, false)?, "overtaken by later requests")
             }
             ViolationKind::Leak => return None,
             kind if kind.is_damage() => return damage(kind, lanes),
@@ -75,7 +80,7 @@ impl Breach {
     }
 }
 
-/// Two holds of one lock at once, or a write after another had entered.
+/// Locates two concurrent holds of one lock, or else a write made after another client had entered.
 fn overlap(evidence: &[Event], lanes: &[Lane]) -> Option<Breach> {
     let mut grants = evidence.iter().filter(|event| event.kind == EventKind::AcquireReturn);
     let (earlier, later) = (grants.next()?, grants.next()?);
@@ -91,7 +96,7 @@ fn overlap(evidence: &[Event], lanes: &[Lane]) -> Option<Breach> {
     Some(Breach { from: at, to: at, lane: place, words: "write after another client entered" })
 }
 
-/// The last write that the register should not have had, or else the last grant that should not have been.
+/// Locates a data anomaly: the last offending write, or else the last offending acquisition.
 fn damage(kind: ViolationKind, lanes: &[Lane]) -> Option<Breach> {
     if let Some(lane) = harmful(lanes) {
         let collided = collision(lanes, lane).map(|(stretch, _, _)| stretch.at);
@@ -110,9 +115,10 @@ fn damage(kind: ViolationKind, lanes: &[Lane]) -> Option<Breach> {
     Some(Breach { from: at, to: at, lane, words })
 }
 
-/// Until when a waiter waited: its own grant, or else the next one that the evidence shows, or else its own answer. A
-/// lock is free until the request is `sent` that the grant answers.
-fn woken(waiter: &Event, evidence: &[Event], lanes: &[Lane], sent: bool) -> Option<Nanos> {
+/// The end of a wait: the waiter's own acquisition, or else the last other one in the evidence, or
+/// else the reply to the waiter. With `sent`, uses the time at which the winning request was sent,
+/// because the lock is known to be free only until then.
+fn wait_end(waiter: &Event, evidence: &[Event], lanes: &[Lane], sent: bool) -> Option<Nanos> {
     let is_answer = |event: &&Event| {
         event.kind == EventKind::AcquireReturn && event.key == waiter.key && event.at >= waiter.at
     };

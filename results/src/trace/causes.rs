@@ -1,4 +1,5 @@
-//! How faults led to a violation: replies that they made late, and faults that were over by then.
+//! Explains how faults led to a violation: by delaying replies, or through effects that outlasted
+//! them.
 
 use crate::history::event::Nanos;
 use crate::history::hold::Hold;
@@ -46,7 +47,7 @@ fn effect(hold: &Hold, took: Nanos, term: LeaseTerm) -> Option<String> {
     }
 }
 
-/// A sentence about `fault`, which was not at work during the operations of the trace.
+/// A sentence about `fault`, which ended before the operations of the trace.
 pub(super) fn earlier(fault: &FaultWindow) -> String {
     format!(" The last fault before it was {} on {}.", plain(&fault.fault), plain(&fault.target))
 }

@@ -1,36 +1,37 @@
-//! Why something is a violation of its kind, in one closing sentence.
+//! The closing sentence of a trace, which explains why it shows a violation.
 
 use crate::history::verdict::{Proof, Violation, ViolationKind};
 use crate::trace::breach::Breach;
 use crate::trace::lane::{Lane, collision, letter};
 use crate::trace::ruler::Ruler;
 
-/// Why `violation` is one. Operations are called by the letters of their lanes.
-pub(crate) fn because(
+/// States the property that `violation` breaks, and how. Refers to operations by their lane
+/// letters.
+pub(crate) fn explain(
     violation: &Violation,
     lanes: &[Lane],
     breach: Option<&Breach>,
     ruler: &Ruler,
 ) -> String {
     let promise = violation.kind.demand();
-    match here(violation, lanes, breach, ruler) {
-        Some(here) => format!("{promise}; {here}."),
+    match detail(violation, lanes, breach, ruler) {
+        Some(detail) => format!("{promise}; {detail}."),
         None => format!("{promise}."),
     }
 }
 
 /// Why it is a violation that more than `limit` clients were inside a resource.
 pub(super) fn overcrowded(limit: u32, lanes: &[Lane], breach: Option<&Breach>) -> String {
-    let here = breach.map(|it| {
+    let detail = breach.map(|it| {
         format!("; {} entered while it was in use by {}", letter(it.lane), others(lanes, it))
     });
     format!(
         "A resource must not have more concurrent clients than its limit of {limit}{}.",
-        here.unwrap_or_default()
+        detail.unwrap_or_default()
     )
 }
 
-/// The letters of all lanes but the accused one.
+/// The letters of all lanes except the offending one.
 fn others(lanes: &[Lane], breach: &Breach) -> String {
     let others = (0..lanes.len()).filter(|place| *place != breach.lane);
     match others.map(letter).collect::<Vec<_>>().split_last() {
@@ -40,8 +41,8 @@ fn others(lanes: &[Lane], breach: &Breach) -> String {
     }
 }
 
-/// What was so instead.
-fn here(
+/// Describes how the operations in `lanes` broke the property.
+fn detail(
     violation: &Violation,
     lanes: &[Lane],
     breach: Option<&Breach>,
@@ -49,19 +50,19 @@ fn here(
 ) -> Option<String> {
     let breach = breach?;
     let length = ruler.length(breach.to - breach.from);
-    let accused = letter(breach.lane);
+    let offender = letter(breach.lane);
     let other =
         || lanes.iter().enumerate().find(|(place, lane)| *place != breach.lane && lane.named);
     let victim = other().map_or_else(|| "another".to_owned(), |(place, _)| letter(place));
     Some(match violation.kind {
         ViolationKind::PermitOverIssue => {
             format!(
-                "{accused} exceeded the holder limit while {} still held a permit",
+                "{offender} exceeded the holder limit while {} still held a permit",
                 others(lanes, breach)
             )
         }
         kind if kind.is_overlap() && violation.proof == Some(Proof::Sequence) => format!(
-            "the resource store served {victim} and {accused} alternately while both held the lock; times across hosts are estimates"
+            "the resource store served {victim} and {offender} alternately while both held the lock; times across hosts are estimates"
         ),
         kind if kind.is_overlap() && breach.to > breach.from => {
             let ran_out = other().is_some_and(|(_, lane)| {
@@ -74,41 +75,43 @@ fn here(
                     format!("the lease of {victim} had expired, but it kept working")
                 }
                 Some(false) => {
-                    format!("the lease of {accused} had expired before acquire returned")
+                    format!("the lease of {offender} had expired before acquire returned")
                 }
             };
             format!(
-                "for {length} both {victim} and {accused} had acquired the lock and neither had started to release it ({whose})"
+                "for {length} both {victim} and {offender} had acquired the lock and neither had started to release it ({whose})"
             )
         }
         kind if kind.is_overlap() => {
-            format!("{accused} wrote after its last lease check, when {victim} had already entered")
+            format!(
+                "{offender} wrote after its last lease check, when {victim} had already entered"
+            )
         }
         ViolationKind::NonOwnerRelease => format!(
-            "{victim} had replaced {accused} as holder before the release was sent, yet the release reported success: it removed the lock \
+            "{victim} had replaced {offender} as holder before the release was sent, yet the release reported success: it removed the lock \
              of {victim}"
         ),
         ViolationKind::GrantBornDead => {
-            format!("the lease of {accused} had expired before acquire returned")
+            format!("the lease of {offender} had expired before acquire returned")
         }
         ViolationKind::LostWakeUp => format!(
-            "the lock was free for {length} while {accused} waited, longer than its maximum wake-up delay"
+            "the lock was free for {length} while {offender} waited, longer than its maximum wake-up delay"
         ),
         ViolationKind::Starvation => {
-            format!("{accused} waited for {length} while later requests were served")
+            format!("{offender} waited for {length} while later requests were served")
         }
         kind if kind.is_damage() => damage(lanes, breach)?,
         _ => return None,
     })
 }
 
-/// How the harm came about, where the register's steps tell.
+/// Describes the lost update behind a data anomaly, if the resource's sequence numbers show one.
 fn damage(lanes: &[Lane], breach: &Breach) -> Option<String> {
     let (stretch, step, other) = collision(lanes, breach.lane)?;
-    let (accused, other) = (letter(breach.lane), letter(other));
+    let (offender, other) = (letter(breach.lane), letter(other));
     Some(format!(
-        "{other} wrote in resource step {step}, between step {} (read by {accused}) and step {} (write by {accused}): the write by \
-         {accused} was based on a stale read",
+        "{other} wrote in resource step {step}, between step {} (read by {offender}) and step {} (write by {offender}): the write by \
+         {offender} was based on a stale read",
         stretch.from, stretch.to
     ))
 }

@@ -1,26 +1,26 @@
-//! The faults that concern a violation: when each was at work, and upon whom.
+//! The faults relevant to a violation: when each was active, and which lanes it affected.
 
 use crate::history::event::Nanos;
 use crate::history::injection::Injection;
 use crate::trace::lane::Lane;
 
-/// A fault whose effect is proved, as far as it concerns a trace.
+/// A confirmed injection, as shown in a trace.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FaultWindow {
-    /// Which fault.
+    /// Name of the fault.
     pub fault: String,
-    /// Whom it hit, in words.
+    /// A description of its target.
     pub target: String,
-    /// When its effect was seen.
+    /// When its effect was observed.
     pub from: Nanos,
-    /// When it was undone; `None` if it never was.
+    /// When it was healed; `None` if it never was.
     pub to: Option<Nanos>,
-    /// The lanes that it hit; `None` if it hit a server, and so all of them.
+    /// The lanes that it affected; `None` for a server fault, which affects all of them.
     pub lanes: Option<Vec<usize>>,
 }
 
 impl FaultWindow {
-    /// Those of `injections` that were at work within `span` and hit a server, or somebody in `lanes`.
+    /// The `injections` that were active within `span` and affected a server or one of `lanes`.
     pub(crate) fn of(injections: &[Injection], lanes: &[Lane], span: (Nanos, Nanos)) -> Vec<Self> {
         let at_work = |it: &&Injection| {
             it.at_work().is_some_and(|(from, over)| from <= span.1 && span.0 <= over)
@@ -29,8 +29,8 @@ impl FaultWindow {
         windows.filter(Self::concerns_a_lane).collect()
     }
 
-    /// The last of `injections` that began by `at`, if possible one that hit a server or somebody in `lanes`.
-    /// Its effect may outlast it: a lost key, a moved clock, an extra permit.
+    /// The last of `injections` that began by `at`, preferring one that affected a server or one of
+    /// `lanes`. Its effect may outlast it: a lost key, a shifted clock, an extra permit.
     pub(crate) fn last(injections: &[Injection], lanes: &[Lane], at: Nanos) -> Option<Self> {
         let windows = injections.iter().filter_map(|it| Self::one(it, lanes));
         windows.filter(|it| it.from <= at).max_by_key(|it| (it.concerns_a_lane(), it.from))
@@ -51,14 +51,14 @@ impl FaultWindow {
         self.lanes.as_ref().is_none_or(|lanes| !lanes.is_empty())
     }
 
-    /// Whether it hit `lane` for some time between the two instants.
+    /// Whether it affected `lane` at any time between `from` and `to`.
     pub(super) fn held_up(&self, lane: usize, from: Nanos, to: Nanos) -> bool {
         self.lanes.as_ref().is_none_or(|lanes| lanes.contains(&lane))
             && self.from < to
             && self.to.is_some_and(|end| end > from.max(self.from))
     }
 
-    /// Whether it was something of an instant.
+    /// Whether the fault was instantaneous.
     pub fn is_instant(&self) -> bool {
         self.to == Some(self.from)
     }
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_is_told_where_it_hit_somebody_who_is_there() {
+    fn fault_is_shown_only_if_it_affected_a_lane() {
         let lane = |worker| {
             let event = Event {
                 at: 10,
@@ -103,8 +103,8 @@ mod tests {
             Lane::of((0, 0), true, vec![event]).expect("it did something")
         };
         let lanes = [lane(3), lane(9)];
-        let told = |injection: Injection| FaultWindow::of(&[injection], &lanes, (100, 200));
-        let hit = |injection| told(injection).remove(0).lanes;
+        let windows = |injection: Injection| FaultWindow::of(&[injection], &lanes, (100, 200));
+        let hit = |injection| windows(injection).remove(0).lanes;
         assert_eq!(hit(injection(Some(vec![(8, 9)]), 50, Some(150))), Some(vec![1]));
         assert_eq!(hit(injection(None, 120, Some(120))), None);
         assert_eq!(hit(injection(Some(vec![(3, 3)]), 50, None)), Some(vec![0]), "it stays dead");
@@ -116,7 +116,7 @@ mod tests {
             Injection { proof: None, ..injection(None, 120, Some(150)) },
         ];
         for injection in elsewhere {
-            assert_eq!(told(injection), []);
+            assert_eq!(windows(injection), []);
         }
         let earlier = [injection(None, 10, Some(20)), injection(Some(vec![(4, 5)]), 30, Some(40))];
         let last = |injections| FaultWindow::last(injections, &lanes, 100).map(|it| it.from);

@@ -1,28 +1,29 @@
-//! What one operation did, as far as a violation is concerned: a lane of its picture.
+//! A lane of a trace: the events of one operation involved in a violation.
 
 use crate::analysis::open_operation::OpenOperation;
 use crate::history::event::{Event, EventKind, Nanos, OpId, StepOutcome};
 use crate::history::hold::Hold;
 
-/// One operation behind a violation, with everything that was recorded of it.
+/// One operation involved in a violation, with all its recorded events.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Lane {
-    /// Whose.
+    /// The id of the operation.
     pub op: OpId,
-    /// The agent that carried it, from 0.
+    /// The agent that ran it, from 0.
     pub agent: u32,
-    /// The instance in it, counted over the whole trial from 0.
+    /// Its application instance, numbered from 0 across all agents.
     pub instance: u32,
-    /// Whether the verdict names it; otherwise it is what one that is named ran into.
+    /// Whether the violation's evidence names it. Otherwise it is shown because it conflicted with
+    /// a named operation.
     pub named: bool,
-    /// Its events, in order of time.
+    /// Its events, in time order.
     pub events: Vec<Event>,
-    /// What it held, lock by lock.
+    /// Its holds, one per lock.
     pub holds: Vec<Hold>,
 }
 
 impl Lane {
-    /// The lane of the operation whose `events` these are, none of which is missing.
+    /// Builds a lane from all the `events` of one operation; `None` if there are none.
     pub fn of((agent, instance): (u32, u32), named: bool, events: Vec<Event>) -> Option<Self> {
         let first = events.first()?;
         let mut open = OpenOperation::new(first);
@@ -34,44 +35,45 @@ impl Lane {
         Some(Self { op: first.op, agent, instance, named, events, holds })
     }
 
-    /// Its first grant; the first thing that it did if it was granted nothing.
+    /// The time of its first acquisition, or of its first event if it acquired nothing.
     pub fn begin(&self) -> Nanos {
         let grant = self.holds.iter().map(|hold| hold.start).min();
         grant.or_else(|| self.events.first().map(|event| event.at)).unwrap_or(0)
     }
 
-    /// The last thing that it did.
+    /// The time of its last event.
     pub fn end(&self) -> Nanos {
         self.events.last().map_or(0, |event| event.at)
     }
 
-    /// Its last write that the register confirmed.
+    /// Its last write that the resource acknowledged.
     pub fn wrote(&self) -> Option<&Event> {
         self.events.iter().rev().find(|event| is_confirmed_write(event))
     }
 
-    /// How many of its writes the register confirmed.
+    /// The number of its writes that the resource acknowledged.
     pub(crate) fn writes(&self) -> usize {
         self.events.iter().filter(|event| is_confirmed_write(event)).count()
     }
 
-    /// When it asked for the lock `key`.
+    /// When it called acquire for `key`.
     pub fn asked(&self, key: u32) -> Option<Nanos> {
         let asked = |event: &&Event| event.kind == EventKind::AcquireCall && event.key == key;
         self.events.iter().find(asked).map(|event| event.at)
     }
 
-    /// What it did at the register, for each confirmed write from its first look under the same lock.
-    pub(crate) fn stretches(&self) -> impl Iterator<Item = Stretch> {
+    /// For each acknowledged write, the interval since the operation's first access under the same
+    /// lock.
+    pub(crate) fn stretches(&self) -> impl Iterator<Item = ReadToWrite> {
         let writes = self.events.iter().filter(|event| is_confirmed_write(event));
         writes.filter_map(|written| {
-            let looked = |event: &&Event| {
-                let looks = matches!(event.kind, EventKind::Enter | EventKind::Read);
-                looks && event.key == written.key && event.seq != 0
+            let is_access = |event: &&Event| {
+                let reads = matches!(event.kind, EventKind::Enter | EventKind::Read);
+                reads && event.key == written.key && event.seq != 0
             };
-            let from = self.events.iter().find(looked)?.seq;
+            let from = self.events.iter().find(is_access)?.seq;
             let (op, key, to, at) = (self.op, written.key, written.seq, written.at);
-            Some(Stretch { op, key, from, to, at })
+            Some(ReadToWrite { op, key, from, to, at })
         })
     }
 }
@@ -80,23 +82,24 @@ fn is_confirmed_write(event: &Event) -> bool {
     event.kind == EventKind::Write && event.outcome == StepOutcome::Ok
 }
 
-/// What an operation did between its first look at the register and a write, in steps of the register.
+/// The interval from an operation's first access to the resource to one of its writes, in resource
+/// sequence numbers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Stretch {
+pub(crate) struct ReadToWrite {
     op: OpId,
     key: u32,
-    /// The step of the look.
+    /// The sequence number of the first access.
     pub(crate) from: u64,
-    /// The step of the write.
+    /// The sequence number of the write.
     pub(crate) to: u64,
-    /// When the write was confirmed.
+    /// When the write was acknowledged.
     pub(crate) at: Nanos,
 }
 
-/// The write of the lane in this place before which another of `lanes` wrote, after it had looked: its stretch, the
-/// step of the other, and the place of the other.
-pub(crate) fn collision(lanes: &[Lane], place: usize) -> Option<(Stretch, u64, usize)> {
-    let others = |stretch: Stretch| {
+/// Finds a write of another lane between the read and the write of lane `place`. Returns that
+/// interval, the sequence number of the other write, and the index of the other lane.
+pub(crate) fn collision(lanes: &[Lane], place: usize) -> Option<(ReadToWrite, u64, usize)> {
+    let others = |stretch: ReadToWrite| {
         let writes = lanes
             .iter()
             .enumerate()
@@ -106,8 +109,9 @@ pub(crate) fn collision(lanes: &[Lane], place: usize) -> Option<(Stretch, u64, u
     lanes[place].stretches().find_map(others)
 }
 
-impl Stretch {
-    /// The step of the first write of another operation, whose `events` these are, that came in between.
+impl ReadToWrite {
+    /// The sequence number of the first write among `events` that another operation made within
+    /// this interval.
     pub(crate) fn first_write_of(&self, events: &[Event]) -> Option<u64> {
         let writes = events.iter().filter(|event| {
             is_confirmed_write(event) && event.op != self.op && event.key == self.key
@@ -116,7 +120,7 @@ impl Stretch {
     }
 }
 
-/// Which of `lanes` that the verdict names wrote, from the last to the first.
+/// The indices of the named lanes that wrote, latest write first.
 pub(crate) fn writers(lanes: &[Lane]) -> Vec<usize> {
     let named = (0..lanes.len()).filter(|place| lanes[*place].named);
     let mut writers: Vec<_> =
@@ -125,7 +129,7 @@ pub(crate) fn writers(lanes: &[Lane]) -> Vec<usize> {
     writers.into_iter().rev().map(|(_, place)| place).collect()
 }
 
-/// Which of `lanes` that the verdict names did the harm: the last to write after another had since it looked, or else the
+/// The named lane that caused a data anomaly: the last to write based on a stale read, or else the
 /// last to write.
 pub(crate) fn harmful(lanes: &[Lane]) -> Option<usize> {
     let writers = writers(lanes);
@@ -133,7 +137,7 @@ pub(crate) fn harmful(lanes: &[Lane]) -> Option<usize> {
     collided.or(writers.first()).copied()
 }
 
-/// What the operation of the lane in this place, from 0, is called: A, B, C.
+/// The label of the lane with this index: A for 0, B for 1, and so on.
 pub fn letter(lane: usize) -> String {
     let letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
     letters.chars().nth(lane).map_or_else(|| format!("#{lane}"), String::from)

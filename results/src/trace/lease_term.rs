@@ -1,17 +1,17 @@
-//! The lease of a lock whose history does not record when it ends.
+//! Describes leases whose expiry the history does not record.
 
 use std::time::Duration;
 
 use crate::history::event::Nanos;
 
-/// How an acquisition ends if nobody releases it.
+/// How a lock expires if it is not released.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum LeaseTerm {
     /// Not known.
     #[default]
     Unknown,
-    /// It never does.
+    /// It never expires.
     Endless,
     /// After this time, from an instant that only the driver knows.
     Fixed(Duration),
@@ -22,7 +22,7 @@ pub enum LeaseTerm {
 }
 
 impl LeaseTerm {
-    /// To follow "with".
+    /// A noun phrase that follows "with" in a sentence.
     pub(super) fn words(self) -> String {
         match self {
             Self::Unknown => "an unrecorded lease".to_owned(),

@@ -1,4 +1,4 @@
-//! A violation told from its beginning to its end: who was there, what happened, and why it is one.
+//! The trace of one violation: the operations involved, their timeline, and why it is a violation.
 
 pub(crate) mod breach;
 mod causes;
@@ -20,7 +20,7 @@ use crate::history::injection::Injection;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::Violation;
 use crate::text::escape::{plain, shell};
-use crate::trace::explanation::{because, overcrowded};
+use crate::trace::explanation::{explain, overcrowded};
 use crate::trace::fault_window::FaultWindow;
 use crate::trace::lane::Lane;
 use crate::trace::moment::moments;
@@ -30,16 +30,16 @@ pub use crate::trace::breach::Breach;
 pub use crate::trace::lease_term::LeaseTerm;
 pub use crate::trace::moment::{Moment, Sign};
 
-/// Which violation.
+/// Identifies the violation to trace.
 #[derive(Debug, Clone, Copy)]
 pub struct Subject<'a> {
-    /// Name or folder of the run, as it is typed.
+    /// Name or directory of the run, as given on the command line.
     pub run: &'a str,
     /// Id of the cell.
     pub cell: &'a str,
-    /// Which repetition, from 1.
+    /// Trial number, from 1.
     pub trial: u32,
-    /// Begin of the measured window.
+    /// Start of the measurement window.
     pub window_start: Nanos,
     /// Its number within the trial, from 1.
     pub number: u32,
@@ -47,42 +47,40 @@ pub struct Subject<'a> {
     pub counted: bool,
     /// The violation.
     pub violation: &'a Violation,
-    /// What to type to meet the same traffic and the same faults again; `None` for a control.
+    /// The command that replays the same load and faults; `None` for a control.
     pub replay: Option<&'a str>,
 }
 
 /// A violation with everything that explains it.
 #[derive(Debug)]
 pub struct Trace<'a> {
-    /// Which.
+    /// The violation and its location.
     pub subject: Subject<'a>,
-    /// The operations that it is about, in the order of their grants.
+    /// The operations involved, in acquisition order.
     pub lanes: Vec<Lane>,
-    /// The faults that hit somebody in it from the first request on, or else the last fault before it.
+    /// The faults that affected any lane since the first request, or else the last fault before the
+    /// violation.
     pub faults: Vec<FaultWindow>,
-    /// What happened, in order of time.
+    /// The timeline entries, in time order.
     pub moments: Vec<Moment>,
-    /// When it came about; `None` if it is no matter of an instant.
+    /// When the violation occurred; `None` if it has no specific time.
     pub breach: Option<Breach>,
-    /// From when to when it is worth looking.
+    /// The time range to display.
     pub span: (Nanos, Nanos),
-    /// Where times count from: the first grant.
+    /// Formats times relative to the first acquisition.
     pub ruler: Ruler,
     /// Why it is a violation of its kind.
     pub why: String,
 }
 
 impl<'a> Trace<'a> {
-    /// The story of `subject`, of which `lanes` are the operations, in a trial with these `injections`.
+    /// Builds the trace of `subject` from its operations and the `injections` of its trial.
     pub fn of(subject: Subject<'a>, lanes: Vec<Lane>, injections: &[Injection]) -> Self {
         Self::with(subject, lanes, injections, LeaseTerm::Unknown, None)
     }
 
-    /// The story of `subject`, out of the trial in `directory`. `term` describes leases whose end is not recorded.
-    ///
-    /// # Errors
-    ///
-    /// [`HistoryError`] as for reading the events of the trial.
+    /// Builds the trace of `subject` from the histories in `directory`, and fails if they cannot be
+    /// read. `term` describes leases whose expiry is not recorded.
     pub fn read(
         subject: Subject<'a>,
         directory: &Path,
@@ -98,7 +96,8 @@ impl<'a> Trace<'a> {
         Ok(trace)
     }
 
-    /// `limit` is that of a resource that too many clients entered.
+    /// `limit` is the resource's concurrency limit, if the violation is that too many clients
+    /// entered.
     fn with(
         subject: Subject<'a>,
         lanes: Vec<Lane>,
@@ -125,7 +124,7 @@ impl<'a> Trace<'a> {
         }
         let mut why = match limit {
             Some(limit) => overcrowded(limit, &lanes, breach.as_ref()),
-            None => because(subject.violation, &lanes, breach.as_ref(), &ruler),
+            None => explain(subject.violation, &lanes, breach.as_ref(), &ruler),
         };
         let at = breach.map_or(if lanes.is_empty() { Nanos::MAX } else { span.1 }, |it| it.to);
         if faults.iter().all(|fault| fault.from > at)
@@ -145,14 +144,14 @@ impl<'a> Trace<'a> {
         (!lane.named).then_some(if holder { "also held the lock" } else { "intervened" })
     }
 
-    /// What it is called: `violation 3: leak`.
+    /// The title, such as `violation 3: leak`.
     pub fn title(&self) -> String {
         let Subject { number, violation, counted, .. } = self.subject;
         let aside = if counted { "" } else { " (observed, but not counted for this lock)" };
         format!("violation {number}: {}{aside}", violation.kind.name())
     }
 
-    /// Where it is: cell, trial, and when in the measured window.
+    /// The location: cell, trial, and time relative to the measurement window.
     pub fn place(&self) -> String {
         let Subject { cell, trial, window_start, .. } = self.subject;
         let seconds = |length: Nanos| length as f64 / 1e9;
@@ -166,7 +165,7 @@ impl<'a> Trace<'a> {
         format!("{}, trial {trial}{when}", plain(cell))
     }
 
-    /// The command that tells it.
+    /// The command that prints this trace.
     pub fn command(&self) -> String {
         let Subject { run, cell, trial, number, .. } = self.subject;
         let (run, cell) = (shell(run), shell(cell));
@@ -174,7 +173,7 @@ impl<'a> Trace<'a> {
     }
 }
 
-/// From the first grant, or the first evidence, to the last word.
+/// From the first acquisition or evidence to the last event.
 fn span(violation: &Violation, lanes: &[Lane], breach: Option<&Breach>) -> (Nanos, Nanos) {
     let evident = violation.evidence.iter().map(|event| event.at);
     let broken = breach.into_iter().flat_map(|breach| [breach.from, breach.to]);

@@ -1,4 +1,4 @@
-//! One thing that happened in a trace, in plain words.
+//! The entries of a trace's timeline, described in plain words.
 
 use crate::history::event::{Event, EventKind, Nanos, Outcome, Released, StepOutcome, flags};
 use crate::history::verdict::{Violation, ViolationKind};
@@ -7,50 +7,50 @@ use crate::trace::lane::Lane;
 use crate::trace::lease_term::LeaseTerm;
 use crate::trace::ruler::Ruler;
 
-/// What a moment looks like in a picture.
+/// The type of a timeline entry, which selects its marker in the diagram.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Sign {
-    /// The lock was asked for.
+    /// An acquire call.
     Asked,
-    /// The lock was granted.
+    /// An acquisition.
     Granted,
-    /// A step that was refused, or failed.
+    /// A request that was rejected, failed or got no reply.
     Refused,
-    /// The register was read.
+    /// A read of the resource.
     Read,
-    /// The register was written.
+    /// A write to the resource.
     Write,
-    /// A look at the lease, or what the lock said about it.
+    /// A lease check, a renewal, or a notification that the lock was lost.
     Look,
-    /// The lease ended.
+    /// The expiry of the lease.
     LeaseEnd,
-    /// The lock was given back.
+    /// A release.
     Release,
     /// Anything else.
     Other,
 }
 
-/// One thing that happened.
+/// One entry of a trace's timeline.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Moment {
-    /// When.
+    /// Its timestamp.
     pub at: Nanos,
-    /// In which lane, from 0.
+    /// The index of its lane.
     pub lane: usize,
-    /// Which lock it was about.
+    /// The lock key.
     pub key: u32,
-    /// What it looks like.
+    /// Its type.
     pub sign: Sign,
-    /// What happened, for a line.
+    /// The description in the text trace.
     pub words: String,
-    /// The same for a picture, in a word or two.
+    /// A label of one or two words for the diagram.
     pub label: String,
-    /// How much it explains, from 0: what explains least is left out first.
+    /// Its relevance. When space is short, entries with the lowest weight are omitted first.
     pub weight: u8,
 }
 
 impl Moment {
-    /// The breach itself, where nothing else was recorded at its instant.
+    /// An entry for the violation itself, used if no event was recorded at that time.
     pub(crate) fn of_breach(breach: &Breach, violation: &Violation) -> Self {
         Self {
             at: breach.from,
@@ -67,14 +67,14 @@ impl Moment {
     }
 }
 
-/// What happened in `lanes`, in order of time, up to `last`.
+/// The timeline of `lanes`, in time order. Includes lease expiries before `last`.
 pub(crate) fn moments(lanes: &[Lane], ruler: &Ruler, last: Nanos, term: LeaseTerm) -> Vec<Moment> {
     let mut moments = Vec::new();
     for (place, lane) in lanes.iter().enumerate() {
         for (number, event) in lane.events.iter().enumerate() {
             let (before, rest) = lane.events.split_at(number);
-            let told = Told { event, before, after: &rest[1..], ruler, term };
-            moments.extend(told.moment(place));
+            let context = EventContext { event, before, after: &rest[1..], ruler, term };
+            moments.extend(context.moment(place));
         }
         moments.extend(lease_ends(lane, place, last));
     }
@@ -82,15 +82,15 @@ pub(crate) fn moments(lanes: &[Lane], ruler: &Ruler, last: Nanos, term: LeaseTer
     moments
 }
 
-/// The ends of the leases of a lane that came before `last`.
+/// The expiries of a lane's leases that came before both `last` and the release.
 fn lease_ends(lane: &Lane, place: usize, last: Nanos) -> impl Iterator<Item = Moment> {
-    let given_back = |key| {
+    let released_at = |key| {
         let removed = |event: &&Event| event.kind == EventKind::ReleaseReturn && event.key == key;
         lane.events.iter().find(removed).map(|event| event.at)
     };
     let over = lane.holds.iter().filter(move |hold| {
         (hold.start..last).contains(&hold.valid_until())
-            && given_back(hold.key).is_none_or(|at| at > hold.valid_until())
+            && released_at(hold.key).is_none_or(|at| at > hold.valid_until())
     });
     over.map(move |hold| Moment {
         at: hold.valid_until(),
@@ -103,8 +103,8 @@ fn lease_ends(lane: &Lane, place: usize, last: Nanos) -> impl Iterator<Item = Mo
     })
 }
 
-/// An event among those of its operation.
-struct Told<'a> {
+/// An event, with the other events of its operation as context.
+struct EventContext<'a> {
     event: &'a Event,
     before: &'a [Event],
     after: &'a [Event],
@@ -112,14 +112,14 @@ struct Told<'a> {
     term: LeaseTerm,
 }
 
-impl Told<'_> {
+impl EventContext<'_> {
     fn moment(&self, lane: usize) -> Option<Moment> {
         let (sign, weight, label, words) = match self.event.kind {
             EventKind::AcquireCall | EventKind::AcquireReturn | EventKind::Renew => {
                 self.of_lock()?
             }
             EventKind::Enter | EventKind::Read | EventKind::Write | EventKind::Exit => {
-                self.of_register()?
+                self.of_resource()?
             }
             EventKind::ReleaseCall | EventKind::ReleaseReturn | EventKind::Lapse => {
                 self.of_release()
@@ -127,7 +127,7 @@ impl Told<'_> {
             _ => self.of_others()?,
         };
         let (at, key) = (self.event.at, self.event.key);
-        // The picture has no end of the lease to draw, so the label describes it.
+        // The diagram has no lease expiry to draw, so the label describes the lease.
         let label = if sign == Sign::Granted && self.event.seq == 0 {
             format!("{label} with {}", self.term.words())
         } else {
@@ -181,7 +181,7 @@ impl Told<'_> {
         }
     }
 
-    fn of_register(&self) -> Option<(Sign, u8, &'static str, String)> {
+    fn of_resource(&self) -> Option<(Sign, u8, &'static str, String)> {
         let event = self.event;
         let step = match event.seq {
             0 => String::new(),
@@ -285,7 +285,7 @@ impl Told<'_> {
     }
 }
 
-/// Who else is in the section.
+/// A clause that says how many other clients are in the critical section.
 fn inside(others: u64) -> String {
     match others {
         0 => String::new(),

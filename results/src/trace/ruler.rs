@@ -1,11 +1,11 @@
-//! Instants and lengths of a trace in words, and the marks of its axis.
+//! Formats the times and durations of a trace, and places the ticks of its axis.
 
 use crate::history::event::Nanos;
 
-/// Marks of an axis at most.
+/// The most tick intervals on an axis.
 const MARKS_MAX: u64 = 12;
 
-/// Where the times of a trace count from, and in which unit.
+/// The time origin and display unit of a trace.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Ruler {
     zero: Nanos,
@@ -38,7 +38,7 @@ impl Unit {
 }
 
 impl Ruler {
-    /// Counts from `zero`, in the unit that suits a stretch of `length`.
+    /// Measures from `zero`, in a unit that suits a trace of duration `length`.
     pub const fn new(zero: Nanos, length: Nanos) -> Self {
         let unit = match length {
             0..1_000_000 => Unit::Micros,
@@ -48,25 +48,25 @@ impl Ruler {
         Self { zero, unit }
     }
 
-    /// Where times count from.
+    /// The time origin.
     pub const fn zero(&self) -> Nanos {
         self.zero
     }
 
-    /// An instant: `+12.345 ms`.
+    /// Formats a time relative to the origin: `+12.345 ms`.
     pub fn instant(&self, at: Nanos) -> String {
         let sign = if at < self.zero { '−' } else { '+' };
         format!("{sign}{}", self.length(at.abs_diff(self.zero)))
     }
 
-    /// A length: `12.345 ms`.
+    /// Formats a duration: `12.345 ms`.
     pub fn length(&self, length: Nanos) -> String {
         let decimals = if self.unit == Unit::Micros { 1 } else { 3 };
         let amount = length as f64 / self.unit.nanos() as f64;
         format!("{amount:.decimals$} {}", self.unit.name())
     }
 
-    /// Round instants between two, with what to write at them.
+    /// The axis ticks at round times between `from` and `to`, with their labels.
     pub fn marks(&self, from: Nanos, to: Nanos) -> Vec<(Nanos, String)> {
         let step = step((to - from).max(1));
         let (zero, unit) = (i128::from(self.zero), self.unit.nanos());
@@ -99,14 +99,14 @@ mod tests {
     use super::Ruler;
 
     #[test]
-    fn instants_count_from_zero_to_both_sides() {
+    fn times_are_signed_offsets_from_the_origin() {
         let ruler = Ruler::new(5_000_000, 30_000_000);
         assert_eq!(ruler.instant(17_345_600), "+12.346 ms");
         assert_eq!(ruler.instant(4_500_000), "−0.500 ms");
     }
 
     #[test]
-    fn marks_are_round_and_few() {
+    fn ticks_are_round_and_limited() {
         let ruler = Ruler::new(5_000_000, 30_000_000);
         let words: Vec<String> =
             ruler.marks(3_000_000, 30_000_000).into_iter().map(|mark| mark.1).collect();

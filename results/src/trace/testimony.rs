@@ -1,4 +1,5 @@
-//! Who did what around a violation: the operations that it names, and those that they ran into, out of the histories.
+//! Loads the operations involved in a violation from the histories: those that it names, and those
+//! that conflicted with them.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -9,22 +10,20 @@ use crate::history::hold::Hold;
 use crate::history::trial::{Check, TrialFacts};
 use crate::history::trial_files::readers;
 use crate::history::verdict::{Proof, Violation, ViolationKind};
-use crate::trace::lane::{Lane, Stretch, collision, writers};
+use crate::trace::lane::{Lane, ReadToWrite, collision, writers};
 
-/// Operations that are shown at most.
+/// The most operations shown.
 const LANES_MAX: usize = 26;
 
-/// Takes the events of an operation, with its agent and instance.
+/// A callback that receives the agent, instance and events of one operation.
 type Each<'a> = dyn FnMut((u32, u32), &[Event]) + 'a;
 
-/// The operations behind `violation`, in the order of their grants, out of the histories in `directory`.
+/// Loads the operations involved in `violation`, in acquisition order. Fails if the histories in
+/// `directory` cannot be read.
 ///
-/// Where there were too many holders, all of them are among these. Where harm was done to the register and nobody who is named explains it, the operation is among them whose write came
-/// between what one that is named had read and what it wrote, if possible the last: what it wrote was made from what was no longer so.
-///
-/// # Errors
-///
-/// [`HistoryError`] as for reading the events of the trial.
+/// If there were too many holders, all of them are included. If the named operations do not explain
+/// a data anomaly, this adds the operation that wrote between the read and the write of a named
+/// one, and so made that read stale. The named operation that wrote last is tried first.
 pub fn lanes(
     directory: &Path,
     facts: &TrialFacts,
@@ -43,7 +42,7 @@ pub(super) fn resource_limit(facts: &TrialFacts, violation: &Violation) -> Optio
     })
 }
 
-/// The [`lanes`], and how many more there would be.
+/// The [`lanes`], and the number omitted because of [`LANES_MAX`].
 pub(super) fn involved(
     directory: &Path,
     facts: &TrialFacts,
@@ -70,8 +69,8 @@ pub(super) fn involved(
     let harmful = if damage { writers(&lanes) } else { Vec::new() };
     if harmful.iter().all(|place| collision(&lanes, *place).is_none()) {
         for place in harmful {
-            let stretches: Vec<Stretch> = lanes[place].stretches().collect();
-            if let Some(lane) = intruder(directory, facts, &stretches)? {
+            let stretches: Vec<ReadToWrite> = lanes[place].stretches().collect();
+            if let Some(lane) = intervening_writer(directory, facts, &stretches)? {
                 lanes.push(lane);
                 break;
             }
@@ -116,10 +115,10 @@ fn holders(
 }
 
 /// The operation that was the first to write within one of `stretches`.
-fn intruder(
+fn intervening_writer(
     directory: &Path,
     facts: &TrialFacts,
-    stretches: &[Stretch],
+    stretches: &[ReadToWrite],
 ) -> Result<Option<Lane>, HistoryError> {
     let mut found: Option<(u64, Lane)> = None;
     each_operation(directory, facts, &mut |who, events| {
@@ -132,7 +131,7 @@ fn intruder(
     Ok(found.map(|(_, lane)| lane))
 }
 
-/// Hands the events of each operation to `each`, with its agent and instance.
+/// Calls `each` with the agent, instance and events of every operation.
 fn each_operation(
     directory: &Path,
     facts: &TrialFacts,
@@ -144,7 +143,7 @@ fn each_operation(
         for event in reader.filter(|event| !event.kind.is_news()) {
             let events = open.entry(event.op.worker()).or_default();
             match events.first().map(|first| first.op) {
-                // A late word about an operation that is over.
+                // A late event of an operation that has already ended.
                 Some(known) if event.op < known => continue,
                 Some(known) if event.op > known => {
                     each(who, events);

@@ -8,24 +8,24 @@ use crate::text::escape::plain;
 use crate::trace::lane::letter;
 use crate::trace::{Moment, Sign, Trace};
 
-/// Lines of a trace with two operations at most, and how many each further one adds.
+/// The line limit of a trace with two operations. Each further one adds `LINES_PER_LANE`.
 const LINES_MAX: usize = 25;
 const LINES_PER_LANE: usize = 4;
-/// Faults that are told at most.
+/// The most faults shown.
 const FAULTS_MAX: usize = 3;
 
-/// The trace in words: who, what happened when, and why it is a violation.
+/// Renders the trace as text: the operations, the timeline, and why it is a violation.
 pub fn text(trace: &Trace<'_>) -> String {
     let subject = &trace.subject;
     let mut lines =
         vec![trace.title(), trace.place(), plain(&subject.violation.what), String::new()];
-    lines.extend(people(trace));
+    lines.extend(participants(trace));
     let replay = subject.replay.map(|command| format!("replay: {}", plain(command)));
     let closing: Vec<String> =
         [String::new(), format!("why: {}", trace.why)].into_iter().chain(replay).collect();
     let most = LINES_MAX + LINES_PER_LANE * trace.lanes.len().saturating_sub(2);
     let room = most - lines.len() - closing.len() - 2;
-    lines.extend(story(trace, room));
+    lines.extend(timeline(trace, room));
     lines.extend(closing);
     lines.join("\n") + "\n"
 }
@@ -35,8 +35,8 @@ pub fn headline(violation: &Violation) -> String {
     format!("{}: {}", violation.kind.name(), plain(&violation.what))
 }
 
-/// Who was there.
-fn people(trace: &Trace<'_>) -> Vec<String> {
+/// One line for each operation involved.
+fn participants(trace: &Trace<'_>) -> Vec<String> {
     let mut lines: Vec<String> = (0..)
         .zip(&trace.lanes)
         .map(|(place, lane)| {
@@ -57,34 +57,34 @@ fn people(trace: &Trace<'_>) -> Vec<String> {
     lines
 }
 
-/// A line of the story.
-struct Told {
+/// A line of the timeline.
+struct TimelineRow {
     at: Nanos,
     who: String,
     words: String,
 }
 
-/// What happened, in at most `room` lines and one more that says what was left out.
-fn story(trace: &Trace<'_>, room: usize) -> Vec<String> {
+/// The timeline in at most `room` lines, plus one that counts the omitted events.
+fn timeline(trace: &Trace<'_>, room: usize) -> Vec<String> {
     if trace.moments.is_empty() {
         return Vec::new();
     }
-    let mut told = faults(trace);
-    let shown = weightiest(trace, room - 1 - told.len());
+    let mut rows = faults(trace);
+    let shown = most_relevant(trace, room - 1 - rows.len());
     let left = trace.moments.len() - shown.len();
-    let broken = shown.iter().position(|moment| is_breach(trace, moment));
-    told.extend(shown.iter().enumerate().map(|(place, moment)| {
+    let broken = shown.iter().position(|moment| is_violation(trace, moment));
+    rows.extend(shown.iter().enumerate().map(|(place, moment)| {
         let mark = match trace.breach {
             Some(breach) if broken == Some(place) => format!("   <-- {}", breach.words),
             _ => String::new(),
         };
         let words = format!("{}{mark}", moment.words);
-        Told { at: moment.at, who: letter(moment.lane), words }
+        TimelineRow { at: moment.at, who: letter(moment.lane), words }
     }));
-    told.sort_by_key(|line| line.at);
-    let instants: Vec<String> = told.iter().map(|line| trace.ruler.instant(line.at)).collect();
+    rows.sort_by_key(|line| line.at);
+    let instants: Vec<String> = rows.iter().map(|line| trace.ruler.instant(line.at)).collect();
     let width = instants.iter().map(|instant| instant.chars().count()).max().unwrap_or(0);
-    let lines = told.iter().zip(&instants);
+    let lines = rows.iter().zip(&instants);
     let lines = lines.map(|(line, at)| format!("  {at:>width$}  {}  {}", line.who, line.words));
     let mut lines: Vec<String> = std::iter::once(String::new()).chain(lines).collect();
     if left > 0 {
@@ -93,35 +93,35 @@ fn story(trace: &Trace<'_>, room: usize) -> Vec<String> {
     lines
 }
 
-/// What was done on purpose, and when it was undone.
-fn faults(trace: &Trace<'_>) -> Vec<Told> {
+/// The lines for the start and end of each fault.
+fn faults(trace: &Trace<'_>) -> Vec<TimelineRow> {
     // Those that began last before the violation come first.
     let at = trace.breach.map_or(trace.span.1, |breach| breach.from);
     let nearest = trace.faults.iter().sorted_by_key(|it| (it.from > at, it.from.abs_diff(at)));
-    let told = nearest.take(FAULTS_MAX).flat_map(|window| {
-        let line = |at, words| Told { at, who: "!".to_owned(), words };
+    let rows = nearest.take(FAULTS_MAX).flat_map(|window| {
+        let line = |at, words| TimelineRow { at, who: "!".to_owned(), words };
         let undone = window.to.filter(|_| !window.is_instant());
         let over = undone.map(|at| line(at, format!("{} ends", window.fault)));
         let words = format!("{} affects {}", window.fault, plain(&window.target));
         std::iter::once(line(window.from, words)).chain(over)
     });
-    told.collect()
+    rows.collect()
 }
 
-/// The `most` moments that explain most, in order of time.
-fn weightiest<'t>(trace: &'t Trace<'_>, most: usize) -> Vec<&'t Moment> {
+/// The `most` entries that are most relevant, in time order.
+fn most_relevant<'t>(trace: &'t Trace<'_>, most: usize) -> Vec<&'t Moment> {
     let mut places: Vec<usize> = (0..trace.moments.len()).collect();
     places.sort_by_key(|&place| {
         let moment = &trace.moments[place];
         let aside = !trace.lanes[moment.lane].named
             && !matches!(moment.sign, Sign::Granted | Sign::LeaseEnd);
-        (!is_breach(trace, moment), aside, u8::MAX - moment.weight)
+        (!is_violation(trace, moment), aside, u8::MAX - moment.weight)
     });
     places.truncate(most);
     places.sort_unstable();
     places.into_iter().map(|place| &trace.moments[place]).collect()
 }
 
-fn is_breach(trace: &Trace<'_>, moment: &Moment) -> bool {
+fn is_violation(trace: &Trace<'_>, moment: &Moment) -> bool {
     trace.breach.is_some_and(|breach| breach.is(moment.at, moment.lane))
 }

@@ -1,4 +1,4 @@
-//! The bars of a lane: waiting, perhaps held, certainly held, and how long the lease was good.
+//! The bars of a lane: wait, possible hold, definite hold, and lease.
 
 use crate::history::event::Nanos;
 use crate::history::hold::Hold;
@@ -8,7 +8,7 @@ use crate::trace::ruler::Ruler;
 
 use super::frame::{BAR, Frame, LEFT, RIGHT, width_of};
 
-/// Where bars are drawn.
+/// Draws the bars of one lane.
 pub(super) struct Bars<'a> {
     pub(super) svg: &'a mut Svg,
     pub(super) frame: &'a Frame,
@@ -17,21 +17,21 @@ pub(super) struct Bars<'a> {
 }
 
 impl Bars<'_> {
-    /// A hold at the height `top`, with the wait before it and the lease below it.
+    /// Draws a hold at y = `top`, with the wait before it and the lease below it.
     pub(super) fn hold(&mut self, hold: &Hold, top: f64) {
         self.wait(hold.key, hold.start, top);
         let begun = hold.request_sent().max(self.lane.asked(hold.key).unwrap_or(0));
-        // Without an answer to its release nobody knows: at the latest when its lease was over.
+        // If the release got no reply, the hold may have lasted until its lease expired.
         let over = hold.release_return().unwrap_or(hold.valid_until().max(hold.last_seen()));
         self.bar("perhaps", (begun, over), top);
         self.bar("certain", (hold.start, hold.end()), top);
-        // Nobody knows how long a lease was valid whose end is not recorded.
+        // A lease whose expiry is not recorded cannot be drawn.
         if hold.valid_until() != Nanos::MAX {
             self.lease(hold, top + BAR + 6.0);
         }
     }
 
-    /// A wait for the lock `key` that ended at `until`.
+    /// Draws a wait for `key` that ended at `until`.
     pub(super) fn wait(&mut self, key: u32, until: Nanos, top: f64) {
         let Some(asked) = self.lane.asked(key).filter(|asked| *asked < until) else { return };
         let (from, to) = (self.frame.x(asked), self.frame.x(until));
@@ -52,13 +52,13 @@ impl Bars<'_> {
         self.svg.rect(class, (from, top), ((to - from).max(2.0), BAR), 3);
     }
 
-    /// The lease of `hold`, up to its end or to when the lock was given back.
+    /// Draws the lease of `hold`, up to its expiry or its release.
     fn lease(&mut self, hold: &Hold, level: f64) {
-        let given_back = hold.release_return().filter(|at| *at < hold.valid_until());
-        let over = given_back.unwrap_or(hold.valid_until());
+        let released_at = hold.release_return().filter(|at| *at < hold.valid_until());
+        let over = released_at.unwrap_or(hold.valid_until());
         let (from, to) = (self.frame.x(hold.request_sent()), self.frame.x(over));
         self.svg.line("lease", (from, level), (to.max(from + 1.0), level));
-        if given_back.is_some() {
+        if released_at.is_some() {
             return;
         }
         let ends = self.frame.shows(over);

@@ -1,4 +1,4 @@
-//! The faults in the picture: a row with a bar for each, and a shade over the lanes that it hit.
+//! Draws faults: one row with a bar for each, and shading over the lanes that it affected.
 
 use crate::text::svg::Svg;
 use crate::trace::Trace;
@@ -11,10 +11,10 @@ use super::frame::{Frame, LEFT, MARGIN, RIGHT, WIDTH, width_of};
 const ROW: f64 = 22.0;
 /// Height of its bar.
 const BAR: f64 = 16.0;
-/// The least width of a bar: what was over in an instant is seen, too.
-const LEAST: f64 = 4.0;
+/// The minimum width of a bar, so that instantaneous faults are visible.
+const WIDTH_MIN: f64 = 4.0;
 
-/// How high the rows of `trace` are together.
+/// The total height of the fault rows of `trace`.
 pub(super) fn height(trace: &Trace<'_>) -> f64 {
     match trace.faults.len() {
         0 => 0.0,
@@ -22,8 +22,8 @@ pub(super) fn height(trace: &Trace<'_>) -> f64 {
     }
 }
 
-/// What lies behind the rows, from `top` on.
-pub(super) fn ground(svg: &mut Svg, trace: &Trace<'_>, top: f64) {
+/// Draws the background of the rows, starting at `top`.
+pub(super) fn background(svg: &mut Svg, trace: &Trace<'_>, top: f64) {
     let height = height(trace);
     if height > 0.0 {
         svg.rect("lane", (MARGIN - 8.0, top), (WIDTH - 2.0 * MARGIN + 16.0, height), 6);
@@ -31,7 +31,7 @@ pub(super) fn ground(svg: &mut Svg, trace: &Trace<'_>, top: f64) {
     }
 }
 
-/// Draws the rows from `top` on.
+/// Draws the rows, starting at `top`.
 pub(super) fn rows(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, mut top: f64) {
     for window in &trace.faults {
         top += ROW;
@@ -61,7 +61,7 @@ fn row(svg: &mut Svg, window: &FaultWindow, (frame, ruler): (&Frame, &Ruler), le
     }
 }
 
-/// Shades the lanes that a fault hit; `lanes` are the top and the height of each.
+/// Shades the lanes that each fault affected. `lanes` has the top and height of each lane.
 pub(super) fn shades(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, lanes: &[(f64, f64)]) {
     for window in trace.faults.iter().filter(|it| it.to.is_none_or(|to| to >= frame.span().0)) {
         let (from, width) = extent(window, frame);
@@ -73,9 +73,9 @@ pub(super) fn shades(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, lanes: &[(
     }
 }
 
-/// Where a window begins, and how wide it is.
+/// The left edge and width of a fault's bar.
 fn extent(window: &FaultWindow, frame: &Frame) -> (f64, f64) {
     let from = frame.x(window.from);
     let to = window.to.map_or(RIGHT, |to| frame.x(to));
-    (from.min(RIGHT - LEAST), (to - from).max(LEAST))
+    (from.min(RIGHT - WIDTH_MIN), (to - from).max(WIDTH_MIN))
 }

@@ -1,14 +1,14 @@
-//! Where things lie in the picture.
+//! The geometry of the diagram, in pixels.
 
 use crate::history::event::Nanos;
 
-/// Width of the picture.
+/// Width of the diagram.
 pub(super) const WIDTH: f64 = 1200.0;
-/// Space around everything.
+/// The outer margin.
 pub(super) const MARGIN: f64 = 28.0;
-/// Where the names of the lanes end and time begins.
+/// The left end of the time axis. Lane names are to the left of it.
 pub(super) const LEFT: f64 = 196.0;
-/// Where time ends.
+/// The right end of the time axis.
 pub(super) const RIGHT: f64 = WIDTH - MARGIN;
 /// Height of the bar of a hold.
 pub(super) const BAR: f64 = 22.0;
@@ -16,12 +16,12 @@ pub(super) const BAR: f64 = 22.0;
 pub(super) const HOLD: f64 = 46.0;
 /// Height of a row of labels.
 pub(super) const ROW: f64 = 15.0;
-/// Rows of labels above the bars of a lane at most.
+/// The most rows of labels above the bars of a lane.
 pub(super) const ROWS: u32 = 4;
-/// Width of a letter of a label, about.
+/// The approximate width of one character of a label.
 const LETTER: f64 = 6.1;
 
-/// From when to when the picture goes, and where that lies.
+/// Maps the displayed time range to x coordinates.
 #[derive(Clone, Copy)]
 pub(super) struct Frame {
     from: Nanos,
@@ -29,35 +29,35 @@ pub(super) struct Frame {
 }
 
 impl Frame {
-    /// A little more than `span`.
+    /// A frame that covers the given time range, plus padding.
     pub(super) fn around((from, to): (Nanos, Nanos)) -> Self {
         let more = ((to - from) / 24).max(1_000);
         Self { from: from.saturating_sub(more), to: to.saturating_add(more) }
     }
 
-    /// Its first and last instant.
+    /// The displayed time range.
     pub(super) const fn span(&self) -> (Nanos, Nanos) {
         (self.from, self.to)
     }
 
-    /// Whether an instant is in the picture.
+    /// Whether `at` is within the displayed range.
     pub(super) fn shows(&self, at: Nanos) -> bool {
         (self.from..=self.to).contains(&at)
     }
 
-    /// Where an instant lies, or the edge beyond which it is.
+    /// The x coordinate of `at`, clamped to the axis.
     pub(super) fn x(&self, at: Nanos) -> f64 {
         let at = at.clamp(self.from, self.to);
         LEFT + (at - self.from) as f64 / (self.to - self.from) as f64 * (RIGHT - LEFT)
     }
 }
 
-/// How wide `text` is about, in small letters.
+/// The approximate width of `text` in the label font.
 pub(super) fn width_of(text: &str) -> f64 {
     letters(text) as f64 * LETTER
 }
 
-/// `text` in lines of at most `most` letters, broken at spaces where there are any.
+/// Wraps `text` into lines of at most `most` columns, breaking at spaces where possible.
 pub(super) fn wrapped(text: &str, most: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     for word in text.split(' ') {
@@ -81,7 +81,7 @@ pub(super) fn wrapped(text: &str, most: usize) -> Vec<String> {
     lines
 }
 
-/// Letters of the width of Latin ones.
+/// The width of `text` in columns. Wide characters, such as CJK, count as two.
 fn letters(text: &str) -> usize {
     text.chars().map(|c| if u32::from(c) < 0x1100 { 1 } else { 2 }).sum()
 }

@@ -1,35 +1,35 @@
-//! Labels above a lane, none of which lies on another.
+//! Lays out the labels above a lane so that none overlap.
 
 use super::frame::{LEFT, RIGHT, ROWS, width_of};
 
-/// Free space between two labels of a row.
+/// The minimum gap between two labels in a row.
 const GAP: f64 = 8.0;
-/// From a label to the line that leads to it.
+/// The gap between a label and a leader line.
 const BESIDE: f64 = 4.0;
 
-/// A label and the place that it wants to be above.
-pub(super) struct Wanted {
+/// A label to be placed above `x`.
+pub(super) struct Label {
     pub(super) x: f64,
     pub(super) text: String,
     pub(super) weight: u8,
 }
 
-/// A label in its place.
+/// A label with its final position.
 #[derive(Clone)]
 pub(super) struct Placed {
-    /// The place that it names.
+    /// The x coordinate that it points to.
     pub(super) x: f64,
-    /// Where its text begins.
+    /// The left edge of its text.
     pub(super) from: f64,
     to: f64,
-    /// In which row, 0 is the lowest.
+    /// Its row; 0 is the lowest.
     pub(super) row: u32,
     pub(super) text: String,
 }
 
 impl Placed {
-    /// Whether text or line of one would lie on text or line of the other.
-    fn meets(&self, other: &Self) -> bool {
+    /// Whether the text or leader line of one label would overlap the text of the other.
+    fn overlaps(&self, other: &Self) -> bool {
         let (lower, upper) = if self.row < other.row { (self, other) } else { (other, self) };
         if lower.row == upper.row {
             return self.from < other.to + GAP && other.from < self.to + GAP;
@@ -38,9 +38,9 @@ impl Placed {
     }
 }
 
-/// Finds a place for each label, for what weighs most first; none lies on the upright line at `line`. One for which
-/// there is no place is left out.
-pub(super) fn place(mut wanted: Vec<Wanted>, line: Option<f64>) -> Vec<Placed> {
+/// Places the labels in order of descending weight, avoiding the vertical line at `line`. Labels
+/// that do not fit are dropped.
+pub(super) fn place(mut wanted: Vec<Label>, line: Option<f64>) -> Vec<Placed> {
     wanted.sort_by(|one, other| other.weight.cmp(&one.weight).then(one.x.total_cmp(&other.x)));
     let mut placed: Vec<Placed> = Vec::new();
     for label in wanted.iter().filter(|label| !label.text.is_empty()) {
@@ -52,7 +52,7 @@ pub(super) fn place(mut wanted: Vec<Wanted>, line: Option<f64>) -> Vec<Placed> {
             let (x, to, text) = (label.x, from + width, label.text.clone());
             let here = Placed { x, from, to, row, text };
             let crossed = line.is_some_and(|line| (here.from..here.to).contains(&line));
-            (!crossed && placed.iter().all(|other| !here.meets(other))).then_some(here)
+            (!crossed && placed.iter().all(|other| !here.overlaps(other))).then_some(here)
         });
         placed.extend(found);
     }
@@ -61,11 +61,11 @@ pub(super) fn place(mut wanted: Vec<Wanted>, line: Option<f64>) -> Vec<Placed> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Wanted, place};
+    use super::{Label, place};
 
     #[test]
-    fn labels_that_crowd_never_meet() {
-        let crowd = (0..30_u8).map(|place| Wanted {
+    fn crowded_labels_never_overlap() {
+        let crowd = (0..30_u8).map(|place| Label {
             x: 300.0 + f64::from(place) * 17.0,
             text: "looks: good".to_owned(),
             weight: place % 5,
@@ -74,7 +74,7 @@ mod tests {
         assert!(placed.len() > 5, "only {} of 30 found a place", placed.len());
         for (number, one) in placed.iter().enumerate() {
             assert!(!(one.from..one.to).contains(&500.0), "{}", one.x);
-            assert!(placed[..number].iter().all(|other| !one.meets(other)), "{}", one.x);
+            assert!(placed[..number].iter().all(|other| !one.overlaps(other)), "{}", one.x);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! What the shapes of the picture mean.
+//! The legend of the diagram.
 
 use crate::text::svg::Svg;
 use crate::trace::Sign;
@@ -6,7 +6,7 @@ use crate::trace::Sign;
 use super::frame::{MARGIN, width_of};
 use super::signs::shape;
 
-/// Width of a shape, and of the space after it.
+/// Width of a legend symbol.
 const SHAPE: f64 = 24.0;
 
 enum Shape {
@@ -26,7 +26,7 @@ const SHAPES: [(Shape, &str); 8] = [
     (Shape::Bar("breach"), "violation"),
 ];
 
-/// Draws it on the line at `y`.
+/// Draws the legend with its baseline at `y`.
 pub(super) fn draw(svg: &mut Svg, y: f64) {
     let mut x = MARGIN;
     for (shown, words) in &SHAPES {

@@ -1,8 +1,8 @@
-//! A trace as a picture: a lane for each operation, with what it held, its lease, what it did at the register, and
-//! the instant at which things went wrong.
+//! Draws a trace as a swim-lane diagram: one lane per operation, with its holds, leases and
+//! resource accesses, and a marker at the violation.
 //!
-//! The picture is one SVG without scripts and without references to anything outside. The same trace always gives the
-//! same bytes.
+//! The output is a self-contained SVG without scripts or external references. The same trace always
+//! gives the same bytes.
 
 use crate::text::escape::plain;
 use crate::text::svg::{Attributes, Px, Svg};
@@ -20,13 +20,13 @@ mod signs;
 mod strip;
 pub(crate) mod style;
 
-/// Letters in a line of text across the picture.
+/// Characters in a full-width line of text.
 const LINE: usize = 150;
-/// Letters in a line of smaller text.
+/// Characters in a full-width line of small text.
 const SMALL_LINE: usize = 165;
 /// Height of a line of text.
 const TEXT: f64 = 20.0;
-/// Between two lanes.
+/// The gap between two lanes.
 const BETWEEN: f64 = 10.0;
 
 /// Draws `trace`.
@@ -38,7 +38,7 @@ pub fn svg(trace: &Trace<'_>) -> String {
     )
 }
 
-/// Draws `trace` for a page that has the style rules.
+/// Draws `trace` without a style sheet, for a page that already has the rules.
 pub(crate) fn unstyled(trace: &Trace<'_>) -> String {
     draw(trace, "")
 }
@@ -75,7 +75,7 @@ fn page(trace: &Trace<'_>, height: f64, drawn: &str, style: &str) -> String {
     svg.finish()
 }
 
-/// What it is about; where that ends.
+/// Draws the title and description, and returns the y coordinate below them.
 fn head(svg: &mut Svg, trace: &Trace<'_>, y: f64) -> f64 {
     svg.text("title", (MARGIN, y), &trace.title());
     let y = lines(svg, "faint", (y + 4.0, SMALL_LINE), &trace.place());
@@ -83,7 +83,8 @@ fn head(svg: &mut Svg, trace: &Trace<'_>, y: f64) -> f64 {
     y + 18.0
 }
 
-/// Why it is a violation, and the commands that tell it and repeat its trial; the height of the picture.
+/// Draws the explanation and the commands that show the trace and replay its trial. Returns the
+/// height of the diagram.
 fn foot(svg: &mut Svg, trace: &Trace<'_>, y: f64) -> f64 {
     svg.text("why strong", (MARGIN, y), "Why this is a violation");
     let sentences = trace.why.split_inclusive(". ");
@@ -95,7 +96,7 @@ fn foot(svg: &mut Svg, trace: &Trace<'_>, y: f64) -> f64 {
     y + MARGIN - 6.0
 }
 
-/// Writes `words` below `y`, in lines of at most so many letters; where the last one is.
+/// Draws `words` below `y`, wrapped at `letters` characters. Returns the baseline of the last line.
 fn lines(svg: &mut Svg, class: &str, (mut y, letters): (f64, usize), words: &str) -> f64 {
     for line in wrapped(&plain(words), letters) {
         y += TEXT;
@@ -104,7 +105,7 @@ fn lines(svg: &mut Svg, class: &str, (mut y, letters): (f64, usize), words: &str
     y
 }
 
-/// The lanes from `top` on, with their axis and what the shapes mean; where that ends.
+/// Draws the lanes, axis and legend from `top` down, and returns their bottom.
 fn body(svg: &mut Svg, trace: &Trace<'_>, top: f64) -> f64 {
     let frame = Frame::around(trace.span);
     let line = trace.breach.map(|breach| frame.x(breach.from));
@@ -119,9 +120,9 @@ fn body(svg: &mut Svg, trace: &Trace<'_>, top: f64) -> f64 {
         places.push((bottom + BETWEEN, strip.height()));
         bottom += BETWEEN + strip.height();
     }
-    faults::ground(svg, trace, top);
+    faults::background(svg, trace, top);
     for (strip, (top, _)) in strips.iter().zip(&places) {
-        strip.ground(svg, *top);
+        strip.background(svg, *top);
     }
     faults::shades(svg, trace, &frame, &places);
     axis(svg, trace, &frame, (top, bottom));
@@ -144,7 +145,7 @@ fn axis(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, (top, bottom): (f64, f6
     svg.text("faint", (MARGIN, bottom + 20.0), "since first acquisition");
 }
 
-/// The instant at which it went wrong, and for how long it was.
+/// Marks the start and duration of the violation.
 fn breach(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, (top, bottom): (f64, f64)) {
     let Some(breach) = &trace.breach else { return };
     let (from, to) = (frame.x(breach.from), frame.x(breach.to));

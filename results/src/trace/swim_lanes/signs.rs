@@ -1,31 +1,31 @@
-//! What happened in a lane: signs on its bars, and labels above them.
+//! The event markers on a lane's bars, and the labels above them.
 
 use crate::text::svg::{Px, Svg};
 use crate::trace::ruler::Ruler;
 use crate::trace::{Moment, Sign};
 
 use super::frame::{BAR, Frame, ROW};
-use super::labels::{Placed, Wanted, place};
+use super::labels::{Label, Placed, place};
 
-/// Signs nearer than this share a label.
+/// Markers closer than this many pixels share a label.
 const NEAR: f64 = 10.0;
-/// Labels that are joined to one at most.
+/// The most labels that are merged into one.
 const JOINED_MAX: usize = 4;
 
-/// The signs of a lane, and their labels in their places.
+/// The markers of a lane, with their labels laid out.
 pub(super) struct Signs<'t> {
     clusters: Vec<Cluster<'t>>,
     labels: Vec<Placed>,
 }
 
-/// Several moments so near to each other that they look like one.
+/// Timeline entries so close together that they share one marker.
 struct Cluster<'t> {
     x: f64,
     moments: Vec<&'t Moment>,
 }
 
 impl<'t> Signs<'t> {
-    /// Those of `moments` that are in the picture; no label lies on the upright line at `line`.
+    /// Lays out the visible `moments`. Labels avoid the vertical line at `line`.
     pub(super) fn of(
         frame: &Frame,
         moments: impl Iterator<Item = &'t Moment>,
@@ -53,7 +53,8 @@ impl<'t> Signs<'t> {
         self.labels.iter().map(|label| label.row + 1).max().unwrap_or(0)
     }
 
-    /// Draws them on the bars that begin at `tops`, by key; the labels stand above the first.
+    /// Draws the markers on the bars, and the labels above the first bar. `tops` has the key and
+    /// top edge of each bar.
     pub(super) fn draw(&self, svg: &mut Svg, ruler: &Ruler, tops: &[(u32, f64)]) {
         let Some((_, first)) = tops.first() else { return };
         for label in &self.labels {
@@ -70,34 +71,34 @@ impl<'t> Signs<'t> {
 }
 
 impl Cluster<'_> {
-    /// The moment that explains most.
+    /// The entry with the highest weight.
     fn heaviest(&self) -> &Moment {
         let heavier = |one: &&Moment, other: &&Moment| one.weight.cmp(&other.weight);
         self.moments.iter().copied().max_by(heavier).expect("a cluster has a moment")
     }
 
-    fn label(&self) -> Wanted {
+    fn label(&self) -> Label {
         let mut words: Vec<&str> = self.moments.iter().map(|moment| &*moment.label).collect();
         words.dedup();
         let more = if words.len() > JOINED_MAX { ", …" } else { "" };
         words.truncate(JOINED_MAX);
         let text = words.join(", ") + more;
-        Wanted { x: self.x, text, weight: self.heaviest().weight }
+        Label { x: self.x, text, weight: self.heaviest().weight }
     }
 
-    /// Its sign; what it stands for comes up under the pointer.
+    /// Draws the marker, with a tooltip that lists its entries.
     fn draw(&self, svg: &mut Svg, ruler: &Ruler, y: f64) {
-        let told = self.moments.iter();
-        let told: Vec<String> =
-            told.map(|moment| format!("{} {}", ruler.instant(moment.at), moment.words)).collect();
+        let lines = self.moments.iter();
+        let lines: Vec<String> =
+            lines.map(|moment| format!("{} {}", ruler.instant(moment.at), moment.words)).collect();
         svg.group("g", &[], |svg| {
-            svg.words("title", &[], &told.join("; "));
+            svg.words("title", &[], &lines.join("; "));
             shape(svg, self.heaviest().sign, (self.x, y));
         });
     }
 }
 
-/// The shape of `sign`.
+/// Draws the marker for `sign`.
 pub(super) fn shape(svg: &mut Svg, sign: Sign, (x, y): (f64, f64)) {
     match sign {
         Sign::Write => {

@@ -1,4 +1,4 @@
-//! One lane of the picture: whose it is, its bars, and its signs.
+//! One lane of the diagram: its caption, bars and markers.
 
 use crate::text::svg::Svg;
 use crate::trace::Trace;
@@ -8,22 +8,22 @@ use super::bars::Bars;
 use super::frame::{Frame, HOLD, MARGIN, ROW, WIDTH};
 use super::signs::Signs;
 
-/// Above the labels of a lane, and below its leases.
+/// The padding above the labels of a lane and below its leases.
 const PADDING: f64 = 12.0;
-/// Height of a line of the name of a lane.
+/// The line height of a lane's caption.
 const LINE: f64 = 16.0;
 
-/// A lane with what is drawn in it.
+/// The layout of one lane.
 pub(super) struct Strip<'t> {
     place: usize,
     lane: &'t Lane,
     signs: Signs<'t>,
-    /// What stands at its beginning, line by line, with the class of each.
+    /// The lines of its caption, each with its CSS class.
     name: Vec<(&'static str, String)>,
 }
 
 impl<'t> Strip<'t> {
-    /// The lane in this place of `trace`; no label lies on the upright line at `avoid`.
+    /// Lays out the lane of `trace` with index `place`. Labels avoid the vertical line at `avoid`.
     pub(super) fn of(
         trace: &'t Trace<'_>,
         place: usize,
@@ -35,25 +35,24 @@ impl<'t> Strip<'t> {
         Self { place, lane, signs: Signs::of(frame, moments, avoid), name: name(trace, lane) }
     }
 
-    /// Where its first bar begins.
+    /// The offset of its first bar from its top.
     fn first(&self) -> f64 {
         PADDING + ROW * f64::from(self.signs.rows().max(1))
     }
 
-    /// How high it is.
     pub(super) fn height(&self) -> f64 {
         let bars = self.lane.holds.len().max(1) as f64;
         let named = PADDING + self.name.len() as f64 * LINE;
         (self.first() + bars * HOLD).max(named) + PADDING
     }
 
-    /// What lies behind everything.
-    pub(super) fn ground(&self, svg: &mut Svg, top: f64) {
+    /// Draws its background.
+    pub(super) fn background(&self, svg: &mut Svg, top: f64) {
         let size = (WIDTH - 2.0 * MARGIN + 16.0, self.height());
         svg.rect("lane", (MARGIN - 8.0, top), size, 6);
     }
 
-    /// Draws it from `top` on.
+    /// Draws the lane, starting at `top`.
     pub(super) fn draw(&self, svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, top: f64) {
         self.draw_name(svg, top + PADDING);
         let first = top + self.first();
@@ -86,7 +85,7 @@ impl<'t> Strip<'t> {
     }
 }
 
-/// Whose lane it is.
+/// The caption of a lane: its worker, operation, agent and keys.
 fn name(trace: &Trace<'_>, lane: &Lane) -> Vec<(&'static str, String)> {
     let mut lines = vec![
         ("strong", format!("worker {}", lane.op.worker())),

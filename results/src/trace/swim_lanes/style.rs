@@ -1,4 +1,4 @@
-//! The style rules of the picture.
+//! The CSS rules of the diagram.
 
 pub(crate) const LIGHT: &str = "
 text { font: 12px system-ui, -apple-system, 'Segoe UI', 'DejaVu Sans', sans-serif; fill: #1f2937; }
@@ -36,7 +36,7 @@ text { font: 12px system-ui, -apple-system, 'Segoe UI', 'DejaVu Sans', sans-seri
 .breach-word { fill: #b91c1c; font-size: 13px; font-weight: 700; }
 ";
 
-/// What changes on a dark background.
+/// Overrides for the dark colour scheme.
 pub(crate) const DARK: &str = "
   text { fill: #e5e7eb; }
   .page { fill: #0d1117; }
