@@ -1,14 +1,15 @@
-//! Base against candidate, cell by cell: is it slower, is it less safe, and can the answer be trusted?
+//! Compares the performance and safety of a base and a candidate, cell by cell.
 //!
-//! Each figure is taken per trial. A change is *shown* if the Mann-Whitney test over the trials, corrected for the number
-//! of cells, finds it at the level of 5 %; how large it is, the ratio of the medians and its interval say. Violations
-//! are counted against violations: one more is worse, whatever the speed. Two runs of different times show no change of
-//! any figure, because each saw the machine once.
+//! Each metric has one value per trial. A change is *significant* if the Mann-Whitney test over the
+//! trials, corrected for the number of cells, detects it at the 5% level. The ratio of the medians
+//! and its confidence interval give its size. Violations are compared by count: a single additional
+//! one is a regression, regardless of performance. A performance change between two separate runs
+//! is never conclusive, because each run is a single sample of the host.
 
-mod apart;
 mod column;
+mod comparability;
 mod gate_metrics;
-mod likeness;
+mod separate_runs;
 pub mod table;
 pub mod trend;
 
@@ -19,31 +20,31 @@ use crate::run::serving::SLO_ATTAINMENT;
 use crate::run::{CellResult, RunResult};
 use crate::text::quantity::quantity;
 
-pub use apart::APART;
 pub use column::{
     Better, Change, FIGURES, Figure, LEVEL, Outcome, Trials, column, gated, trials_needed,
 };
-pub use likeness::differences;
+pub use comparability::differences;
+pub use separate_runs::APART;
 
 /// One side of a comparison.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Side {
     /// Id of the run.
     pub run: String,
-    /// Which variant of it; `None` for all of it.
+    /// The variant; `None` for the whole run.
     pub variant: Option<String>,
 }
 
-/// Violations of a cell, base against candidate.
+/// The change in the violations of a cell from base to candidate.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct SafetyChange {
-    /// Violations that count, base.
+    /// Counted violations of the base.
     pub base: Option<u64>,
-    /// Violations that count, candidate.
+    /// Counted violations of the candidate.
     pub candidate: Option<u64>,
-    /// What that means.
+    /// The conclusion.
     pub outcome: Outcome,
-    /// What makes it worse, or why nothing can be said.
+    /// Which kinds increased, or why the result is inconclusive.
     pub why: Option<String>,
 }
 
@@ -68,38 +69,40 @@ impl CellChange {
     }
 }
 
-/// Two runs, or two variants of one, side by side.
+/// A comparison of two runs, or of two variants of one run.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Comparison {
     /// Version of this document: 1.
     pub format: u32,
-    /// Compared with.
+    /// The reference side.
     pub base: Side,
-    /// Compared.
+    /// The side under test.
     pub candidate: Side,
-    /// Whether every control of both gave the right answer.
+    /// Whether both runs are trusted: every control had its expected verdict.
     pub trusted: bool,
-    /// In what the two are not alike; empty for runs that can be compared, and for variants of one run.
+    /// How the runs differ in scenario or environment; empty for comparable runs and for variants
+    /// of one run.
     pub differences: Vec<String>,
-    /// Least and greatest candidate / base of the grants per second of the controls, which are the same in every run: so
-    /// much at least changed by itself. `None` for variants of one run, and where no control was measured in both.
+    /// The minimum and maximum candidate / base ratio of the controls' throughput. Controls are
+    /// identical in every run, so at least this much change is due to the host. `None` for variants
+    /// of one run, or if no control was measured in both.
     pub controls: Option<(f64, f64)>,
     /// Cells that both have.
     pub cells: Vec<CellChange>,
     /// Cells that only one of them has.
     pub unpaired: Vec<String>,
-    /// What must be known before anything else, such as that a run is untrusted.
+    /// Warnings that undermine the whole comparison, such as an untrusted run.
     pub warnings: Vec<String>,
 }
 
 impl Comparison {
-    /// Whether there is any figure that one of the sides measured.
+    /// Whether either side measured any metric.
     pub fn has_figures(&self) -> bool {
         let mut figures = self.cells.iter().flat_map(|cell| &cell.figures);
         figures.any(|figure| figure.outcome != Outcome::NotMeasured)
     }
 
-    /// The worst of all outcomes; a comparison of nothing has no data.
+    /// The worst outcome over all cells. An empty comparison is inconclusive.
     pub fn outcome(&self) -> Outcome {
         let figures = self.cells.iter().flat_map(|cell| cell.decisive().map(|one| one.outcome));
         let safety = self.cells.iter().map(|cell| cell.violations.outcome);
@@ -111,8 +114,8 @@ impl Comparison {
     }
 }
 
-/// Compares the cells of `variant` of each run, or all of them; cells are paired by the names of their axes and, where
-/// several have the same names, by their order.
+/// Compares the given variant of each run, or all its cells for `None`. Cells are paired by the
+/// names of their axes, and by order if several have the same names.
 pub fn compare(
     (base, base_variant): (&RunResult, Option<&str>),
     (candidate, candidate_variant): (&RunResult, Option<&str>),
@@ -130,7 +133,7 @@ pub fn compare(
     let apart = base.run != candidate.run;
     let mut cells = changes(&pairs);
     if apart {
-        cells.iter_mut().flat_map(|cell| &mut cell.figures).for_each(apart::take_back);
+        cells.iter_mut().flat_map(|cell| &mut cell.figures).for_each(separate_runs::downgrade);
     }
     for (cell, pair) in cells.iter_mut().zip(pairs) {
         cell.figures.extend(gate_metrics::changes([base, candidate], pair.into()));
@@ -141,7 +144,7 @@ pub fn compare(
         candidate: side(candidate, candidate_variant),
         trusted: base.trusted && candidate.trusted,
         differences: differences(base, candidate),
-        controls: apart.then(|| apart::controls(base, candidate)).flatten(),
+        controls: apart.then(|| separate_runs::controls(base, candidate)).flatten(),
         cells,
         unpaired: unpaired.collect(),
         warnings: [("base", base), ("candidate", candidate)]
@@ -151,7 +154,7 @@ pub fn compare(
     }
 }
 
-/// Cells of two sides, side by side.
+/// The cells of two sides, matched into pairs.
 #[derive(Debug)]
 pub struct Paired<'r> {
     /// Base and candidate.
@@ -160,7 +163,7 @@ pub struct Paired<'r> {
     pub unpaired: Vec<(&'r CellResult, &'static str)>,
 }
 
-/// Pairs the cells of two sides. `whole`: a cell of a variant is the counterpart of one of the same variant only.
+/// Pairs the cells of two sides. With `whole`, paired cells must also belong to the same variant.
 pub fn paired<'r>(
     base: Vec<&'r CellResult>,
     mut candidate: Vec<&'r CellResult>,
@@ -178,7 +181,7 @@ pub fn paired<'r>(
     Paired { pairs, unpaired }
 }
 
-/// Why nothing that is said about `run` can be trusted, if so.
+/// A warning if `run` is untrusted or partial.
 pub fn doubt((side, run): (&str, &RunResult)) -> Option<String> {
     let what = match run.distrust() {
         Some(why) => format!("is untrusted: {why}"),
@@ -188,7 +191,7 @@ pub fn doubt((side, run): (&str, &RunResult)) -> Option<String> {
     Some(format!("the {side} {} {what}", run.run))
 }
 
-/// The cells of `variant` that make sense; those of all if it is `None`.
+/// The applicable cells of `variant`, or of the whole run for `None`.
 pub fn of<'r>(run: &'r RunResult, variant: Option<&str>) -> Vec<&'r CellResult> {
     let wanted = |cell: &&CellResult| {
         cell.head.applicable && (variant.is_none() || cell.head.variant.as_deref() == variant)
@@ -226,7 +229,8 @@ fn changes(pairs: &[(&CellResult, &CellResult)]) -> Vec<CellChange> {
     cells
 }
 
-/// Violations of a cell, base against candidate: one more of any kind is worse, however many fewer there are of another.
+/// Compares the violations of a cell. An increase in any kind is worse, even if other kinds
+/// decrease.
 pub fn safety(base: &CellResult, candidate: &CellResult) -> SafetyChange {
     let (before, after) = (base.violation_count(), candidate.violation_count());
     let (outcome, why) = match before.and_then(|_| grown(base, candidate)) {
@@ -240,7 +244,7 @@ pub fn safety(base: &CellResult, candidate: &CellResult) -> SafetyChange {
     SafetyChange { base: before, candidate: after, outcome, why }
 }
 
-/// The kinds of which there are more: `oversell 0 -> 1`.
+/// Lists the kinds that increased: `oversell 0 -> 1`.
 fn grown(base: &CellResult, candidate: &CellResult) -> Option<String> {
     let count = |cell: &CellResult, kind| cell.finding(kind).map_or(0, |finding| finding.count);
     let shown = |count: u64, cell: &CellResult| {
@@ -259,7 +263,8 @@ fn grown(base: &CellResult, candidate: &CellResult) -> Option<String> {
     (!kinds.is_empty()).then(|| kinds.join(", "))
 }
 
-/// Whether one cell has more violations than another for each trial: only one of them may have been measured again.
+/// Whether one cell has more violations per trial than another. Trial counts can differ, because
+/// only one side may have been rerun.
 fn is_more(
     (one, cell): (Option<u64>, &CellResult),
     (other, than): (Option<u64>, &CellResult),

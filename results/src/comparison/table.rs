@@ -29,10 +29,6 @@ lang.pick("One more counted violation is worse, whatever the speed.", "计入判
 }
 
 /// Writes `comparison` as text for a terminal.
-///
-/// # Errors
-///
-/// Those of `out`.
 pub fn text(comparison: &Comparison, out: &mut dyn io::Write) -> io::Result<()> {
     text_in(comparison, Lang::En, out)
 }
@@ -61,10 +57,6 @@ pub fn text_in(comparison: &Comparison, lang: Lang, out: &mut dyn io::Write) -> 
 }
 
 /// Writes `comparison` as Markdown.
-///
-/// # Errors
-///
-/// Those of `out`.
 pub fn markdown_text(comparison: &Comparison, out: &mut dyn io::Write) -> io::Result<()> {
     markdown_text_in(comparison, Lang::En, out)
 }
@@ -101,7 +93,7 @@ pub fn markdown_text_in(
     Ok(())
 }
 
-/// What is compared, and what must be known first.
+/// The title, followed by the warnings and caveats.
 pub(crate) fn head(comparison: &Comparison, lang: Lang) -> Vec<String> {
     let side = |side: &Side| match &side.variant {
         Some(variant) => format!("{variant} of {}", side.run),
@@ -126,7 +118,7 @@ pub(crate) fn head(comparison: &Comparison, lang: Lang) -> Vec<String> {
     lines
 }
 
-/// What the controls say of the machine.
+/// Describes the change in host speed that the controls indicate.
 fn machine(least: f64, greatest: f64, lang: Lang) -> String {
     let (least, greatest) = (percent(least), percent(greatest));
     tr!(
@@ -191,7 +183,7 @@ fn shown(change: &Change, lang: Lang) -> String {
         (Outcome::NotMeasured, _) => DASH.to_owned(),
         (outcome @ (Outcome::Worse | Outcome::Better | Outcome::Same), Some(p)) => {
             let outcome = if change.is_inconclusive() { Outcome::NoData } else { outcome };
-            format!("{} ({})", word(outcome, lang), chance(p))
+            format!("{} ({})", word(outcome, lang), format_p_value(p))
         }
         (outcome, _) => word(outcome, lang).to_owned(),
     }
@@ -201,12 +193,12 @@ fn percent(ratio: f64) -> String {
     format!("{:+.1}%", (ratio - 1.0) * 100.0)
 }
 
-/// The chance that a difference is noise; never 0.
-fn chance(p: f64) -> String {
+/// Formats a p-value without rounding it to 0.
+fn format_p_value(p: f64) -> String {
     if p < 0.001 { "p <0.001".to_owned() } else { format!("p {p:.3}") }
 }
 
-/// Why something cannot be said, and which violations there are more of; each once.
+/// Deduplicated notes on inconclusive results and on violation kinds that increased.
 pub(crate) fn notes(cell: &CellChange) -> Vec<String> {
     let mut notes: Vec<String> =
         cell.violations.why.iter().map(|why| format!("violations: {why}")).collect();
@@ -239,7 +231,7 @@ const fn word(outcome: Outcome, lang: Lang) -> &'static str {
     }
 }
 
-/// The answer in one line.
+/// The one-line conclusion.
 pub(crate) fn conclusion(comparison: &Comparison, lang: Lang) -> String {
     let of = |outcome: Outcome| {
         let has = |cell: &&CellChange| {

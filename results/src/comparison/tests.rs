@@ -42,13 +42,13 @@ fn a_clear_loss_is_worse_and_a_clear_gain_is_better() {
     );
 }
 
-/// The same result, measured at another time.
+/// The same result as a separate, later run.
 fn later(run: RunResult) -> RunResult {
     RunResult { run: "2026-12-02-flash-sale-3c4d".to_owned(), ..run }
 }
 
 #[test]
-fn runs_of_different_times_show_no_change_of_speed_because_it_may_be_the_machine() {
+fn speed_change_between_separate_runs_is_not_conclusive() {
     let (base, slow) = (with(&CALM), with(&CALM.map(|value| value * 0.9)));
     let worse = of(&base, &later(slow.clone()));
     let change = throughput(&worse);
@@ -63,7 +63,7 @@ fn runs_of_different_times_show_no_change_of_speed_because_it_may_be_the_machine
 }
 
 #[test]
-fn one_violation_more_is_worse_at_any_time() {
+fn extra_violation_is_worse_across_separate_runs() {
     let mut candidate = later(with(&CALM));
     let found = Some(finding(1, 1_000, Verdict::Violated));
     candidate.cells[0].violations.insert(ViolationKind::MutualExclusion, found);
@@ -71,7 +71,7 @@ fn one_violation_more_is_worse_at_any_time() {
 }
 
 #[test]
-fn the_controls_say_how_much_the_machine_changed_at_least() {
+fn controls_measure_the_change_in_host_speed() {
     let (base, mut candidate) = (with(&CALM), later(with(&CALM)));
     candidate.controls[0].throughput = base.controls[0].throughput.map(|rate| rate * 0.75);
     assert_eq!(of(&base, &candidate).controls, Some((0.75, 1.0)));
@@ -134,7 +134,7 @@ fn a_new_kind_of_violation_is_worse_however_many_fewer_there_are_of_another() {
 }
 
 #[test]
-fn violations_are_set_against_the_trials_in_which_they_were_found() {
+fn violations_are_compared_per_trial() {
     let with = |count, trials| {
         let mut run = with(&CALM);
         run.cells[0].trials = trials;
@@ -151,7 +151,7 @@ fn violations_are_set_against_the_trials_in_which_they_were_found() {
 }
 
 #[test]
-fn what_neither_side_did_is_no_data() {
+fn zero_on_both_sides_is_no_data() {
     let comparison = of(&with(&[0.0; 5]), &with(&[0.0; 5]));
     let change = throughput(&comparison);
     assert_eq!(change.outcome, Outcome::NoData);
@@ -179,7 +179,7 @@ fn an_unknown_verdict_is_no_data() {
 }
 
 #[test]
-fn what_one_side_did_not_measure_is_no_data() {
+fn metric_missing_on_one_side_is_no_data() {
     let mut candidate = with(&CALM);
     let comparison = |candidate: &RunResult| throughput(&of(&with(&CALM), candidate)).clone();
     candidate.cells[0].per_trial.get_mut("throughput").unwrap()[2] = None;
@@ -195,7 +195,7 @@ fn what_one_side_did_not_measure_is_no_data() {
 }
 
 #[test]
-fn a_cell_without_counterpart_an_empty_or_untrusted_run_is_never_green() {
+fn unpaired_cell_and_empty_or_untrusted_run_are_no_data() {
     let mut other = with(&CALM);
     other.cells[0].head.strategy = "another".into();
     let comparison = of(&with(&CALM), &other);
@@ -208,7 +208,7 @@ fn a_cell_without_counterpart_an_empty_or_untrusted_run_is_never_green() {
 }
 
 #[test]
-fn runs_that_are_not_alike_give_no_answer_and_say_so_before_the_verdict() {
+fn incomparable_runs_are_inconclusive_and_warn_first() {
     let mut other = with(&CALM);
     other.environment["cpu_count"] = serde_json::json!(96);
     let comparison = of(&with(&CALM), &other);

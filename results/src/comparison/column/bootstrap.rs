@@ -1,4 +1,4 @@
-//! How sure a ratio of two medians is: the percentile bootstrap.
+//! Confidence interval for a ratio of two medians, by the percentile bootstrap.
 //!
 //! B. Efron and R. Tibshirani, "An Introduction to the Bootstrap" (1993), chapter 13.
 
@@ -7,14 +7,15 @@ use rand_xoshiro::SplitMix64;
 
 use crate::stats::median::median;
 
-/// How often the samples are drawn again.
+/// The number of resamples.
 const DRAWS: usize = 2000;
-/// How many of them are cut off at each end: what is left is an interval of 95 %.
+/// The resamples dropped at each end, which leaves a 95% interval.
 const CUT: usize = DRAWS / 40;
-/// The same samples always give the same interval.
+/// Fixed, so that the same samples always give the same interval.
 const SEED: u64 = 1979;
 
-/// The interval, at 95 %, of the median of `candidate` by that of `base`; `None` if a side is empty or a median may be 0.
+/// The 95% interval of median(`candidate`) / median(`base`); `None` if a side is empty or a
+/// resampled median of `base` is 0.
 pub(super) fn ratio_interval(base: &[f64], candidate: &[f64]) -> Option<(f64, f64)> {
     let mut random = SplitMix64::seed_from_u64(SEED);
     let mut drawn = |sample: &[f64]| {
@@ -43,7 +44,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_can_be_said_of_nothing() {
+    fn no_interval_for_an_empty_sample_or_a_zero_median() {
         assert_eq!(ratio_interval(&[], &[1.0]), None);
         assert_eq!(ratio_interval(&[0.0, 1.0, 0.0], &[1.0, 2.0, 3.0]), None);
     }

@@ -1,9 +1,10 @@
-//! Holm's correction: of many tests, some come out small by chance alone.
+//! Holm's correction for multiple comparisons.
 //!
-//! S. Holm, "A Simple Sequentially Rejective Multiple Test Procedure" (1979). Whatever depends on whatever, the chance of
-//! even one false alarm among all tests stays below the level.
+//! S. Holm, "A Simple Sequentially Rejective Multiple Test Procedure" (1979). It keeps the
+//! probability of any false positive among all tests below the significance level, however the
+//! tests depend on each other.
 
-/// The p-values of several tests, adjusted, in the same order.
+/// The adjusted p-values, in the same order.
 pub(super) fn adjusted(p_values: &[f64]) -> Vec<f64> {
     let mut order: Vec<usize> = (0..p_values.len()).collect();
     order.sort_by(|&a, &b| p_values[a].total_cmp(&p_values[b]));
@@ -21,7 +22,7 @@ pub(super) fn adjusted(p_values: &[f64]) -> Vec<f64> {
 mod tests {
     use super::adjusted;
 
-    /// As R's `p.adjust(c(0.01, 0.02, 0.03, 0.04, 0.05), "holm")` and of a shuffled vector.
+    /// Expected values are those of R's `p.adjust(p, "holm")`, for sorted and unsorted input.
     #[test]
     fn adjusts_as_r_does() {
         let close = |one: &[f64], other: &[f64]| {

@@ -1,15 +1,16 @@
-//! The Mann-Whitney U test: do two samples come from distributions of which neither tends to larger values?
+//! The Mann-Whitney U test of whether one of two distributions tends to have larger values.
 //!
-//! H. B. Mann and D. R. Whitney, "On a Test of Whether one of Two Random Variables is Stochastically Larger than the
-//! Other" (1947). Small samples are counted exactly, over all ways of dealing the values out to the two sides, ties
-//! included; beyond, the rank sum is taken as normal, with its variance corrected for ties and a correction for continuity.
+//! H. B. Mann and D. R. Whitney, "On a Test of Whether one of Two Random Variables is
+//! Stochastically Larger than the Other" (1947). Small samples use the exact permutation
+//! distribution, including ties. Larger ones use the normal approximation, with tie and continuity
+//! corrections.
 
 use std::f64::consts::SQRT_2;
 
-/// More values on each side than this are not counted exactly: U is as good as normal by then.
+/// The largest sample size for the exact test. Beyond it, U is close to normal.
 const EXACT_MAX: usize = 25;
 
-/// The two-sided p-value for `one` and `other`; `None` if a side is empty or holds something that is no number.
+/// The two-sided p-value for `one` and `other`; `None` if a side is empty or contains NaN.
 pub(super) fn p_value(one: &[f64], other: &[f64]) -> Option<f64> {
     if one.is_empty() || other.is_empty() || one.iter().chain(other).any(|value| value.is_nan()) {
         return None;
@@ -22,18 +23,19 @@ pub(super) fn p_value(one: &[f64], other: &[f64]) -> Option<f64> {
     })
 }
 
-/// The smallest p-value that `n` and `m` values can give, which they do if those of one side are all larger.
+/// The smallest p-value possible with samples of sizes `n` and `m`, reached when they do not
+/// overlap.
 pub(super) fn least_p_value(n: usize, m: usize) -> f64 {
     // 2 / (n + m choose n)
     (1..=m).fold(2.0, |p, k| p * k as f64 / (n + k) as f64).min(1.0)
 }
 
-/// The values of both sides as ranks, doubled, so that those of ties are whole numbers too.
+/// The ranks of both samples, doubled so that the mean ranks of ties are integers.
 struct Ranks {
     all: Vec<usize>,
-    /// The sum of those of the first side.
+    /// The rank sum of the first sample.
     sum: usize,
-    /// How many values each tie has.
+    /// The size of each group of equal values.
     ties: Vec<usize>,
 }
 
@@ -44,7 +46,7 @@ impl Ranks {
         values.sort_by(|a, b| a.0.total_cmp(&b.0));
         let mut ranks = Self { all: Vec::new(), sum: 0, ties: Vec::new() };
         for equal in values.chunk_by(|a, b| a.0.total_cmp(&b.0).is_eq()) {
-            // Ranks count from 1; each of a tie has the mean of theirs.
+            // Ranks start at 1, and tied values share their mean rank.
             let doubled = 2 * ranks.all.len() + equal.len() + 1;
             ranks.sum += doubled * equal.iter().filter(|(_, first)| *first).count();
             ranks.all.extend(equal.iter().map(|_| doubled));
@@ -53,7 +55,8 @@ impl Ranks {
         ranks
     }
 
-    /// Over all ways of giving `n` of the ranks to the first side: twice the share of those at least as far out.
+    /// Twice the smaller tail probability of the rank sum, over all ways to assign `n` ranks to the
+    /// first sample.
     fn exact_p_value(&self, n: usize) -> f64 {
         let most: usize = self.all.iter().sum();
         // ways[k][s]: how many sets of k of the ranks have the sum s.

@@ -1,7 +1,8 @@
-//! One figure of several cells, base against candidate, and what it shows.
+//! Compares one metric between base and candidate, across several cells.
 //!
-//! Each figure is taken per trial. A change is *shown* if the Mann-Whitney test over the trials, corrected for the number
-//! of cells, finds it; how large it is, the ratio of the medians and its interval say.
+//! The metric has one value per trial. A change is *significant* if the Mann-Whitney test over the
+//! trials, corrected for the number of cells, detects it. The ratio of the medians and its
+//! confidence interval give its size.
 
 mod bootstrap;
 mod holm;
@@ -19,17 +20,18 @@ use crate::stats::median::median;
 use crate::stats::percentiles::Percentile;
 use crate::text::quantity::quantity;
 
-/// The chance of a false alarm that is taken, for each figure over all its cells.
+/// The significance level: the accepted false-positive rate for each metric over all its cells.
 pub const LEVEL: f64 = 0.05;
 
-/// A figure that is compared.
+/// A metric that is compared.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Figure {
-    /// Its name, as gates write it.
+    /// Its name in gates.
     pub name: &'static str,
-    /// What it is. For `served` and `slo-attainment`, which [`Metric`] lacks, the metric with the same unit.
+    /// The underlying metric. For `served` and `slo-attainment`, which [`Metric`] lacks, the one
+    /// with the same unit.
     pub metric: Metric,
-    /// Which way it is better.
+    /// The direction of improvement.
     pub better: Better,
 }
 
@@ -40,7 +42,7 @@ impl Figure {
     }
 }
 
-/// What is compared of every cell.
+/// The metrics compared for every cell. [`gated`] has the complete list.
 pub const FIGURES: [Figure; 7] = [
     Figure { name: "throughput", metric: Metric::Throughput, better: Better::More },
     Figure { name: "goodput", metric: Metric::Goodput, better: Better::More },
@@ -51,7 +53,7 @@ pub const FIGURES: [Figure; 7] = [
     Figure { name: "cost.commands", metric: Metric::CostCommands, better: Better::Less },
 ];
 
-/// What comparisons have in addition to [`FIGURES`].
+/// The metrics compared in addition to [`FIGURES`].
 const ADDED: [Figure; 3] = [
     Figure { name: "cost.round-trips", metric: Metric::RoundTrips, better: Better::Less },
     Figure { name: SERVED, metric: Metric::Throughput, better: Better::More },
@@ -67,62 +69,63 @@ const fn latency(name: &'static str, latency: Latency, point: Percentile) -> Fig
     Figure { name, metric: Metric::Latency(latency, point), better: Better::Less }
 }
 
-/// Which way a figure is better.
+/// The direction in which a metric improves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Better {
-    /// The more the better.
+    /// Higher is better.
     More,
-    /// The less the better.
+    /// Lower is better.
     Less,
 }
 
 impl Better {
-    /// What it means that a figure went `way`.
+    /// The outcome if the metric moved in the direction `way`.
     fn of(self, way: Self) -> Outcome {
         if self == way { Outcome::Better } else { Outcome::Worse }
     }
 }
 
-/// What came of a comparison.
+/// The outcome of a comparison.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
-    /// Neither was measured.
+    /// Neither side measured it.
     NotMeasured,
-    /// No change is shown.
+    /// No significant change.
     Same,
-    /// Shown to be better.
+    /// Significantly better.
     Better,
-    /// It cannot be said.
+    /// Inconclusive.
     NoData,
-    /// Shown to be worse.
+    /// Significantly worse.
     Worse,
 }
 
-/// One figure of one cell, base against candidate. Durations are microseconds, rates per second, shares 0 to 1.
+/// The change of one metric of one cell from base to candidate. Durations are in microseconds,
+/// rates per second, and shares between 0 and 1.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Change {
-    /// The figure, as gates name it.
+    /// The name of the metric, as in gates.
     pub figure: &'static str,
-    /// Trials of base and candidate.
+    /// The number of trials of base and candidate.
     pub trials: [usize; 2],
     /// Median of the base's trials.
     pub base: Option<f64>,
     /// Median of the candidate's trials.
     pub candidate: Option<f64>,
-    /// Candidate / base, of the medians.
+    /// The ratio of the medians, candidate / base.
     pub ratio: Option<f64>,
-    /// Interval of the ratio at 95 %.
+    /// The 95% confidence interval of the ratio.
     pub interval: Option<(f64, f64)>,
-    /// Of the Mann-Whitney test over the trials, two-sided.
+    /// The two-sided p-value of the Mann-Whitney test over the trials.
     pub p: Option<f64>,
-    /// The same, corrected for the number of cells (Holm).
+    /// The p-value, Holm-corrected for the number of cells.
     pub p_adjusted: Option<f64>,
-    /// What that means.
+    /// The conclusion.
     pub outcome: Outcome,
-    /// What it looks like, where that may be the machine.
+    /// The apparent outcome, if it was downgraded because the host may be the cause.
     pub looks: Option<Outcome>,
-    /// Why nothing can be said, if so.
+    /// Why there is no conclusion, if so.
     pub why: Option<String>,
 }
 
@@ -167,30 +170,31 @@ impl Change {
     }
 }
 
-/// Some of the trials of a cell.
+/// A range of the trials of a cell.
 #[derive(Debug, Clone)]
 pub struct Trials<'r> {
-    /// Which cell.
+    /// The cell.
     pub cell: &'r CellResult,
-    /// Which of its trials, from 0; those that it does not have are left out.
+    /// Trial indices, from 0. Indices beyond its last trial are ignored.
     pub which: Range<usize>,
 }
 
 impl<'r> Trials<'r> {
-    /// All that the cell has.
+    /// All trials of `cell`.
     pub const fn all(cell: &'r CellResult) -> Self {
         Self { cell, which: 0..usize::MAX }
     }
 }
 
-/// `figure` in each pair of base and candidate; the tests are corrected for the number of pairs.
+/// Compares `figure` in each pair of base and candidate, and corrects the tests for the number of
+/// pairs.
 pub fn column(figure: &Figure, pairs: &[[Trials<'_>; 2]]) -> Vec<Change> {
     let mut column: Vec<Change> = pairs.iter().map(|pair| change(figure, pair)).collect();
     conclude(&mut column, figure.better);
     column
 }
 
-/// One figure of one cell, before the other cells are known.
+/// Compares one metric of one cell, before the correction for multiple comparisons.
 fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2]) -> Change {
     let (before, after) = (per_trial(figure, base), per_trial(figure, candidate));
     let mut change = Change {
@@ -217,7 +221,8 @@ fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2]) -> Change {
     change
 }
 
-/// A figure of those trials of a cell that measured it; one with few samples in a trial has no percentile there.
+/// The values of a metric in the trials that measured it. A trial with too few samples has no
+/// percentile.
 struct PerTrial {
     values: Vec<f64>,
     scarcity: Option<String>,
@@ -250,7 +255,7 @@ fn per_trial(figure: &Figure, Trials { cell, which }: &Trials<'_>) -> PerTrial {
     }
 }
 
-/// Corrects the tests of one figure for their number, and says what each shows.
+/// Applies Holm's correction to the tests of one metric, and sets their outcomes.
 fn conclude(column: &mut [Change], better: Better) {
     let mut tested: Vec<&mut Change> =
         column.iter_mut().filter(|change| change.p.is_some()).collect();
@@ -258,12 +263,14 @@ fn conclude(column: &mut [Change], better: Better) {
     for (change, p) in tested.iter_mut().zip(holm::adjusted(&p_values)) {
         change.p_adjusted = Some(p);
         let [base, candidate] = change.trials;
-        // Where even the clearest difference would not be shown, its absence shows nothing.
+        // With so few trials that no difference could be significant, a negative result means
+        // nothing.
         if mann_whitney::least_p_value(base, candidate) * p_values.len() as f64 >= LEVEL {
             change.why = Some(too_few(change.trials, p_values.len()));
             continue;
         }
-        // Trials can differ while their medians do not: then there is no way in which it changed.
+        // The distributions can differ while the medians are equal. The change then has no
+        // direction.
         change.outcome = match change.candidate.partial_cmp(&change.base) {
             Some(Ordering::Greater) if p < LEVEL => better.of(Better::More),
             Some(Ordering::Less) if p < LEVEL => better.of(Better::Less),
@@ -280,7 +287,7 @@ fn too_few([base, candidate]: [usize; 2], cells: usize) -> String {
     )
 }
 
-/// The smallest number of trials on each side with which a change of one of `cells` cells can be shown at all.
+/// The fewest trials per side with which a change in one of `cells` cells can be significant.
 pub fn trials_needed(cells: usize) -> usize {
     let mut trials = 1;
     while mann_whitney::least_p_value(trials, trials) * cells.max(1) as f64 >= LEVEL {

@@ -1,4 +1,5 @@
-//! One figure over a series of runs: where its level changed, and what else changed there.
+//! One metric over a series of runs: its change points, and changes of set-up that may explain
+//! them.
 
 pub mod picture;
 pub mod story;
@@ -12,59 +13,60 @@ use crate::run::{CellResult, RunResult};
 use crate::stats::change_points::change_points;
 use crate::text::quantity::quantity;
 
-/// A figure over a series of runs.
+/// A metric over a series of runs.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Trend {
     /// Version of this document: 1.
     pub format: u32,
-    /// Name of the figure.
+    /// Name of the metric.
     pub metric: String,
     /// Ids of the runs, in the order in which they were given.
     pub runs: Vec<String>,
-    /// One for each cell that any of them has.
+    /// One series for each cell that appears in any run.
     pub cells: Vec<Series>,
-    /// In what a run is not like the one before it.
+    /// The runs that are not comparable with their predecessor.
     pub breaks: Vec<Break>,
     #[serde(skip)]
     figure: Option<Measure>,
 }
 
-/// A cell over the runs.
+/// The values of one cell across the runs.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Series {
     /// Id of the cell.
     pub cell: String,
-    /// Its value in each run; `None` where the run does not have it, did not measure it, or is not to be trusted with it.
+    /// Its value in each run; `None` if the run lacks the cell, did not measure the metric, or has
+    /// an unreliable value.
     pub values: Vec<Option<f64>>,
-    /// Where its level changed.
+    /// Its change points.
     pub changes: Vec<Shift>,
 }
 
-/// A change of level.
+/// A change point: a shift in the level of the metric.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Shift {
-    /// Place of the first run with the new level, from 0.
+    /// Index of the first run at the new level.
     pub run: usize,
-    /// Mean of the runs from the change before to this one.
+    /// Mean of the runs since the previous change point.
     pub before: f64,
-    /// Mean of the runs from this one to the next change.
+    /// Mean of the runs until the next change point.
     pub after: f64,
-    /// How likely a difference as large as this is without any change.
+    /// The p-value of the shift.
     pub p: f64,
-    /// Whether users are worse off.
+    /// Whether it is a regression.
     pub worse: bool,
 }
 
-/// Two runs, one after the other, that are not alike.
+/// Two consecutive runs that are not comparable.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Break {
-    /// Place of the second, from 0.
+    /// Index of the second run.
     pub run: usize,
-    /// In what they differ.
+    /// How they differ.
     pub differences: Vec<String>,
 }
 
-/// The trend of the figure called `metric` over `runs`; `None` if there is no such figure.
+/// The trend of `metric` over `runs`; `None` if there is no such metric.
 pub fn trend(metric: &str, runs: &[RunResult]) -> Option<Trend> {
     let figure = Measure::named(metric)?;
     let mut ids: Vec<&str> = Vec::new();
@@ -88,12 +90,11 @@ pub fn trend(metric: &str, runs: &[RunResult]) -> Option<Trend> {
 }
 
 impl Trend {
-    /// What it is a trend of.
     fn title(&self) -> String {
         format!("{} over {}", self.metric, quantity(self.runs.len(), "run"))
     }
 
-    /// A value of its figure for a human.
+    /// Formats a value of its metric.
     fn show(&self, value: f64) -> String {
         self.figure.map_or_else(|| value.to_string(), |figure| figure.show(value))
     }
@@ -122,14 +123,14 @@ impl Series {
     }
 }
 
-/// What `cell` says, if that can be believed.
+/// The value in `cell`, unless it is unreliable or only a lower bound.
 fn measured(figure: Measure, run: &RunResult, cell: &CellResult) -> Option<f64> {
     let doubted = figure.distrust(cell).is_some() || figure.doubt(cell).is_some();
     figure.measure_in(run, cell).filter(|_| !doubted)
 }
 
 impl Shift {
-    /// The change in percent; empty if there was nothing before.
+    /// The change in percent; empty if the previous level was 0.
     fn percent(&self) -> String {
         if self.before == 0.0 {
             return String::new();
@@ -137,7 +138,7 @@ impl Shift {
         format!("{:+.1} %, ", (self.after / self.before - 1.0) * 100.0)
     }
 
-    /// What it was, what it became, how much that is and how sure it is.
+    /// Describes the shift: direction, both levels, size and p-value.
     fn words(&self, trend: &Trend) -> String {
         let direction = if self.worse { "worse" } else { "better" };
         let (before, after) = (trend.show(self.before), trend.show(self.after));

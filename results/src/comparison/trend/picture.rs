@@ -1,4 +1,4 @@
-//! A trend as a picture: for each cell its values, the levels between changes, and the changes.
+//! Draws a trend as SVG: for each cell, its values, change points and mean levels.
 
 use super::story::range;
 use super::{Series, Trend};
@@ -7,10 +7,10 @@ use crate::text::svg::{Attributes, Px, Svg};
 
 const WIDTH: f64 = 1000.0;
 const MARGIN: f64 = 28.0;
-/// Where values begin; before it stand the least and the greatest.
+/// The left edge of the plot. The labels of the minimum and maximum are to the left of it.
 const LEFT: f64 = 120.0;
 const RIGHT: f64 = WIDTH - MARGIN;
-/// Height of the values of a cell, and of everything of it.
+/// Height of a cell's plot. `ROW` also includes its captions.
 const CHART: f64 = 90.0;
 const ROW: f64 = 150.0;
 /// Height of the title.
@@ -96,7 +96,7 @@ fn row(svg: &mut Svg, trend: &Trend, series: &Series, top: f64) {
     changes(svg, trend, series, &frame);
 }
 
-/// The means between changes.
+/// Draws the mean levels between change points.
 fn levels(svg: &mut Svg, series: &Series, frame: &Frame) {
     for (place, shift) in series.changes.iter().enumerate() {
         let before = place.checked_sub(1).map_or(0, |place| series.changes[place].run);
@@ -116,16 +116,20 @@ fn changes(svg: &mut Svg, trend: &Trend, series: &Series, frame: &Frame) {
         let class = if shift.worse { "worse" } else { "better" };
         svg.line(class, (x, frame.top), (x, frame.top + CHART));
     }
-    let told: Vec<String> = series
+    let descriptions: Vec<String> = series
         .changes
         .iter()
         .map(|shift| format!("{} {}", plain(&trend.runs[shift.run]), shift.words(trend)))
         .collect();
-    let words = if told.is_empty() { "no change detected".to_owned() } else { told.join("; ") };
+    let words = if descriptions.is_empty() {
+        "no change detected".to_owned()
+    } else {
+        descriptions.join("; ")
+    };
     svg.text("faint", (LEFT, frame.top + CHART + 16.0), &words);
 }
 
-/// Where things lie in a row.
+/// Maps runs and values to the coordinates of one plot.
 struct Frame {
     top: f64,
     least: f64,
@@ -142,7 +146,7 @@ impl Frame {
         LEFT + (run as f64 + 0.5) * self.step()
     }
 
-    /// Between a run and the one before it.
+    /// The x coordinate midway between `run` and its predecessor.
     fn between(&self, run: usize) -> f64 {
         LEFT + run as f64 * self.step()
     }

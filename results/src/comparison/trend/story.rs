@@ -5,10 +5,11 @@ use crate::stats::change_points::P_MAX;
 use crate::text::escape::plain;
 use crate::text::quantity::quantity;
 
-/// The heights of a value between the least and the greatest of its series.
+/// Sparkline characters, from the minimum to the maximum of a series.
 const HEIGHTS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 
-/// The trend in words: a line of heights for each cell, its changes, and what else changed.
+/// Renders the trend as text: a sparkline and the change points of each cell, then the changes of
+/// set-up.
 pub fn text(trend: &Trend) -> String {
     let mut lines = vec![trend.title()];
     for series in &trend.cells {
@@ -49,7 +50,7 @@ fn cell(trend: &Trend, series: &Series) -> Vec<String> {
     lines
 }
 
-/// The least and the greatest of `values`, if there are any.
+/// The minimum and maximum of `values`; `None` if empty.
 pub(super) fn range(values: &[f64]) -> Option<(f64, f64)> {
     let least = values.iter().copied().reduce(f64::min)?;
     Some((least, values.iter().copied().fold(least, f64::max)))

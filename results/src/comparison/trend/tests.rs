@@ -1,4 +1,4 @@
-//! A trend told and drawn.
+//! Tests of the text and SVG output of trends.
 
 use super::picture::svg;
 use super::story::text;
@@ -42,7 +42,7 @@ fn a_fall_is_told_and_drawn_where_it_was() {
 }
 
 #[test]
-fn what_was_not_measured_or_cannot_be_trusted_is_no_value() {
+fn unmeasured_or_untrusted_run_has_no_value() {
     let mut runs = runs(&[1000.0, 1001.0, 999.0]);
     runs[1].trusted = false;
     runs[2].cells.clear();
@@ -52,6 +52,6 @@ fn what_was_not_measured_or_cannot_be_trusted_is_no_value() {
 }
 
 #[test]
-fn an_unknown_figure_is_none() {
+fn unknown_metric_has_no_trend() {
     assert_eq!(trend("speed", &runs(&[1.0])), None);
 }

@@ -1,5 +1,5 @@
-//! Golden values from `scipy.stats.mannwhitneyu` of version 1.17: by its exact method without ties, over all permutations
-//! with ties, and by its asymptotic method beyond.
+//! Golden values from `scipy.stats.mannwhitneyu` 1.17: the exact method without ties, all
+//! permutations with ties, and the asymptotic method for large samples.
 
 use super::{least_p_value, p_value};
 
@@ -35,11 +35,11 @@ fn ties_are_counted_exactly_too() {
 }
 
 #[test]
-fn many_values_are_taken_as_normal() {
+fn large_samples_use_the_normal_approximation() {
     let one: Vec<f64> = (0..60).map(f64::from).collect();
     let other: Vec<f64> = one.iter().map(|value| value + 7.5).collect();
     gives(&one, &other, 0.026_945_856_195_642_96);
-    // With ties; round half to even, as where the golden value comes from.
+    // With ties. Rounds half to even, like the code that produced the golden value.
     let halves = |from: u32| -> Vec<f64> {
         (from..from + 60).map(|value| (f64::from(value) * 0.5).round_ties_even()).collect()
     };
@@ -57,7 +57,7 @@ fn the_least_p_value_is_that_of_separate_samples() {
 }
 
 #[test]
-fn nothing_follows_from_nothing_or_from_no_number() {
+fn no_p_value_for_an_empty_sample_or_nan() {
     assert_eq!(p_value(&[], &[1.0]), None);
     assert_eq!(p_value(&[f64::NAN], &[1.0]), None);
     assert!(p_value(&[f64::INFINITY], &[1.0]).is_some());

@@ -1,17 +1,18 @@
-//! Two runs of different times: what they cannot show of each other, and what is known of the machine in between.
+//! Limits what a comparison of two separate runs can conclude.
 //!
-//! The trials of one run are closer to each other than to those of any other, because what happens to a machine outlasts
-//! a run. A test over the trials takes that for a change. Each run saw the machine once, however many trials it has, so
-//! what looks worse may be worse, and what looks better is not shown to be.
+//! The trials of one run resemble each other more than those of any other run, because host
+//! conditions change slowly. A test over the trials mistakes that for a real change. Each run is a
+//! single sample of the host, however many trials it has, so an apparent regression is inconclusive
+//! and an apparent improvement is not established.
 
 use super::column::{Change, Outcome};
 use crate::run::RunResult;
 
-/// Why the trials of such runs are not enough.
+/// The reason given for an inconclusive change between two separate runs.
 pub const APART: &str = "the runs were measured at different times, so the host may be the cause; confirm with interleaved variants in one run";
 
-/// Takes back what `change` shows of two such runs; what it looks like is kept.
-pub(super) fn take_back(change: &mut Change) {
+/// Downgrades the outcome of a `change` between separate runs, and keeps the original in `looks`.
+pub(super) fn downgrade(change: &mut Change) {
     let looks = change.outcome;
     change.outcome = match looks {
         Outcome::Worse => Outcome::NoData,
@@ -22,8 +23,9 @@ pub(super) fn take_back(change: &mut Change) {
     change.why = Some(APART.to_owned());
 }
 
-/// Candidate / base of the grants per second of the controls, the least and the greatest: they are the same in every run,
-/// so this is the machine. `None` where no control was measured in both.
+/// The minimum and maximum candidate / base ratio of the controls' throughput. Controls are
+/// identical in every run, so this measures the change in the host. `None` if no control was
+/// measured in both runs.
 pub(super) fn controls(base: &RunResult, candidate: &RunResult) -> Option<(f64, f64)> {
     let both = base.controls.iter().zip(&candidate.controls);
     let same = both

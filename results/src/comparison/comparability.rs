@@ -1,4 +1,4 @@
-//! Whether two runs can be compared at all: what was asked of both, and what they were measured on.
+//! Checks whether two runs are comparable: the same scenario in the same environment.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,8 +6,8 @@ use serde_json::Value;
 
 use crate::run::RunResult;
 
-/// Parts of the environment in which two measurements of the same thing must not differ. What changes from minute to
-/// minute, such as process ids and the load before, is left out.
+/// The parts of the environment that must match. Volatile ones, such as process ids and the load
+/// average before the run, are excluded.
 const ENVIRONMENT: [&str; 9] = [
     "lockbench",
     "kernel",
@@ -21,21 +21,23 @@ const ENVIRONMENT: [&str; 9] = [
 ];
 
 /// Server facts that are not compared: start-up time, the outcome of an election, and messages.
-const MOMENTARY: [&str; 3] = ["ready_ms", "role", "warnings"];
+const VOLATILE: [&str; 3] = ["ready_ms", "role", "warnings"];
 
-/// Parts of the scenario that change nothing about what is measured.
-const INDIFFERENT: [&str; 6] = ["name", "gates", "keep", "prefix", "lockbench", "invocation"];
+/// Scenario keys that do not affect the measurements.
+const IGNORED: [&str; 6] = ["name", "gates", "keep", "prefix", "lockbench", "invocation"];
 
-/// Settings of every lock that has none of its own; what each strategy was given of them is written down with it as well.
+/// The default lock settings. Each strategy also records the values that it inherited from them.
 const COMMON: &str = "scenario.lock.";
 const STRATEGIES: &str = "scenario.strategies.";
 
-/// Everything in which the two are not alike, in words: `environment.cpu_count: 2 in the base, 8 in the candidate`.
+/// Describes every difference between the runs, such as `environment.cpu_count: 2 in the base, 8 in
+/// the candidate`.
 pub fn differences(base: &RunResult, candidate: &RunResult) -> Vec<String> {
     let mut found: Vec<Difference> = Vec::new();
     for part in ENVIRONMENT {
         let pointer = format!("/{}", part.replace('.', "/"));
-        let [one, other] = [base, candidate].map(|run| lasting(run.environment.pointer(&pointer)));
+        let [one, other] =
+            [base, candidate].map(|run| without_volatile(run.environment.pointer(&pointer)));
         differ(&format!("environment.{part}"), one.as_ref(), other.as_ref(), &mut found);
     }
     // The names of load hosts may change between runs.
@@ -61,7 +63,7 @@ pub fn differences(base: &RunResult, candidate: &RunResult) -> Vec<String> {
     let scenario = |run: &RunResult| {
         let mut scenario = run.scenario.clone();
         if let Some(map) = scenario.as_object_mut() {
-            map.retain(|key, _| !INDIFFERENT.contains(&key.as_str()));
+            map.retain(|key, _| !IGNORED.contains(&key.as_str()));
         }
         scenario
     };
@@ -76,7 +78,7 @@ pub fn differences(base: &RunResult, candidate: &RunResult) -> Vec<String> {
     found.iter().filter(|one| !inherited(one)).map(Difference::words).collect()
 }
 
-/// A place in which the two are not alike, and what stands there.
+/// A JSON path at which the runs differ, with both values.
 struct Difference {
     path: String,
     sides: [Option<Value>; 2],
@@ -92,12 +94,12 @@ impl Difference {
     }
 }
 
-/// `part` of an environment without what is momentary in each of its servers.
-fn lasting(part: Option<&Value>) -> Option<Value> {
+/// `part` of an environment, without the volatile facts of its servers.
+fn without_volatile(part: Option<&Value>) -> Option<Value> {
     let mut part = part?.clone();
     for server in part.as_object_mut().into_iter().flat_map(|servers| servers.values_mut()) {
         if let Some(facts) = server.as_object_mut() {
-            facts.retain(|fact, _| !MOMENTARY.contains(&fact.as_str()));
+            facts.retain(|fact, _| !VOLATILE.contains(&fact.as_str()));
         }
     }
     Some(part)
@@ -119,7 +121,7 @@ fn differ(
             let [one, other] = [&one, &other].map(|parts| parts.get(key).copied());
             differ(&format!("{path}.{key}"), one, other, found);
         }
-        // The same parts in another order are a difference as a whole.
+        // If no entry differs, only the order does, which is reported for the whole list.
         if found.len() > before {
             return;
         }
@@ -128,7 +130,8 @@ fn differ(
     found.push(Difference { path: path.to_owned(), sides });
 }
 
-/// The parts of a block, or of a list whose entries have names: words, or blocks of one key. `None` for anything else.
+/// The named entries of an object, or of a list of strings and single-key objects. `None` for any
+/// other value.
 fn parts(value: &Value) -> Option<BTreeMap<String, &Value>> {
     let list = match value {
         Value::Object(block) => {
@@ -156,7 +159,7 @@ mod tests {
     use crate::run::sample::run;
 
     #[test]
-    fn what_changes_from_minute_to_minute_is_no_difference() {
+    fn volatile_values_are_ignored() {
         let (base, mut candidate) = (run(), run());
         candidate.environment["load_before"] = json!(17.0);
         candidate.environment["clock_step_back_ns"] = json!(40);
@@ -194,7 +197,7 @@ mod tests {
         assert!(found.iter().any(|line| line.starts_with("scenario.lock")), "{found:?}");
     }
     #[test]
-    fn only_what_differs_is_named_and_once() {
+    fn inherited_difference_is_reported_once() {
         let lease = |lease: &str, strategies: [&str; 2]| {
             let mut run = run();
             let block =
