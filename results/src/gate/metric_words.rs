@@ -1,19 +1,20 @@
-//! What gates can ask about, in words, for `lockbench list gates` and `lockbench explain`.
+//! Descriptions of the gate metrics, for `lockbench list gates` and `lockbench explain`.
 
 use crate::run::meanings;
 use crate::run::measure::Measure;
 use crate::run::metric::{Latency, Metric};
 
-/// A name that gates understand, or the form of several.
+/// The description of a gate metric, or of a name pattern such as `KIND.trials`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MetricWord {
-    /// As it is written.
+    /// The name or pattern.
     pub name: &'static str,
-    /// What it is, with an example.
+    /// Its meaning, with an example.
     pub summary: String,
 }
 
-/// Everything that a gate can ask about but the kinds of violation, each of which is a metric too.
+/// Describes every gate metric except the individual violation kinds, each of which is a metric
+/// too.
 pub fn metric_words() -> Vec<MetricWord> {
     let word = |(name, meaning, example): (_, &str, &str)| MetricWord {
         name,
@@ -21,7 +22,7 @@ pub fn metric_words() -> Vec<MetricWord> {
     };
     let latencies = Latency::ALL.map(|latency| {
         let example = match latency {
-            // They are rare: only the longest is always known.
+            // These have few samples, so only the maximum is always available.
             Latency::Recovery | Latency::LossNotice => format!("{}.max <= 5s", latency.name()),
             _ => format!("{}.p99 < 80ms", latency.name()),
         };

@@ -1,4 +1,4 @@
-//! A rule over the results of a run.
+//! Gates: pass/fail rules over the results of a run.
 
 pub(crate) mod metric_words;
 pub mod rule;
@@ -18,110 +18,112 @@ pub use crate::gate::metric_words::{
 };
 pub use crate::gate::rule::GateError;
 
-/// A rule, as written and as understood.
+/// A parsed rule, with its source text.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Gate {
     text: String,
-    meaning: Meaning,
+    kind: GateKind,
 }
 
 #[derive(Debug, Clone, PartialEq)]
-enum Meaning {
-    /// A limit for every cell by itself.
+enum GateKind {
+    /// An absolute threshold, applied to each cell.
     Limit(Limit),
-    /// A limit for the change of a cell against a base.
+    /// A limit on the change of each cell relative to a base.
     Versus(Versus),
 }
 
 impl Gate {
-    /// Reads a rule such as `response.p99 < 80ms where load == constant and exposures >= 1000`, or such as
-    /// `throughput -5% versus variant base`.
-    ///
-    /// # Errors
-    ///
-    /// [`GateError`], with the byte offset of what is not understood.
+    /// Parses a rule such as `response.p99 < 80ms where load == constant and exposures >= 1000` or
+    /// `throughput -5% versus variant base`. The error has the byte offset of the problem.
     pub fn parse(text: &str) -> Result<Self, GateError> {
-        let meaning = if versus::is_meant(text) {
-            Meaning::Versus(versus::parse(text)?)
+        let kind = if versus::is_meant(text) {
+            GateKind::Versus(versus::parse(text)?)
         } else {
-            Meaning::Limit(Limit { rule: rule::threshold(text)?, implicit: false })
+            GateKind::Limit(Limit { rule: rule::threshold(text)?, implicit: false })
         };
-        Ok(Self { text: text.to_owned(), meaning })
+        Ok(Self { text: text.to_owned(), kind })
     }
 
-    /// The same rule as the default of a scenario without gates: it passes cells that are `unknown` only for lack of contention.
+    /// Marks the rule as the default of a scenario without gates. It then passes cells that are
+    /// `unknown` only for lack of contention.
     #[must_use]
     pub fn implicit(mut self) -> Self {
-        if let Meaning::Limit(limit) = &mut self.meaning {
+        if let GateKind::Limit(limit) = &mut self.kind {
             limit.implicit = true;
         }
         self
     }
 
-    /// As it was written.
+    /// The source text of the rule.
     pub fn text(&self) -> &str {
         &self.text
     }
 
     /// Whether it can apply to `head`: all its conditions on names hold.
     pub fn matches(&self, head: &crate::run::cell::CellHead) -> bool {
-        match &self.meaning {
-            Meaning::Limit(limit) => limit.matches(head),
-            Meaning::Versus(versus) => versus.matches(head),
+        match &self.kind {
+            GateKind::Limit(limit) => limit.matches(head),
+            GateKind::Versus(versus) => versus.matches(head),
         }
     }
 
     /// Whether it demands violations, as a demonstration does.
     pub(crate) fn expects_violations(&self) -> bool {
-        matches!(&self.meaning, Meaning::Limit(Limit { rule, .. }) if rule.metric.unit() == Unit::Count && !rule.comparison.holds(0.0, rule.value))
+        matches!(&self.kind, GateKind::Limit(Limit { rule, .. }) if rule.metric.unit() == Unit::Count && !rule.comparison.holds(0.0, rule.value))
     }
 
-    /// What it sets a run against, if anything.
+    /// The base that it compares with, if any.
     pub fn base(&self) -> Option<&Base> {
-        match &self.meaning {
-            Meaning::Limit(_) => None,
-            Meaning::Versus(versus) => Some(&versus.base),
+        match &self.kind {
+            GateKind::Limit(_) => None,
+            GateKind::Versus(versus) => Some(&versus.base),
         }
     }
 
-    /// Whether it fails only for cells that look worse than their base twice: one about a figure does.
+    /// Whether a regression must be confirmed by a rerun before the gate fails. True for rules that
+    /// compare a metric, rather than violations, with a base.
     pub const fn looks_twice(&self) -> bool {
-        matches!(&self.meaning, Meaning::Versus(Versus { subject: Subject::Figure { .. }, .. }))
+        matches!(&self.kind, GateKind::Versus(Versus { subject: Subject::Figure { .. }, .. }))
     }
 
-    /// Whether it sets a count against a base, which one uncontended trial can decide.
+    /// Whether it compares a request or command count with a base, which one uncontended trial can
+    /// decide.
     pub const fn compares_counts(&self) -> bool {
-        matches!(&self.meaning, Meaning::Versus(Versus { subject: Subject::Figure { figure, .. }, .. }) if figure.is_count())
+        matches!(&self.kind, GateKind::Versus(Versus { subject: Subject::Figure { figure, .. }, .. }) if figure.is_count())
     }
 
-    /// The same rule against the saved run `baseline`, if it is one against a saved run.
+    /// A copy that compares with the saved run `baseline`; `None` unless the rule already compares
+    /// with a saved run.
     pub fn against(&self, baseline: &str) -> Option<Self> {
-        let Meaning::Versus(versus) = &self.meaning else { return None };
+        let GateKind::Versus(versus) = &self.kind else { return None };
         let versus = versus.against(baseline)?;
-        Some(Self { text: versus.to_string(), meaning: Meaning::Versus(versus) })
+        Some(Self { text: versus.to_string(), kind: GateKind::Versus(versus) })
     }
 
-    /// Ids of the cells that have to be measured again before the rule can fail for them.
+    /// Ids of the cells that must be rerun to confirm a suspected regression.
     pub fn suspects(&self, run: &RunResult, baselines: &Baselines) -> Vec<String> {
-        match &self.meaning {
-            Meaning::Limit(_) => Vec::new(),
-            Meaning::Versus(versus) => versus.suspects(run, baselines),
+        match &self.kind {
+            GateKind::Limit(_) => Vec::new(),
+            GateKind::Versus(versus) => versus.suspects(run, baselines),
         }
     }
 
-    /// Applies the rule to every cell that its conditions name. Cells that make no sense are left out.
+    /// Applies the rule to every applicable cell that matches its conditions.
     ///
-    /// # Outcome
+    /// The outcome is `fail` if any cell breaks the rule. Otherwise it is `no-data` if no cell
+    /// matches or any cell is inconclusive, and else `pass`. A cell is inconclusive if:
     ///
-    /// `fail` if any cell breaks the rule; otherwise `no-data` if any cell cannot answer, or if there is no cell;
-    /// otherwise `pass`. A cell cannot answer where the quantity was not measured, where there may be more than was
-    /// seen and that could change the answer (a trial was not decided, a wait had not ended), where there were fewer exposures than the rule asks for, and for latencies
-    /// where the load generator was saturated;
-    /// against a base also where the two cannot be compared, and where a regression was not measured again yet.
+    /// - the metric was not measured;
+    /// - the value is only a lower bound (a trial was inconclusive, or a wait was unfinished) and a
+    ///   higher one could change the outcome;
+    /// - it had fewer exposures than the rule requires;
+    /// - the metric is a latency and the load generator was saturated;
+    /// - the base is not comparable, or a regression has not been confirmed by a rerun yet.
     pub fn evaluate(&self, run: &RunResult, baselines: &Baselines) -> GateResult {
-        let (cells, details) = match &self.meaning {
-            Meaning::Limit(limit) => limit.evaluate(run),
-            Meaning::Versus(versus) => versus.evaluate(run, baselines),
+        let (cells, details) = match &self.kind {
+            GateKind::Limit(limit) => limit.evaluate(run),
+            GateKind::Versus(versus) => versus.evaluate(run, baselines),
         };
         let worst = details.iter().map(|detail| detail.outcome).max();
         let nothing = if cells.is_empty() { GateOutcome::NoData } else { GateOutcome::Pass };
@@ -134,7 +136,7 @@ impl Gate {
     }
 }
 
-/// A limit for every cell by itself.
+/// An absolute threshold, applied to each cell.
 #[derive(Debug, Clone, PartialEq)]
 struct Limit {
     rule: Threshold,
@@ -147,33 +149,34 @@ impl Limit {
         self.rule.conditions.iter().all(|condition| condition.matches(head))
     }
 
-    /// The cells that it is about, and what keeps them from passing.
+    /// The ids of the matching cells, and the details of those that do not pass.
     fn evaluate(&self, run: &RunResult) -> (Vec<String>, Vec<GateDetail>) {
         let matching: Vec<&CellResult> = run
             .cells
             .iter()
             .filter(|cell| cell.head.applicable && self.matches(&cell.head))
             .collect();
-        let details = matching.iter().filter_map(|cell| self.complaint(run, cell)).collect();
+        let details = matching.iter().filter_map(|cell| self.failure(run, cell)).collect();
         (matching.iter().map(|cell| cell.head.id.clone()).collect(), details)
     }
 
     /// Why `cell` does not pass; `None` if it does.
-    fn complaint(&self, run: &RunResult, cell: &CellResult) -> Option<GateDetail> {
+    fn failure(&self, run: &RunResult, cell: &CellResult) -> Option<GateDetail> {
         let (outcome, measured) = if *self.rule.metric == Metric::Capacity {
             self.capacity(run, cell)
         } else {
-            self.judge(cell)
+            self.check(cell)
         }?;
         let Threshold { metric, comparison, value, .. } = self.rule;
         let allowed = format!("{} {}", comparison.symbol(), metric.show(value));
-        let command = self.closer_look(run, cell, outcome);
+        let command = self.inspect_command(run, cell, outcome);
         let cell = cell.head.id.clone();
         Some(GateDetail { cell, outcome, measured, allowed, command })
     }
 
-    /// The command that shows more of why `cell` does not pass: the first violation, where there is one.
-    fn closer_look(&self, run: &RunResult, cell: &CellResult, outcome: GateOutcome) -> String {
+    /// The command to investigate why `cell` does not pass. It shows the first violation, if there
+    /// is one.
+    fn inspect_command(&self, run: &RunResult, cell: &CellResult, outcome: GateOutcome) -> String {
         let metric = self.rule.metric;
         let violated = metric.unit() == Unit::Count && metric.measure(cell) > Some(0.0);
         if !violated || outcome != GateOutcome::Fail {
@@ -207,7 +210,7 @@ impl Limit {
         Some((GateOutcome::NoData, format!("{shown}, but {doubt}")))
     }
 
-    fn judge(&self, cell: &CellResult) -> Option<(GateOutcome, String)> {
+    fn check(&self, cell: &CellResult) -> Option<(GateOutcome, String)> {
         let metric = self.rule.metric;
         let no_data = |why: String| Some((GateOutcome::NoData, why));
         let possible = |measured: &f64| measured.is_finite() && *measured >= 0.0;
@@ -242,7 +245,7 @@ impl Limit {
         })
     }
 
-    /// Whether the answer could be another one if there were more than was `measured`.
+    /// Whether a value above `measured` could change the outcome.
     fn more_might_decide(&self, measured: f64) -> bool {
         match self.rule.comparison {
             Comparison::Below | Comparison::AtLeast => measured < self.rule.value,

@@ -11,18 +11,19 @@ use crate::text::nearest::nearest;
 /// The longest rule that is read, in bytes.
 const LENGTH_MAX: usize = 1_000;
 
-/// What a gate says, taken apart.
+/// A parsed threshold rule.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Rule {
-    /// What is compared.
+    /// The metric to test.
     pub metric: Metric,
-    /// How.
+    /// The comparison operator.
     pub comparison: Comparison,
-    /// With what, in the unit of the metric (durations in microseconds, shares of 1).
+    /// The threshold, in the unit of the metric (microseconds for durations, fractions of 1 for
+    /// shares).
     pub value: f64,
-    /// The cells that it is about must have all of these.
+    /// The rule applies to the cells that match all of these.
     pub conditions: Vec<Condition>,
-    /// The fewest exposures that make a count mean anything: a cell with fewer has no data.
+    /// The minimum number of opportunities for a violation. A cell with fewer has no data.
     pub exposures_min: Option<u64>,
 }
 
@@ -54,7 +55,7 @@ pub enum Comparison {
 impl Comparison {
     const ALL: [Self; 5] = [Self::AtMost, Self::AtLeast, Self::Equal, Self::Below, Self::Above];
 
-    /// As it is written.
+    /// The operator as written in a rule.
     pub const fn symbol(self) -> &'static str {
         match self {
             Self::Below => "<",
@@ -65,7 +66,7 @@ impl Comparison {
         }
     }
 
-    /// Whether `measured` keeps the rule.
+    /// Whether `measured` satisfies the comparison with `allowed`.
     pub fn holds(self, measured: f64, allowed: f64) -> bool {
         match self {
             Self::Below => measured < allowed,
@@ -78,7 +79,7 @@ impl Comparison {
     }
 }
 
-/// What cells of the matrix differ in.
+/// An axis of the matrix that a condition can filter on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Field {
     /// Name of the strategy.
@@ -108,7 +109,7 @@ impl Field {
         Self::Variant,
     ];
 
-    /// What it is called.
+    /// Its name in a rule.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Strategy => "strategy",
@@ -137,22 +138,22 @@ impl Field {
 /// One `FIELD == VALUE`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Condition {
-    /// Which field.
+    /// The axis to filter on.
     pub field: Field,
-    /// What it has to be.
+    /// The required value.
     pub value: String,
 }
 
-/// What one condition asks for.
-enum Asked {
-    /// A name.
+/// One term of a `where` clause.
+enum Term {
+    /// A filter on an axis.
     Of(Condition),
-    /// So many exposures.
+    /// A minimum number of exposures.
     Exposures(u64),
 }
 
 impl Condition {
-    /// Whether the cell called `head` has it.
+    /// Whether the cell satisfies the condition.
     pub fn matches(&self, head: &CellHead) -> bool {
         self.field.of(head) == self.value
     }
@@ -164,7 +165,7 @@ impl fmt::Display for Condition {
     }
 }
 
-/// A rule that cannot be read: where, why, and what to write instead.
+/// A syntax error in a rule, with its position and a suggested fix.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}{}", Remedy(.remedy.as_deref()))]
 pub struct GateError {
@@ -184,7 +185,7 @@ impl fmt::Display for Remedy<'_> {
     }
 }
 
-/// Reads a rule about a [`Metric`]. [`Gate::parse`](crate::gate::Gate::parse) reads all rules.
+/// Parses a threshold on a [`Metric`]. [`Gate::parse`](crate::gate::Gate::parse) accepts all rules.
 pub fn parse(text: &str) -> Result<Rule, GateError> {
     let Threshold { metric, comparison, value, conditions, exposures_min } = threshold(text)?;
     let Measure::Released(metric) = metric else {
@@ -210,14 +211,14 @@ pub(crate) fn error(
     GateError { offset, message: message.into(), remedy }
 }
 
-/// The rule and how far it was read.
+/// A cursor over the text of a rule.
 pub(crate) struct Reader<'a> {
     text: &'a str,
     at: usize,
 }
 
 impl<'a> Reader<'a> {
-    /// At the begin of `text`.
+    /// Starts at the beginning of `text`. Fails if it is too long.
     pub(crate) fn open(text: &'a str) -> Result<Self, GateError> {
         if text.len() > LENGTH_MAX {
             return Err(error(0, "the rule is too long", Some("at most 1000 bytes".to_owned())));
@@ -232,7 +233,7 @@ impl<'a> Reader<'a> {
         trimmed
     }
 
-    /// The next run of characters that are neither space nor part of an operator, and where it stands.
+    /// The offset and text of the next token, which ends at whitespace or an operator.
     pub(crate) fn word(&mut self) -> Option<(usize, &'a str)> {
         let rest = self.rest();
         let stop = |c: char| c.is_whitespace() || matches!(c, '<' | '>' | '=' | '!');
@@ -290,7 +291,8 @@ impl<'a> Reader<'a> {
         Some(nanos / 1e3)
     }
 
-    /// What stands behind `where`, to the end of the rule: conditions on names, and the fewest exposures.
+    /// Parses the optional `where` clause up to the end of the rule. Returns the axis filters and
+    /// the minimum exposures.
     pub(crate) fn conditions(&mut self) -> Result<(Vec<Condition>, Option<u64>), GateError> {
         let (mut conditions, mut exposures) = (Vec::new(), None::<u64>);
         let mut joint = "where";
@@ -300,8 +302,8 @@ impl<'a> Reader<'a> {
                 return Err(error(offset, expected, None));
             }
             match self.condition()? {
-                Asked::Of(condition) => conditions.push(condition),
-                Asked::Exposures(least) => {
+                Term::Of(condition) => conditions.push(condition),
+                Term::Exposures(least) => {
                     exposures = Some(exposures.map_or(least, |known| known.max(least)));
                 }
             }
@@ -310,7 +312,7 @@ impl<'a> Reader<'a> {
         Ok((conditions, exposures))
     }
 
-    fn condition(&mut self) -> Result<Asked, GateError> {
+    fn condition(&mut self) -> Result<Term, GateError> {
         let (offset, word) = self.expect_word("a condition")?;
         if word == "exposures" {
             return self.exposures();
@@ -330,10 +332,10 @@ impl<'a> Reader<'a> {
             return Err(error(at, "names can only be compared with ==", Some(remedy)));
         }
         let (_, value) = self.expect_word("a name")?;
-        Ok(Asked::Of(Condition { field, value: value.to_owned() }))
+        Ok(Term::Of(Condition { field, value: value.to_owned() }))
     }
 
-    fn exposures(&mut self) -> Result<Asked, GateError> {
+    fn exposures(&mut self) -> Result<Term, GateError> {
         let at = self.at;
         if self.comparison()? != Comparison::AtLeast {
             let remedy = Some("write exposures >= NUMBER".to_owned());
@@ -343,11 +345,11 @@ impl<'a> Reader<'a> {
         let count = word
             .parse::<u64>()
             .map_err(|_| error(offset, format!("`{word}` is not a whole number"), None))?;
-        Ok(Asked::Exposures(count))
+        Ok(Term::Exposures(count))
     }
 }
 
-/// A value of one word.
+/// Parses a single-token value.
 fn plain_value(word: &str, unit: Unit) -> Option<f64> {
     let end = word.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(word.len());
     let (number, suffix) = word.split_at(end);

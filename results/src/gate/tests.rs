@@ -77,7 +77,7 @@ fn evaluated(rule: &str, cells: &[CellResult]) -> GateResult {
 }
 
 #[test]
-fn rules_of_the_contract_are_read() {
+fn documented_rules_parse() {
     for rule in [
         "violations == 0 where fault == none",
         "response.p99 < 80ms where load == constant",
@@ -109,46 +109,46 @@ fn durations_are_written_as_in_scenarios() {
 }
 
 #[test]
-fn complaints_say_where_and_what_instead() {
-    let told = |rule| {
+fn parse_errors_have_an_offset_and_a_fix() {
+    let error_of = |rule| {
         let error = Gate::parse(rule).unwrap_err();
         (error.offset, error.to_string())
     };
     assert_eq!(
-        told("violation == 0"),
+        error_of("violation == 0"),
         (0, "unknown metric `violation`; did you mean `violations`?".into())
     );
     assert_eq!(
-        told("response.p99 < 80"),
+        error_of("response.p99 < 80"),
         (15, "`80` is not a duration with a unit; use a value such as 80ms, 1.5s or 200us".into())
     );
     assert_eq!(
-        told("violations = 0"),
+        error_of("violations = 0"),
         (11, "expected a comparison, found `=`; write one of <, <=, ==, >=, >".into())
     );
     assert_eq!(
-        told("violations == 0 where falt == none"),
+        error_of("violations == 0 where falt == none"),
         (22, "unknown field `falt`; did you mean `fault`?".into())
     );
-    assert_eq!(told("violations == 0 when fault == none").0, 16);
-    assert_eq!(told("violations == 0 where fault == none where guard == none").0, 36);
-    assert_eq!(told("violations == 0 where"), (21, "a condition is missing".into()));
-    assert_eq!(told("").1, "a metric is missing");
-    assert_eq!(told("goodput > 120%").0, 10);
-    assert_eq!(told("violations == 0.5").0, 14);
-    assert_eq!(told("throughput > -1").0, 13);
-    assert_eq!(told("violations == 0 where exposures < 5").0, 31);
+    assert_eq!(error_of("violations == 0 when fault == none").0, 16);
+    assert_eq!(error_of("violations == 0 where fault == none where guard == none").0, 36);
+    assert_eq!(error_of("violations == 0 where"), (21, "a condition is missing".into()));
+    assert_eq!(error_of("").1, "a metric is missing");
+    assert_eq!(error_of("goodput > 120%").0, 10);
+    assert_eq!(error_of("violations == 0.5").0, 14);
+    assert_eq!(error_of("throughput > -1").0, 13);
+    assert_eq!(error_of("violations == 0 where exposures < 5").0, 31);
 }
 
 #[test]
-fn every_metric_has_a_name_that_is_read() {
+fn every_metric_name_parses() {
     for name in Metric::names() {
         assert!(Metric::named(&name).is_some(), "{name}");
     }
 }
 
 #[test]
-fn trials_in_which_a_lock_broke_are_not_the_number_of_breaches() {
+fn trials_metric_counts_trials_and_not_violations() {
     let mut bad = cell("a", "pause-client");
     find(&mut bad, 30, Verdict::Violated);
     bad.broken_trials = Rate::new(2, 3);
@@ -161,7 +161,7 @@ fn trials_in_which_a_lock_broke_are_not_the_number_of_breaches() {
 }
 
 #[test]
-fn kept_and_broken_rules() {
+fn thresholds_pass_and_fail() {
     let mut bad = cell("b", "pause-client");
     find(&mut bad, 3, Verdict::Violated);
     let cells = [cell("a", "none"), bad];
@@ -177,7 +177,7 @@ fn kept_and_broken_rules() {
 }
 
 #[test]
-fn what_was_not_measured_never_passes() {
+fn unmeasured_metric_never_passes() {
     let cells = [cell("a", "none")];
     for rule in
         ["response.p999 < 1s", "recovery.max < 1s", "goodput > 0%", "oversell == 0", "damage == 0"]
@@ -199,7 +199,7 @@ fn an_unknown_verdict_never_passes() {
 }
 
 #[test]
-fn a_cell_without_a_trial_and_a_figure_below_nothing_have_no_data() {
+fn cell_without_trials_and_negative_value_are_no_data() {
     let mut cell = cell("a", "none");
     cell.response_us
         .as_mut()
@@ -223,7 +223,7 @@ fn a_percentile_of_too_few_samples_says_how_many_it_needs() {
 }
 
 #[test]
-fn what_may_be_more_than_was_counted_keeps_no_upper_limit() {
+fn incomplete_count_cannot_pass_an_upper_limit() {
     let mut cell = cell("a", "pause-client");
     find(&mut cell, 1, Verdict::Violated);
     cell.violations.values_mut().flatten().for_each(|finding| finding.incomplete = true);
@@ -240,7 +240,7 @@ fn what_may_be_more_than_was_counted_keeps_no_upper_limit() {
 }
 
 #[test]
-fn a_longest_time_is_not_known_while_somebody_still_waits() {
+fn maximum_is_a_lower_bound_with_unfinished_waits() {
     let mut cell = cell("a", "kill-client");
     let longest = Percentiles { count: 999, max: Some(50_000.0), ..Percentiles::default() };
     cell.response_us = Some(PerOutcome { granted: Some(longest), ..PerOutcome::default() });
@@ -255,7 +255,7 @@ fn a_longest_time_is_not_known_while_somebody_still_waits() {
 }
 
 #[test]
-fn an_unjudged_counted_kind_never_passes() {
+fn unchecked_counted_kind_never_passes() {
     let mut cell = cell("a", "none");
     cell.counted.push(ViolationKind::Leak);
     assert_eq!(outcome("violations == 0", &[cell.clone()]), GateOutcome::NoData);
@@ -292,17 +292,20 @@ fn a_lower_bound_can_fail_an_upper_limit_and_cannot_pass_it() {
 }
 
 #[test]
-fn cells_that_make_no_sense_are_left_out() {
-    let mut senseless = cell("a", "none");
-    senseless.head.applicable = false;
-    senseless.violations = BTreeMap::new();
-    assert_eq!(outcome("violations == 0", std::slice::from_ref(&senseless)), GateOutcome::NoData);
-    assert_eq!(outcome("violations == 0", &[senseless, cell("b", "none")]), GateOutcome::Pass);
+fn inapplicable_cells_are_skipped() {
+    let mut inapplicable = cell("a", "none");
+    inapplicable.head.applicable = false;
+    inapplicable.violations = BTreeMap::new();
+    assert_eq!(
+        outcome("violations == 0", std::slice::from_ref(&inapplicable)),
+        GateOutcome::NoData
+    );
+    assert_eq!(outcome("violations == 0", &[inapplicable, cell("b", "none")]), GateOutcome::Pass);
 }
 
 proptest! {
     #[test]
-    fn any_text_is_read_or_refused(text in "\\PC*") {
+    fn arbitrary_text_parses_or_has_a_valid_error_offset(text in "\\PC*") {
         if let Err(error) = Gate::parse(&text) {
             prop_assert!(error.offset <= text.len());
             prop_assert!(text.is_char_boundary(error.offset));
@@ -310,7 +313,7 @@ proptest! {
     }
 
     #[test]
-    fn near_rules_are_read_or_refused(
+    fn almost_valid_rules_parse_or_have_a_valid_error_offset(
         text in "(violations|response\\.p99|damage|µ) ?(<|<=|==|>|=) ?[0-9.]{0,4}(ms|%|/s|)( where [a-z]{0,8} == é?)?"
     ) {
         if let Err(error) = Gate::parse(&text) {

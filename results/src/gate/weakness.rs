@@ -3,13 +3,13 @@
 use serde_json::Value;
 
 use crate::gate::rule::Comparison::{AtLeast, AtMost, Below};
-use crate::gate::{Gate, Meaning};
+use crate::gate::{Gate, GateKind};
 use crate::run::metric::Unit;
 use crate::text::lang::{Lang, tr};
 
 /// A warning if no measured value can fail `rule`. `scenario` is the effective scenario of its run.
 pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
-    let Meaning::Limit(limit) = Gate::parse(rule).ok()?.meaning else { return None };
+    let GateKind::Limit(limit) = Gate::parse(rule).ok()?.kind else { return None };
     let (comparison, value) = (limit.rule.comparison, limit.rule.value);
     let mut words = rule.split(|it: char| it.is_whitespace() || "<>=".contains(it));
     let mut word = || words.find(|it| !it.is_empty());

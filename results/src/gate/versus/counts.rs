@@ -5,7 +5,8 @@ use crate::gate::versus::sides::Pair;
 
 use crate::run::{CellResult, GateOutcome};
 
-/// The error, in percent, of counting over a window whose edges cut operations, with keep-alives in between.
+/// The counting error, in percent, caused by operations that straddle the window's edges and by
+/// keep-alives.
 const RESOLUTION: f64 = 2.0;
 /// The acquisitions that each worker needs in each trial for that resolution.
 const PER_WORKER: f64 = 100.0 / RESOLUTION;

@@ -1,10 +1,14 @@
-//! A rule that sets a run against a base: against another variant of it, or against a saved run.
+//! Rules that compare a run with a base: another variant of the same run, or a saved run.
 //!
-//! `throughput -5% versus variant base`, `response.p99 +10% versus baseline runs/main`, `violations versus variant base`.
-//! A figure breaks such a rule only if it is worse than the allowance (*effect*), if the change is shown by the test that
-//! comparisons use (*significance*), and if both are so once more in trials that were carried out afterwards because of
-//! it (*confirmation*). One violation more than the base breaks it at once. Against a saved run a figure can pass, but not
-//! fail: what is worse than at another time may be the machine, and that is no data. Uncontended counts are the exception.
+//! Examples: `throughput -5% versus variant base`, `response.p99 +10% versus baseline runs/main`,
+//! `violations versus variant base`.
+//!
+//! A metric fails such a rule only if the regression exceeds the tolerance (*effect size*), is
+//! detected by the same test that comparisons use (*significance*), and meets both criteria again
+//! in additional trials (*confirmation*). A single violation more than the base fails at once.
+//!
+//! Against a saved run, a metric can pass but not fail: a regression may be due to the host, so the
+//! outcome is `no-data`. Uncontended request and command counts are the exception.
 
 mod counts;
 mod sides;
@@ -22,8 +26,8 @@ pub use sides::Baselines;
 pub use syntax::{Base, Subject, Versus, is_meant, parse};
 
 impl Versus {
-    /// Ids of the cells that must be measured again before the rule can fail: those that look worse, and what they are
-    /// set against where that is part of the same run.
+    /// Ids of the cells that must be rerun before the rule can fail: those that appear to have
+    /// regressed, and their base cells if these are in the same run.
     pub fn suspects(&self, run: &RunResult, baselines: &Baselines) -> Vec<String> {
         let Ok(sides) = Sides::of(self, run, baselines) else { return Vec::new() };
         let Subject::Figure { figure, allowance } = self.subject else { return Vec::new() };
@@ -44,7 +48,7 @@ impl Versus {
             .collect()
     }
 
-    /// The candidate's cells, and what keeps them from passing.
+    /// The ids of the candidate cells, and the details of those that do not pass.
     pub fn evaluate(
         &self,
         run: &RunResult,
@@ -64,14 +68,14 @@ impl Versus {
     }
 
     fn decide(&self, run: &RunResult, baselines: &Baselines) -> (Vec<String>, Vec<GateDetail>) {
-        let meant = |head: &CellHead| head.applicable && self.matches(head);
+        let selected = |head: &CellHead| head.applicable && self.matches(head);
         match Sides::of(self, run, baselines) {
             Ok(sides) => {
                 let cells = sides.pairs.iter().map(|pair| pair.candidate.head.id.clone()).collect();
-                (cells, self.complaints(run, &sides))
+                (cells, self.failures(run, &sides))
             }
             Err(why) => {
-                let heads = run.cells.iter().map(|cell| &cell.head).filter(|head| meant(head));
+                let heads = run.cells.iter().map(|cell| &cell.head).filter(|head| selected(head));
                 let cells: Vec<String> = heads
                     .filter(|head| {
                         self.base != Base::Variant(head.variant.clone().unwrap_or_default())
@@ -87,7 +91,7 @@ impl Versus {
         }
     }
 
-    fn complaints(&self, run: &RunResult, sides: &Sides<'_>) -> Vec<GateDetail> {
+    fn failures(&self, run: &RunResult, sides: &Sides<'_>) -> Vec<GateDetail> {
         let answers: Vec<_> = match self.subject {
             Subject::Violations => sides
                 .pairs
@@ -102,7 +106,7 @@ impl Versus {
                         (Err(why), Some(differences)) => {
                             Some((GateOutcome::NoData, format!("{why}, and {differences}")))
                         }
-                        (Err(_), None) => answer.map(|answer| self.weighed(answer)),
+                        (Err(_), None) => answer.map(|answer| self.downgrade_for_baseline(answer)),
                     }
                 });
                 answers.collect()
@@ -119,8 +123,12 @@ impl Versus {
         pairs.chain(unpaired).collect()
     }
 
-    /// An answer about speed with what the base is worth: a saved run saw the machine at another time.
-    fn weighed(&self, (outcome, why): (GateOutcome, String)) -> (GateOutcome, String) {
+    /// Downgrades a performance failure against a saved run to `no-data`, because the host may have
+    /// changed since.
+    fn downgrade_for_baseline(
+        &self,
+        (outcome, why): (GateOutcome, String),
+    ) -> (GateOutcome, String) {
         match (&self.base, outcome) {
             (Base::Baseline(_), GateOutcome::Fail) => {
                 (GateOutcome::NoData, format!("{why}; {APART}"))
@@ -151,7 +159,7 @@ impl Versus {
     }
 }
 
-/// What keeps each pair from passing: nothing, or an answer that is not `pass`.
+/// For each pair, `None` if it passes, or else its outcome and the reason.
 fn answers(
     figure: &Figure,
     allowance: f64,
@@ -163,7 +171,7 @@ fn answers(
         .collect();
     let again: Vec<_> = suspected.iter().map(|place| sides.again(&sides.pairs[*place])).collect();
     let again = column(figure, &again);
-    let mut answers: Vec<_> = first.iter().map(|change| unanswered(figure, change)).collect();
+    let mut answers: Vec<_> = first.iter().map(|change| inconclusive(figure, change)).collect();
     for (place, second) in suspected.into_iter().zip(again) {
         let whole = sides.is_measured_again(&sides.pairs[place]);
         answers[place] = confirmed((figure, allowance), &first[place], &second, whole);
@@ -171,17 +179,17 @@ fn answers(
     answers
 }
 
-/// Worse than allowed, and shown to be worse.
+/// Whether the change is significantly worse and exceeds the tolerance.
 fn regressed(better: Better, allowance: f64, change: &Change) -> bool {
     let beyond = |ratio: f64| match better {
         Better::More => ratio < 1.0 + allowance / 100.0,
         Better::Less => ratio > 1.0 + allowance / 100.0,
     };
-    // Without a ratio the base is nothing, and shown to be worse than that is worse by any measure.
+    // There is no ratio if the base is 0. Any significant regression then exceeds the tolerance.
     change.outcome == Outcome::Worse && change.ratio.is_none_or(beyond)
 }
 
-fn unanswered(figure: &Figure, change: &Change) -> Option<(GateOutcome, String)> {
+fn inconclusive(figure: &Figure, change: &Change) -> Option<(GateOutcome, String)> {
     let why = match change.outcome {
         Outcome::NotMeasured => {
             change.why.clone().unwrap_or_else(|| "neither side measured it".to_owned())
@@ -192,7 +200,8 @@ fn unanswered(figure: &Figure, change: &Change) -> Option<(GateOutcome, String)>
     Some((GateOutcome::NoData, why))
 }
 
-/// What becomes of a cell that looked worse, once it was measured `again`; `whole`: as often as planned.
+/// The outcome of a suspected regression, given the change in the rerun, `again`. `whole` is
+/// whether all planned trials of the rerun were made.
 fn confirmed(
     (figure, allowance): (&Figure, f64),
     first: &Change,
@@ -211,7 +220,7 @@ fn confirmed(
     if regressed(figure.better, allowance, again) {
         return Some((GateOutcome::Fail, format!("{before}; again {}", words(figure, again))));
     }
-    let (outcome, why) = unanswered(figure, again)?;
+    let (outcome, why) = inconclusive(figure, again)?;
     Some((outcome, format!("{before}; measured again: {why}")))
 }
 

@@ -1,4 +1,5 @@
-//! The cells that a rule sets against each other, and which of their trials count for what.
+//! Pairs the cells that a rule compares, and splits their trials into the first run and the
+//! confirming rerun.
 
 use std::collections::BTreeMap;
 
@@ -6,13 +7,13 @@ use super::syntax::{Base, Subject, Versus};
 use crate::comparison::{Paired, Trials, differences, doubt, of, paired};
 use crate::run::{CellResult, RunResult};
 
-/// Saved runs by the name that rules call them by; what cannot be read says why.
+/// Saved runs by the name used in rules, or the error message if one cannot be read.
 pub type Baselines = BTreeMap<String, Result<RunResult, String>>;
 
-/// Most differences of two runs that are named.
+/// The most differences between two runs that a message lists.
 const DIFFERENCES_SHOWN: usize = 3;
 
-/// A cell and what it is set against.
+/// A candidate cell and its base.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Pair<'r> {
     pub(super) base: &'r CellResult,
@@ -24,24 +25,24 @@ pub(super) struct Pair<'r> {
 pub(super) struct Sides<'r> {
     /// Cells that both have.
     pub(super) pairs: Vec<Pair<'r>>,
-    /// Cells that one of them has, and the name of the other.
+    /// Cells that only one side has, with the name of the side that lacks them.
     pub(super) unpaired: Vec<(&'r CellResult, &'static str)>,
-    /// How many trials each cell has before any is measured again.
+    /// The number of trials per cell before any rerun.
     planned: usize,
-    /// Whether the base is measured again together with the candidate.
+    /// Whether the base is rerun together with the candidate.
     together: bool,
     /// How a baseline differs, if only counts can be compared with it.
     pub(super) incomparable: Option<String>,
 }
 
 impl<'r> Sides<'r> {
-    /// Those of `rule` in `run`; an error says why the two cannot be compared.
+    /// Pairs the cells for `rule`. The error explains why the sides cannot be compared.
     pub(super) fn of(
         rule: &Versus,
         run: &'r RunResult,
         baselines: &'r Baselines,
     ) -> Result<Self, String> {
-        doubted("candidate", run)?;
+        ensure_trusted("candidate", run)?;
         let planned = run.scenario.get("trials").and_then(serde_json::Value::as_u64);
         let planned = planned.and_then(|trials| usize::try_from(trials).ok());
         let planned = planned.ok_or("the run does not record how many trials were planned")?;
@@ -79,13 +80,14 @@ impl<'r> Sides<'r> {
         Ok(Self { pairs, unpaired, planned, together, incomparable })
     }
 
-    /// The trials in which a regression may be seen first.
+    /// The originally planned trials of each pair.
     pub(super) fn first(&self) -> Vec<[Trials<'r>; 2]> {
         let first = |cell| Trials { cell, which: 0..self.planned };
         self.pairs.iter().map(|pair| [first(pair.base), first(pair.candidate)]).collect()
     }
 
-    /// The trials that were carried out afterwards, because one was seen. A saved run has none: it stays as it is.
+    /// The trials of the confirming rerun. A saved run is not rerun, so its original trials are
+    /// used.
     pub(super) fn again(&self, pair: &Pair<'r>) -> [Trials<'r>; 2] {
         let (planned, all) = (self.planned, self.planned.saturating_mul(2));
         let base = if self.together { planned..all } else { 0..planned };
@@ -95,14 +97,14 @@ impl<'r> Sides<'r> {
         ]
     }
 
-    /// Whether all of those are there.
+    /// Whether all trials of the rerun are present.
     pub(super) fn is_measured_again(&self, pair: &Pair<'_>) -> bool {
         let done = |cell: &CellResult| cell.trials as usize >= self.planned.saturating_mul(2);
         done(pair.candidate) && (!self.together || done(pair.base))
     }
 }
 
-/// The variants of `run` but `base`, in their order.
+/// The variants of `run` other than `base`, in order.
 fn others<'r>(run: &'r RunResult, base: &str) -> Vec<&'r str> {
     let mut names: Vec<&str> = Vec::new();
     for name in run.cells.iter().filter_map(|cell| cell.head.variant.as_deref()) {
@@ -129,7 +131,7 @@ fn baseline<'r>(
             "the baseline {name} is the current run; specify another run directory"
         ));
     }
-    doubted("base", base)?;
+    ensure_trusted("base", base)?;
     Ok(base)
 }
 
@@ -146,6 +148,6 @@ fn comparable(base: &RunResult, run: &RunResult) -> Result<(), String> {
     Err(format!("the baseline is not comparable: {}{more}", shown.join("; ")))
 }
 
-fn doubted(side: &str, run: &RunResult) -> Result<(), String> {
+fn ensure_trusted(side: &str, run: &RunResult) -> Result<(), String> {
     doubt((side, run)).map_or(Ok(()), Err)
 }

@@ -1,5 +1,5 @@
-//! The grammar of rules against a base: `SUBJECT versus BASE [where FIELD == VALUE {and FIELD == VALUE}]`, with
-//! SUBJECT `violations` or `FIGURE ±N%`, and BASE `variant NAME` or `baseline RUN`.
+//! The grammar of rules against a base: `SUBJECT versus BASE [where FIELD == VALUE {and FIELD ==
+//! VALUE}]`. SUBJECT is `violations` or `METRIC ±N%`, and BASE is `variant NAME` or `baseline RUN`.
 
 use std::fmt;
 
@@ -8,21 +8,21 @@ use crate::gate::rule::{Condition, GateError, Reader, did_you_mean, error};
 use crate::run::cell::CellHead;
 use crate::text::nearest::nearest;
 
-/// What is set against the base.
+/// What is compared with the base.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Subject {
-    /// Violations of the kinds that count.
+    /// Violations of the counted kinds.
     Violations,
-    /// A figure.
+    /// A metric, with a tolerance.
     Figure {
-        /// Which.
+        /// The metric.
         figure: &'static Figure,
-        /// By how much it may change, in per cent of the base: -5 is five per cent less.
+        /// The tolerated change, in percent of the base: -5 allows a decrease of 5%.
         allowance: f64,
     },
 }
 
-/// What a run is set against.
+/// What a run is compared with.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Base {
     /// The cells of this variant of the same run.
@@ -31,14 +31,14 @@ pub enum Base {
     Baseline(String),
 }
 
-/// A rule that sets a run against a base.
+/// A rule that compares a run with a base.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Versus {
     /// What is compared.
     pub subject: Subject,
-    /// With what.
+    /// What it is compared with.
     pub base: Base,
-    /// The candidate's cells must have all of these.
+    /// The rule applies to the candidate cells that match all of these.
     pub conditions: Vec<Condition>,
 }
 
@@ -48,23 +48,19 @@ impl Versus {
         self.conditions.iter().all(|condition| condition.matches(head))
     }
 
-    /// The same against the saved run `baseline`; `None` if it is about a variant.
+    /// A copy that compares with the saved run `baseline`; `None` if the base is a variant.
     pub fn against(&self, baseline: &str) -> Option<Self> {
         let Base::Baseline(_) = self.base else { return None };
         Some(Self { base: Base::Baseline(baseline.to_owned()), ..self.clone() })
     }
 }
 
-/// Whether `text` means to be such a rule.
+/// Whether `text` contains the word `versus`, and so should be parsed as such a rule.
 pub fn is_meant(text: &str) -> bool {
     text.split_whitespace().any(|word| word == "versus")
 }
 
-/// Reads a rule.
-///
-/// # Errors
-///
-/// [`GateError`] for the first thing that is not understood.
+/// Parses a `versus` rule, and fails at the first syntax error.
 pub fn parse(text: &str) -> Result<Versus, GateError> {
     let mut reader = Reader::open(text)?;
     let (offset, name) = reader.expect_word("the metric to compare")?;

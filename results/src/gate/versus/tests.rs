@@ -44,7 +44,7 @@ fn suspects(rule: &str, run: &RunResult) -> Vec<String> {
 }
 
 #[test]
-fn rules_are_read_and_written_alike() {
+fn rules_round_trip() {
     for rule in [
         RULE,
         "violations versus baseline runs/main where load == closed and variant == none",
@@ -62,7 +62,7 @@ fn rules_are_read_and_written_alike() {
 }
 
 #[test]
-fn what_cannot_be_read_says_where_and_what_to_write() {
+fn parse_errors_have_an_offset_and_a_fix() {
     for (rule, offset, words) in [
         ("throughput +5% versus variant base", 11, "write throughput -5%"),
         ("response.p99 -5% versus variant base", 13, "write response.p99 +10%"),
@@ -133,17 +133,17 @@ fn every_other_variant_is_a_candidate_unless_a_condition_leaves_it_out() {
 }
 
 #[test]
-fn what_cannot_be_told_is_never_green() {
+fn inconclusive_comparison_never_passes() {
     let one_trial = with(&[("base", &[1.0]), ("new", &[1.0])]);
     let nothing = with(&[("base", &[]), ("new", &[])]);
     let not_a_number = with(&[("base", &[f64::NAN; 5]), ("new", &CALM)]);
     let lacking = with(&[("base", &CALM)]);
     let empty = with(&[]);
-    let mut untold = with(&[("base", &CALM), ("new", &CALM)]);
-    untold.scenario = json!({});
+    let mut no_trial_count = with(&[("base", &CALM), ("new", &CALM)]);
+    no_trial_count.scenario = json!({});
     let mut untrusted = with(&[("base", &CALM), ("new", &CALM)]);
     untrusted.trusted = false;
-    for run in [one_trial, nothing, not_a_number, lacking, empty, untold, untrusted] {
+    for run in [one_trial, nothing, not_a_number, lacking, empty, no_trial_count, untrusted] {
         for rule in [RULE, "violations versus variant nobody"] {
             let result = evaluated(rule, &run);
             assert_eq!(result.outcome, GateOutcome::NoData, "{result:#?}");
@@ -166,7 +166,7 @@ fn a_base_that_was_measured_again_for_another_variant_hides_no_violation() {
 }
 
 #[test]
-fn what_was_granted_on_neither_side_is_no_data() {
+fn zero_throughput_on_both_sides_is_no_data() {
     let run = with(&[("base", &[0.0; 5]), ("new", &[0.0; 5])]);
     assert_eq!(evaluated(RULE, &run).outcome, GateOutcome::NoData);
 }
@@ -184,7 +184,7 @@ fn one_violation_more_than_the_base_fails_at_once_and_is_named() {
 }
 
 #[test]
-fn a_saved_run_is_a_base_if_it_is_alike_and_another() {
+fn baseline_must_be_a_different_comparable_run() {
     let run = with(&[("base", &CALM)]);
     let base = RunResult { run: "2026-11-30-flash-sale-9f8e".to_owned(), ..run.clone() };
     let slow = slower(0.8);
@@ -205,8 +205,8 @@ fn a_saved_run_is_a_base_if_it_is_alike_and_another() {
     let (other, suspects) = against(&elsewhere, &run);
     assert_eq!((other.outcome, suspects.len()), (GateOutcome::NoData, 0));
     assert!(other.details[0].measured.contains("environment.cpu_count: 96"), "{other:#?}");
-    let nobody = gate.evaluate(&run, &Baselines::new());
-    assert_eq!(nobody.outcome, GateOutcome::NoData);
+    let no_baseline = gate.evaluate(&run, &Baselines::new());
+    assert_eq!(no_baseline.outcome, GateOutcome::NoData);
     assert_eq!(against(&base, &run).0.outcome, GateOutcome::Pass);
     let (itself, _) = against(&run, &run);
     assert_eq!(itself.outcome, GateOutcome::NoData);
