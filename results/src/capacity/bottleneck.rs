@@ -20,8 +20,9 @@ pub(super) fn bottleneck(
     slo_us: f64,
 ) -> (Bottleneck, Option<f64>) {
     let utilisation = |micros| cores(micros, figures.window_ns);
-    let servers = |witness: bool, time: fn(&ServerFacts) -> Option<u64>| {
-        let servers = facts.servers.iter().filter(|(name, _)| (*name == "witness") == witness);
+    let servers = |resource_store: bool, time: fn(&ServerFacts) -> Option<u64>| {
+        let servers =
+            facts.servers.iter().filter(|(name, _)| (*name == "witness") == resource_store);
         servers.filter_map(|(_, server)| time(server)).max().map(utilisation)
     };
     let agents = facts

@@ -1,4 +1,5 @@
-//! The user's demand, which sizing must keep, and what may change under it: segments and work.
+//! The workload as sizing sees it. Demand stays fixed; only segments and the work under the lock
+//! may change.
 
 use serde::Deserialize;
 
@@ -41,8 +42,8 @@ impl Demand {
         }
     }
 
-    /// The segments of each item with which no key, at `factor` times the rate, gets more than the hottest does now.
-    /// `None` if the workload has no stock, or too little of it.
+    /// The segments that each item needs so that, at `factor` times the rate, no key gets more load
+    /// than the hottest does now. `None` if the workload has no stock, or too little to split.
     pub(super) fn split(&self, skew: f64, factor: f64) -> Option<Vec<u32>> {
         let Stock { items, units, segments } = self.stock.as_ref()?;
         let now = |item| f64::from(segments.as_ref().map_or(1, |it| it.of(item)));

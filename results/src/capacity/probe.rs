@@ -1,4 +1,4 @@
-//! One saved trial of a search, held against the SLO.
+//! One saved trial of a search, evaluated against the SLO.
 
 use std::path::Path;
 

@@ -38,7 +38,8 @@ pub fn next_trial(
     Ok(conclude(&probes, settings, shape, head, true).err().map(|next| (trial, next)))
 }
 
-/// The answer, or the probe that is missing. Without `verify`, a target is only predicted.
+/// The result of the search, or as `Err` the probe that is needed next. Without `verify`, a target
+/// is only predicted.
 pub(super) fn conclude(
     probes: &[Probe],
     settings: &Settings,
@@ -96,7 +97,8 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), JudgeError> {
         let Some(shape) = settings.cells.get(&cell.head.id) else { continue };
         let folder = directory.join("cells").join(&cell.head.id);
         let probes = probe::load(&folder, &settings, shape)?;
-        // A search that an earlier version finished may have verified other advice. It stays finished.
+        // An earlier version may have finished this search by verifying different advice. Do not
+        // reopen it.
         let finished = before.iter().any(|it| it.cell == cell.head.id);
         let found = conclude(&probes, &settings, shape, &cell.head, true)
             .or_else(|_| conclude(&probes, &settings, shape, &cell.head, !finished));

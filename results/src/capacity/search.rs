@@ -65,7 +65,7 @@ impl<'p> Replay<'p> {
                 _ => break,
             };
         }
-        // A pass also speaks for every lower rate.
+        // A pass at a higher rate also counts for every lower one.
         let (mut needed, mut step) = (2, STEP_DOWN);
         while let Some(rate) = low {
             let probe = self.vote(spec(Stage::Confirm, rate), &mut needed)?;

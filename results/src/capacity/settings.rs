@@ -1,4 +1,4 @@
-//! What a search is asked, saved under `capacity` in the scenario of its run.
+//! The settings of a capacity search, saved under `capacity` in the scenario of its run.
 
 use std::collections::BTreeMap;
 

@@ -11,7 +11,8 @@ use crate::workload::segments::Segments;
 
 /// The utilisation assumed to be safe for a key that was not the limit.
 const KEY_BUSY: f64 = 0.5;
-/// The configurations that are tried at most, and how much more relief each gives the hottest key.
+/// The most configurations to try. Each reduces the load of the hottest key by a further factor of
+/// `GROWTH`.
 const ATTEMPTS: u32 = 5;
 const GROWTH: f64 = 1.2;
 /// A rise in the share of rejected buyers that is worth a warning.
@@ -89,7 +90,8 @@ impl Target<'_> {
         }
     }
 
-    /// The next relief that changes the configuration that `failed`. Segments are whole numbers, so one step may not.
+    /// Raises `relief` until the configuration differs from the one that `failed`. Segment counts
+    /// are integers, so one step may not change it.
     fn more(&self, relief: f64, failed: &Sizing) -> f64 {
         let mut relief = relief * GROWTH;
         while failed.keys.is_some() && self.predict(relief, 1.0).keys == failed.keys {
@@ -103,7 +105,8 @@ impl Target<'_> {
         let split = skew.filter(|_| relief > 1.0).map(|skew| self.demand.split(skew, relief));
         let shorter_hold = matches!(split, Some(None)).then(|| self.shorter_hold(relief));
         let shortened = if shorter_hold.is_some() { relief } else { 1.0 };
-        // Little's law gives the mean. Twice that, and some for bursts, keeps arrivals from waiting for a worker.
+        // Little's law gives the mean. Twice that, plus a margin for bursts, keeps arrivals from
+        // waiting for a worker.
         let mean = self.best.busy_workers * self.factor() / shortened / f64::from(instances);
         let least = f64::from(self.shape.workers / instances);
         let workers =

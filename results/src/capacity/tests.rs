@@ -95,7 +95,7 @@ proptest! {
     }
 
     #[test]
-    fn one_lucky_probe_does_not_raise_it(limit in 3.0..1e5, lucky in 1..25_u32) {
+    fn one_lucky_probe_does_not_raise_the_answer(limit in 3.0..1e5, lucky in 1..25_u32) {
         let found = search(limit, 1e7, None, |probe| probe.passed |= probe.trial == lucky);
         prop_assert!(found.rate > 0.0 && found.rate <= limit);
     }
