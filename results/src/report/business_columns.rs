@@ -1,4 +1,4 @@
-//! The metrics of each workload: what it did under the lock, and how often that went wrong.
+//! The report columns of each workload: its results and its data anomalies.
 
 use crate::history::verdict::ViolationKind;
 use crate::metrics::latency::LatencyKind;
@@ -7,7 +7,8 @@ use crate::report::value::Value;
 use crate::run::CellResult;
 use crate::stats::percentiles::Percentile;
 
-/// The violations of `kind`, if the cell has this `business`.
+/// The violations of `kind`; no data unless the cell has `business`, the results of the matching
+/// workload.
 fn anomalies<T>(cell: &CellResult, business: Option<T>, kind: ViolationKind) -> Value {
     Value::count(business.and_then(|_| Some(cell.finding(kind)?.count)))
 }

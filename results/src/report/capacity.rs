@@ -1,4 +1,4 @@
-//! The answers of a capacity search, in words.
+//! The results of a capacity search, as sentences.
 
 mod sizing;
 

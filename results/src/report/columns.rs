@@ -73,7 +73,7 @@ fn upper_bound(cell: &CellResult) -> Value {
     Value::share(clean.map(|count| (3.0 / count as f64).min(1.0)))
 }
 
-/// Where most holds overlapped, nothing was handed off.
+/// The median handoff latency; no data if most holds overlapped instead of being handed off.
 fn handoff(cell: &CellResult) -> Value {
     let counts = cell.hand_overs.unwrap_or_default();
     let serial = counts.overlapped <= counts.to_waiter.saturating_add(counts.barged);

@@ -76,7 +76,8 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
     facts
 }
 
-/// Its version, and what it keeps on a disk: a lock is as durable as that. The witness is no lock's.
+/// Describes a server's version and persistence, which determines how durable its locks are.
+/// Persistence is omitted for the resource store, which holds no locks.
 fn server(name: &str, facts: &Value) -> String {
     let text = |field: &str| facts.get(field).and_then(Value::as_str);
     let version = text("version").unwrap_or("unknown version");
@@ -92,7 +93,7 @@ fn server(name: &str, facts: &Value) -> String {
     }
 }
 
-/// What lies between callers and servers, with the cost of the proxy itself.
+/// Describes the added latency between clients and servers, including the proxy's own overhead.
 fn network(network: &Value) -> Option<String> {
     let rtt = network.get("rtt_us").and_then(Value::as_f64)?;
     let links = network.get("links").and_then(Value::as_object)?.iter().map(|(name, link)| {

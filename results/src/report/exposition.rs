@@ -1,14 +1,10 @@
-//! The text format of OpenMetrics: families of samples, one after the other.
+//! Helpers for the OpenMetrics text format, a sequence of metric families.
 //!
-//! Whoever writes a page ends it with `# EOF` on a line of its own.
+//! The caller must end the output with `# EOF` on a line of its own.
 
 use std::io;
 
-/// Begins a family: its name, its kind and unit (`""` for none), and what it is.
-///
-/// # Errors
-///
-/// What the writer says.
+/// Writes the metadata of a metric family: its name, type, unit (`""` for none) and help text.
 pub fn head(
     name: &str,
     (kind, unit): (&str, &str),
@@ -22,12 +18,8 @@ pub fn head(
     writeln!(out, "# HELP {name} {help}")
 }
 
-/// One sample; nothing if there is no value: what was not measured is absent. `labels` are written as they are, so every
-/// value in them went through [`label`].
-///
-/// # Errors
-///
-/// What the writer says.
+/// Writes one sample, or nothing if `value` is missing or not finite. `labels` is written verbatim,
+/// so its values must be escaped with [`label`].
 pub fn sample(
     name: &str,
     labels: &str,
@@ -41,7 +33,7 @@ pub fn sample(
     }
 }
 
-/// `text` for the value of a label, harmless whatever it contains.
+/// Escapes arbitrary `text` for use as a label value.
 pub fn label(text: &str) -> String {
     crate::text::escape::label(text)
 }

@@ -71,13 +71,13 @@ impl<'r> Group<'r> {
         topics.into_iter().filter(|(_, columns)| !columns.is_empty()).collect()
     }
 
-    /// What messages call one of its cells.
+    /// The name of one of its cells in messages.
     pub(crate) fn name(&self, cell: &CellResult) -> String {
         format!("{} ({})", cell.head.strategy_label(), self.title)
     }
 }
 
-/// The verdict of `cell`, with how often it was put to the test under faults.
+/// The verdict of `cell`, with the number of injections or trials behind it.
 pub(crate) fn verdict(cell: &CellResult, lang: Lang) -> String {
     if let Some(text) = unavailable(cell, lang) {
         return text;

@@ -147,7 +147,7 @@ impl<'r> Report<'r> {
         let lang = self.lang;
         let mut tables: Vec<Table<'_>> = Vec::new();
         for group in &self.groups {
-            // Under a fault, the verdict needs the room of the cost.
+            // Under a fault, the longer verdict takes the space of the cost column.
             let healthy = group.cells[0].head.fault == "none";
             let optional = [&SLO_ATTAINMENT].into_iter().filter(|it| group.has(it));
             let columns = [&SERVED]
@@ -192,7 +192,7 @@ impl<'r> Report<'r> {
             .collect()
     }
 
-    /// What the metrics of `cell` do not say.
+    /// The notes shown below the metrics of `cell`: caveats, findings and commands.
     pub(crate) fn notes(&self, cell: &CellResult) -> Vec<Note> {
         let lang = self.lang;
         if !cell.head.applicable {

@@ -65,7 +65,8 @@ impl Basis {
     }
 }
 
-/// Whether `cell` may be recommended: a lock without faults in which nothing is wrong or in doubt.
+/// Whether `cell` may be recommended: it ran without faults, is not a control, and is valid or
+/// merely uncontended.
 pub(super) fn eligible(cell: &CellResult) -> bool {
     (cell.verdict == Some(Verdict::Valid) || cell.uncontended)
         && cell.head.fault == "none"

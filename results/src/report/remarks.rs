@@ -1,4 +1,5 @@
-//! What the columns of the matrix leave out: what others felt of a cell, and what its callers are excused for.
+//! Remarks on a cell that do not fit a column: neighbour latency, fault statistics, errors and
+//! excused anomalies.
 
 use std::cmp::Reverse;
 
@@ -24,13 +25,13 @@ pub(crate) fn remarks(cell: &CellResult, lang: Lang) -> Vec<String> {
         .chain(broken_trials(cell, lang))
         .chain(availability(cell, lang))
         .chain(loss_notice(cell, lang))
-        .chain(fence_in_vain(cell, lang))
+        .chain(fencing_after_token_reset(cell, lang))
         .chain(errors(cell, lang))
         .chain(cell.request_errors.lines())
         .collect()
 }
 
-/// How often no message came, where some lock relies on them.
+/// How waiters were woken, if any had to wait for a lease to expire instead of getting a message.
 fn wake_ups(cell: &CellResult, lang: Lang) -> Option<String> {
     let WakeUps { message, lease_end } = cell.wake_ups.filter(|woken| woken.lease_end > 0)?;
     Some(tr!(
@@ -40,7 +41,7 @@ fn wake_ups(cell: &CellResult, lang: Lang) -> Option<String> {
     ))
 }
 
-/// How the faults went, where any was due.
+/// The injection counts, if any was scheduled.
 fn faults(cell: &CellResult, lang: Lang) -> Option<String> {
     let Injections { planned, proved, hit, locks, sessions, stuck, .. } = cell.injections?;
     let several = (locks > hit).then(|| {
@@ -63,7 +64,7 @@ fn faults(cell: &CellResult, lang: Lang) -> Option<String> {
     ))
 }
 
-/// In how many trials faults broke the lock, and how often they would break it at least and at most.
+/// How many trials with faults were violated, with the confidence interval of that rate.
 fn broken_trials(cell: &CellResult, lang: Lang) -> Option<String> {
     let Rate { seen, of, low, high } = cell.broken_trials.filter(|rate| rate.of > 1)?;
     let [low, high] = [low, high].map(wording::percentage);
@@ -75,10 +76,10 @@ fn broken_trials(cell: &CellResult, lang: Lang) -> Option<String> {
     ))
 }
 
-/// A part of the trials in which fewer grants than this were to be expected says nothing about their rate.
+/// A phase in which fewer acquisitions than this are expected is too short to give a rate.
 const GRANTS_EXPECTED: f64 = 5.0;
 
-/// How much was granted before, during and after them, each with its length over all trials.
+/// The acquisition rate before, during and after the faults, with the total length of each phase.
 fn availability(cell: &CellResult, lang: Lang) -> Option<String> {
     let Availability { before, during, after } = cell.availability?;
     let usual = [before, during, after].into_iter().filter_map(Phase::rate).fold(0.0, f64::max);
@@ -91,8 +92,8 @@ fn availability(cell: &CellResult, lang: Lang) -> Option<String> {
     let shown = shown.filter_map(|(name, phase)| {
         let rate = phase.rate()?;
         let length = wording::duration(phase.ns as f64 / 1e3);
-        let telling = usual * phase.ns as f64 / 1e9 >= GRANTS_EXPECTED;
-        Some(if telling {
+        let long_enough = usual * phase.ns as f64 / 1e9 >= GRANTS_EXPECTED;
+        Some(if long_enough {
             format!("{} {name} ({length})", wording::number(rate))
         } else {
             tr!(lang, "{name} too short to tell ({length})", "{name}时间过短（{length}）")
@@ -105,11 +106,11 @@ fn availability(cell: &CellResult, lang: Lang) -> Option<String> {
     ))
 }
 
-/// How long a holder worked on before it was told that its lock is gone.
+/// How long holders kept working before they were notified that their lock was lost.
 fn loss_notice(cell: &CellResult, lang: Lang) -> Option<String> {
-    let told = cell.loss_notice_us.as_ref()?;
-    let longest = wording::point(Some(told), Percentile::Max);
-    let (count, holders) = (told.count, quantity(told.count, "holder"));
+    let noted = cell.loss_notice_us.as_ref()?;
+    let longest = wording::point(Some(noted), Percentile::Max);
+    let (count, holders) = (noted.count, quantity(noted.count, "holder"));
     Some(tr!(
         lang,
         "loss noticed by {holders}, at most {longest} after the fault",
@@ -117,8 +118,9 @@ fn loss_notice(cell: &CellResult, lang: Lang) -> Option<String> {
     ))
 }
 
-/// Where tokens fell, a fence turns away rightful holders too, until the tokens are as high as before.
-fn fence_in_vain(cell: &CellResult, lang: Lang) -> Option<String> {
+/// After fencing tokens restart from a lower value, the resource rejects valid holders too, until
+/// the tokens catch up.
+fn fencing_after_token_reset(cell: &CellResult, lang: Lang) -> Option<String> {
     let refused = cell.stale_writes?.rejected.filter(|refused| *refused > 0)?;
     let fell = cell.finding(ViolationKind::TokenNotMonotonic)?.count > 0;
     fell.then(|| {
@@ -130,7 +132,7 @@ fn fence_in_vain(cell: &CellResult, lang: Lang) -> Option<String> {
     })
 }
 
-/// What went wrong at servers and in agents during the trials of `cell`, the most frequent class first.
+/// The errors of servers and agents over all trials of `cell`, the most frequent class first.
 fn errors(cell: &CellResult, lang: Lang) -> Option<String> {
     let mut classes: Vec<(&String, &u64)> = cell.errors.iter().collect();
     classes.sort_by_key(|(_, count)| Reverse(**count));
@@ -141,7 +143,8 @@ fn errors(cell: &CellResult, lang: Lang) -> Option<String> {
     })
 }
 
-/// What stands in the books of `cell` and is no breach, because its caller was cut short: no lock can prevent it.
+/// The anomalies of `cell` that are not violations because the client was interrupted, which no
+/// lock can prevent.
 fn excused(cell: &CellResult, lang: Lang) -> Vec<String> {
     let business = &cell.business;
     let counts = [
@@ -181,13 +184,13 @@ mod tests {
     use crate::workload::stale_writes::StaleWrites;
 
     #[test]
-    fn who_is_turned_away_after_tokens_fell_is_not_called_late() {
+    fn rejections_after_a_token_reset_are_explained() {
         let mut cell = CellResult::empty(head("redis-lua-fenced", "closed", "fence"), Vec::new());
         cell.stale_writes = Some(StaleWrites { accepted: 0, rejected: Some(446) });
-        for (count, verdict, told) in [(0, Verdict::Valid, false), (3, Verdict::Violated, true)] {
+        for (count, verdict, noted) in [(0, Verdict::Valid, false), (3, Verdict::Violated, true)] {
             let found = Some(finding(count, 100, verdict));
             cell.violations.insert(ViolationKind::TokenNotMonotonic, found);
-            assert_eq!(remarks(&cell, Lang::En).iter().any(|line| line.contains("446")), told);
+            assert_eq!(remarks(&cell, Lang::En).iter().any(|line| line.contains("446")), noted);
         }
     }
 
@@ -202,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn locks_that_were_held_do_not_contradict_that_nobody_was_tried() {
+    fn held_locks_are_reported_even_without_an_opportunity() {
         let mut cell = CellResult::empty(head("redis-lua", "closed", "none"), Vec::new());
         cell.injections = Some(Injections {
             planned: 1,

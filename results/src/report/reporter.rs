@@ -1,26 +1,23 @@
-//! What a reporter is: the result of a run in one format.
+//! The interface of report formats.
 
 use std::io;
 
 use crate::report::model::{Report, View};
 use crate::run::RunResult;
 
-/// Renders the result of a run. What it prints of names and messages is harmless in its format, whatever they contain.
+/// Renders the result of a run in one format. Implementations must escape names and messages, which
+/// may contain anything.
 pub trait Reporter {
     /// Writes `run` to `out`.
-    ///
-    /// # Errors
-    ///
-    /// What the writer says.
     fn render(&self, run: &RunResult, out: &mut dyn io::Write) -> io::Result<()>;
 
-    /// Writes `report` to `out`. Formats for machines write its run, whatever the view.
+    /// Writes `report` to `out`. Machine-readable formats ignore the view and write only the run.
     fn render_report(&self, report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
         self.render(report.run, out)
     }
 }
 
-/// A format for people.
+/// A human-readable format.
 pub(crate) struct Readable(pub(crate) fn(&Report<'_>, &mut dyn io::Write) -> io::Result<()>);
 
 impl Reporter for Readable {
@@ -35,12 +32,12 @@ impl Reporter for Readable {
 
 /// An entry of the catalogue.
 pub struct Entry {
-    /// As `--format` calls it.
+    /// Its name for `--format`.
     pub name: &'static str,
     /// One line, for `lockbench list reports`.
     pub summary: &'static str,
-    /// Ending of the file beside the run, without the dot.
+    /// The extension of its file in the run directory, without the dot.
     pub extension: &'static str,
-    /// What renders it.
+    /// The implementation.
     pub reporter: &'static (dyn Reporter + Sync),
 }

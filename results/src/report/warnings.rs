@@ -1,4 +1,4 @@
-//! What limits the trust in a run or in its metrics.
+//! Warnings and caveats about a run or its metrics.
 
 use itertools::Itertools;
 
@@ -26,7 +26,7 @@ pub(super) fn alerts(run: &RunResult, lang: Lang) -> Vec<String> {
     untrusted.into_iter().chain(run.partial.then(|| partial.to_owned())).collect()
 }
 
-/// Why the metrics of `cell` mean less than they seem to.
+/// The caveats that limit the meaning of the metrics of `cell`.
 pub(super) fn caveats(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
     let saturated = cell.saturated.unwrap_or_default();
     let noted = |word| cell.notes.iter().any(|note| note.contains(word));
@@ -164,7 +164,7 @@ fn estimated(run: &RunResult, lang: Lang) -> Option<String> {
     })
 }
 
-/// Passing gates do not speak for violated cells that they do not match.
+/// Warns about violated cells that no gate covers, because passing gates say nothing about them.
 fn ungated(run: &RunResult, lang: Lang) -> Option<String> {
     let violated = run
         .cells

@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lead_within_noise_is_not() {
+    fn a_lead_within_noise_is_not_named() {
         // Overlapping trials; too small a lead; too wide a spread.
         for other in [[500.0, 510.0, 895.0], [870.0, 871.0, 872.0], [400.0, 700.0, 880.0]] {
             let text = text(&run(&[CLEAR[0], &other, CLEAR[2]]));

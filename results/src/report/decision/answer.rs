@@ -12,7 +12,7 @@ use crate::text::lang::{Lang, tr};
 const DEFAULT_GATE: &str = "violations == 0 where fault == none";
 
 impl Decision {
-    /// [`Self::headline`], then what stands against each of the other strategies.
+    /// [`Self::headline`], followed by why each other strategy does not qualify.
     pub(crate) fn answer(&self, run: &RunResult, lang: Lang) -> Vec<String> {
         [self.headline(run, lang), self.exclusions(run, lang)].concat()
     }
@@ -76,7 +76,7 @@ impl Decision {
         violated.into_iter().chain(unknown).join(lang.pick(" and ", "，且"))
     }
 
-    /// What stands against each strategy that does not meet all gates.
+    /// Why each strategy that does not meet all gates falls short.
     pub(crate) fn exclusions(&self, run: &RunResult, lang: Lang) -> Vec<String> {
         let sentence = |candidate: &Candidate| {
             let name = &candidate.strategy;

@@ -22,7 +22,7 @@ pub fn attach(run: &mut RunResult) {
     run.decision = decide(run, &Group::all(&run.cells), Lang::En);
 }
 
-/// The matrix for people, without the rows that repeat the summary.
+/// The matrix as displayed, without the rows that repeat the summary.
 pub(super) fn shown(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Option<Decision> {
     let mut decision = decide(run, groups, lang)?;
     let repeats = |row: &Row| {

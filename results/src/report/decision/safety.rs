@@ -32,7 +32,7 @@ fn injections(cell: &CellResult) -> Option<(u64, u64)> {
     cell.injections.map(|it| (it.proved.min(limit), it.hit.min(limit)))
 }
 
-/// An entry for something that happened.
+/// An entry for violations that were observed.
 fn seen(cell: &CellResult, Overlaps { count, injections: seen }: Overlaps, lang: Lang) -> Entry {
     let injections = injections(cell).map(|it| it.0);
     match injections.filter(|_| seen > 0 && !cell.head.fault.contains('+')) {
@@ -46,7 +46,7 @@ fn seen(cell: &CellResult, Overlaps { count, injections: seen }: Overlaps, lang:
     }
 }
 
-/// An entry for something that never happened.
+/// An entry for no observed violation, with the upper bound of its rate.
 fn unseen(cell: &CellResult, lang: Lang) -> Entry {
     let injections = injections(cell).map(|it| it.1);
     let of = injections.or_else(|| cell.exposures()).unwrap_or(0);

@@ -33,7 +33,7 @@ fn answer(mut run: RunResult) -> Vec<String> {
 }
 
 #[test]
-fn the_answer_names_what_stands_against_each_strategy() {
+fn answer_explains_why_each_strategy_is_excluded() {
     assert_eq!(
         answer(run(&["double-grants == 0"])),
         [
@@ -77,7 +77,7 @@ fn a_key_that_never_recovered_has_no_recovery_time() {
 }
 
 #[test]
-fn what_was_not_measured_is_not_met() {
+fn unmeasured_requirement_is_not_met() {
     let fenced = answer(run(&["damage == 0 where guard == fence"]));
     assert!(fenced[1].contains("no tokens") && fenced[2].contains("not tested"), "{fenced:?}");
     for answer in [fenced, answer(RunResult { partial: true, ..run(&["damage == 0"]) })] {

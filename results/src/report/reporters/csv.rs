@@ -1,4 +1,5 @@
-//! `csv`: one row per cell, for spreadsheets. Durations in microseconds; what was not measured is empty.
+//! `csv`: one row per cell, for spreadsheets. Durations are in microseconds; unmeasured values are
+//! empty.
 
 use std::io;
 
@@ -10,7 +11,6 @@ use crate::run::{CellResult, LatencyByOutcome, RunResult};
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::text::escape::field;
 
-/// The entry in the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "csv",
     summary: "one row per cell, for spreadsheets",
@@ -33,7 +33,7 @@ impl Reporter for Csv {
     }
 }
 
-/// The row of a cell; without a cell, all values are empty and the names are the head.
+/// The row of a cell. Without a cell, it supplies the field names for the header.
 struct RowOf<'a> {
     run: &'a RunResult,
     cell: Option<&'a CellResult>,
@@ -183,7 +183,7 @@ fn lower_bounds(cell: &CellResult) -> String {
     for latency in Latency::ALL {
         for point in Percentile::ALL {
             if Metric::Latency(latency, point).measure(cell).is_some()
-                && latency.endless(point, cell).is_some()
+                && latency.unfinished(point, cell).is_some()
             {
                 names.push(format!("{}_{}_us", latency.name().replace('-', "_"), point.name()));
             }

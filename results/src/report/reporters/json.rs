@@ -1,4 +1,4 @@
-//! `json`: the contract with machines, as `run.json` holds it.
+//! `json`: the machine-readable result, with the same content as `run.json`.
 
 use std::io;
 
@@ -6,7 +6,6 @@ use crate::report::reporter::{Entry, Reporter};
 use crate::run::RunResult;
 use crate::text::escape;
 
-/// The entry in the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "json",
     summary: "everything, for machines; see docs/run.schema.json",

@@ -1,7 +1,7 @@
 //! `junit`: gates and controls as test cases, for the test view of a CI server.
 //!
-//! A cell that breaks a rule is a failure; what cannot be told is an error, never a pass. A rule that was left out on purpose is
-//! skipped.
+//! A cell that fails a gate is a failure. An inconclusive one is an error, never a pass. A gate
+//! that a filter excluded is skipped.
 
 use std::io;
 
@@ -12,7 +12,6 @@ use crate::run::wording;
 use crate::run::{ControlResult, GateDetail, GateOutcome, GateResult, RunResult};
 use crate::text::escape::{shell, xml_text};
 
-/// The entry in the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "junit",
     summary: "gates and controls as test cases, for Jenkins, GitLab and others",
@@ -35,14 +34,14 @@ impl Reporter for Junit {
     }
 }
 
-/// A test case: what was asked of what, and the answer.
+/// A test case and its outcome.
 struct Case {
     class: String,
     name: String,
     outcome: GateOutcome,
-    /// In one line.
+    /// A one-line explanation.
     message: String,
-    /// What to type to see more.
+    /// The command that shows the details.
     command: String,
 }
 
@@ -102,7 +101,7 @@ fn control(control: &ControlResult) -> Case {
     }
 }
 
-/// One case for each cell that the rule is about; one for all where there is none.
+/// One case for each cell that the gate covers, or a single case if it covers none.
 fn gate(run: &RunResult, gate: &GateResult) -> Vec<Case> {
     let case = |name: &str, outcome, message: String, command: &str| Case {
         class: gate.rule.clone(),
@@ -118,7 +117,8 @@ fn gate(run: &RunResult, gate: &GateResult) -> Vec<Case> {
     let passed = gate.cells.iter().filter(|cell| gate.details.iter().all(|one| one.cell != **cell));
     let passed = passed.map(|cell| case(cell, GateOutcome::Pass, String::new(), ""));
     let mut cases: Vec<Case> = details.chain(passed).collect();
-    // A rule is never greener as test cases than it is as a rule.
+    // The worst test case must have the outcome of the gate, so that JUnit never looks better than
+    // the run.
     if cases.iter().map(|case| case.outcome).max() != Some(gate.outcome) {
         cases.push(case("all cells", gate.outcome, wording::gate(gate.outcome).to_owned(), ""));
     }

@@ -1,6 +1,6 @@
-//! `openmetrics`: figures, violations and gates for Prometheus and whatever reads its format.
+//! `openmetrics`: metrics, violations and gates in the OpenMetrics text format.
 //!
-//! Durations are seconds, shares 0 to 1. What was not measured is absent.
+//! Durations are in seconds, and shares between 0 and 1. Unmeasured values are omitted.
 
 use std::io;
 
@@ -11,7 +11,6 @@ use crate::run::metric::{Latency, Metric};
 use crate::run::{CellResult, GateOutcome, RunResult};
 use crate::stats::percentiles::Percentile;
 
-/// The entry in the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "openmetrics",
     summary: "metrics, violations and gates in the OpenMetrics text format",
@@ -21,7 +20,7 @@ pub(super) const ENTRY: Entry = Entry {
 
 struct OpenMetrics;
 
-/// A figure of a cell: name, unit, help, and where it is found.
+/// A metric family with one sample per cell.
 struct Family {
     name: &'static str,
     unit: &'static str,
@@ -98,7 +97,7 @@ const FAMILIES: [Family; 11] = [
     },
 ];
 
-/// Latencies that are shown, and what of them.
+/// The exported latencies, with their metric names and help texts.
 const LATENCIES: [(Latency, &str, &str); 4] = [
     (
         Latency::Response,
@@ -120,7 +119,7 @@ const POINTS: [(Percentile, &str); 5] = [
 
 impl Reporter for OpenMetrics {
     fn render(&self, run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
-        standing(run, out)?;
+        run_status(run, out)?;
         let cells: Vec<(&CellResult, String)> = run
             .cells
             .iter()
@@ -141,7 +140,8 @@ impl Reporter for OpenMetrics {
     }
 }
 
-/// The exact percentiles, or under names of their own those that are lower `bounds`.
+/// Writes the exact percentiles or, with `bounds`, those that are lower bounds, under separate
+/// metric names.
 fn latencies(
     cells: &[(&CellResult, String)],
     bounds: bool,
@@ -153,7 +153,7 @@ fn latencies(
         for (cell, labels) in cells {
             let Some(points) = latency.of(cell) else { continue };
             for (percentile, quantile) in POINTS {
-                if latency.endless(percentile, cell).is_some() == bounds {
+                if latency.unfinished(percentile, cell).is_some() == bounds {
                     let labels = format!("{labels},quantile=\"{quantile}\"");
                     sample(&name, &labels, points.at(percentile).map(|us| us / 1e6), out)?;
                 }
@@ -175,7 +175,7 @@ fn errors(cells: &[(&CellResult, String)], out: &mut dyn io::Write) -> io::Resul
     Ok(())
 }
 
-fn standing(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
+fn run_status(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
     let text = |value: &serde_json::Value, key: &str| {
         label(value.get(key).and_then(serde_json::Value::as_str).unwrap_or_default())
     };
@@ -204,7 +204,7 @@ fn gates(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
     for (place, gate) in run.gates.iter().enumerate() {
         let (id, rule) = (label(&run.run), label(&gate.rule));
         for (outcome, state) in states {
-            // The place tells rules apart that stand there twice.
+            // The `place` label distinguishes identical rules.
             let labels = format!(
                 "run=\"{id}\",place=\"{place}\",rule=\"{rule}\",lockbench_gate=\"{state}\""
             );

@@ -57,7 +57,7 @@ fn openmetrics_of_the_sample() {
 }
 
 #[test]
-fn junit_is_as_green_as_the_run() {
+fn junit_status_matches_the_run() {
     let mut run = sample::run();
     (run.partial, run.controls, run.gates) = (false, Vec::new(), Vec::new());
     assert!(
@@ -67,7 +67,7 @@ fn junit_is_as_green_as_the_run() {
     assert!(
         render("junit", &run).contains("tests=\"1\" skipped=\"0\" failures=\"0\" errors=\"1\"")
     );
-    // Details that say less than the outcome of their rule do not make it green.
+    // A failed gate still fails if it has no details.
     run.gates = sample::run().gates;
     run.gates[0].details.clear();
     assert!(render("junit", &run).contains("failures=\"1\" errors=\"2\""));
@@ -112,7 +112,7 @@ fn the_page_of_a_hundred_cells_is_at_most_three_mebibytes() {
 }
 
 #[test]
-fn cells_of_one_name_are_told_apart_by_their_options() {
+fn cells_with_the_same_name_show_their_options() {
     let mut run = sample::run();
     run.cells.truncate(2);
     run.gates.clear();
@@ -127,7 +127,7 @@ fn cells_of_one_name_are_told_apart_by_their_options() {
 }
 
 #[test]
-fn what_is_violated_and_meant_by_no_gate_is_reported() {
+fn violated_cell_without_a_gate_is_reported() {
     let line = "no gate covers 1 violated cell";
     let mut run = sample::run();
     assert!(!render("text", &run).contains(line));
@@ -141,7 +141,7 @@ fn what_is_violated_and_meant_by_no_gate_is_reported() {
 }
 
 #[test]
-fn commands_name_the_folder_in_which_the_run_is() {
+fn commands_use_the_current_run_directory() {
     let run = RunResult { folder: Some("there/it is".to_owned()), ..sample::run() };
     for (name, commands) in [("text", 2), ("markdown", 2), ("junit", 1)] {
         let shown = render(name, &run);
@@ -283,7 +283,7 @@ fn hostile_names_are_no_formulas_in_csv() {
 }
 
 #[test]
-fn absurd_figures_are_rendered() {
+fn extreme_values_render_without_panic() {
     let mut run = sample::run();
     for (place, value) in
         [f64::NAN, f64::INFINITY, -1e300, 1e300, f64::MIN_POSITIVE].into_iter().enumerate()

@@ -76,7 +76,7 @@ fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -
     if !report.details && 2 * healthy > report.run.cells.len() {
         decision.rows.retain(|row| !row.is_fault_free(report.run));
     }
-    // The summary has them.
+    // Round trips are already in the summary.
     decision.rows.retain(|row| row.metric != ROUND_TRIPS.name(lang));
     writeln!(out, "\n{}", sentences::title(lang))?;
     for (index, strategies) in decision.strategies.chunks(COLUMNS_MAX).enumerate() {
