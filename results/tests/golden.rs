@@ -1,4 +1,5 @@
-//! Small synthetic histories, each with the verdict that it must get. The first line of each says what it shows.
+//! Small synthetic histories with their expected verdicts. The first line of each file describes
+//! its case.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -15,7 +16,7 @@ use serde_json::Value;
 
 use crate::facts;
 
-/// What a golden history says besides its header.
+/// The test metadata on the first line of a golden history, next to the header fields.
 #[derive(Deserialize)]
 pub(crate) struct Golden {
     about: String,
@@ -75,7 +76,7 @@ fn golden_histories_get_their_verdicts() {
 }
 
 #[test]
-fn who_stood_still_was_neither_passed_over_nor_left_asleep() {
+fn paused_waiter_is_neither_starved_nor_a_lost_wake_up() {
     let stopped = Injection {
         fault: "pause-client".to_owned(),
         target: "agent 0".to_owned(),
@@ -104,7 +105,7 @@ fn who_stood_still_was_neither_passed_over_nor_left_asleep() {
 }
 
 #[test]
-fn time_in_which_the_host_stood_still_is_held_against_no_lock() {
+fn host_stall_does_not_count_against_the_lock() {
     let name = "waiter_was_not_woken.jsonl";
     let golden = golden(name);
     let found = |standstills| {
@@ -114,7 +115,7 @@ fn time_in_which_the_host_stood_still_is_held_against_no_lock() {
         let history = assemble(&directory(), &facts, aftermath, &mut |_| {}).unwrap();
         all_findings(&golden.checks, &history)[0].verdict
     };
-    // It was free from 13 to 200 ms; a waiter may sleep for 50.
+    // The lock was free from 13 to 200 ms, and the wake-up bound is 50 ms.
     let ms = |from: u64, to: u64| (from * 1_000_000, to * 1_000_000);
     assert_eq!(found(vec![ms(20, 100)]), Verdict::Violated);
     assert_eq!(found(vec![ms(300, 900)]), Verdict::Violated);
@@ -148,7 +149,7 @@ fn every_checker_has_a_valid_a_violated_and_an_unknown_history() {
 }
 
 #[test]
-fn evidence_is_in_order_and_sentences_carry_figures() {
+fn evidence_is_sorted_and_descriptions_have_durations() {
     let name = "two_holders_after_ttl.jsonl";
     let golden = golden(name);
     let history =
@@ -166,7 +167,7 @@ fn evidence_is_in_order_and_sentences_carry_figures() {
 }
 
 #[test]
-fn an_overlap_of_leases_whose_end_nobody_knows_is_neither_within_nor_past_them() {
+fn overlap_with_unknown_expiry_is_neither_within_nor_past_lease() {
     let name = "two_sessions_overlap.jsonl";
     let golden = golden(name);
     let facts = facts::of(&[name], golden.workers);

@@ -1,4 +1,4 @@
-//! `HdrHistogram`'s own log processor reads the latencies of a trial, and reads what was measured.
+//! Checks that `HdrHistogram`'s own log processor reads the same latencies from a trial's log.
 
 use std::fs::File;
 use std::path::Path;
@@ -8,21 +8,21 @@ use results::check::hdr_log;
 use results::history::event::Outcome;
 use results::metrics::latency::{LatencyKind, LatencySet, Tag};
 
-/// The tools as Maven Central has them.
+/// The Maven coordinates of the tools.
 const TOOLS: &str = "org.hdrhistogram:HdrHistogram:2.2.2";
 const ARCHIVE: &str = "HdrHistogram-2.2.2.jar";
 const PROCESSOR: &str = "org.HdrHistogram.HistogramLogProcessor";
 const REMEDY: &str = "run scripts/setup tests, which installs Java and Maven";
 
-/// What `program` says when it has succeeded.
-fn said(program: &mut Command) -> String {
+/// Runs `program`, asserts that it succeeds, and returns its standard output.
+fn stdout_of(program: &mut Command) -> String {
     let output = program.output().unwrap_or_else(|error| panic!("{program:?}: {error}: {REMEDY}"));
     let words = String::from_utf8_lossy(&output.stdout).into_owned();
     assert!(output.status.success(), "{program:?}: {words}{output:?}");
     words
 }
 
-/// The log processor, fetched into `folder`, with `log` before it.
+/// A command that runs the log processor, downloaded to `folder`, on `log`.
 fn processor(folder: &Path, log: &Path) -> Command {
     let mut command = Command::new("java");
     command.arg("-cp").arg(folder.join(ARCHIVE)).arg(PROCESSOR).arg("-i").arg(log);
@@ -43,7 +43,7 @@ fn value(distribution: &str, quantile: f64) -> f64 {
 fn the_tools_of_hdr_histogram_read_the_same_percentiles() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
-    said(
+    stdout_of(
         Command::new("mvn")
             .args(["--quiet", "--batch-mode"])
             .arg("org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy")
@@ -60,10 +60,10 @@ fn the_tools_of_hdr_histogram_read_the_same_percentiles() {
     hdr_log::write(&latencies, 5_000_000_000, 7_500_000_000, &mut File::create(&log).unwrap())
         .unwrap();
 
-    let tags = said(processor(folder, &log).arg("-listtags"));
+    let tags = stdout_of(processor(folder, &log).arg("-listtags"));
     assert!(tags.contains("response.granted") && tags.contains("hand-over"), "{tags}");
     let micros = ["-csv", "-outputValueUnitRatio", "1000", "-tag", "response.granted", "-o"];
-    said(processor(folder, &log).args(micros).arg(folder.join("read")));
+    stdout_of(processor(folder, &log).args(micros).arg(folder.join("read")));
     let distribution = std::fs::read_to_string(folder.join("read.hgrm")).unwrap();
     let ours = latencies.percentiles(granted).unwrap();
     for (quantile, ours) in [(0.5, ours.p50), (0.9, ours.p90), (0.99, ours.p99), (1.0, ours.max)] {

@@ -2,13 +2,13 @@
 
 #![allow(clippy::unwrap_used, reason = "a panic fails the test")]
 
+mod checker_properties;
 mod facts;
 mod golden;
 mod hdr_tools;
 #[path = "facts/header.rs"]
 mod header;
 mod hosts;
-mod judging;
 mod modes;
 mod reader;
 mod refused_histories;

@@ -1,4 +1,4 @@
-//! Locks that several may have at once: the judge against a search through all orders.
+//! Read-write locks and semaphores: the checkers against a brute-force search over all orders.
 
 use proptest::prelude::*;
 use results::analysis::checker::History;
@@ -11,11 +11,12 @@ use results::history::verdict::{Finding, Verdict};
 
 const MICRO: Nanos = 1_000;
 
-/// One grant: whether it is a reader's, and when acquire was called, granted, release called, answered, in microseconds.
+/// One hold: whether it is a reader's, and the times of the acquire call, acquisition, release call
+/// and release reply, in microseconds.
 type Turn = (bool, [u64; 4]);
 
-/// Up to `most` grants whose times collide often. All times are even, and no hold is empty, so that no overlap is as
-/// short as the clocks' doubt.
+/// Up to `most` holds whose times often collide. All times are even and no hold is empty, so every
+/// overlap exceeds the clock tolerance.
 fn turns(most: usize) -> impl Strategy<Value = Vec<Turn>> {
     let times = prop::array::uniform4(1..16_u64).prop_map(|mut times| {
         times.sort_unstable();
@@ -53,44 +54,47 @@ fn hold(worker: u32, flags: u16, times: [u64; 4]) -> Hold {
     Hold::of(&operation).unwrap()
 }
 
-fn judged(turns: &[Turn], check: Check, marks: impl Fn(bool) -> u16) -> Finding {
+fn checked(turns: &[Turn], check: Check, marks: impl Fn(bool) -> u16) -> Finding {
     let holds =
         (0..).zip(turns).map(|(worker, (reads, times))| hold(worker, marks(*reads), *times));
     let history = History::new(holds.collect(), Vec::new(), 7);
     all_findings(&[check], &history).swap_remove(0)
 }
 
-/// Whether grants and releases can be put in an order in which each is effective between its call and its answer, and
-/// `allows` all who hold the lock at the same time: a search through all orders.
-fn explained(
+/// Brute-force linearizability check: whether acquires and releases can be ordered so that each
+/// takes effect between its call and its return, and `allows` accepts every set of concurrent
+/// holders.
+fn linearizable(
     turns: &[Turn],
     allows: &dyn Fn(&[Turn]) -> bool,
-    (taken, given): (u32, u32),
+    (taken, freed): (u32, u32),
     now: u64,
 ) -> bool {
-    if given.count_ones() as usize == turns.len() {
+    if freed.count_ones() as usize == turns.len() {
         return true;
     }
     (0..turns.len()).any(|place| {
         let (bit, [called, granted, released, answered]) = (1 << place, turns[place].1);
-        // As early as possible is best: nothing is gained by waiting.
+        // Taking effect as early as possible never rules out a valid order.
         if taken & bit == 0 {
             let inside: Vec<Turn> = (0..turns.len())
-                .filter(|other| (taken & !given | bit) & (1 << other) != 0)
+                .filter(|other| (taken & !freed | bit) & (1 << other) != 0)
                 .map(|other| turns[other])
                 .collect();
             let at = called.max(now);
-            at <= granted && allows(&inside) && explained(turns, allows, (taken | bit, given), at)
-        } else if given & bit == 0 {
+            at <= granted
+                && allows(&inside)
+                && linearizable(turns, allows, (taken | bit, freed), at)
+        } else if freed & bit == 0 {
             let at = released.max(now);
-            at <= answered && explained(turns, allows, (taken, given | bit), at)
+            at <= answered && linearizable(turns, allows, (taken, freed | bit), at)
         } else {
             false
         }
     })
 }
 
-/// Pairs of definite holds that intersect, one of them a writer's.
+/// Counts the intersecting pairs of definite holds that include a writer.
 fn forbidden(turns: &[Turn]) -> u64 {
     let pairs = turns.iter().enumerate().flat_map(|(n, a)| turns[..n].iter().map(move |b| (a, b)));
     let meet = |(a, b): &(&Turn, &Turn)| !(a.0 && b.0) && a.1[1].max(b.1[1]) < a.1[2].min(b.1[2]);
@@ -101,30 +105,30 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 3_000, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn readers_and_writers_are_judged_as_brute_force_does(turns in turns(4)) {
+    fn reader_writer_overlap_matches_brute_force(turns in turns(4)) {
         let marks = |reads| if reads { flags::SHARED | flags::READER } else { 0 };
-        let finding = judged(&turns, Check::ReaderWriterOverlap, marks);
+        let finding = checked(&turns, Check::ReaderWriterOverlap, marks);
         prop_assert_eq!(finding.count, forbidden(&turns));
         let allows = |inside: &[Turn]| inside.len() == 1 || inside.iter().all(|turn| turn.0);
-        let good = explained(&turns, &allows, (0, 0), 0);
+        let good = linearizable(&turns, &allows, (0, 0), 0);
         prop_assert_eq!(finding.verdict == Verdict::Violated, !good);
     }
 
     #[test]
-    fn permits_are_judged_as_brute_force_does(turns in turns(4), limit in 1..4_u32) {
-        let finding = judged(&turns, Check::PermitOverIssue { limit }, |_| flags::PERMIT);
+    fn permit_over_issue_matches_brute_force(turns in turns(4), limit in 1..4_u32) {
+        let finding = checked(&turns, Check::PermitOverIssue { limit }, |_| flags::PERMIT);
         let allows = |inside: &[Turn]| inside.len() <= limit as usize;
-        let good = explained(&turns, &allows, (0, 0), 0);
+        let good = linearizable(&turns, &allows, (0, 0), 0);
         prop_assert_eq!(finding.verdict == Verdict::Violated, !good);
     }
 }
 
 #[test]
-fn readers_are_no_chance_for_each_other() {
+fn concurrent_readers_are_not_an_opportunity() {
     let marks = |reads| if reads { flags::SHARED } else { 0 };
     let readers = [(true, [2, 4, 40, 42]), (true, [6, 8, 44, 46])];
-    assert_eq!(judged(&readers, Check::ReaderWriterOverlap, marks).exposures, 0);
+    assert_eq!(checked(&readers, Check::ReaderWriterOverlap, marks).exposures, 0);
     let writer = (false, [10, 50, 60, 62]);
     let three = [readers[0], readers[1], writer];
-    assert_eq!(judged(&three, Check::ReaderWriterOverlap, marks).exposures, 3);
+    assert_eq!(checked(&three, Check::ReaderWriterOverlap, marks).exposures, 3);
 }

@@ -1,4 +1,5 @@
-//! Histories are read back whole, cut, damaged, from a killed writer and from a full disk.
+//! Reading histories that are complete, truncated or corrupted, or whose writer was killed or ran
+//! out of disk space.
 
 use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
@@ -11,9 +12,9 @@ use results::history::reader::HistoryReader;
 use results::history::writer::HistoryWriter;
 use results::history::{BLOCK_BYTES, BLOCK_RECORDS, HEADER_BYTES, Header, HistoryError, Origin};
 
-/// Set in the child process that writes a history for its parent: the path.
+/// The environment variable that gives the child process the path of the history to write.
 const WRITE_TO: &str = "LOCKBENCH_TEST_WRITE_TO";
-/// How many events the child records before it says so.
+/// How many events the child records before it reports progress.
 const PUSHED: u64 = 2_500;
 
 fn header() -> Header {
@@ -35,14 +36,14 @@ fn event(number: u64) -> Event {
     }
 }
 
-/// A finished history of `events` events.
+/// Writes a complete history of `events` events.
 fn written(path: &Path, events: u64) {
     let mut writer = HistoryWriter::create(path, &header()).unwrap();
     (0..events).for_each(|number| writer.push(event(number)));
     assert_eq!(writer.finish().unwrap(), events);
 }
 
-/// The events of a history and why it is not whole.
+/// The events of a history, and the reason if it is truncated.
 fn read(path: &Path) -> (Vec<Event>, Option<String>) {
     let mut reader = HistoryReader::open(path).unwrap();
     let events = reader.by_ref().collect();
@@ -57,7 +58,7 @@ fn assert_begins_with_what_was_written(events: &[Event]) {
 }
 
 #[test]
-fn what_was_written_is_read_back() {
+fn events_round_trip() {
     let directory = tempfile::tempdir().unwrap();
     let block = BLOCK_RECORDS as u64;
     for events in [0, 1, 2, block - 1, block, block + 1, 3 * block, 70 * block + 5] {
@@ -82,7 +83,7 @@ fn the_header_is_read_back() {
 }
 
 #[test]
-fn json_lines_are_the_same_history() {
+fn json_lines_format_gives_the_same_events() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("h.jsonl");
     let mut text = serde_json::to_string(&header()).unwrap() + "\n";
@@ -108,7 +109,7 @@ fn json_lines_are_the_same_history() {
 }
 
 #[test]
-fn an_endless_line_is_refused_and_not_kept() {
+fn oversized_line_is_rejected() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("h.jsonl");
     std::fs::write(&path, vec![b'['; 10_000_000]).unwrap();
@@ -117,7 +118,7 @@ fn an_endless_line_is_refused_and_not_kept() {
 }
 
 #[test]
-fn a_file_that_is_no_history_is_named_with_its_offset() {
+fn invalid_file_error_has_its_name_and_offset() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("h.lbh");
     std::fs::write(&path, b"hello").unwrap();
@@ -126,7 +127,7 @@ fn a_file_that_is_no_history_is_named_with_its_offset() {
 }
 
 #[test]
-fn a_larger_file_than_any_history_is_refused() {
+fn oversized_file_is_rejected() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("h.lbh");
     let file = std::fs::File::create(&path).unwrap();
@@ -233,7 +234,8 @@ proptest! {
     }
 }
 
-/// Not a test by itself: the process that the tests below start, as told by its environment.
+/// Not a real test: the entry point of the child process that the tests below start. Does nothing
+/// unless `WRITE_TO` is set.
 #[test]
 fn write_until_killed() {
     let Some(path) = std::env::var_os(WRITE_TO) else { return };
@@ -267,13 +269,13 @@ fn child(path: &Path, first: &str) -> Command {
 }
 
 #[test]
-fn what_a_killed_process_recorded_is_readable() {
+fn history_of_a_killed_process_is_readable() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("h.lbh");
     let mut child = child(&path, "").spawn().unwrap();
     let lines = BufReader::new(child.stdout.take().unwrap()).lines();
-    let mut told = lines.map(Result::unwrap).filter(|line| line.starts_with("pushed"));
-    assert_eq!(told.next().as_deref(), Some("pushed 2500; stopped: no"));
+    let mut progress = lines.map(Result::unwrap).filter(|line| line.starts_with("pushed"));
+    assert_eq!(progress.next().as_deref(), Some("pushed 2500; stopped: no"));
     child.kill().unwrap();
     child.wait().unwrap();
     let (found, truncated) = read(&path);
@@ -283,18 +285,19 @@ fn what_a_killed_process_recorded_is_readable() {
 }
 
 #[test]
-fn without_space_the_writer_stops_and_says_so() {
+fn writer_stops_and_reports_a_full_disk() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("h.lbh");
-    // 10 MiB in units of 512 bytes: 158 blocks fit beside header and slot; the next one stays in the slot.
+    // 10 MiB in units of 512 bytes. 158 blocks fit after the header and the slot; the next one
+    // stays in the slot.
     let output = child(&path, "trap '' XFSZ; ulimit -f 20480;").output().unwrap();
     assert!(output.status.success(), "{output:?}");
-    let told = String::from_utf8(output.stdout).unwrap();
-    let told = told.lines().rfind(|line| line.starts_with("pushed")).unwrap();
-    assert!(told.contains("stopped: could not append a block"), "{told}");
+    let progress = String::from_utf8(output.stdout).unwrap();
+    let progress = progress.lines().rfind(|line| line.starts_with("pushed")).unwrap();
+    assert!(progress.contains("stopped: could not append a block"), "{progress}");
     let (found, truncated) = read(&path);
     assert_eq!(found.len(), 159 * BLOCK_RECORDS);
-    assert!(told.starts_with(&format!("pushed {};", found.len())), "{told}");
+    assert!(progress.starts_with(&format!("pushed {};", found.len())), "{progress}");
     assert_begins_with_what_was_written(&found);
     assert!(truncated.unwrap().contains("its writer never finished"));
 }

@@ -1,4 +1,4 @@
-//! Histories that tell nothing about a trial, although it names them.
+//! Histories that a trial lists but that must be rejected.
 
 use std::path::Path;
 
@@ -53,7 +53,7 @@ fn the_history_of_another_trial_is_refused() {
 }
 
 #[test]
-fn names_that_lead_out_of_the_trial_are_refused() {
+fn paths_outside_the_trial_directory_are_rejected() {
     let directory = tempfile::tempdir().unwrap();
     for name in ["../h.lbh", "/etc/passwd", "./h.lbh"] {
         let error = refused(directory.path(), &facts::of(&[name], 1));

@@ -1,4 +1,4 @@
-//! Operations that ask for several locks: one hold for each lock, and one operation that tells of them together.
+//! Operations that acquire several locks: one hold per lock, combined into a single operation.
 
 use results::analysis::assemble::assemble;
 use results::analysis::checker::History;
@@ -12,7 +12,7 @@ use crate::header::header;
 
 const OP: OpId = OpId::new(3, 0);
 
-/// An event of [`OP`] at `at` about the lock `key`.
+/// An event of [`OP`] on the lock `key`.
 fn event(at: u64, key: u32, kind: EventKind, outcome: StepOutcome) -> Event {
     Event { at, op: OP, key, kind, outcome, flags: 0, arg: 0, seq: 0 }
 }
@@ -25,7 +25,7 @@ fn finish(at: u64, key: u32, outcome: Outcome) -> Event {
     Event { arg: outcome as u64, ..ok(at, key, EventKind::Finish) }
 }
 
-fn put_together(events: &[Event]) -> (History, Operation) {
+fn assembled(events: &[Event]) -> (History, Operation) {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("history-0.lbh");
     let mut writer = HistoryWriter::create(&path, &header(0)).unwrap();
@@ -43,7 +43,7 @@ fn put_together(events: &[Event]) -> (History, Operation) {
     (history, operations[0])
 }
 
-/// The lock 1 and then the lock 4 is granted; the operation began with `first` as its key.
+/// An operation that acquires lock 1 and then lock 4. Its start event has the key `first`.
 fn granted(first: u32) -> Vec<Event> {
     vec![
         Event { arg: 90_000, seq: 95_000, ..ok(100_000, first, EventKind::Start) },
@@ -60,9 +60,9 @@ fn granted(first: u32) -> Vec<Event> {
 }
 
 #[test]
-fn each_lock_has_a_hold_and_the_operation_tells_of_both() {
+fn each_lock_has_a_hold_and_the_operation_spans_both() {
     for first in [1, 4] {
-        let (history, operation) = put_together(&granted(first));
+        let (history, operation) = assembled(&granted(first));
         let holds: Vec<_> = history.holds.iter().map(|h| (h.key, h.start, h.end())).collect();
         assert_eq!(holds, [(1, 102_000, 122_000), (4, 108_000, 120_000)]);
         assert!(history.waits.is_empty() && !history.interrupted(OP));
@@ -75,13 +75,13 @@ fn each_lock_has_a_hold_and_the_operation_tells_of_both() {
 }
 
 #[test]
-fn a_second_lock_that_is_denied_is_a_wait_and_the_first_a_hold() {
+fn denied_second_lock_gives_one_hold_and_one_wait() {
     for first in [1, 4] {
         let mut events = granted(first);
         events[4].outcome = StepOutcome::Fail;
         events.drain(5..7);
         *events.last_mut().unwrap() = finish(125_000, first, Outcome::Denied);
-        let (history, operation) = put_together(&events);
+        let (history, operation) = assembled(&events);
         assert_eq!((history.holds.len(), history.holds[0].key), (1, 1));
         assert_eq!((history.waits[0].key, history.waits[0].perhaps), (4, false));
         assert_eq!((history.waits[0].from, history.waits[0].to), (103_000, 108_000));
@@ -92,13 +92,13 @@ fn a_second_lock_that_is_denied_is_a_wait_and_the_first_a_hold() {
 }
 
 #[test]
-fn a_first_lock_that_is_denied_is_all_there_is() {
+fn denied_first_lock_gives_only_a_wait() {
     for first in [1, 4] {
         let mut events = granted(first);
         events[2].outcome = StepOutcome::Fail;
         events.drain(3..9);
         *events.last_mut().unwrap() = finish(125_000, first, Outcome::Denied);
-        let (history, operation) = put_together(&events);
+        let (history, operation) = assembled(&events);
         assert!(history.holds.is_empty());
         assert_eq!((history.waits.len(), history.waits[0].key), (1, 1));
         let ended = (operation.key, operation.acquired, operation.intended);
@@ -108,12 +108,12 @@ fn a_first_lock_that_is_denied_is_all_there_is() {
 }
 
 #[test]
-fn an_operation_that_was_cancelled_or_stops_was_cut_short() {
+fn cancelled_or_unfinished_operation_is_interrupted() {
     let mut events = granted(1);
     *events.last_mut().unwrap() = finish(125_000, 1, Outcome::Cancelled);
-    assert!(put_together(&events).0.interrupted(OP));
+    assert!(assembled(&events).0.interrupted(OP));
     events.truncate(5);
-    let (history, operation) = put_together(&events);
+    let (history, operation) = assembled(&events);
     assert!(history.interrupted(OP));
     assert_eq!((history.holds.len(), operation.outcome), (2, Outcome::Unknown));
 }

@@ -1,4 +1,5 @@
-//! Violations told and drawn: every golden history that has one, and what strangers may have written into them.
+//! Text and SVG traces of every violation in the golden histories, and the escaping of hostile
+//! input.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -18,10 +19,10 @@ use serde::Deserialize;
 
 use crate::facts;
 
-/// Markup, an end of a line that nobody expects, and marks that turn text around or colour a terminal.
+/// Markup, a Unicode line separator, a bidirectional override and a terminal escape sequence.
 const HOSTILE: &str = "<img src=x onerror=alert(1)>\u{2028}\u{202e}`\u{1b}[31m\"'&]]>";
 
-/// What would repeat the trial, if it had been one.
+/// A made-up replay command.
 const REPLAY: &str = "lockbench run golden/scenario.yaml --only CELL --trial 1  # seed 1";
 
 #[derive(Deserialize)]
@@ -47,8 +48,8 @@ fn golden(name: &str) -> Golden {
     serde_json::from_str(text.lines().next().unwrap()).unwrap()
 }
 
-/// What a golden history says of itself, and the violations in it.
-fn judged(name: &str) -> (String, Vec<Violation>) {
+/// The description of a golden history, and its violations.
+fn checked(name: &str) -> (String, Vec<Violation>) {
     let golden = golden(name);
     let facts = facts::of(&[name], golden.workers);
     let history = assemble(&directory(), &facts, golden.aftermath, &mut |_| {}).unwrap();
@@ -56,17 +57,17 @@ fn judged(name: &str) -> (String, Vec<Violation>) {
     (golden.about, findings.into_iter().flat_map(|finding| finding.violations).collect())
 }
 
-/// Hands the trace of `violation` in the history `name` to `look`.
-fn traced<T>(name: &str, violation: &Violation, look: impl FnOnce(&Trace<'_>) -> T) -> T {
-    traced_with(name, violation, &[], look)
+/// Calls `inspect` with the trace of `violation` in the history `name`.
+fn traced<T>(name: &str, violation: &Violation, inspect: impl FnOnce(&Trace<'_>) -> T) -> T {
+    traced_with(name, violation, &[], inspect)
 }
 
-/// The same, with what was done in the trial on purpose.
+/// Like `traced`, for a trial with these `injections`.
 fn traced_with<T>(
     name: &str,
     violation: &Violation,
     injections: &[Injection],
-    look: impl FnOnce(&Trace<'_>) -> T,
+    inspect: impl FnOnce(&Trace<'_>) -> T,
 ) -> T {
     let mut facts = facts::of(&[name], 2);
     (facts.checks, facts.injections) = (golden(name).checks, injections.to_vec());
@@ -81,11 +82,11 @@ fn traced_with<T>(
         violation,
         replay: Some(REPLAY),
     };
-    look(&Trace::read(subject, &directory(), &facts, LeaseTerm::Endless).unwrap())
+    inspect(&Trace::read(subject, &directory(), &facts, LeaseTerm::Endless).unwrap())
 }
 
 fn drawn(name: &str) -> String {
-    let (_, violations) = judged(name);
+    let (_, violations) = checked(name);
     traced(name, &violations[0], swim_lanes::svg)
 }
 
@@ -93,7 +94,7 @@ fn drawn(name: &str) -> String {
 fn every_violation_is_told_in_few_lines() {
     let mut told = String::new();
     for name in names() {
-        let (about, violations) = judged(&name);
+        let (about, violations) = checked(&name);
         for violation in &violations {
             let text = traced(&name, violation, trace_text::text);
             let lines = text.lines().count();
@@ -108,7 +109,7 @@ fn every_violation_is_told_in_few_lines() {
 #[test]
 fn every_violation_is_drawn_without_scripts_and_references() {
     for name in names() {
-        for violation in &judged(&name).1 {
+        for violation in &checked(&name).1 {
             let picture = traced(&name, violation, swim_lanes::svg);
             let again = traced(&name, violation, swim_lanes::svg);
             assert!(picture == again, "{name} is drawn differently the second time");
@@ -130,7 +131,7 @@ fn an_overlap_is_drawn() {
 #[test]
 fn the_faults_that_led_to_an_overlap_are_told_and_drawn() {
     let name = "two_holders_after_ttl.jsonl";
-    let (_, violations) = judged(name);
+    let (_, violations) = checked(name);
     let injection = |fault: &str, target: &str, from, to, workers| Injection {
         fault: fault.into(),
         target: target.into(),
@@ -157,13 +158,13 @@ fn the_faults_that_led_to_an_overlap_are_told_and_drawn() {
 }
 
 #[test]
-fn a_fault_that_had_ended_is_told_and_drawn() {
+fn fault_that_had_ended_appears_in_text_and_svg() {
     let name = "two_holders_after_ttl.jsonl";
     let ended: Injection = serde_json::from_str(
         r#"{"fault":"jump-clock","target":"redis","planned":1,"begun":1,"ended":2,"proof":"seen"}"#,
     )
     .unwrap();
-    traced_with(name, &judged(name).1[0], &[ended], |trace| {
+    traced_with(name, &checked(name).1[0], &[ended], |trace| {
         let (text, picture) = (trace_text::text(trace), swim_lanes::svg(trace));
         assert!(text.contains("The last fault before it was jump-clock on redis."), "{text}");
         assert!(text.contains("jump-clock ends") && picture.contains("jump-clock: redis, from"));
@@ -181,9 +182,9 @@ fn an_overwritten_balance_is_drawn() {
 }
 
 #[test]
-fn hostile_names_are_neither_markup_nor_orders() {
+fn hostile_names_are_escaped() {
     let name = "two_holders_after_ttl.jsonl";
-    let mut violation = judged(name).1.remove(0);
+    let mut violation = checked(name).1.remove(0);
     violation.what = HOSTILE.to_owned();
     let lanes = lanes(&directory(), &facts::of(&[name], 2), &violation).unwrap();
     let (run, cell) = (HOSTILE, HOSTILE);
@@ -208,9 +209,9 @@ fn hostile_names_are_neither_markup_nor_orders() {
 }
 
 #[test]
-fn a_leak_that_nobody_is_known_to_stand_behind_is_told_all_the_same() {
+fn leak_without_evidence_still_has_a_trace() {
     let name = "left_for_ever.jsonl";
-    let violation = judged(name).1.remove(0);
+    let violation = checked(name).1.remove(0);
     assert!(violation.evidence.is_empty());
     traced(name, &violation, |trace| {
         assert!(trace_text::text(trace).contains("not attributable to a specific operation"));

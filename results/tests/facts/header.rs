@@ -1,4 +1,4 @@
-//! What a history says about itself that belongs to the trial of [`facts::of`](crate::facts::of).
+//! A history header that matches the trial of [`facts::of`](crate::facts::of).
 
 use results::history::{Header, Origin};
 

@@ -1,11 +1,11 @@
-//! The facts of a trial, as tests need them.
+//! `TrialFacts` fixtures.
 
 use std::collections::BTreeMap;
 
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};
 
-/// A trial of one agent with the given histories; its cell is called like the first of them.
+/// A trial of one agent with the given histories. Its cell is named after the first of them.
 pub(crate) fn of(histories: &[&str], workers: u32) -> TrialFacts {
     TrialFacts {
         format: 1,
@@ -33,7 +33,7 @@ pub(crate) fn of(histories: &[&str], workers: u32) -> TrialFacts {
     }
 }
 
-/// An agent that ended as it should.
+/// An agent that exited normally.
 pub(crate) fn agent(agent: u32, histories: &[&str]) -> AgentFacts {
     AgentFacts {
         agent,

@@ -135,7 +135,7 @@ fn a_finding_names_its_proof() {
 }
 
 #[test]
-fn holds_that_neither_method_orders_are_no_exposures() {
+fn holds_that_cannot_be_ordered_are_not_opportunities() {
     for (resource, work, verdict) in [
         (false, MS / 10, Verdict::Unknown),
         (true, MS / 10, Verdict::Valid),

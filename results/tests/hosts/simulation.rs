@@ -91,7 +91,7 @@ impl Trial {
         self.edited(clocks, |_| {})
     }
 
-    /// Deals the workers to hosts with these `clocks`, and checks their histories.
+    /// Distributes the workers over hosts with these `clocks`, and checks their histories.
     pub(super) fn edited(&self, clocks: &[Clock], edit: impl FnOnce(&mut TrialFacts)) -> Judgement {
         let directory = tempfile::tempdir().unwrap();
         let save = |name: &str, text: String| fs::write(directory.path().join(name), text).unwrap();
@@ -138,14 +138,15 @@ impl Trial {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Lock {
     pub(super) lease: u64,
-    /// How many it admits at once.
+    /// How many holders it admits at once.
     pub(super) admits: usize,
     pub(super) flags: u16,
     pub(super) resource: bool,
 }
 
 impl Lock {
-    /// One operation for each of `delays`: of the grant's reply, the read, the work, the write and the release.
+    /// One operation for each entry of `delays`, which has the durations of the acquire reply, the
+    /// read, the work, the write and the release.
     pub(super) fn events(self, workers: u32, delays: &[[u64; 5]]) -> Vec<Event> {
         use EventKind as Kind;
         let (mut events, mut steps) = (Vec::new(), Vec::new());

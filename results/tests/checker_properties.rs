@@ -1,4 +1,5 @@
-//! The judge against brute force, and under changes that must not change its mind.
+//! Property tests of the checkers: against brute force, and under changes that must not affect the
+//! findings.
 
 use std::collections::HashSet;
 use std::fmt::Write;
@@ -23,11 +24,12 @@ use crate::header::header;
 
 const MICRO: Nanos = 1_000;
 
-/// One grant: key, acquire called, granted, release called, release answered, in microseconds.
+/// One hold: its key, and the times of the acquire call, acquisition, release call and release
+/// reply, in microseconds.
 type Turn = (u32, [u64; 4]);
 
-/// Up to `most` grants whose times collide often. All times are even, and no hold is empty, so that no overlap is as
-/// short as the clocks' doubt.
+/// Up to `most` holds whose times often collide. All times are even and no hold is empty, so every
+/// overlap exceeds the clock tolerance.
 fn turns(most: usize) -> impl Strategy<Value = Vec<Turn>> {
     let times = prop::array::uniform4(1..30_u64).prop_map(|mut times| {
         times.sort_unstable();
@@ -38,7 +40,7 @@ fn turns(most: usize) -> impl Strategy<Value = Vec<Turn>> {
 }
 
 /// The events of `turns`; turn `n` belongs to worker `n`.
-fn told(turns: &[Turn], shift: Nanos) -> Vec<Event> {
+fn events_of(turns: &[Turn], shift: Nanos) -> Vec<Event> {
     let mut events = Vec::new();
     for (worker, (key, times)) in (0..).zip(turns) {
         let [called, granted, released, answered] = times.map(|time| time * MICRO + shift);
@@ -57,7 +59,7 @@ fn told(turns: &[Turn], shift: Nanos) -> Vec<Event> {
     events
 }
 
-/// The holds of `turns`, put together without files.
+/// A history of the holds of `turns`, built in memory.
 fn held(turns: &[Turn]) -> History {
     let holds = (0..).zip(turns).map(|(worker, turn)| hold(worker, turn)).collect();
     History::new(holds, Vec::new(), 7)
@@ -130,33 +132,33 @@ fn mutual_exclusion(events: &[Event]) -> Finding {
     findings(events, 1).swap_remove(0)
 }
 
-/// What a finding says, without its words.
-fn figures(findings: &[Finding]) -> Vec<(Verdict, [u64; 4])> {
-    let figures = findings.iter().map(|finding| {
+/// The verdict and counts of each finding, without its text.
+fn counts_of(findings: &[Finding]) -> Vec<(Verdict, [u64; 4])> {
+    let counts_of = findings.iter().map(|finding| {
         let counts = [finding.count, finding.within_lease, finding.past_lease, finding.exposures];
         (finding.verdict, counts)
     });
-    figures.collect()
+    counts_of.collect()
 }
 
-/// Whether the grants of one key can be put in an order in which each is over before the next begins, with each grant
-/// effective between call and return, and each release too: a search through all orders.
+/// Brute-force linearizability check of one key: whether its holds can be ordered without overlap,
+/// with each acquire and release taking effect between its call and its return.
 fn linearizable(turns: &[[u64; 4]], now: u64, done: u32) -> bool {
     if done.count_ones() as usize == turns.len() {
         return true;
     }
     (0..turns.len()).filter(|place| done & (1 << place) == 0).any(|place| {
         let [called, granted, released, answered] = turns[place];
-        // As early as possible is best: nothing is gained by waiting.
+        // Taking effect as early as possible never rules out a valid order.
         let taken = called.max(now);
-        let given_back = released.max(taken);
+        let released_at = released.max(taken);
         taken <= granted
-            && given_back <= answered
-            && linearizable(turns, given_back, done | 1 << place)
+            && released_at <= answered
+            && linearizable(turns, released_at, done | 1 << place)
     })
 }
 
-/// Pairs of definite holds that intersect, looked at one by one.
+/// Counts the intersecting pairs of definite holds by brute force.
 fn overlaps(turns: &[Turn]) -> u64 {
     let pairs = turns.iter().enumerate().flat_map(|(n, a)| turns[..n].iter().map(move |b| (a, b)));
     let meet = |(a, b): &(&Turn, &Turn)| a.0 == b.0 && a.1[1].max(b.1[1]) < a.1[2].min(b.1[2]);
@@ -167,7 +169,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 20_000, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn mutual_exclusion_is_what_brute_force_says(turns in turns(7)) {
+    fn mutual_exclusion_matches_brute_force(turns in turns(7)) {
         let finding = &all_findings(&[Check::MutualExclusion], &held(&turns))[0];
         prop_assert_eq!(finding.count, overlaps(&turns));
         let linear = [0, 1].iter().all(|key| {
@@ -182,31 +184,31 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 100, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn neither_files_nor_names_nor_hours_change_a_finding(turns in turns(12), parts in 2..5_u32, shift in 0..1_u64 << 40) {
-        let before = figures(&findings(&told(&turns, 0), 1));
-        prop_assert_eq!(&figures(&findings(&told(&turns, 0), parts)), &before);
-        prop_assert_eq!(&figures(&findings(&told(&turns, shift), 1)), &before);
+    fn findings_ignore_file_split_key_names_and_time_shift(turns in turns(12), parts in 2..5_u32, shift in 0..1_u64 << 40) {
+        let before = counts_of(&findings(&events_of(&turns, 0), 1));
+        prop_assert_eq!(&counts_of(&findings(&events_of(&turns, 0), parts)), &before);
+        prop_assert_eq!(&counts_of(&findings(&events_of(&turns, shift), 1)), &before);
         let renamed: Vec<Turn> = turns.iter().map(|(key, times)| (1 - key, *times)).collect();
-        prop_assert_eq!(&figures(&findings(&told(&renamed, 0), 1)), &before);
+        prop_assert_eq!(&counts_of(&findings(&events_of(&renamed, 0), 1)), &before);
     }
 
     #[test]
     fn the_order_of_the_files_does_not_matter(turns in turns(12)) {
         let directory = tempfile::tempdir().unwrap();
-        let mut facts = save(directory.path(), &told(&turns, 0), 3);
-        let judge = |facts: &TrialFacts| {
+        let mut facts = save(directory.path(), &events_of(&turns, 0), 3);
+        let check = |facts: &TrialFacts| {
             let history =
                 assemble(directory.path(), facts, Aftermath::default(), &mut |_| {}).unwrap();
             (history.holds.clone(), all_findings(&checks(), &history))
         };
-        let before = judge(&facts);
+        let before = check(&facts);
         facts.agents[0].histories.reverse();
-        prop_assert_eq!(judge(&facts), before);
+        prop_assert_eq!(check(&facts), before);
     }
 
     #[test]
     fn one_more_overlap_counts_once(turns in turns(6), length in 2..1_000_u64) {
-        let events = told(&turns, 0);
+        let events = events_of(&turns, 0);
         let before = mutual_exclusion(&events).count;
         let late = 1_000;
         let more = [
@@ -214,17 +216,17 @@ proptest! {
             (0, [late + 10, late + 10, late + 5_000, late + 5_000]),
         ];
         let all: Vec<Turn> = turns.into_iter().chain(more).collect();
-        prop_assert_eq!(mutual_exclusion(&told(&all, 0)).count, before + 1);
+        prop_assert_eq!(mutual_exclusion(&events_of(&all, 0)).count, before + 1);
         let without: Vec<Turn> = all[..all.len() - 1].to_vec();
-        prop_assert_eq!(mutual_exclusion(&told(&without, 0)).count, before);
+        prop_assert_eq!(mutual_exclusion(&events_of(&without, 0)).count, before);
     }
 
     #[test]
-    fn a_longer_prefix_never_takes_a_conviction_back(turns in turns(7)) {
-        let events = told(&turns, 0);
+    fn longer_prefix_never_has_fewer_violations(turns in turns(7)) {
+        let events = events_of(&turns, 0);
         let directory = tempfile::tempdir().unwrap();
         let mut text = serde_json::to_string(&header(0)).unwrap() + "\n";
-        let mut convicted = 0;
+        let mut detected = 0;
         for (length, event) in events.iter().enumerate() {
             writeln!(text, "{}", serde_json::to_string(event).unwrap()).unwrap();
             std::fs::write(directory.path().join("history-0.jsonl"), &text).unwrap();
@@ -232,14 +234,14 @@ proptest! {
             let history =
                 assemble(directory.path(), &facts, Aftermath::default(), &mut |_| {}).unwrap();
             let finding = &all_findings(&[Check::MutualExclusion], &history)[0];
-            prop_assert!(finding.count >= convicted, "after {} events", length + 1);
+            prop_assert!(finding.count >= detected, "after {} events", length + 1);
             prop_assert_ne!(finding.verdict, Verdict::Valid);
-            convicted = finding.count;
+            detected = finding.count;
         }
     }
 
     #[test]
-    fn events_that_make_no_sense_never_panic(
+    fn arbitrary_events_never_panic(
         raw in prop::collection::vec((0..6_u64, 0..4_u64, 1..=20_u8, 0..3_u8, any::<u64>(), any::<u64>(), 0..16_u16), 0..60)
     ) {
         let events: Vec<Event> = raw.into_iter().map(|(at, op, kind, outcome, arg, seq, flags)| Event {
@@ -262,11 +264,11 @@ fn a_hold_takes_at_most_64_bytes() {
 }
 
 #[test]
-fn operations_are_put_together_again() {
+fn operations_are_rebuilt_from_events() {
     let directory = tempfile::tempdir().unwrap();
     let turns = [(0, [2, 4, 8, 10]), (1, [3, 5, 9, 11])];
-    let mut events = told(&turns, 0);
-    // The second operation of worker 1 is turned away, its third is cut off while it waits.
+    let mut events = events_of(&turns, 0);
+    // The second operation of worker 1 is rejected; the history ends while its third is waiting.
     let outcome = StepOutcome::Ok;
     let late = |at, op, kind, arg| Event { at, op, key: 1, kind, outcome, flags: 0, arg, seq: 0 };
     events.push(late(20_000, OpId::new(1, 1), EventKind::Start, 19_000));
@@ -294,7 +296,7 @@ fn operations_are_put_together_again() {
 
 #[test]
 fn a_renewal_makes_the_lease_longer() {
-    let mut events = told(&[(0, [2, 4, 90, 92])], 0);
+    let mut events = events_of(&[(0, [2, 4, 90, 92])], 0);
     let outcome = StepOutcome::Ok;
     let kind = EventKind::Renew;
     let renewal =
@@ -308,7 +310,7 @@ fn a_renewal_makes_the_lease_longer() {
 }
 
 #[test]
-fn times_of_a_hold_accuse_nobody() {
+fn hold_times_are_rounded_conservatively() {
     let [called, granted, released, answered] = [1_000_001, 9_000_777, 20_000_003, 30_000_005];
     let outcome = StepOutcome::Ok;
     let op = OpId::new(0, 0);
@@ -334,18 +336,18 @@ fn times_of_a_hold_accuse_nobody() {
 fn events_of_several_files_come_in_order_of_time() {
     let directory = tempfile::tempdir().unwrap();
     let turns = [(0, [2, 4, 8, 10]), (1, [3, 5, 9, 11]), (0, [6, 12, 14, 20])];
-    let told = told(&turns, 0);
-    let facts = save(directory.path(), &told, 3);
+    let events_of = events_of(&turns, 0);
+    let facts = save(directory.path(), &events_of, 3);
     let merged: Vec<Event> = events(directory.path(), &facts).unwrap().collect();
-    assert_eq!(merged.len(), told.len());
+    assert_eq!(merged.len(), events_of.len());
     assert!(merged.is_sorted_by_key(|event| event.at));
     assert_eq!(merged.iter().map(|event| event.op).collect::<HashSet<_>>().len(), turns.len());
 }
 
 #[test]
-fn what_is_missing_makes_a_history_partial() {
+fn missing_data_makes_a_history_partial() {
     let directory = tempfile::tempdir().unwrap();
-    let facts = save(directory.path(), &told(&[(0, [2, 4, 8, 10])], 0), 1);
+    let facts = save(directory.path(), &events_of(&[(0, [2, 4, 8, 10])], 0), 1);
     let truncated = |facts: &TrialFacts| {
         assemble(directory.path(), facts, Aftermath::default(), &mut |_| {}).unwrap().truncated
     };
