@@ -77,11 +77,13 @@ impl Reply {
         match self {
             Self::Line(kind, text) => line(&[&[*kind], text]),
             Self::Blob(kind, text) => {
-                line(&[&[*kind], text.len().to_string().as_bytes(), b"\r\n", text])
+                line(&[&[*kind], text.len().to_string().as_bytes(), b"\r\n", text]);
             }
             Self::List(kind, items) => {
                 line(&[&[*kind], (items.len() / Self::width(*kind)).to_string().as_bytes()]);
-                items.iter().for_each(|item| item.write(out));
+                for item in items {
+                    item.write(out);
+                }
             }
         }
     }
@@ -132,9 +134,9 @@ impl Redirection<'_> {
             }
             Reply::List(_, items) => {
                 if cluster {
-                    self.cluster_node(items)?
+                    self.cluster_node(items)?;
                 } else {
-                    self.sentinel_reply(items)?
+                    self.sentinel_reply(items)?;
                 }
                 items.iter_mut().try_for_each(|item| self.apply(item))
             }
@@ -187,10 +189,11 @@ impl Redirection<'_> {
             let mut extras = bus.split(',');
             let bus = extras.next().unwrap_or_default();
             let name = extras.next().filter(|it| self.by_name && !it.is_empty());
-            lines += &match self.port(name.unwrap_or(ip), port, Role::Cluster)? {
+            let line = match self.port(name.unwrap_or(ip), port, Role::Cluster)? {
                 Some(local) => format!("{id} {LOOPBACK}:{local}@{bus} {rest}"),
                 None => line.to_owned(),
             };
+            lines += &line;
         }
         if lines != format {
             reply.set(lines);

@@ -10,7 +10,7 @@ use results::text::quantity::quantity;
 use strategies::clock::Moment;
 use strategies::net::address::split_host;
 use strategies::net::ceiling::{Allowance, Delays, Meter};
-use strategies::strategy::ServerAddress;
+use strategies::strategy::{Endpoints, ServerAddress};
 use tokio::net::lookup_host;
 use tokio::time::sleep;
 
@@ -56,18 +56,41 @@ impl Guard {
         for assignment in assignments {
             let witness = assignment.witness.clone();
             for url in assignment.addresses() {
-                let address = ServerAddress::new(&*url);
-                let Some(meter) = Meter::of(&address)? else { continue };
-                let proxied = !drivers.is_empty()
-                    && witness.as_ref() != Some(url)
-                    && counting_proxy::supports(&address);
-                let index = guard.add(meter, &address, nodes, proxied).await?;
-                if let Some((proxy, _)) = &guard.deployments[index].proxy {
-                    proxy.route(&address)?.reveal().clone_into(url);
-                }
+                let driver = !drivers.is_empty() && witness.as_ref() != Some(url);
+                guard
+                    .route(&ServerAddress::new(&*url), nodes, driver)
+                    .await?
+                    .reveal()
+                    .clone_into(url);
             }
         }
         Ok(guard)
+    }
+
+    /// Routes the lock servers in `endpoints` through proxies, for a driver that the controller uses between loads.
+    pub(crate) async fn between_loads(endpoints: &mut Endpoints) -> Result<Self> {
+        let mut guard = Self::default();
+        let Endpoints { redis, redis_quorum, services, .. } = endpoints;
+        for address in redis.iter_mut().chain(redis_quorum).chain(services.values_mut()) {
+            *address = guard.route(address, std::slice::from_ref(address), true).await?;
+        }
+        Ok(guard)
+    }
+
+    /// Guards `address` if it has a ceiling, and returns where a `driver` or a native client connects.
+    async fn route(
+        &mut self,
+        address: &ServerAddress,
+        nodes: &[ServerAddress],
+        driver: bool,
+    ) -> Result<ServerAddress> {
+        let Some(meter) = Meter::of(address)? else { return Ok(address.clone()) };
+        let proxied = driver && counting_proxy::supports(address);
+        let index = self.add(meter, address, nodes, proxied).await?;
+        Ok(match &self.deployments[index].proxy {
+            Some((proxy, _)) => proxy.route(address)?,
+            None => address.clone(),
+        })
     }
 
     /// The index of the deployment of `meter`, which is added unless it is known.

@@ -105,10 +105,10 @@ pub(crate) fn share(
         neighbour.and_then(|(server, rate)| Some((Allowance::of(server).ok()??.place, rate)));
     each_allowance(assignments, |address, mut allowance| {
         let (operations, connections) = allowance.ceiling;
-        let probes = probed.as_ref().filter(|it| it.0 == allowance.place).map_or(0.0, |it| it.1);
+        let reserved = probed.as_ref().filter(|it| it.0 == allowance.place).map_or(0.0, |it| it.1);
         let connections = u64::from(connections.saturating_sub(CONNECTIONS_ASIDE)) * u64::from(own);
         allowance.share = (
-            (operations - probes) * f64::from(own) / f64::from(all),
+            (operations - reserved) * f64::from(own) / f64::from(all),
             connections.div_ceil(all.into()).try_into().unwrap_or(u32::MAX),
         );
         allowance.on(address)

@@ -52,16 +52,16 @@ impl Sockets {
                 self.drivers.contains(&pid).then_some(Owner::Driver).or(own)
             })
         };
-        let mut owned = BTreeMap::new();
+        let mut sockets = BTreeMap::new();
         for (pid, owner) in parents.keys().filter_map(|pid| Some((*pid, owner(*pid)?))) {
             // A process that has ended meanwhile has no connections.
             for file in Process::new(pid).and_then(|it| it.fd()).into_iter().flatten().flatten() {
                 if let FDTarget::Socket(inode) = file.target {
-                    owned.insert(inode, owner);
+                    sockets.insert(inode, owner);
                 }
             }
         }
-        owned
+        sockets
     }
 }
 

@@ -144,8 +144,8 @@ fn beyond(
         let remedy = "use closed: { think: 10ms }, or an open-loop load such as `constant`; for the controls use another witness or `controls: false`";
         return Some((what.to_owned(), remedy));
     };
-    let probed = cell.needs.contains(&kind) && supports(kind, Capability::Neighbour);
-    let probes = plan.neighbour.filter(|_| probed).map(|it| it.rate);
+    let visited = cell.needs.contains(&kind) && supports(kind, Capability::Neighbour);
+    let probes = plan.neighbour.filter(|_| visited).map(|it| it.rate);
     (demand.total() + probes.unwrap_or(0.0) > ceiling.operations).then(|| {
         let probes = probes.map(|it| format!(" and {it}/s of the neighbour")).unwrap_or_default();
         let what = format!("{demand}{probes} exceed its ceiling of {}/s", ceiling.operations);

@@ -3,15 +3,19 @@
 use std::sync::Arc;
 
 use etcd_client::{BalancedChannelBuilder, Channel};
-use http_body_util::BodyExt as _;
+use futures_util::stream::try_unfold;
+use http_body::Frame;
+use http_body_util::{BodyExt as _, StreamBody};
 use tokio::sync::mpsc::Sender;
 use tokio::time::sleep;
+use tonic::Status;
 use tonic::body::Body;
+use tonic::codegen::Bytes;
 use tonic::codegen::http::Request;
 use tonic::transport::channel::Change;
 use tonic::transport::{self, Endpoint, Uri};
 use tower::util::BoxCloneSyncService;
-use tower::{BoxError, ServiceExt as _, service_fn};
+use tower::{BoxError, ServiceExt as _};
 
 use crate::clock::Moment;
 use crate::net::ceiling::Meter;
@@ -26,31 +30,28 @@ impl BalancedChannelBuilder for Paced {
         buffer: usize,
     ) -> Result<(Channel, Sender<Change<Uri, Endpoint>>), Self::Error> {
         let (channel, endpoints) = transport::Channel::balance_channel(buffer);
-        let service =
-            service_fn(move |request| send(Arc::clone(&self.0), channel.clone(), request));
+        let pace = move |request: Request<Body>| request.map(|it| paced(it, Arc::clone(&self.0)));
+        let service = channel.map_request(pace).map_err(BoxError::from);
         Ok((Channel::Custom(BoxCloneSyncService::new(service)), endpoints))
     }
 }
 
-/// Later messages of a stream, such as keep-alives, count but do not wait: the calls after them do.
-async fn send(
-    meter: Arc<Meter>,
-    channel: transport::Channel,
-    request: Request<Body>,
-) -> Result<tonic::codegen::http::Response<Body>, BoxError> {
-    let reserve = move || meter.reserve(Moment::now(), !meter.is_own());
-    let wait = reserve();
-    if !wait.is_zero() {
-        sleep(wait).await;
-    }
-    let mut first = true;
-    let request = request.map(|body| {
-        Body::new(body.map_frame(move |frame| {
-            if !std::mem::take(&mut first) {
-                reserve();
-            }
-            frame
-        }))
+/// `body` with each of its gRPC messages admitted by `meter`: one for a call, and many for a stream such as the keep-alives.
+fn paced(body: Body, meter: Arc<Meter>) -> Body {
+    let messages = try_unfold((body, Bytes::new(), meter), async |(mut body, mut rest, meter)| {
+        while rest.is_empty() {
+            let Some(frame) = body.frame().await.transpose()? else { return Ok(None) };
+            // A request has no trailers.
+            rest = frame.into_data().unwrap_or_default();
+        }
+        // A frame holds whole messages, each after a flag and its length.
+        let length = rest[1..].first_chunk().map_or(0, |it| u32::from_be_bytes(*it) as usize);
+        let message = rest.split_to(rest.len().min(5 + length));
+        let wait = meter.reserve(Moment::now(), !meter.is_own());
+        if !wait.is_zero() {
+            sleep(wait).await;
+        }
+        Ok::<_, Status>(Some((Frame::data(message), (body, rest, meter))))
     });
-    Ok(channel.oneshot(request).await?)
+    Body::new(StreamBody::new(messages))
 }

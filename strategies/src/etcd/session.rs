@@ -216,6 +216,8 @@ async fn converse(
     last_answer: &mut Moment,
 ) -> Result<Ending, Error> {
     let mut ticks = tokio::time::interval(TICK);
+    // After a pause, each missed tick would send a keep-alive of its own.
+    ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         tokio::select! {
             answer = answers.message() => match answer? {

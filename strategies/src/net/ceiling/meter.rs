@@ -96,7 +96,6 @@ impl Meter {
     }
 
     #[expect(unsafe_code, reason = "processes can share atomics only through a mapping")]
-    #[expect(clippy::cast_ptr_alignment, reason = "a mapping starts at a page")]
     fn words(&self) -> &[AtomicU64] {
         // SAFETY: `map` checked the length, the mapping lives as long as `self`, nobody resizes the file,
         // and every process accesses it through atomics alone.
