@@ -53,7 +53,7 @@ impl BackendSpec {
 }
 
 impl Backends {
-    /// Every backend of the plan, the witness included, with the quickest to start first.
+    /// Every backend of the plan, including the resource store, with the quickest to start first.
     pub(crate) fn specs(&self) -> impl Iterator<Item = (BackendKind, BackendSpec)> {
         use BackendKind::{Redis, RedisCluster, RedisQuorum, RedisReplicated, Witness};
         let kinds = [Redis, RedisQuorum, Witness, RedisReplicated, RedisCluster];

@@ -8,7 +8,7 @@ use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::plan::redis::{ClusterBackend, Persistence, ReplicatedBackend};
 
-/// Where the servers are.
+/// The servers that a plan uses.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Backends {
@@ -23,10 +23,10 @@ pub struct Backends {
     /// The independent Redis servers under test; empty if no cell needs them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub redis_quorum: Vec<RedisBackend>,
-    /// Servers of other kinds under test, and external Sentinel deployments and Clusters, as far as cells need them.
+    /// Other backends under test, and external Sentinel deployments and Clusters; only those that a cell needs.
     #[serde(flatten)]
     pub services: BTreeMap<BackendKind, ServiceBackend>,
-    /// The witness.
+    /// The resource store: the Redis that holds the protected resource.
     pub witness: RedisBackend,
     /// The program and the configuration of managed Redis servers, where the scenario sets them.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -41,7 +41,7 @@ pub struct CustomServer {
     pub(crate) config: Vec<(String, String)>,
 }
 
-/// What results call a server: by its kind, and by its number from 1 where there are several.
+/// The name of a server in results: its kind, followed by its 1-based number if the kind can have several servers.
 pub fn server_name(kind: BackendKind, number: usize) -> String {
     match kind {
         BackendKind::Redis | BackendKind::Witness => kind.name().to_owned(),
@@ -91,7 +91,7 @@ impl Backends {
         }
     }
 
-    /// All Redis servers with their names in results, the witness last.
+    /// All Redis servers with their names in results, the resource store last.
     pub fn named_redis_servers(
         &self,
     ) -> impl Iterator<Item = (BackendKind, String, &RedisBackend)> {
@@ -103,16 +103,16 @@ impl Backends {
     }
 }
 
-/// One Redis server: ours or somebody's.
+/// One Redis server, managed or external.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RedisBackend {
-    /// Started and stopped by us, on a free loopback port.
+    /// Started and stopped by lockbench, on a free loopback port.
     Managed {
-        /// Whether it persists.
+        /// Its persistence mode.
         persistence: Persistence,
     },
-    /// Somebody's: nothing is flushed, scanned or reconfigured.
+    /// An external server, which lockbench does not flush, scan or reconfigure.
     Address {
         /// Where it is; printed without credentials.
         #[serde(serialize_with = "without_credentials")]
@@ -124,16 +124,16 @@ pub enum RedisBackend {
     },
 }
 
-/// Servers of a kind that is no Redis: ours or somebody's.
+/// The servers of a backend other than a standalone Redis, managed or external.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ServiceBackend {
-    /// Started and stopped by us, on free loopback ports.
+    /// Started and stopped by lockbench, on free loopback ports.
     Managed {
         /// How many servers.
         nodes: usize,
     },
-    /// Somebody's.
+    /// External servers.
     Address {
         /// Where it is; printed without credentials.
         #[serde(serialize_with = "without_credentials")]
@@ -146,7 +146,7 @@ pub enum ServiceBackend {
 }
 
 impl RedisBackend {
-    /// The load that its owner allowed, if it is somebody's and not on this host.
+    /// The load limit of an external server, if it has one; `None` for a managed server.
     pub const fn ceiling(&self) -> Option<Ceiling> {
         match self {
             Self::Address { ceiling, .. } => *ceiling,
@@ -156,7 +156,7 @@ impl RedisBackend {
 }
 
 impl ServiceBackend {
-    /// The load that its owner allowed, if it is somebody's and not on this host.
+    /// The load limit of an external backend, if it has one; `None` for a managed backend.
     pub const fn ceiling(&self) -> Option<Ceiling> {
         match self {
             Self::Address { ceiling, .. } => *ceiling,

@@ -1,4 +1,4 @@
-//! How many commands per second the callers of a cell may send to a server: what its owner has to allow.
+//! Estimates the peak command rate that a cell sends to a server, for comparison with the server's ceiling.
 
 use std::fmt;
 use std::time::Duration;
@@ -10,23 +10,24 @@ use strategies::strategy::BackendKind;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Cell, Load};
 
-/// What is sent for one operation to servers whose commands have no names, such as `ZooKeeper`: ask, look who is first, watch
-/// him, look again, give back.
-const WITHOUT_NAMES: usize = 5;
+/// Commands per operation for backends that declare no command names, such as ZooKeeper: enqueue, list the queue, watch
+/// the predecessor, list again, release.
+const DEFAULT_COMMANDS: usize = 5;
 
-/// Commands per second to each server of one kind, as far as they can be foreseen.
+/// The estimated commands per second to each server of one kind.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Demand {
-    /// Operations per second, with callers who come back or submit twice.
+    /// Operations per second, including retries and duplicate submissions.
     operations: f64,
-    /// Commands of each.
+    /// Commands per operation.
     commands: usize,
-    /// Commands per second of callers who wait.
+    /// Commands per second from clients that wait for the lock.
     waiting: f64,
 }
 
 impl Demand {
-    /// That of the callers of `cell`; `None` if they never think: then there is no upper rate.
+    /// The demand of `cell` on servers of `kind`; `None` for a closed-loop load without think time, whose rate is
+    /// unbounded.
     pub fn of(cell: &Cell, kind: BackendKind) -> Option<Self> {
         Self::of_resolved(&cell.resolve().ok()?, kind)
     }
@@ -60,7 +61,7 @@ impl fmt::Display for Demand {
     }
 }
 
-/// Operations per second that are due at most; callers who think cannot begin more than one each time.
+/// The peak operations per second. A closed-loop client starts at most one operation per think time.
 fn rate(cell: &Cell) -> Option<f64> {
     match &cell.load {
         Load::Closed { think, .. } if !think.is_zero() => {
@@ -70,34 +71,34 @@ fn rate(cell: &Cell) -> Option<f64> {
     }
 }
 
-/// How many operations one arrival may become: itself, one for each time that its caller comes back, one that is submitted
-/// twice.
+/// The most operations that one arrival can cause: the original, its retries and its duplicate submission.
 fn tries(cell: &Cell) -> f64 {
     let option = |name: &str| cell.head.options["workload"][name].as_f64().unwrap_or_default();
     1.0 + option("retries") + option("duplicates")
 }
 
-/// Every command that the lock of `cell` knows, those in its scripts included: it needs each about once.
+/// The number of distinct commands that the lock uses, including those in scripts. An operation sends each about once.
 fn lock_commands(cell: &ResolvedCell) -> usize {
     let named = cell.lock_commands().len();
-    if named == 0 { WITHOUT_NAMES } else { named }
+    if named == 0 { DEFAULT_COMMANDS } else { named }
 }
 
-/// Who waits asks again after each pause; if its lock has none, a release wakes one caller of each instance.
+/// Commands per second from waiters. A polling waiter retries after each pause; otherwise a release wakes one client
+/// per instance.
 fn waiting(cell: &ResolvedCell, operations: f64) -> f64 {
     if cell.lock.patience.is_zero() {
         return 0.0;
     }
     let Some(pause) = pause(cell) else { return operations * f64::from(cell.clients.instances) };
-    // A try that found no majority is taken back on every node.
+    // An attempt that misses the quorum is also released on every node.
     let each = if cell.needs.contains(&BackendKind::RedisQuorum) { 2.0 } else { 1.0 };
     each * f64::from(cell.clients.total()) / pause.as_secs_f64()
 }
 
-/// How often a waiter of a spin lock asks, on average: after pauses that grow from a millisecond.
+/// The average retry interval of a spin lock, whose back-off grows from 1 ms.
 const SPIN: Duration = Duration::from_millis(10);
 
-/// The pause between two tries of a lock whose waiters nobody wakes.
+/// The interval between attempts of a polling lock; `None` if it has none, as when waiters are notified.
 fn pause(cell: &ResolvedCell) -> Option<Duration> {
     use BackendKind::{Redis, RedisCluster, RedisReplicated};
     let strategy = &cell.strategy;
@@ -121,7 +122,7 @@ mod tests {
     use crate::plan::Plan;
     use crate::scenario::Scenario;
 
-    /// What 16 callers send to the Redis under test at 100 operations per second.
+    /// The demand of 16 clients on the Redis under test at 100 operations per second.
     fn demand(strategy: &str, workload: &str, patience: &str) -> String {
         let more = format!("workloads: [{workload}]\nlock: {{ patience: {patience} }}");
         under("constant: { rate: 100/s }", strategy, &more).expect("there is a schedule")
@@ -135,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn callers_who_think_have_an_upper_rate() {
+    fn think_time_bounds_the_rate() {
         let of = |load: &str| under(load, "redis-lua", "workloads: [lock-only]");
         let thinking = of("closed: { think: 160ms }").expect("16 callers, each 160 ms");
         assert!(thinking.contains("(100 operations/s"), "{thinking}");
@@ -143,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_asks_again_is_counted() {
+    fn retries_add_to_the_demand() {
         let lock = "redis-set-nx: { retry: { fixed: 5ms } }";
         for (workload, patience, total) in [
             ("lock-only", "0ms", "up to 200 commands/s"),
@@ -158,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_is_woken_asks_once_more() {
+    fn notified_waiter_retries_once() {
         let told = demand("redisson-lock", "lock-only", "500ms");
         assert!(told.contains("plus 200/s from waiting clients"), "{told}");
         let spinning = demand("redisson-spin-lock", "lock-only", "500ms");

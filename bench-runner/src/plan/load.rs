@@ -1,58 +1,59 @@
-//! When operations are due: the shapes of load, and how often operations are due at each moment of a trial.
+//! Load shapes, and the scheduled arrival rate at each moment of a trial.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// When operations are due.
+/// The arrival pattern of operations.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Load {
-    /// Each worker begins its next operation when the last one ended and `think` has passed.
+    /// Closed-loop load: each worker starts its next operation `think` after the previous one ended.
     Closed {
-        /// Time between two operations of a worker: always, or on average.
+        /// Think time between two operations of a worker; the mean, if `spread` varies it.
         think: Duration,
-        /// How far single times lie from it.
+        /// The distribution of think times.
         #[serde(default)]
         spread: Spread,
     },
-    /// A schedule, whatever the answers: so many operations per second over all instances.
+    /// Open-loop load at a fixed total rate over all instances, independent of response times.
     Constant {
         /// Operations per second.
         rate: f64,
-        /// How they are spread.
+        /// The distribution of arrivals.
         arrivals: Arrivals,
     },
-    /// A schedule whose rate goes evenly from one to another over the measured window.
+    /// Open-loop load whose rate changes linearly over the measured window.
     Ramp {
-        /// Operations per second at the begin of the measured window, and before.
+        /// Operations per second during warm-up and at the start of the measured window.
         from: f64,
-        /// Operations per second at its end.
+        /// Operations per second at the end of the measured window.
         to: f64,
-        /// How they are spread.
+        /// The distribution of arrivals.
         arrivals: Arrivals,
     },
-    /// A schedule with one burst.
+    /// Open-loop load with one burst.
     Spike {
-        /// Operations per second before and after it.
+        /// Operations per second before and after the burst.
         base: f64,
-        /// Operations per second while it lasts.
+        /// Operations per second during the burst.
         peak: f64,
-        /// From the begin of the measured window until it begins.
+        /// The start of the burst, as an offset into the measured window.
         at: Duration,
-        /// How long it lasts.
+        /// The duration of the burst.
         #[serde(rename = "for")]
         lasts: Duration,
-        /// How they are spread.
+        /// The distribution of arrivals.
         arrivals: Arrivals,
     },
-    /// A schedule whose rate goes from step to step.
+    /// Open-loop load that steps through a list of rates.
     Steps {
-        /// Operations per second on each step; the first holds before the measured window, the last until its end.
+        /// Operations per second in each step. The first also applies during warm-up; the last continues to the end of
+        /// the window.
         rates: Vec<f64>,
         /// How long each step lasts.
         each: Duration,
-        /// How they are spread.
+        /// The distribution of arrivals.
         arrivals: Arrivals,
     },
 }
@@ -61,9 +62,9 @@ pub enum Load {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Arrivals {
-    /// At equal distances, as far as the rate stays the same.
+    /// Evenly spaced while the rate is constant.
     Uniform,
-    /// Independently of each other.
+    /// A Poisson process: arrivals are independent of each other.
     Poisson,
 }
 
@@ -77,14 +78,14 @@ impl Arrivals {
     }
 }
 
-/// How far single times of a thinking worker lie from the average.
+/// The distribution of think times around their mean.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Spread {
-    /// Every time is the same.
+    /// Constant think time.
     #[default]
     None,
-    /// Evenly between half of it and one and a half times it.
+    /// Uniform between 0.5 and 1.5 times the mean.
     Jitter,
     /// Exponentially distributed: mostly short, sometimes very long.
     Exponential,
@@ -101,24 +102,24 @@ impl Spread {
     }
 }
 
-/// A piece of a schedule on which the rate goes evenly from one to another.
+/// A segment of a schedule, in which the rate changes linearly.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Leg {
-    /// How long it is.
+    /// Its duration.
     pub length: Duration,
-    /// Operations per second at its begin.
+    /// Operations per second at its start.
     pub from: f64,
     /// Operations per second at its end.
     pub to: f64,
 }
 
 impl Leg {
-    /// A leg on which the rate stays the same.
+    /// A segment with a constant rate.
     pub const fn even(length: Duration, rate: f64) -> Self {
         Self { length, from: rate, to: rate }
     }
 
-    /// How many operations are due on it.
+    /// The number of operations scheduled in this segment.
     pub fn operations(&self) -> f64 {
         self.from.midpoint(self.to) * self.length.as_secs_f64()
     }
@@ -136,7 +137,7 @@ impl Load {
         }
     }
 
-    /// How scheduled operations are spread; `None` for a closed load, which has no schedule.
+    /// The distribution of arrivals; `None` for a closed-loop load, which has no schedule.
     pub const fn arrivals(&self) -> Option<Arrivals> {
         match self {
             Self::Closed { .. } => None,
@@ -147,7 +148,7 @@ impl Load {
         }
     }
 
-    /// The most operations per second that are ever due; `None` for a closed load, which has no upper rate.
+    /// The peak scheduled rate in operations per second; `None` for a closed-loop load.
     pub fn highest_rate(&self) -> Option<f64> {
         match self {
             Self::Closed { .. } => None,
@@ -158,7 +159,8 @@ impl Load {
         }
     }
 
-    /// The schedule of a trial, leg by leg from its start on: `warmup`, then the measured window. Empty for a closed load.
+    /// The segments of a trial's schedule in order, covering `warmup` and then the measured window. Empty for a
+    /// closed-loop load.
     pub fn legs(&self, warmup: Duration, measure: Duration) -> Vec<Leg> {
         match self {
             Self::Closed { .. } => Vec::new(),
@@ -227,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn what_lies_beyond_the_window_is_cut_off() {
+    fn schedule_is_truncated_at_the_end_of_the_window() {
         let arrivals = Arrivals::Uniform;
         let spike =
             Load::Spike { base: 1.0, peak: 100.0, at: 3 * SECOND, lasts: 9 * SECOND, arrivals };

@@ -1,4 +1,4 @@
-//! The scenario validated and multiplied out: what will be run, without anything left to decide.
+//! The plan: a validated scenario, expanded into cells, with every default resolved.
 
 pub(crate) mod backend_spec;
 mod backends;
@@ -39,7 +39,7 @@ pub struct Plan {
     pub seed: u64,
     /// Prefix of every key on every server.
     pub prefix: String,
-    /// Whether the server under test and all agents have wall clocks of their own, because a fault sets one.
+    /// Whether the server under test and all agents have adjustable wall clocks, which clock faults need.
     pub own_clocks: bool,
     /// Time before the measured window of each trial.
     pub warmup: Duration,
@@ -49,26 +49,26 @@ pub struct Plan {
     pub measure: Duration,
     /// Repetitions of each cell.
     pub trials: u32,
-    /// Repetitions of each cell with a fault, if not as many.
+    /// Repetitions of each cell with a fault, if different from `trials`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub repeat: Option<u32>,
-    /// What remains of histories after judging.
+    /// Which histories are kept after checking.
     pub keep: Keep,
-    /// What a response must not exceed to count as goodput.
+    /// The response time limit for SLO attainment and goodput.
     pub slo_response: Option<Duration>,
-    /// How the lock's server is probed beside the load; `None` if nobody asked for it.
+    /// The probe that runs against the lock server alongside the load; `None` if disabled.
     pub neighbour: Option<Neighbour>,
-    /// The cells of the matrix, in the order of the axes; those that make no sense included, with their reason.
+    /// The cells of the matrix, in the order of the axes. Includes inapplicable cells, each with its reason.
     pub cells: Vec<Cell>,
     /// The controls: one set per workload, empty if the scenario turned them off.
     pub controls: Vec<Control>,
-    /// Where the servers are.
+    /// The servers to use.
     pub backends: Backends,
-    /// The rules, as written.
+    /// The gate rules, as written.
     pub gates: Vec<String>,
     /// Whether the scenario has no `gates` key, so that the default rule applies.
     pub default_gates: bool,
-    /// What is left out of the scenario; `None` if it is run as a whole.
+    /// The cells and gates that `--only` excluded; `None` if the whole scenario runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub left_out: Option<LeftOut>,
     /// Warnings that every result of this run carries.
@@ -77,21 +77,21 @@ pub struct Plan {
     pub effective: Value,
 }
 
-/// The proxies between the callers of a cell and its servers, and what they add to each round trip.
+/// The proxies between the clients of a cell and its servers, and the latency that they add.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, serde::Deserialize)]
 pub struct Network {
-    /// What a round trip takes longer, half of it in each direction.
+    /// The round-trip latency, half of it in each direction.
     pub rtt: Duration,
-    /// How much more or less than that it may be.
+    /// The maximum deviation from `rtt`, in either direction.
     pub jitter: Duration,
-    /// Whether each agent has links of its own, as faults of links need; otherwise all share them.
+    /// Whether each agent has its own proxied links, as network faults require; otherwise all agents share them.
     pub apart: bool,
-    /// What a round trip between servers takes longer; `None` if they reach each other directly.
+    /// The latency added to each round trip between servers; `None` if they connect directly.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub peer_rtt: Option<Duration>,
 }
 
-/// What remains of the histories of a trial after it was judged.
+/// Which histories are kept after a trial is checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Keep {
@@ -104,29 +104,29 @@ pub enum Keep {
 /// One point of the matrix.
 #[derive(Debug, Clone, Serialize, serde::Deserialize)]
 pub struct Cell {
-    /// How results name it.
+    /// Its identity in results.
     pub head: CellHead,
     /// The strategy and its options.
     pub strategy: Chosen,
     /// The workload and its options.
     pub workload: Chosen,
-    /// When operations are due.
+    /// The arrival pattern.
     pub load: Load,
-    /// The caller, by name.
+    /// The name of the client behaviour.
     pub caller: String,
-    /// The guard, by name.
+    /// The name of the resource-side protection.
     pub guard: String,
-    /// What is broken meanwhile, side by side.
+    /// The faults, injected concurrently.
     #[serde(skip_deserializing)]
     pub faults: Vec<Fault>,
-    /// The kinds of servers that its lock lives on.
+    /// The kinds of backend that its lock uses.
     #[serde(skip)]
     pub needs: Vec<BackendKind>,
-    /// How the lock is asked for.
+    /// The lease and the acquire timeout.
     pub lock: Lock,
-    /// Who asks.
+    /// The clients that contend for the lock.
     pub clients: Clients,
-    /// What lies between them and the servers; `None`: nothing of ours.
+    /// The proxies between clients and servers; `None` for direct connections.
     pub network: Option<Network>,
     /// The measured window, if its variant has its own.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -136,16 +136,16 @@ pub struct Cell {
     pub backends: Option<Backends>,
     /// The kinds that count as violations of this cell.
     pub counted: Vec<ViolationKind>,
-    /// History bytes foreseen per trial.
+    /// The estimated size of one trial's histories, in bytes.
     pub history_bytes: u64,
 }
 
-/// A control: a cell with a known answer.
+/// A control: a cell with a known verdict.
 #[derive(Debug, Clone, Serialize)]
 pub struct Control {
     /// What is run.
     pub cell: Cell,
-    /// Whether it must be convicted.
+    /// Whether the checkers must detect violations in it; otherwise it must pass.
     pub guilty: bool,
 }
 
@@ -167,37 +167,37 @@ pub struct Chosen {
     pub options: Value,
 }
 
-/// A fault and when it is due.
+/// A fault and its schedule.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Fault {
     /// Name of its entry.
     pub name: String,
-    /// From the begin of the measured window to the first injection.
+    /// The first injection, as an offset into the measured window.
     pub at: Duration,
-    /// From an effect until it is undone; zero for a fault that does not last.
+    /// The time from an injection until it is undone; zero for an instantaneous fault.
     pub lasts: Duration,
-    /// From one injection to the next; `None` if there is one only.
+    /// The interval between injections; `None` for a single injection.
     pub every: Option<Duration>,
-    /// The point at which it strikes, by name; `None` if it strikes when it is due.
+    /// The name of the injection point that it waits for; `None` if it is injected at the scheduled time.
     pub point: Option<String>,
-    /// What else was said about it, in the order of its entry.
+    /// Its other options, in the order of its catalogue entry.
     pub settings: Vec<(&'static str, Setting)>,
-    /// Names of the servers under test, of which it hits some if it hits servers.
+    /// The names of the servers under test, from which a server fault picks its targets.
     pub servers: Vec<String>,
-    /// How many of them at once.
+    /// The number of `servers` that one injection affects.
     pub strikes: usize,
-    /// What the controller sends to the server under test for it.
+    /// The commands that the controller sends to the server under test to inject it.
     #[serde(skip)]
     pub commands: &'static [&'static str],
 }
 
-/// What stands behind an option of a fault.
+/// The value of a fault option.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Setting {
-    /// A word.
+    /// A keyword or other text.
     Word(String),
-    /// A length of time.
+    /// A duration.
     Time(Duration),
 }
 
@@ -205,17 +205,17 @@ impl Fault {
     /// The most injections of one fault in a trial.
     pub(crate) const INJECTIONS_MAX: usize = 100_000;
 
-    /// Whether the servers under test are of this `kind`, one whose servers are numbered.
+    /// Whether the servers under test are of this `kind`, which must be one with numbered servers.
     pub fn is_on(&self, kind: BackendKind) -> bool {
         self.servers.iter().any(|server| server.starts_with(kind.name()))
     }
 
-    /// Whether it hits so many of its servers that the others cannot agree without them.
+    /// Whether it affects a majority of its servers, so that the rest have no quorum.
     pub const fn hits_most(&self) -> bool {
         2 * self.strikes > self.servers.len()
     }
 
-    /// The word behind the option `name`; `None` if it has no such option.
+    /// The value of the text option `name`; `None` if it has no such option.
     pub fn word(&self, name: &str) -> Option<&str> {
         self.settings.iter().find_map(|(option, setting)| match setting {
             Setting::Word(word) if *option == name => Some(word.as_str()),
@@ -223,7 +223,7 @@ impl Fault {
         })
     }
 
-    /// The time behind the option `name`; `None` if it has no such option.
+    /// The value of the duration option `name`; `None` if it has no such option.
     pub fn time(&self, name: &str) -> Option<Duration> {
         self.settings.iter().find_map(|(option, setting)| match setting {
             Setting::Time(time) if *option == name => Some(*time),
@@ -231,7 +231,8 @@ impl Fault {
         })
     }
 
-    /// When injections are due in a window of this length, from its begin: all that are undone before it ends.
+    /// The scheduled injections, as offsets into a window of this length. Includes only those that are undone before it
+    /// ends.
     pub fn due(&self, window: Duration) -> Vec<Duration> {
         let every = self.every.unwrap_or(window);
         let times = std::iter::successors(Some(self.at), |before| {
@@ -244,37 +245,37 @@ impl Fault {
     }
 }
 
-/// How the lock is asked for.
+/// The settings for acquiring the lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, serde::Deserialize)]
 pub struct Lock {
     /// Length of the lease.
     pub lease: Duration,
-    /// Whether the client keeps it alive.
+    /// Whether the client renews the lease.
     pub renewed: bool,
-    /// How long a caller waits.
+    /// The acquire timeout.
     pub patience: Duration,
 }
 
 impl Lock {
-    /// The lease as callers ask for it.
+    /// The lease policy that clients request.
     pub const fn policy(self) -> LeasePolicy {
         if self.renewed { LeasePolicy::Renewed(self.lease) } else { LeasePolicy::Fixed(self.lease) }
     }
 }
 
-/// Who asks for the lock.
+/// The clients that contend for the lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, serde::Deserialize)]
 pub struct Clients {
-    /// Operating-system processes; instances are dealt out to them in turn.
+    /// Operating-system processes; instances are assigned to them round-robin.
     pub agents: u32,
     /// Application instances.
     pub instances: u32,
-    /// Callers per instance.
+    /// Concurrent clients per instance.
     pub workers: u32,
 }
 
 impl Clients {
-    /// Callers over all instances.
+    /// The number of clients over all instances.
     pub const fn total(self) -> u32 {
         self.instances * self.workers
     }

@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-/// More often than this per second it would be a load of its own.
+/// The highest probe rate per second. A faster probe would add significant load itself.
 pub const MOST: f64 = 1_000.0;
 
 /// How the lock's server is probed.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]
 pub struct Neighbour {
-    /// How often, per second.
+    /// Probes per second.
     pub rate: f64,
-    /// How long before the load of each trial, for comparison.
+    /// How long to probe before each trial's load starts, as a baseline.
     pub quiet: Duration,
 }

@@ -23,7 +23,7 @@ impl Plan {
             .collect()
     }
 
-    /// The passwords in them.
+    /// The passwords in the addresses of the external servers.
     pub(crate) fn secrets(&self) -> Vec<String> {
         self.addresses().iter().flat_map(ServerAddress::secrets).collect()
     }
@@ -56,7 +56,7 @@ impl Plan {
         parts
     }
 
-    /// The first thing in it that runs code of the scenario's choosing.
+    /// Describes the first setting that runs code chosen by the scenario, if there is one.
     pub(crate) fn executes(&self) -> Option<String> {
         let command = self.resolved().find_map(|cell| match &cell.strategy.driver()?.program {
             Program::Command(words, _) => {

@@ -1,4 +1,4 @@
-//! How Redis servers of ours are started: whether they keep their data, and who takes the place of a master.
+//! Settings of managed Redis servers: persistence, replication and failover.
 
 use serde::Serialize;
 
@@ -6,7 +6,7 @@ use serde::Serialize;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Persistence {
-    /// Not at all.
+    /// No persistence.
     None,
     /// Append-only file, synced every second.
     AofEverysec,
@@ -29,13 +29,13 @@ impl Persistence {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ReplicatedBackend {
-    /// Started and stopped by us, on free loopback ports.
+    /// Started and stopped by lockbench, on free loopback ports.
     Managed {
-        /// How many servers follow the master.
+        /// The number of replicas.
         replicas: usize,
-        /// How many sentinels watch over them: none, or three.
+        /// The number of sentinels: 0 or 3.
         sentinels: usize,
-        /// Whether they persist.
+        /// The persistence mode of the servers.
         persistence: Persistence,
     },
 }
@@ -44,22 +44,22 @@ pub enum ReplicatedBackend {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ClusterBackend {
-    /// Started and stopped by us, on free loopback ports.
+    /// Started and stopped by lockbench, on free loopback ports.
     Managed {
-        /// Who puts a replica in the place of a master that is gone.
+        /// How a replica is promoted when its master fails.
         promotion: Promotion,
-        /// Whether the servers persist.
+        /// The persistence mode of the servers.
         persistence: Persistence,
     },
 }
 
-/// Who puts a replica in the place of a master that is gone.
+/// How a replica is promoted when its master fails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Promotion {
-    /// The other masters, by a vote.
+    /// Automatic failover, by a vote of the other masters.
     Automatic,
-    /// Lockbench itself, as an operator would.
+    /// Lockbench promotes the replica, as an operator would.
     Operator,
 }
 

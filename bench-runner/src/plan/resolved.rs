@@ -52,7 +52,7 @@ impl ResolvedCell {
         (self.entry.commands)(&self.saved.strategy.options)
     }
 
-    /// The commands that its workload sends to the witness.
+    /// The commands that its workload sends to the resource store.
     pub(crate) fn register_commands(&self) -> Vec<&'static str> {
         if !self.workload.register() {
             return Vec::new();

@@ -1,4 +1,4 @@
-//! How long the sessions last by which a lock lives: what its client asked for, and what the servers granted.
+//! Session timeouts of session-based locks: the one that the client requested, and the one that the servers granted.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use strategies::units::Period;
 
 use crate::plan::Cell;
 
-/// The timeout of the sessions of an `instance` of `strategy`; `None` for a lock that no server watches over.
+/// The requested and granted session timeout of an `instance` of `strategy`; `None` for a lock without sessions.
 pub fn granted(strategy: &dyn Strategy, instance: &dyn LockInstance) -> Option<SessionTimeout> {
     let micros = |length: Duration| u64::try_from(length.as_micros()).unwrap_or(u64::MAX);
     let granted_us = micros(instance.session_timeout()?);
@@ -24,8 +24,8 @@ pub(crate) fn asked(strategy: &dyn Strategy) -> Option<Duration> {
     Some(serde_json::from_value::<Period>(option).ok()?.0)
 }
 
-/// `cell` as if its lock had asked for the sessions that these `agents` were granted: who waits behind a client that died
-/// waits for as long as the servers say, whatever was asked for.
+/// `cell` with its session timeout replaced by the longest that the servers granted to `agents`. The granted timeout,
+/// not the requested one, determines how long clients wait for a crashed holder.
 pub fn as_granted(cell: &Cell, agents: &[AgentFacts]) -> Cell {
     let mut cell = cell.clone();
     let longest = agents.iter().filter_map(|agent| agent.session_timeout).max();
@@ -48,7 +48,7 @@ mod tests {
     use crate::scenario::Scenario;
 
     #[test]
-    fn a_waiter_is_lost_only_after_the_session_that_the_servers_granted() {
+    fn lost_wake_up_bound_uses_the_granted_session_timeout() {
         let text = "name: x\nstrategies: [zookeeper-mutex, etcd-mutex, redisson-lock]\n\
                     workloads: [lock-only]\nlock: { lease: { renewed: 1s } }\n";
         let scenario = Scenario::parse("s.yaml", text, &|_| None);
