@@ -1,4 +1,4 @@
-//! How the lock is asked for, and what a strategy or workload overrides of that.
+//! The `lock` settings, and their overrides in a strategy or workload.
 
 use std::time::Duration;
 
@@ -10,18 +10,18 @@ use crate::scenario::syntax::yaml::{Node, Pair, Shape};
 /// Length and kind of lease.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Lease {
-    /// How long.
+    /// The lease duration.
     pub length: Length,
-    /// Whether the client keeps it alive.
+    /// Whether the client renews the lease.
     pub renewed: bool,
 }
 
-/// What one block says about the lock; `None` where it says nothing.
+/// The lock settings of one block; `None` for those that it omits.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Overrides {
     /// The lease.
     pub lease: Option<Placed<Lease>>,
-    /// How long a caller waits.
+    /// The acquire timeout.
     pub patience: Option<Placed<Length>>,
     /// Whether work may outlive the lease.
     pub allow_short_lease: Option<bool>,
@@ -36,10 +36,10 @@ pub(crate) fn canonical(key: &str) -> &str {
 }
 
 impl Overrides {
-    /// The keys that belong to the lock wherever they stand.
+    /// The lock's keys, which the block of a strategy or workload also accepts.
     pub const KEYS: [&'static str; 3] = ["lease", "patience", "allow-short-lease"];
 
-    /// What holds where `over` stands above `self`.
+    /// Merges two sets of settings; those in `over` take precedence.
     #[must_use]
     pub fn under(&self, over: &Self) -> Self {
         Self {
@@ -105,14 +105,18 @@ fn lease(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Lease> {
         });
         fields.finish(complaints);
         let length = length("lease", bounds, renewed?, complaints)?;
-        return own_multiple(node, length, complaints)
+        return reject_lease_multiple(node, length, complaints)
             .map(|length| Lease { length, renewed: true });
     }
     let length = length("lease", bounds, node, complaints)?;
-    own_multiple(node, length, complaints).map(|length| Lease { length, renewed: false })
+    reject_lease_multiple(node, length, complaints).map(|length| Lease { length, renewed: false })
 }
 
-fn own_multiple(node: &Node, length: Length, complaints: &mut Vec<Complaint>) -> Option<Length> {
+fn reject_lease_multiple(
+    node: &Node,
+    length: Length,
+    complaints: &mut Vec<Complaint>,
+) -> Option<Length> {
     if matches!(length, Length::Leases(_)) {
         complaints.push(
             Complaint::at(node.place, "the lease cannot be a multiple of itself")

@@ -12,24 +12,24 @@ use crate::scenario::syntax::fields::{Placed, left_out};
 use crate::scenario::syntax::values::scalar;
 use crate::scenario::syntax::yaml::{Node, Pair, Shape};
 
-/// An entry of a catalogue that the scenario wants, with its options.
+/// A catalogue entry that the scenario selects, with its options.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Wanted {
     /// Its name, which the catalogue has.
     pub name: &'static str,
-    /// Where the name stands.
+    /// The position of the name.
     pub place: Place,
-    /// Its option block without what belongs to the lock; `None` if it has none.
+    /// Its option block without the lock's keys; `None` if it has no block.
     pub options: Option<Node>,
-    /// What it overrides of the lock.
+    /// The lock settings that it overrides.
     pub overrides: Overrides,
-    /// The servers that it is to live on, if a strategy says so.
+    /// The backend that a strategy selects with `backend`, if any.
     pub home: Option<Placed<BackendKind>>,
-    /// The whole block as it stands in the file.
+    /// The whole block as written.
     pub written: Option<Node>,
 }
 
-/// One item of an axis: a name, and what stands behind its colon.
+/// One item of an axis: a name and its option block, if any.
 pub(super) struct Item<'n> {
     pub(super) name: &'n str,
     pub(super) place: Place,
@@ -77,12 +77,12 @@ pub fn wanted(
     all
 }
 
-/// The callers of the list `node`.
+/// Reads the `callers` axis (client behaviour).
 pub fn callers(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Placed<Caller>> {
     named("caller", Caller::ALL.map(|caller| (caller.name(), caller)).as_slice(), node, complaints)
 }
 
-/// The guards of the list `node`.
+/// Reads the `guards` axis (resource-side protection).
 pub fn guards(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Placed<Guard>> {
     named("guard", Guard::ALL.map(|guard| (guard.name(), guard)).as_slice(), node, complaints)
 }
@@ -126,7 +126,7 @@ pub(super) fn unknown(what: &str, item: &Item<'_>, known: &[&str]) -> Complaint 
     Complaint::at(item.place, format!("unknown {what} `{}`", item.name)).suggest(meant, known)
 }
 
-/// The items of an axis: `- name` or `- name: {options}`. A single name may stand without a list.
+/// The items of an axis: `- name` or `- name: {options}`.
 pub(super) fn items<'n>(
     what: &str,
     node: &'n Node,

@@ -1,4 +1,4 @@
-//! The axis `faults`: what is broken meanwhile, as the scenario says it.
+//! Reads the `faults` axis.
 
 use std::time::Duration;
 
@@ -13,49 +13,49 @@ use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, Length, choice, length, parse_length, scalar};
 use crate::scenario::syntax::yaml::{Node, Shape};
 
-/// The name of the point of the axis at which nothing is broken.
+/// The name of the axis value that injects no fault.
 pub const NONE: &str = "none";
 
-/// When the first injection is due if the scenario does not say.
+/// The default time of the first injection.
 const AT: Length = Length::Fixed(Duration::from_secs(1));
 
-/// The shortest time that can be told from none.
+/// The bounds of durations that must not be zero.
 const SHORTEST: Bounds = Bounds::from(Duration::from_millis(1));
 
-/// A point of the axis.
+/// One value of the axis: a set of faults that are injected concurrently.
 #[derive(Debug, Clone)]
 pub struct FaultAt {
     /// The name used in scenarios and results.
     pub name: String,
-    /// What is broken, side by side; empty for nothing.
+    /// The faults; empty for `none`.
     pub wanted: Vec<WantedFault>,
-    /// Where its name stands.
+    /// The position of its name.
     pub place: Place,
-    /// Its block as it stands in the file, or the whole list of several.
+    /// Its block as written, or the whole list if it combines several faults.
     pub written: Option<Node>,
 }
 
-/// What is broken, and when.
+/// One fault and its schedule, with multiples of the lease or work not yet resolved.
 #[derive(Debug, Clone)]
 pub struct WantedFault {
-    /// Its entry.
+    /// Its catalogue entry.
     pub entry: &'static Entry,
-    /// From the begin of the measured window to the first injection.
+    /// The first injection, as an offset into the measured window.
     pub at: Length,
-    /// How long an injection lasts; `None` for a fault that does not last.
+    /// How long an injection lasts; `None` for an instantaneous fault.
     pub lasts: Option<Lasting>,
-    /// From one injection to the next, if there is more than one.
+    /// The interval between injections, if it repeats.
     pub every: Option<Length>,
-    /// The point of a caller at which it strikes.
+    /// The injection point that it waits for a client to reach.
     pub point: Option<Point>,
-    /// What stands behind its other options, in the order of its entry.
+    /// The values of its other options, in the order of its catalogue entry.
     pub settings: Vec<(&'static str, WantedSetting)>,
 }
 
 /// How long an injection lasts.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Lasting {
-    /// So long.
+    /// For this duration.
     For(Length),
     /// Until the measured window ends.
     Rest,
@@ -63,17 +63,17 @@ pub enum Lasting {
     Auto,
 }
 
-/// What the scenario says behind an option, or would say if it left it out.
+/// The value of a fault option, from the scenario or the default.
 #[derive(Debug, Clone, PartialEq)]
 pub enum WantedSetting {
-    /// A word.
+    /// A keyword or other text.
     Word(String),
-    /// A time.
+    /// A duration, or a multiple of the lease or of the work.
     Length(Length),
 }
 
 impl WantedFault {
-    /// The word behind the option `name`, if it has such an option.
+    /// The value of the text option `name`, if it has such an option.
     pub fn word(&self, name: &str) -> Option<&str> {
         self.settings.iter().find_map(|(option, setting)| match setting {
             WantedSetting::Word(word) if *option == name => Some(word.as_str()),
@@ -83,12 +83,12 @@ impl WantedFault {
 }
 
 impl FaultAt {
-    /// Nothing is broken; said at `place`.
+    /// The value `none`, located at `place`.
     pub fn none(place: Place) -> Self {
         Self { name: NONE.to_owned(), wanted: Vec::new(), place, written: None }
     }
 
-    /// What makes it different from another.
+    /// A key for detecting duplicate values; it ignores position and spelling.
     pub fn essence(&self) -> impl PartialEq + use<> {
         let all = |it: &WantedFault| {
             (it.entry.name, it.at, it.lasts, it.every, it.point, it.settings.clone())
@@ -97,17 +97,17 @@ impl FaultAt {
     }
 }
 
-/// The name of faults that are injected side by side: all of theirs.
+/// The name of a combination of faults: their names joined by `+`, or `none` if there are none.
 pub fn name_of<'n>(names: impl Iterator<Item = &'n str>) -> String {
     let names: Vec<&str> = names.collect();
     if names.is_empty() { NONE.to_owned() } else { names.join("+") }
 }
 
-/// The faults of the list `node`: each a name with its block, or a list of such that are injected side by side.
+/// Reads the list `node`. Each item is a name with its block, or a nested list of faults to inject concurrently.
 pub fn faults(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<FaultAt> {
     let points = match &node.shape {
         Shape::List(points) if !points.is_empty() => points.as_slice(),
-        // It says what is wrong with anything else.
+        // `items` reports the error for any other shape.
         _ => {
             return items("fault", node, complaints)
                 .iter()
@@ -118,13 +118,13 @@ pub fn faults(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<FaultAt> {
     points.iter().filter_map(|point| fault_at(point, complaints)).collect()
 }
 
-/// One point of the axis.
+/// Reads one value of the axis.
 fn fault_at(node: &Node, complaints: &mut Vec<Complaint>) -> Option<FaultAt> {
     if matches!(node.shape, Shape::List(_)) {
         let items = items("fault", node, complaints);
         let wanted: Vec<_> = items.iter().filter_map(|it| wanted(it, complaints)).collect();
         let name = name_of(wanted.iter().map(|it| it.entry.name));
-        // Whatever is wrong with one of them has been said.
+        // `wanted` has already reported the error of any fault that it dropped.
         let whole = wanted.len() == items.len() && !wanted.is_empty();
         return whole.then(|| FaultAt {
             name,
@@ -142,8 +142,8 @@ fn fault_at(node: &Node, complaints: &mut Vec<Complaint>) -> Option<FaultAt> {
     Some(FaultAt { name, wanted: vec![wanted], place, written })
 }
 
-/// How long an injection of `entry` lasts if the scenario does not say.
-fn usual(entry: &Entry) -> Option<Lasting> {
+/// The default duration of an injection of `entry`.
+fn default_duration(entry: &Entry) -> Option<Lasting> {
     match entry.lasts? {
         REST => Some(Lasting::Rest),
         AUTO => Some(Lasting::Auto),
@@ -176,11 +176,11 @@ fn wanted(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedFaul
         complaints.push(unknown("fault", item, &known));
         return None;
     };
-    let settings = entry.options.iter().map(|option| (option.name, unsaid(option)));
+    let settings = entry.options.iter().map(|option| (option.name, default_setting(option)));
     let mut wanted = WantedFault {
         entry,
         at: AT,
-        lasts: usual(entry),
+        lasts: default_duration(entry),
         every: None,
         point: None,
         settings: settings.collect(),
@@ -204,21 +204,20 @@ fn wanted(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedFaul
         let points = Point::ALL.map(|point| (point.name(), point));
         wanted.point = Some(choice("point", &points, node, complaints)?);
     }
-    let mut said = Vec::new();
+    let mut explicit = Vec::new();
     for (option, (name, setting)) in entry.options.iter().zip(&mut wanted.settings) {
         let Some(node) = fields.take(name) else { continue };
-        *setting = setting_behind(option, node, complaints)?;
-        said.push((option, node.place));
+        *setting = read_setting(option, node, complaints)?;
+        explicit.push((option, node.place));
     }
     fields.finish(complaints);
-    for (option, place) in said {
-        complaints.extend(alone(&wanted, option, place));
+    for (option, place) in explicit {
+        complaints.extend(unmet_requirement(&wanted, option, place));
     }
     Some(wanted)
 }
 
-/// What `option` is if the scenario does not say.
-fn unsaid(option: &FaultOption) -> WantedSetting {
+fn default_setting(option: &FaultOption) -> WantedSetting {
     match option.takes {
         Takes::Word(_) | Takes::Text => WantedSetting::Word(option.default.to_owned()),
         Takes::Length => {
@@ -228,7 +227,7 @@ fn unsaid(option: &FaultOption) -> WantedSetting {
     }
 }
 
-fn setting_behind(
+fn read_setting(
     option: &FaultOption,
     node: &Node,
     complaints: &mut Vec<Complaint>,
@@ -247,8 +246,12 @@ fn setting_behind(
     }
 }
 
-/// The complaint that `option` means nothing beside the others, if it does not.
-fn alone(wanted: &WantedFault, option: &FaultOption, place: Place) -> Option<Complaint> {
+/// Returns a validation error if `option` requires another option to have a value that it does not have.
+fn unmet_requirement(
+    wanted: &WantedFault,
+    option: &FaultOption,
+    place: Place,
+) -> Option<Complaint> {
     let (other, word) = option.goes_with?;
     (wanted.word(other) != Some(word)).then(|| {
         Complaint::at(place, format!("{} requires {other}: {word}", option.name))

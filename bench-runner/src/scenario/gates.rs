@@ -1,4 +1,4 @@
-//! `gates`: rules, one per line, and blocks that set a run against a base.
+//! Reads `gates`: threshold rules, one per line, and blocks that compare a run with a base.
 
 use results::comparison::gated;
 
@@ -7,7 +7,7 @@ use crate::scenario::syntax::fields::{Fields, Placed};
 use crate::scenario::syntax::values::scalar;
 use crate::scenario::syntax::yaml::{Node, Shape};
 
-/// The rules in the list `node`. A block becomes one rule for violations and one for each of its figures.
+/// The rules in the list `node`. A block becomes one rule for violations and one for each of its metrics.
 pub fn read_gates(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Placed<String>> {
     let Shape::List(items) = &node.shape else {
         complaints.push(

@@ -1,4 +1,4 @@
-//! The axis `load`: when operations are due, as the scenario says it.
+//! Reads the `load` axis.
 
 use std::time::Duration;
 
@@ -9,17 +9,17 @@ use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, Length, choice, duration, factor, length, rate};
 use crate::scenario::syntax::yaml::{Node, Shape};
 
-/// When operations are due, as the scenario says it.
+/// An arrival pattern, with multiples of the lease or work not yet resolved.
 #[derive(Debug, Clone, PartialEq)]
 pub enum WantedLoad {
-    /// The next when the last has ended.
+    /// Closed-loop load: a worker starts its next operation after the previous one ends.
     Closed {
-        /// Time between two operations of a worker.
+        /// Think time between two operations of a worker.
         think: Length,
-        /// How far single times lie from it.
+        /// The distribution of think times.
         spread: Spread,
     },
-    /// By a schedule, which depends on nothing else.
+    /// Open-loop load, which has no multiples to resolve.
     Scheduled(Load),
 }
 
@@ -38,21 +38,21 @@ impl WantedLoad {
 pub struct LoadAt {
     /// The load.
     pub value: WantedLoad,
-    /// Where its name stands.
+    /// The position of its name.
     pub place: Place,
-    /// Its block as it stands in the file.
+    /// Its block as written.
     pub written: Option<Node>,
 }
 
 impl LoadAt {
-    /// Workers that do not think; said at `place`.
+    /// A closed-loop load without think time, located at `place`.
     pub const fn closed(place: Place) -> Self {
         let think = Length::Fixed(Duration::ZERO);
         Self { value: WantedLoad::Closed { think, spread: Spread::None }, place, written: None }
     }
 }
 
-/// The loads and what each of them looks like.
+/// The name of each load, with an example for error messages.
 const LOADS: [(&str, &str); 5] = [
     ("closed", "closed: { think: 5ms }"),
     ("constant", "constant: { rate: 800/s }"),
@@ -61,11 +61,10 @@ const LOADS: [(&str, &str); 5] = [
     ("steps", "steps: { rates: [500/s, 1000/s, 2000/s], each: 5s }"),
 ];
 
-/// The shortest piece of a schedule.
+/// The bounds on the duration of a spike or a step.
 const SHORTEST: Bounds = Bounds::from(Duration::from_millis(1));
 
-/// Most steps of a load.
-const MOST_STEPS: usize = 100;
+const MAX_STEPS: usize = 100;
 
 /// The loads of the list `node`.
 pub fn loads(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<LoadAt> {
@@ -78,7 +77,7 @@ pub fn loads(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<LoadAt> {
             "spike" => spike(&item, complaints),
             "steps" => steps(&item, complaints),
             _ => {
-                complaints.push(strange(&item));
+                complaints.push(unknown_load(&item));
                 None
             }
         };
@@ -88,7 +87,7 @@ pub fn loads(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<LoadAt> {
     all
 }
 
-fn strange(item: &Item<'_>) -> Complaint {
+fn unknown_load(item: &Item<'_>) -> Complaint {
     if item.name == "poisson" {
         return Complaint::at(item.place, "poisson is an arrival distribution, not a load")
             .remedy("write constant: { rate: 800/s, arrivals: poisson }");
@@ -123,7 +122,7 @@ fn closed(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedLoad
 
 fn constant(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedLoad> {
     let (mut fields, arrivals) = open(item, "constant", complaints)?;
-    let asked = wanted(&mut fields, item, "rate");
+    let asked = required(&mut fields, item, "rate");
     fields.finish(complaints);
     let rate = rate("rate", asked?, complaints)?;
     Some(WantedLoad::Scheduled(Load::Constant { rate, arrivals: arrivals? }))
@@ -131,8 +130,8 @@ fn constant(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedLo
 
 fn ramp(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedLoad> {
     let (mut fields, arrivals) = open(item, "ramp", complaints)?;
-    let from = wanted(&mut fields, item, "from");
-    let to = wanted(&mut fields, item, "to");
+    let from = required(&mut fields, item, "from");
+    let to = required(&mut fields, item, "to");
     fields.finish(complaints);
     let from = from.and_then(|node| rate("from", node, complaints));
     let to = to.and_then(|node| rate("to", node, complaints));
@@ -141,12 +140,12 @@ fn ramp(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedLoad> 
 
 fn spike(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedLoad> {
     let (mut fields, arrivals) = open(item, "spike", complaints)?;
-    let base = wanted(&mut fields, item, "base").and_then(|node| rate("base", node, complaints));
+    let base = required(&mut fields, item, "base").and_then(|node| rate("base", node, complaints));
     let peak = peak(&mut fields, item, base, complaints);
     let at = fields.take("at").map_or(Some(Duration::ZERO), |node| {
         duration("at", Bounds::from(Duration::ZERO), node, complaints)
     });
-    let lasts = wanted(&mut fields, item, "for")
+    let lasts = required(&mut fields, item, "for")
         .and_then(|node| duration("for", SHORTEST, node, complaints));
     fields.finish(complaints);
     Some(WantedLoad::Scheduled(Load::Spike {
@@ -158,7 +157,7 @@ fn spike(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedLoad>
     }))
 }
 
-/// How high a spike is: said outright, or as a multiple of `base`.
+/// The peak rate of a spike, given directly or as a multiple of `base`.
 fn peak(
     fields: &mut Fields<'_>,
     item: &Item<'_>,
@@ -194,8 +193,8 @@ fn peak(
 
 fn steps(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedLoad> {
     let (mut fields, arrivals) = open(item, "steps", complaints)?;
-    let asked = wanted(&mut fields, item, "rates");
-    let each = wanted(&mut fields, item, "each")
+    let asked = required(&mut fields, item, "rates");
+    let each = required(&mut fields, item, "each")
         .and_then(|node| duration("each", SHORTEST, node, complaints));
     fields.finish(complaints);
     let rates = rates(asked?, complaints)?;
@@ -210,17 +209,17 @@ fn rates(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Vec<f64>> {
         );
         return None;
     };
-    if !(1..=MOST_STEPS).contains(&nodes.len()) {
+    if !(1..=MAX_STEPS).contains(&nodes.len()) {
         complaints.push(
             Complaint::at(node.place, format!("{} steps", nodes.len()))
-                .remedy(format!("it must be from 1 to {MOST_STEPS}")),
+                .remedy(format!("it must be from 1 to {MAX_STEPS}")),
         );
         return None;
     }
     nodes.iter().map(|node| rate("a rate", node, complaints)).collect()
 }
 
-/// The block of a load that has a schedule, and how its arrivals are spread.
+/// Opens the block of an open-loop load, and reads its arrival distribution.
 fn open<'n>(
     item: &Item<'n>,
     what: &'static str,
@@ -241,8 +240,8 @@ fn open<'n>(
     Some((fields, arrivals))
 }
 
-/// The value of a key that must be there.
-fn wanted<'n>(fields: &mut Fields<'n>, item: &Item<'_>, key: &'static str) -> Option<&'n Node> {
+/// The value of a required key.
+fn required<'n>(fields: &mut Fields<'n>, item: &Item<'_>, key: &'static str) -> Option<&'n Node> {
     fields.need(key, || missing(item, key))
 }
 

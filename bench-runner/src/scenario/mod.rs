@@ -1,4 +1,4 @@
-//! The scenario: the YAML as its author wrote it, read with every default beside it.
+//! Reads a scenario from YAML and fills in the defaults.
 
 pub mod asked;
 pub mod axes;
@@ -52,34 +52,34 @@ use neighbours::read_neighbour;
 use network::read_network;
 use versions::{Swept, Tree, versions};
 
-/// A scenario, as far as it could be read; what could not is among its complaints.
+/// A scenario, as far as it could be read. Validation errors are collected in `complaints`.
 #[derive(Debug, Clone)]
 pub struct Scenario {
     /// The text it was read from.
     pub source: Source,
-    /// What is wrong with it so far.
+    /// The validation errors found so far.
     pub complaints: Vec<Complaint>,
     /// Its name.
     pub name: Option<Placed<String>>,
     /// Seed of every random choice; 1 if left out.
     pub seed: u64,
-    /// Axis.
+    /// The `strategies` axis.
     pub strategies: Vec<Wanted>,
-    /// Axis.
+    /// The `workloads` axis.
     pub workloads: Vec<Wanted>,
-    /// Axis; `closed` if left out.
+    /// The `load` axis; `closed` by default.
     pub loads: Vec<LoadAt>,
-    /// Axis; `naive` if left out.
+    /// The client behaviour axis; `naive` by default.
     pub callers: Vec<Placed<Caller>>,
-    /// Axis; `none` if left out.
+    /// The resource-side protection axis; `none` by default.
     pub guards: Vec<Placed<Guard>>,
-    /// Axis; `none` if left out.
+    /// The `faults` axis; `none` by default.
     pub faults: Vec<FaultAt>,
-    /// Who asks; 2 instances of 8 workers if left out.
+    /// The clients that contend for the lock; 2 instances of 8 workers by default.
     pub clients: Clients,
-    /// How the lock is asked for; a fixed lease of 2 s and a patience of 500 ms if left out.
+    /// The lock settings; a fixed lease of 2 s and an acquire timeout of 500 ms by default.
     pub lock: Overrides,
-    /// How far away the servers are; as far as they really are if left out.
+    /// Added network latency; none by default.
     pub network: Option<Network>,
     /// Time before the measured window; 1 s if left out.
     pub warmup: Duration,
@@ -89,11 +89,11 @@ pub struct Scenario {
     pub measure: Duration,
     /// Repetitions of each cell; if left out, 3, or as many as its gates need.
     pub trials: Option<u32>,
-    /// Repetitions of each cell with a fault; as many as of the others if left out.
+    /// Repetitions of each cell with a fault; `trials` by default.
     pub repeat: Option<u32>,
     /// Whether the controls run; they do if left out.
     pub controls: bool,
-    /// Service level.
+    /// The response time limit of the SLO.
     pub slo_response: Option<Duration>,
     /// The percentile at which a capacity search applies it, if not p99.
     pub slo_percentile: Option<&'static str>,
@@ -101,46 +101,43 @@ pub struct Scenario {
     pub neighbour: Option<Neighbour>,
     /// Prefix of every key; `lockbench` if left out.
     pub prefix: String,
-    /// What remains of histories; all if left out.
+    /// Which histories to keep; all by default.
     pub keep: Keep,
-    /// Where the servers are; managed if left out.
+    /// The servers to use; managed by default.
     pub backends: WantedBackends,
-    /// The rules; `None` if left out.
+    /// The gate rules; `None` if left out.
     pub gates: Option<Vec<Placed<String>>>,
-    /// The same scenario with each variant and each swept value in its place; empty without `variants` and `sweep`. If
-    /// there are any, they are what is run.
+    /// One scenario for each combination of variant and swept values; empty without `variants` and `sweep`. If there
+    /// are any, they run instead of this one.
     pub versions: Vec<Version>,
-    /// `variants` and `sweep` as they stand in the file.
+    /// `variants` and `sweep` as written.
     pub varied: Vec<Pair>,
 }
 
-/// A scenario with something else in its place.
+/// A scenario with one variant and one combination of swept values applied.
 #[derive(Debug, Clone)]
 pub struct Version {
     /// Name of its variant.
     pub variant: Option<String>,
-    /// What is swept.
+    /// The swept values.
     pub swept: Vec<Swept>,
-    /// What it says.
+    /// The resulting scenario.
     pub scenario: Scenario,
 }
 
-/// The lease if nothing is said.
+/// The default lease.
 pub const DEFAULT_LEASE: Lease =
     Lease { length: Length::Fixed(Duration::from_secs(2)), renewed: false };
-/// The patience if nothing is said.
+/// The default acquire timeout.
 pub const DEFAULT_PATIENCE: Length = Length::Fixed(Duration::from_millis(500));
-/// The trials if nothing is said and no gate needs more.
+/// The default number of trials, unless a gate needs more.
 pub const DEFAULT_TRIALS: u32 = 3;
-/// The gate if nothing is said.
+/// The default gate.
 pub const DEFAULT_GATE: &str = "violations == 0 where fault == none";
 
 impl Scenario {
-    /// Reads the scenario in the file `path`. A file that is no scenario is one with complaints.
-    ///
-    /// # Errors
-    ///
-    /// The file cannot be read at all.
+    /// Reads the scenario in the file `path`. Fails only if the file cannot be read; invalid content is reported in
+    /// `complaints`.
     pub fn open(path: &Path, environment: Environment<'_>) -> anyhow::Result<Self> {
         let file = path.display().to_string();
         let mut bytes = Vec::new();
@@ -152,7 +149,7 @@ impl Scenario {
                     .with_context(|| format!("could not open the scenario {file}"))?,
             )
         };
-        // One byte more than is allowed tells a long file from a longest one, and /dev/zero from both.
+        // Reading one byte beyond the limit detects an oversized file, and bounds the read of `/dev/zero`.
         let limit = yaml::MAX_BYTES as u64 + 1;
         handle
             .take(limit)
@@ -167,7 +164,7 @@ impl Scenario {
         })
     }
 
-    /// Reads the scenario in `text`; `file` is its name in complaints.
+    /// Reads the scenario in `text`; `file` is its name in validation errors.
     pub fn parse(file: &str, text: &str, environment: Environment<'_>) -> Self {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let mut scenario = Self::empty(file, text);
@@ -187,7 +184,7 @@ impl Scenario {
         scenario
     }
 
-    /// Reads the tree of a file: as it is, or once per version.
+    /// Reads the YAML tree, and then each of its versions, if it has any.
     fn read(&mut self, root: &Node, environment: Environment<'_>, complaints: &mut Vec<Complaint>) {
         let before = complaints.len();
         let trees = versions(root, complaints);
@@ -196,7 +193,8 @@ impl Scenario {
         if trees.is_empty() {
             complaints.append(&mut own);
         }
-        // Without a sound list of versions their complaints would be about what nobody wrote.
+        // Skip the versions if `variants` or `sweep` is invalid: their errors would refer to text that the user never
+        // wrote.
         for Tree { variant, swept, root } in if complaints.len() == before { trees } else { vec![] }
         {
             let mut scenario = Self::empty(&self.source.file, "");

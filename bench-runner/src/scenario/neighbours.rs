@@ -1,4 +1,4 @@
-//! Reads how the lock's server is probed beside the load.
+//! Reads `neighbour`: the probe that runs against the lock server alongside the load.
 
 use std::time::Duration;
 
@@ -8,9 +8,9 @@ use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, duration, rate};
 use crate::scenario::syntax::yaml::Node;
 
-/// Shorter than this there is nothing to see.
+/// A shorter baseline has too few samples.
 const SHORTEST: Duration = Duration::from_millis(100);
-/// Longer than this nobody waits for a trial.
+/// A longer baseline would delay each trial unreasonably.
 const LONGEST: Duration = Duration::from_hours(1);
 
 /// The block `neighbour`.

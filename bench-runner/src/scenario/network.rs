@@ -1,4 +1,4 @@
-//! The block `network`: how far away the servers are made to be.
+//! Reads the block `network`, which adds latency.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, duration, show};
 use crate::scenario::syntax::yaml::Node;
 
-/// Below this the cost of the proxy itself would be most of it; above it connecting alone takes seconds.
+/// Below the minimum, the proxy's own overhead dominates; above the maximum, connecting alone takes seconds.
 const RTT: Bounds = Bounds { min: Duration::from_micros(100), max: Duration::from_millis(250) };
 
 /// More would come close to the election timeouts of managed servers.

@@ -8,7 +8,7 @@ use crate::scenario::syntax::diagnostic::{Complaint, Place};
 use crate::scenario::syntax::values::{Length, parse_length, show};
 use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
 
-/// What multiples in an option block are multiples of; `None` where that is not known.
+/// The reference durations for multiples such as `2x lease`; `None` where unknown.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Yardsticks {
     /// The lease of the cell.
@@ -18,7 +18,7 @@ pub struct Yardsticks {
 }
 
 impl Yardsticks {
-    /// How long `length` is; the error names what is not known here.
+    /// Converts `length` to a duration. Fails if its reference duration is unknown or the result is out of range.
     pub fn resolve(self, length: Length) -> Result<Duration, &'static str> {
         let (factor, base) = match length {
             Length::Fixed(duration) => return Ok(duration),
@@ -34,7 +34,7 @@ impl Yardsticks {
     }
 }
 
-/// The JSON of `node`, with multiples resolved by `yardsticks`. Bad scalars become complaints and are left out.
+/// The JSON of `node`, with multiples resolved by `yardsticks`. Invalid scalars are reported and omitted.
 pub fn to_json(node: &Node, yardsticks: Yardsticks, complaints: &mut Vec<Complaint>) -> Value {
     match &node.shape {
         _ if node.is_empty() => Value::Null,
@@ -53,7 +53,7 @@ pub fn to_json(node: &Node, yardsticks: Yardsticks, complaints: &mut Vec<Complai
             for pair in pairs {
                 let before = complaints.len();
                 let value = to_json(&pair.value, yardsticks, complaints);
-                // A scalar that was complained about is not complained about a second time.
+                // Omit an invalid scalar, so that it is not reported twice.
                 if complaints.len() == before || matches!(pair.value.shape, Shape::Map(_)) {
                     map.insert(pair.key.clone(), value);
                 }
@@ -114,7 +114,7 @@ fn word(scalar: &Scalar, yardsticks: Yardsticks) -> Result<Value, (String, Strin
     }
 }
 
-/// Where in `node` the dotted `path` stands: the value, or the nearest block above it.
+/// The position of the value at the dotted `path` in `node`, or else of the nearest enclosing block.
 pub fn find(node: &Node, path: &str) -> Place {
     let mut node = node;
     let mut place = node.place;
@@ -143,7 +143,7 @@ pub fn find(node: &Node, path: &str) -> Place {
     place
 }
 
-/// Where the key stands that ends the dotted `path`, if it is a key of a block.
+/// The position of the last key of the dotted `path`, if it is a key of a block.
 pub fn find_key(node: &Node, path: &str) -> Option<Place> {
     let (parent, key) = path.rsplit_once('.').unwrap_or(("", path));
     let mut node = node;
@@ -154,7 +154,7 @@ pub fn find_key(node: &Node, path: &str) -> Option<Place> {
     pairs.iter().find(|pair| pair.key == key).map(|pair| pair.place)
 }
 
-/// Takes what stands at the dotted `path` out of `value`; whether there was something.
+/// Removes the value at the dotted `path` from `value`, and returns whether there was one.
 pub fn remove(value: &mut Value, path: &str) -> bool {
     let (step, rest) = path.split_once('.').unwrap_or((path, ""));
     let Value::Object(map) = value else { return false };
@@ -163,14 +163,13 @@ pub fn remove(value: &mut Value, path: &str) -> bool {
     }
     match map.get_mut(step) {
         Some(inner @ Value::Object(_)) => remove(inner, rest),
-        // Inside a list or a scalar there is nothing to take out but the whole.
+        // A list or a scalar can only be removed whole.
         Some(_) => map.shift_remove(step).is_some(),
         None => false,
     }
 }
 
-/// Whether something that stands in `node` at the dotted `path`, or in the block there, is missing in `value`, which was made
-/// of it.
+/// Whether `value`, the JSON made from `node`, lacks any key that `node` has on or below the dotted `path`.
 pub fn lacks(node: &Node, value: &Value, path: &str) -> bool {
     let (step, rest) = path.split_once('.').unwrap_or((path, ""));
     let Shape::Map(pairs) = &node.shape else { return false };
@@ -187,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_coerced_in_silence() {
+    fn ambiguous_scalars_are_rejected() {
         for text in ["yes", "No", "on", "010", "0x1f", "0o17", "1e3", "TRUE", ".inf"] {
             assert!(plain(text).is_err(), "{text}");
         }

@@ -94,7 +94,7 @@ fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
         }));
     }
     if axis == "faults" {
-        // Several side by side.
+        // A nested list of concurrent faults.
         forms.push(json!({ "type": "array", "items": { "anyOf": forms.clone() } }));
     }
     json!({ "anyOf": forms })
@@ -120,7 +120,8 @@ fn fault_block(entry: &Entry) -> Value {
     json!({ "type": "object", "properties": properties, "additionalProperties": false })
 }
 
-/// The option block of an entry as part of a larger schema: its definitions move up, its references follow.
+/// Prepares the option schema of an entry for embedding: moves its definitions to `definitions` and rewrites its
+/// references.
 fn embed(name: &str, mut block: Value, lock: bool, definitions: &mut Map<String, Value>) -> Value {
     let Some(map) = block.as_object_mut() else { return json!({}) };
     map.shift_remove("$schema");

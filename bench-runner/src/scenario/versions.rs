@@ -1,15 +1,15 @@
-//! `variants` and `sweep`: the scenario several times over, each time with something else in its place.
+//! Expands `variants` and `sweep` into versions of the scenario.
 //!
-//! What stands there is put into the tree of the file, which is then read like any other. Every value keeps its own
-//! place, so a complaint about it points to where it was written.
+//! Each override is applied to the YAML tree, which is then read like any other. Every value keeps its position, so a
+//! validation error points to where it was written.
 
 use crate::scenario::asked::canonical;
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
 use crate::scenario::syntax::values::{alike, scalar};
 use crate::scenario::syntax::yaml::{Node, Pair, Scalar, Shape};
 
-/// What may differ between versions; everything else holds for the whole run.
-const FREE: [&str; 10] = [
+/// The keys that may differ between versions; all others apply to the whole run.
+const VARIABLE_KEYS: [&str; 10] = [
     "strategies",
     "workloads",
     "load",
@@ -23,22 +23,21 @@ const FREE: [&str; 10] = [
 ];
 /// Lists whose items are found by name.
 const NAMED: [&str; 3] = ["strategies", "workloads", "load"];
-/// Most versions of a scenario.
-const MOST: usize = 500;
-/// Longest name of a variant.
-const NAME: usize = 40;
+/// The limit on the versions of one scenario.
+const MAX_VERSIONS: usize = 500;
+const MAX_NAME_LEN: usize = 40;
 
-/// A value that a version puts in the place of another.
+/// The value of one swept path in a version.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Swept {
     /// Dotted path from the top.
     pub path: String,
-    /// The value as it stands in the file.
+    /// The value as written.
     pub value: String,
 }
 
 impl Swept {
-    /// The entry of a named list that it belongs to, with the name of the list; `None` if it belongs to all cells.
+    /// The list and the name of the entry that it applies to; `None` if it applies to all cells.
     pub fn entry(&self) -> Option<(&str, &str)> {
         let (list, rest) = self.path.split_once('.')?;
         let name = rest.split('.').next()?;
@@ -51,13 +50,13 @@ impl Swept {
 pub struct Tree {
     /// Name of its variant.
     pub variant: Option<String>,
-    /// What is swept, in the order of the file.
+    /// The swept values, in file order.
     pub swept: Vec<Swept>,
     /// The scenario, without `variants` and `sweep`.
     pub root: Node,
 }
 
-/// One value of a dimension: what it puts where.
+/// One value of a dimension.
 #[derive(Clone)]
 struct Choice {
     text: String,
@@ -86,11 +85,11 @@ pub fn versions(root: &Node, complaints: &mut Vec<Complaint>) -> Vec<Tree> {
         None => vec![Tree { variant: None, swept: Vec::new(), root: base }],
     };
     for dimension in sweep.map_or_else(Vec::new, |node| dimensions(node, complaints)) {
-        if trees.len().saturating_mul(dimension.choices.len()) > MOST {
+        if trees.len().saturating_mul(dimension.choices.len()) > MAX_VERSIONS {
             complaints.push(
                 Complaint::at(
                     dimension.place,
-                    format!("more than {MOST} versions of the scenario"),
+                    format!("more than {MAX_VERSIONS} versions of the scenario"),
                 )
                 .remedy("sweep fewer values, or split the scenario"),
             );
@@ -104,7 +103,7 @@ pub fn versions(root: &Node, complaints: &mut Vec<Complaint>) -> Vec<Tree> {
 /// The versions that `variants` names.
 fn named(base: &Node, node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Tree> {
     let Shape::Map(pairs) = &node.shape else {
-        complaints.push(no_block(node, "variants"));
+        complaints.push(not_a_mapping(node, "variants"));
         return Vec::new();
     };
     if pairs.is_empty() {
@@ -117,17 +116,17 @@ fn named(base: &Node, node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Tree>
     for pair in pairs {
         complaints.extend(bad_name(pair));
         let mut root = base.clone();
-        // A variant that changes nothing is the one that the others are compared with.
+        // An empty variant is valid: it serves as the base for comparisons.
         if !pair.value.is_empty() {
             let Shape::Map(changes) = &pair.value.shape else {
-                complaints.push(no_block(&pair.value, "a variant"));
+                complaints.push(not_a_mapping(&pair.value, "a variant"));
                 continue;
             };
             complaints.extend(
                 changes
                     .iter()
                     .filter(|change| change.key != "backends")
-                    .filter_map(|change| fixed(&change.key, change.place)),
+                    .filter_map(|change| reject_run_wide_key(&change.key, change.place)),
             );
             merge(&mut root, &pair.value);
         }
@@ -136,7 +135,7 @@ fn named(base: &Node, node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Tree>
     trees
 }
 
-fn no_block(node: &Node, what: &str) -> Complaint {
+fn not_a_mapping(node: &Node, what: &str) -> Complaint {
     Complaint::at(node.place, format!("{what} must be a mapping, not {}", node.kind()))
         .remedy("see `variants` and `sweep` in docs/scenario.md")
 }
@@ -145,18 +144,18 @@ fn bad_name(pair: &Pair) -> Option<Complaint> {
     let plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     let name = pair.key.as_str();
     let good = !name.is_empty()
-        && name.len() <= NAME
+        && name.len() <= MAX_NAME_LEN
         && name.bytes().all(plain)
         && !name.starts_with('-')
         && !name.ends_with('-');
     (!good).then(|| {
         Complaint::at(pair.place, format!("`{name}` is not a valid variant name"))
-            .remedy(format!("up to {NAME} lowercase letters, digits and dashes"))
+            .remedy(format!("up to {MAX_NAME_LEN} lowercase letters, digits and dashes"))
     })
 }
 
-/// The complaint that `key` holds for the whole run, if it does. Keys that do not exist are found by who reads them.
-fn fixed(key: &str, place: Place) -> Option<Complaint> {
+/// Returns a validation error if `key` applies to the whole run. Unknown keys are reported when the version is read.
+fn reject_run_wide_key(key: &str, place: Place) -> Option<Complaint> {
     if key == "backends" {
         return Some(
             Complaint::at(place, "`backends` cannot be swept")
@@ -164,22 +163,22 @@ fn fixed(key: &str, place: Place) -> Option<Complaint> {
         );
     }
     let known = crate::scenario::syntax::reference::keys().any(|known| known.path == key);
-    (known && !FREE.contains(&key)).then(|| {
+    (known && !VARIABLE_KEYS.contains(&key)).then(|| {
         let why = "cells measured differently are not comparable";
         Complaint::at(place, format!("`{key}` applies to the whole run: {why}")).remedy(format!(
             "use separate scenarios; only these keys may vary within one: {}",
-            FREE.join(", ")
+            VARIABLE_KEYS.join(", ")
         ))
     })
 }
 
-/// Puts what stands in `changes` over `node`: blocks key by key, everything else as a whole.
+/// Merges `changes` into `node`: mappings key by key, while any other value is replaced.
 fn merge(node: &mut Node, changes: &Node) {
     let (Shape::Map(pairs), Shape::Map(over)) = (&mut node.shape, &changes.shape) else {
         *node = changes.clone();
         return;
     };
-    // Nothing that was said of one server, such as `disposable`, carries over to another.
+    // The settings of one server, such as `disposable`, must not carry over to another.
     let has = |pairs: &[Pair], key| pairs.iter().any(|pair| pair.key == key);
     let external = |pairs: &[Pair]| {
         has(pairs, "address")
@@ -202,14 +201,16 @@ fn merge(node: &mut Node, changes: &Node) {
 /// The paths of `sweep` with their values.
 fn dimensions(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Dimension> {
     let Shape::Map(pairs) = &node.shape else {
-        complaints.push(no_block(node, "sweep"));
+        complaints.push(not_a_mapping(node, "sweep"));
         return Vec::new();
     };
     pairs.iter().filter_map(|pair| dimension(pair, complaints)).collect()
 }
 
 fn dimension(pair: &Pair, complaints: &mut Vec<Complaint>) -> Option<Dimension> {
-    if let Some(complaint) = fixed(pair.key.split('.').next().unwrap_or_default(), pair.place) {
+    if let Some(complaint) =
+        reject_run_wide_key(pair.key.split('.').next().unwrap_or_default(), pair.place)
+    {
         complaints.push(complaint);
         return None;
     }
@@ -268,7 +269,7 @@ fn swept(tree: &Tree, dimension: &Dimension, complaints: &mut Vec<Complaint>) ->
     })
 }
 
-/// Puts `value` at the path `steps` below `node`, making the blocks that are not there.
+/// Sets `value` at the path `steps` below `node`, creating missing blocks.
 fn put(node: &mut Node, steps: &[&str], value: &Node, place: Place) -> Result<(), Complaint> {
     let Some((step, rest)) = steps.split_first() else {
         return match node.shape {
@@ -291,7 +292,7 @@ fn put(node: &mut Node, steps: &[&str], value: &Node, place: Place) -> Result<()
             {
                 return put(&mut pair.value, rest, value, place);
             }
-            let mut made = nothing(place);
+            let mut made = empty_node(place);
             put(&mut made, rest, value, place)?;
             pairs.push(Pair { key: (*step).to_owned(), place, value: made });
             Ok(())
@@ -302,7 +303,7 @@ fn put(node: &mut Node, steps: &[&str], value: &Node, place: Place) -> Result<()
     }
 }
 
-/// Puts `value` into every item of the list that goes by the name `step`.
+/// Sets `value` in every list item named `step`.
 fn put_in_list(
     items: &mut [Node],
     (step, rest): (&str, &[&str]),
@@ -347,7 +348,7 @@ fn put_in_item(
 ) -> Result<(), Complaint> {
     if let Shape::Scalar(Scalar { text, .. }) = &item.shape {
         let key = text.clone();
-        item.shape = Shape::Map(vec![Pair { key, place: item.place, value: nothing(place) }]);
+        item.shape = Shape::Map(vec![Pair { key, place: item.place, value: empty_node(place) }]);
     }
     match &mut item.shape {
         Shape::Map(pairs) if !pairs.is_empty() => put(&mut pairs[0].value, rest, value, place),
@@ -355,6 +356,6 @@ fn put_in_item(
     }
 }
 
-fn nothing(place: Place) -> Node {
+fn empty_node(place: Place) -> Node {
     Node { shape: Shape::Scalar(Scalar { text: String::new(), plain: true }), place }
 }

@@ -11,7 +11,7 @@ use crate::scenario::syntax::yaml::{self, Node};
 /// Looks up an environment variable.
 pub type Environment<'e> = &'e dyn Fn(&str) -> Option<String>;
 
-/// What its owner allows on a server given by address.
+/// What the owner of an external server permits.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Terms {
     /// Whether faults may be injected into it.
@@ -21,10 +21,10 @@ pub struct Terms {
 }
 
 impl Terms {
-    /// What goes without saying: nothing but load, and that only on loopback.
+    /// The default: no faults and no ceiling, which is valid only on loopback.
     pub const UNSAID: Self = Self { disposable: false, ceiling: None };
 
-    /// Complains if a server elsewhere has no ceiling.
+    /// Returns a validation error if a server that is not on loopback has no ceiling.
     pub fn complaint(&self, shown: &str, loopback: bool, place: Place) -> Option<Complaint> {
         (!loopback && self.ceiling.is_none()).then(|| {
             Complaint::at(place, format!("{shown} is not on this host and has no ceiling")).remedy(
@@ -42,7 +42,7 @@ pub enum Written<'n> {
     Address(&'n Node, Terms),
 }
 
-/// Reads the block of a backend: either managed, or an address with its terms. `form` says how to write it.
+/// Reads the block of a backend: either managed, or an address with its terms. `form` is the syntax hint for errors.
 pub fn written<'n>(
     node: &'n Node,
     form: &str,
@@ -104,13 +104,13 @@ fn ceiling(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Ceiling> {
     Some(Ceiling { operations: operations?, connections: u32::try_from(connections?).ok()? })
 }
 
-/// Where the scenario `text` says what the owner of the servers called `kind` allows.
+/// The position of the ceiling of the backend `kind` in the scenario `text`.
 pub fn place_of_terms(text: &str, kind: &str) -> Option<Place> {
     let scenario = yaml::read(text, &mut Vec::new()).ok()?;
     Some(find(&scenario, &format!("backends.{kind}.ceiling")))
 }
 
-/// `text` with every `${NAME}` and `${NAME:-default}` replaced; complaints name the variable, never a value.
+/// `text` with every `${NAME}` and `${NAME:-default}` expanded. Errors name the variable, never its value.
 pub fn expand(
     text: &str,
     place: Place,

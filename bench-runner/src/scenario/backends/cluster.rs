@@ -1,4 +1,4 @@
-//! How a Redis Cluster is started.
+//! Reads the settings of a managed Redis Cluster.
 
 use crate::plan::{ClusterBackend, Persistence, Promotion};
 use crate::scenario::backends::redis::persistence;
@@ -7,7 +7,7 @@ use crate::scenario::syntax::diagnostic::Complaint;
 use crate::scenario::syntax::values::choice;
 use crate::scenario::syntax::yaml::Node;
 
-/// What the backend is if the scenario says nothing.
+/// The default backend.
 pub const MANAGED: ClusterBackend =
     ClusterBackend::Managed { promotion: Promotion::Automatic, persistence: Persistence::None };
 

@@ -12,7 +12,7 @@ use crate::scenario::syntax::diagnostic::Complaint;
 use crate::scenario::syntax::values::scalar;
 use crate::scenario::syntax::yaml::{Node, Shape};
 
-/// Removes both keys from every managed Redis topology in `backends`, and returns what they say.
+/// Removes both keys from every managed Redis topology in `backends`, and returns their values.
 pub(super) fn extract(
     backends: &mut Node,
     environment: Environment<'_>,

@@ -1,4 +1,4 @@
-//! On which servers a lock lives, where it could live on several kinds.
+//! The `backend` option of a strategy, which selects among the backends that its lock supports.
 
 use strategies::strategy::BackendKind;
 
@@ -8,14 +8,14 @@ use crate::scenario::syntax::fields::Placed;
 use crate::scenario::syntax::values::choice;
 use crate::scenario::syntax::yaml::Pair;
 
-/// The key of a strategy that says so.
+/// The key of the option.
 pub const KEY: &str = "backend";
 
-/// The kinds on which every lock of one Redis can run.
+/// The backends on which any single-Redis lock can run.
 pub const HOMES: [BackendKind; 3] =
     [BackendKind::Redis, BackendKind::RedisReplicated, BackendKind::RedisCluster];
 
-/// What stands behind [`KEY`] among the options of a strategy.
+/// Reads the value of [`KEY`] from the options of a strategy.
 pub fn read_home(pairs: &[Pair], complaints: &mut Vec<Complaint>) -> Option<Placed<BackendKind>> {
     let pair = pairs.iter().find(|pair| pair.key == KEY)?;
     let homes: Vec<_> = catalog::under_test().map(|kind| (kind.name(), kind)).collect();

@@ -1,4 +1,4 @@
-//! Where Redis servers are: one, or the nodes of a quorum.
+//! Reads the settings of standalone Redis servers: a single one, or the nodes of a quorum.
 
 use redis::IntoConnectionInfo;
 
@@ -10,13 +10,13 @@ use crate::scenario::syntax::fields::{Fields, Placed};
 use crate::scenario::syntax::values::{choice, count};
 use crate::scenario::syntax::yaml::{Node, Shape};
 
-/// What a backend is if the scenario says nothing.
+/// The default backend.
 pub const MANAGED: RedisBackend = RedisBackend::Managed { persistence: Persistence::None };
 
-/// Nodes of a quorum if the scenario says nothing.
+/// The default number of quorum nodes.
 pub const NODES: usize = 5;
 
-/// The least and the most nodes of a quorum.
+/// The minimum and maximum number of quorum nodes.
 const NODES_RANGE: (u64, u64) = (3, 9);
 
 const FORM: &str = "write managed: { persistence: none } or address: redis://127.0.0.1:6379";
@@ -62,7 +62,7 @@ fn managed(node: &Node, complaints: &mut Vec<Complaint>) -> Option<RedisBackend>
     Some(RedisBackend::Managed { persistence: persistence? })
 }
 
-/// How servers of ours keep their data; not at all if nothing is said.
+/// Reads the persistence mode of managed servers; the default is none.
 pub fn persistence(
     fields: &mut Fields<'_>,
     complaints: &mut Vec<Complaint>,
@@ -91,7 +91,7 @@ pub fn quorum(
             let nodes = addresses(items, environment, complaints);
             let (least, most) = NODES_RANGE;
             if (least..=most).contains(&(items.len() as u64)) {
-                complaints.extend(even(items.len(), node.place));
+                complaints.extend(reject_even(items.len(), node.place));
             } else {
                 complaints.push(Complaint::at(
                     node.place,
@@ -142,19 +142,19 @@ fn addresses(
     nodes.collect()
 }
 
-/// How many nodes are started, and how.
+/// Reads the node count and the settings of a managed quorum.
 fn managed_nodes(node: &Node, complaints: &mut Vec<Complaint>) -> Option<(usize, RedisBackend)> {
     let mut fields = Fields::open(node, "managed", complaints)?;
     let nodes = fields.take("nodes").map(|node| count("nodes", NODES_RANGE, node, complaints));
     let persistence = persistence(&mut fields, complaints);
     fields.finish(complaints);
     let nodes = usize::try_from(nodes.map_or(Some(NODES as u64), |nodes| nodes)?).ok()?;
-    complaints.extend(even(nodes, node.place));
+    complaints.extend(reject_even(nodes, node.place));
     Some((nodes, RedisBackend::Managed { persistence: persistence? }))
 }
 
-/// What is wrong with an even number of nodes, if it is one.
-fn even(nodes: usize, place: Place) -> Option<Complaint> {
+/// Returns a validation error if the number of nodes is even.
+fn reject_even(nodes: usize, place: Place) -> Option<Complaint> {
     let less = nodes - 1;
     let words = format!("a quorum of {nodes} nodes tolerates no more failures than one of {less}");
     let remedy = format!("write {less} or {} nodes", nodes + 1);

@@ -1,4 +1,4 @@
-//! How many servers a replicated Redis has.
+//! Reads the settings of a managed Redis master with replicas.
 
 use crate::plan::{Persistence, ReplicatedBackend};
 use crate::scenario::backends::redis::persistence;
@@ -7,11 +7,11 @@ use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{choice, count};
 use crate::scenario::syntax::yaml::{Node, Shape};
 
-/// What the backend is if the scenario says nothing.
+/// The default backend.
 pub const MANAGED: ReplicatedBackend =
     ReplicatedBackend::Managed { replicas: 1, sentinels: 3, persistence: Persistence::None };
 
-/// The fewest and the most replicas.
+/// The minimum and maximum number of replicas.
 pub const REPLICAS: (u64, u64) = (1, 4);
 
 /// A master and its replicas.
@@ -30,7 +30,7 @@ pub fn backend(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Replicate
     Some(ReplicatedBackend::Managed { replicas, sentinels, persistence })
 }
 
-/// What is said behind `managed`.
+/// Opens the options under `managed`; the bare word `managed` has none.
 pub fn managed<'n>(
     node: &'n Node,
     backend: &'static str,

@@ -1,4 +1,4 @@
-//! Where the servers of a service are.
+//! Reads the settings of a service: a backend other than Redis.
 
 use std::collections::BTreeMap;
 
@@ -13,12 +13,12 @@ use crate::scenario::syntax::fields::{Fields, Placed};
 use crate::scenario::syntax::values::choice;
 use crate::scenario::syntax::yaml::{Node, Shape};
 
-/// What the servers of a service are if the scenario says nothing.
+/// The default backend of a service.
 const fn managed(entry: &Entry) -> ServiceBackend {
     ServiceBackend::Managed { nodes: entry.size }
 }
 
-/// What a scenario that `names` these servers says of those of a service, or what goes without saying.
+/// The backend that the scenario configures for a service in `names`, or else the managed default.
 pub fn wanted_or_managed(
     names: &BTreeMap<BackendKind, Placed<ServiceBackend>>,
     entry: &Entry,
@@ -27,7 +27,7 @@ pub fn wanted_or_managed(
     asked.map_or_else(|| managed(entry), |asked| asked.value.clone())
 }
 
-/// How to write where they are.
+/// The syntax hint for errors.
 fn form(entry: &Entry) -> String {
     format!("write managed: {{ nodes: {} }} or address: {}", entry.size, entry.example)
 }
@@ -51,7 +51,7 @@ pub fn backend(
     }
 }
 
-/// How many servers are started.
+/// Reads the node count of a managed service.
 fn managed_nodes(
     entry: &Entry,
     node: &Node,

@@ -101,9 +101,9 @@ pub(super) fn validate(product: &str, address: &ServerAddress) -> Result<(), Str
     Ok(())
 }
 
-/// Whether the port of a server is one; it may be left out.
+/// Whether the port of `host` is valid or omitted.
 fn has_good_port(host: &str) -> bool {
-    // What follows the last colon of an address in brackets is a part of it.
+    // In a bracketed IPv6 address, the last colon does not start a port.
     let port = host.rsplit_once(':').filter(|_| !host.ends_with(']'));
     port.is_none_or(|(_, port)| port.parse::<NonZeroU16>().is_ok())
 }

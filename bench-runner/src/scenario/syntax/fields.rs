@@ -1,16 +1,16 @@
-//! Reads a block of keys: each key is asked for by name, and what nobody asked for is a complaint.
+//! Reads a YAML mapping key by key. Any key that is never requested is a validation error.
 
 use results::text::nearest::nearest;
 
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
 use crate::scenario::syntax::yaml::{Node, Pair, Shape};
 
-/// A value and where it stands.
+/// A value and its position in the file.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Placed<T> {
     /// The value.
     pub value: T,
-    /// Where it stands.
+    /// Its position.
     pub place: Place,
 }
 
@@ -19,17 +19,17 @@ pub struct Fields<'n> {
     what: &'static str,
     pairs: &'n [Pair],
     asked: Vec<&'static str>,
-    /// Complaints about what is not there, with the keys that would have said it.
+    /// Errors for missing keys, each with the keys that would satisfy it.
     missing: Vec<(Vec<&'static str>, Complaint)>,
 }
 
 impl<'n> Fields<'n> {
-    /// A block in which nothing stands.
+    /// An empty block.
     pub const fn nothing(what: &'static str) -> Self {
         Self { what, pairs: &[], asked: Vec::new(), missing: Vec::new() }
     }
 
-    /// Opens `node`, which goes by the name `what`; complains unless it is a block of keys.
+    /// Opens `node`, called `what` in errors. Reports an error unless it is a mapping.
     pub fn open(
         node: &'n Node,
         what: &'static str,
@@ -45,12 +45,12 @@ impl<'n> Fields<'n> {
         None
     }
 
-    /// The value of `key`, if it stands there.
+    /// The value of `key`, if present.
     pub fn take(&mut self, key: &'static str) -> Option<&'n Node> {
         self.take_pair(key).map(|pair| &pair.value)
     }
 
-    /// `key` and its value, if it stands there.
+    /// `key` and its value, if present.
     pub fn take_pair(&mut self, key: &'static str) -> Option<&'n Pair> {
         if !self.asked.contains(&key) {
             self.asked.push(key);
@@ -58,7 +58,7 @@ impl<'n> Fields<'n> {
         self.pairs.iter().find(|pair| pair.key == key)
     }
 
-    /// The value of a key that must be there; `complaint` is the one that it is not.
+    /// The value of a required key. Records `complaint` if it is missing.
     pub fn need(
         &mut self,
         key: &'static str,
@@ -71,13 +71,13 @@ impl<'n> Fields<'n> {
         node
     }
 
-    /// Notes the `complaint` that none of `keys` is there. It is dropped if one of them is only misspelt, which has a complaint
-    /// of its own.
+    /// Records the error that none of `keys` is present. It is dropped if one of them is only misspelt, which is
+    /// reported separately.
     pub fn miss(&mut self, keys: &[&'static str], complaint: Complaint) {
         self.missing.push((keys.to_vec(), complaint));
     }
 
-    /// Complains about every key that nobody asked for, and about those that are missing.
+    /// Reports unknown keys and missing keys.
     pub fn finish(self, complaints: &mut Vec<Complaint>) {
         let mut meant = Vec::new();
         for pair in self.pairs {
@@ -98,7 +98,7 @@ impl<'n> Fields<'n> {
     }
 }
 
-/// The complaint about something that a build has only with this feature of cargo.
+/// The validation error for `name`, which needs a Cargo feature that this build lacks.
 pub fn left_out(place: Place, name: &str, feature: &str) -> Complaint {
     let message = format!(
         "`{name}` is not in this build, which was compiled without the feature `{feature}`"

@@ -1,4 +1,4 @@
-//! The keys of a scenario in words: one table for the JSON Schema and for the reference page.
+//! Describes every scenario key, in one table that feeds the JSON Schema and the reference page.
 
 use serde_json::{Value, json};
 use strategies::strategy::BackendKind;
@@ -14,24 +14,24 @@ use crate::scenario::syntax::value_schema::{
 pub struct Key {
     /// Dotted path from the top.
     pub path: &'static str,
-    /// What it takes.
+    /// The type of its value.
     pub form: Form,
-    /// What it is if left out; empty if it must be there.
+    /// Its default; empty if the key is required.
     pub default: &'static str,
-    /// What it means.
+    /// Its description.
     pub meaning: &'static str,
 }
 
-/// What a key takes.
+/// The type of a key's value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Form {
     /// Any text.
     Text,
-    /// A whole number from the one to the other.
+    /// An integer in this inclusive range.
     Count(u64, u64),
     /// A duration with its unit.
     Duration,
-    /// So many per second.
+    /// A rate, such as `800/s`.
     Rate,
     /// A duration, or a multiple of the lease or of the work.
     Length,
@@ -45,7 +45,7 @@ pub enum Form {
     Axis(&'static str),
     /// A URL, or a block that says managed or address.
     Backend,
-    /// Managed, and how many.
+    /// A Redis master with replicas.
     Replicated,
     /// A Redis Cluster.
     Cluster,
@@ -67,7 +67,7 @@ const fn key(path: &'static str, form: Form, default: &'static str, meaning: &'s
     Key { path, form, default, meaning }
 }
 
-/// Every key, in the order of the reference. Those of services stand before that of the witness.
+/// Every key, in the order of the reference page. The keys of services precede that of the resource store.
 pub fn keys() -> impl Iterator<Item = Key> {
     KEYS.iter().flat_map(|known| {
         let services = catalog::services().filter(move |_| known.path == WITNESS);
@@ -78,7 +78,7 @@ pub fn keys() -> impl Iterator<Item = Key> {
     })
 }
 
-/// Where the witness is.
+/// The key of the resource store.
 const WITNESS: &str = "backends.witness";
 
 /// Every key but those of services.
@@ -305,7 +305,7 @@ static KEYS: &[Key] = &[
 ];
 
 impl Form {
-    /// In words, for the reference page.
+    /// Its description on the reference page.
     pub fn words(self) -> String {
         match self {
             Self::Text => "text".into(),
@@ -330,7 +330,7 @@ impl Form {
         }
     }
 
-    /// As JSON Schema; axes and blocks are filled in by who knows what is in them.
+    /// Its JSON Schema. The caller fills in the contents of axes and blocks.
     pub fn schema(self) -> Value {
         match self {
             Self::Text => json!({ "type": "string" }),

@@ -1,19 +1,19 @@
-//! Where in the text of a scenario secrets stand: in its addresses, and wherever else the same words are.
+//! Finds and masks secrets in the text of a scenario: in addresses, and wherever else the same strings occur.
 //!
-//! It reads text and no YAML, because a text that cannot be read is shown as well, in complaints about it.
+//! It scans text instead of parsing YAML, because validation errors also quote text that does not parse.
 
 use std::ops::Range;
 
 use itertools::Itertools;
 use results::stats::intervals::union;
 
-/// What stands between a scheme and its host, as it is and as JSON may escape it.
-const BEHIND_SCHEME: [&str; 2] = ["://", r":\/\/"];
+/// The separator between scheme and host, plain and JSON-escaped.
+const SCHEME_SEPARATORS: [&str; 2] = ["://", r":\/\/"];
 
-/// What the name of a secret contains: `password`, `requirepass`, `auth`.
+/// Substrings that mark a key as secret, as in `password`, `requirepass` and `auth`.
 const SECRET_NAMES: [&str; 4] = ["pass", "auth", "secret", "credential"];
 
-/// A shorter secret is looked for in its address alone: it would be found in everything.
+/// A shorter secret is masked only where it was found, because it would match too much other text.
 const WORD_MIN: usize = 4;
 
 /// `text` with `***` in the place of each secret.
@@ -21,13 +21,13 @@ pub fn removed(text: &str) -> String {
     replaced(text, |_| "***".to_owned())
 }
 
-/// `text` with each byte of a secret covered, so that every line and place stays where it is.
+/// `text` with each byte of a secret masked, which preserves line numbers and offsets.
 pub fn covered(text: &str) -> String {
     let cover = |byte: u8| if byte == b'\n' { '\n' } else { '*' };
     replaced(text, |secret| secret.bytes().map(cover).collect())
 }
 
-/// `words` about a part of a text, without the `secrets` of that part: neither whole nor in pieces that are quoted.
+/// The message `words` with `secrets` masked, both where they appear whole and where a fragment is quoted in backticks.
 pub fn unquoted(words: &str, secrets: &[&str]) -> String {
     let long = secrets.iter().filter(|secret| secret.len() >= WORD_MIN);
     let words = long.fold(words.to_owned(), |words, secret| words.replace(secret, "***"));
@@ -51,28 +51,30 @@ fn replaced(text: &str, by: impl Fn(&str) -> String) -> String {
     clean + &text[from..]
 }
 
-/// Where the secrets of `text` are, in order, and none within another.
+/// The byte ranges of the secrets in `text`, sorted and disjoint.
 pub fn places(text: &str) -> Vec<Range<usize>> {
     let mut found = Vec::new();
-    for scheme in BEHIND_SCHEME {
+    for scheme in SCHEME_SEPARATORS {
         for (at, _) in text.match_indices(scheme) {
             in_address(text, at + scheme.len(), &mut found);
         }
     }
     let without_scheme = text.match_indices('@').map(|(at, _)| value_begin(text, at)..at);
-    let has_scheme =
-        |place: &Range<usize>| BEHIND_SCHEME.iter().any(|sign| text[place.clone()].contains(sign));
+    let has_scheme = |place: &Range<usize>| {
+        SCHEME_SEPARATORS.iter().any(|sign| text[place.clone()].contains(sign))
+    };
     found.extend(without_scheme.filter(|place| !has_scheme(place)));
     let lower = text.to_ascii_lowercase();
     for (at, _) in SECRET_NAMES.iter().flat_map(|name| lower.match_indices(name)) {
         found.extend(value_of(text, at));
     }
-    elsewhere(text, &mut found);
-    merged(found).into_iter().flat_map(|place| besides_variables(text, place)).collect()
+    add_repeats(text, &mut found);
+    merged(found).into_iter().flat_map(|place| outside_variables(text, place)).collect()
 }
 
-/// The parts of `place` that are no `${NAME}`: what a variable is called is no secret, and whoever has to set it must know.
-fn besides_variables(text: &str, place: Range<usize>) -> Vec<Range<usize>> {
+/// The parts of `place` outside any `${NAME}`. A variable's name is not secret, and the user needs it to set the
+/// variable.
+fn outside_variables(text: &str, place: Range<usize>) -> Vec<Range<usize>> {
     let mut parts = Vec::new();
     let mut from = place.start;
     while let Some(variable) = variable(text, from..place.end) {
@@ -80,7 +82,7 @@ fn besides_variables(text: &str, place: Range<usize>) -> Vec<Range<usize>> {
         from = variable.end;
     }
     parts.push(from..place.end);
-    // What stands between user and password tells nothing.
+    // The colon between user and password is not secret.
     parts.retain(|part| !matches!(&text[part.clone()], "" | ":"));
     parts
 }
@@ -97,7 +99,8 @@ pub(crate) fn is_variable_name(name: &str) -> bool {
     name.chars().all(|sign| sign.is_ascii_alphanumeric() || sign == '_')
 }
 
-/// User and password of an address that goes on at `begin`, and what it asks of its server, which may hold them too.
+/// Finds the credentials of the address whose scheme ends at `begin`, and its query string, which may also hold
+/// credentials.
 fn in_address(text: &str, begin: usize, found: &mut Vec<Range<usize>>) {
     let end = value_end(text, begin);
     let address = &text[begin..end];
@@ -110,7 +113,7 @@ fn in_address(text: &str, begin: usize, found: &mut Vec<Range<usize>>) {
     }
 }
 
-/// Where the value begins in which `at` is: behind the quote or the space before it.
+/// The start of the value that contains the offset `at`: after the preceding quote or space.
 fn value_begin(text: &str, at: usize) -> usize {
     let behind = |sign: char| sign.is_whitespace() || "\"'[{,".contains(sign);
     let word = text[..at].rsplit(behind).next().unwrap_or_default();
@@ -128,7 +131,7 @@ fn value_begin(text: &str, at: usize) -> usize {
     }
 }
 
-/// The value behind the name in which `at` is, if it is one: `name: value`, `name=value`.
+/// The value of the key that contains the offset `at`, if it is a key: `name: value` or `name=value`.
 fn value_of(text: &str, at: usize) -> Option<Range<usize>> {
     let behind =
         text[at..].trim_start_matches(|sign: char| sign.is_alphanumeric() || "-_".contains(sign));
@@ -165,8 +168,8 @@ fn value_of(text: &str, at: usize) -> Option<Range<usize>> {
     Some(begin..value_end(text, begin))
 }
 
-/// Where the value ends in which `at` is: at its closing quote if it has one, on whatever line, or else with the line or
-/// before a comment.
+/// The end of the value that contains the offset `at`: its closing quote, on any line, if it is quoted; otherwise the
+/// end of the line or the start of a comment.
 fn value_end(text: &str, at: usize) -> usize {
     let line = text[..at].rfind('\n').map_or(0, |end| end + 1);
     let quoted = |quote: &char| text[line..at].matches(*quote).count() % 2 == 1;
@@ -178,8 +181,8 @@ fn value_end(text: &str, at: usize) -> usize {
     at + rest[..length].trim_end_matches([' ', '}', ',']).len()
 }
 
-/// Finds the passwords of `found` again, such as in a comment.
-fn elsewhere(text: &str, found: &mut Vec<Range<usize>>) {
+/// Adds other occurrences of the passwords in `found`, such as in a comment.
+fn add_repeats(text: &str, found: &mut Vec<Range<usize>>) {
     let words = found.iter().map(|place| &text[place.clone()]);
     let words: Vec<&str> = words
         .map(|secret| secret.split_once(':').map_or(secret, |(_, password)| password))
@@ -203,7 +206,7 @@ mod tests {
     const SECRET: &str = "c4nary";
 
     #[test]
-    fn what_is_no_secret_stays() {
+    fn text_other_than_secrets_is_kept() {
         let text = "name: a\naddress: \"redis://u:p@ss@host:1/0\" # mine\nother: redis://h:2\n";
         let clean = "name: a\naddress: \"redis://***@host:1/0\" # mine\nother: redis://h:2\n";
         assert_eq!(removed(text), clean);

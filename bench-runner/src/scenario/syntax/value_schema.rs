@@ -17,7 +17,7 @@ pub fn length() -> Value {
     json!({ "type": "string", "pattern": format!("^{UNITS}$|^[0-9.]+ ?x ?(lease|work)$") })
 }
 
-/// So many per second.
+/// A rate, such as `800/s`.
 pub fn rate() -> Value {
     json!({ "type": "string", "pattern": "^[0-9.]+ ?/ ?(s|m|min|h)$" })
 }

@@ -1,4 +1,4 @@
-//! Single values: durations with their unit, counts, rates, words. Nothing is coerced in silence.
+//! Parses scalar values: durations, counts, rates and keywords. No value is coerced silently.
 
 use std::time::Duration;
 
@@ -12,15 +12,15 @@ use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
 /// A duration, or a multiple of one that is known only for a cell.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Length {
-    /// So long.
+    /// An absolute duration.
     Fixed(Duration),
-    /// So many times the lease.
+    /// A multiple of the lease.
     Leases(f64),
-    /// So many times the work.
+    /// A multiple of the work duration.
     Works(f64),
 }
 
-/// What a duration may be.
+/// The inclusive range of a valid duration.
 #[derive(Debug, Clone, Copy)]
 pub struct Bounds {
     /// The shortest.
@@ -29,7 +29,7 @@ pub struct Bounds {
     pub max: Duration,
 }
 
-/// Longest duration anywhere.
+/// The upper limit of every duration in a scenario.
 pub const DAY: Duration = Duration::from_hours(24);
 
 impl Bounds {
@@ -38,7 +38,7 @@ impl Bounds {
         Self { min, max: DAY }
     }
 
-    /// The complaint that `length` is outside, if it is.
+    /// Returns a validation error if `length` is out of bounds.
     pub fn check(self, what: &str, length: Duration, place: Place) -> Option<Complaint> {
         if length < self.min {
             return Some(
@@ -58,7 +58,7 @@ pub fn show(length: Duration) -> String {
     humantime::format_duration(length).to_string()
 }
 
-/// A single value, or a complaint.
+/// The scalar in `node`. Reports an error if it is empty or not a scalar.
 pub fn scalar<'n>(
     what: &str,
     wanted: &str,
@@ -239,7 +239,7 @@ pub fn flag(what: &str, node: &Node, complaints: &mut Vec<Complaint>) -> Option<
     None
 }
 
-/// Most operations per second.
+/// The highest rate, in operations per second.
 pub const MOST_PER_SECOND: f64 = 1e7;
 
 /// Operations per second: `800/s`, `2.5/s`, `60/m`; above 0 and up to ten million per second.
@@ -297,7 +297,7 @@ pub fn alike(one: &Node, other: &Node) -> bool {
         _ => None,
     };
     let length = |node| parse_length(&text(node)?).ok();
-    // What is no rate or no multiple is another kind of value, and nothing to complain about.
+    // A value that is not a rate or a multiple is simply of another type, so the errors are discarded.
     let rate = |node| rate("", node, &mut Vec::new());
     let factor = |node| factor("", node, &mut Vec::new());
     same(text(one), text(other))

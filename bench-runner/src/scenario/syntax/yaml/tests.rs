@@ -14,7 +14,7 @@ fn pairs(node: &Node) -> &[Pair] {
 }
 
 #[test]
-fn keys_and_values_know_their_places_and_stay_text() {
+fn keys_and_values_keep_their_position_and_text() {
     let text = "a: 010\nb: \"yes\"\nc: { d: [1e3, x y] }\n";
     let (node, complaints) = tree(text);
     let node = node.expect("it is YAML");
@@ -47,7 +47,7 @@ fn merges_and_aliases_are_followed() {
 }
 
 #[test]
-fn bombs_depths_and_lengths_are_refused_at_once() {
+fn alias_bombs_deep_nesting_and_long_files_are_rejected_quickly() {
     let levels: Vec<String> = (1..12)
         .map(|level| format!("a{level}: &a{level} [{}]", format!("*a{}, ", level - 1).repeat(10)))
         .collect();
@@ -65,7 +65,7 @@ fn bombs_depths_and_lengths_are_refused_at_once() {
 }
 
 #[test]
-fn nothing_tabs_tags_and_second_documents_are_refused_with_words() {
+fn empty_files_tabs_tags_and_second_documents_are_rejected() {
     for (text, words) in [
         ("", "no scenario"),
         ("# only\n# comments\n", "no scenario"),
@@ -87,7 +87,7 @@ fn nothing_tabs_tags_and_second_documents_are_refused_with_words() {
 }
 
 #[test]
-fn line_ends_of_windows_are_read() {
+fn crlf_line_endings_are_accepted() {
     let (node, complaints) = tree("a: 1\r\nb:\r\n  - c\r\n");
     assert_eq!(pairs(&node.expect("it is YAML")).len(), 2);
     assert_eq!(complaints, []);
