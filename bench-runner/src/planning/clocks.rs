@@ -1,11 +1,10 @@
-//! Wall clocks that faults of a scenario set: then all its cells run with clocks of their own, so that they can be set beside
-//! each other.
+//! Adjustable wall clocks. If any fault sets a clock, all cells of the scenario use them, so that they stay comparable.
 
 use crate::faults::fault::Target;
 use crate::plan::Plan;
 use crate::scenario::Scenario;
 
-/// What every result of a run with clocks of its own says.
+/// The warning on every result of a run with adjustable clocks.
 const WARNING: &str = "clocks: a clock fault gives the server under test and all agents adjustable wall clocks; each clock read costs a system call";
 
 /// Whether a fault of any version sets a wall clock.
@@ -15,7 +14,8 @@ fn sets_any(scenario: &Scenario) -> bool {
         || scenario.versions.iter().any(|version| sets_any(&version.scenario))
 }
 
-/// Gives the plan of `scenario` clocks of its own if it needs them, and notes it in every cell and for every reader.
+/// Enables adjustable clocks if `scenario` needs them, and records that in each cell's options and in the plan's
+/// warnings.
 pub fn provide(scenario: &Scenario, plan: &mut Plan) {
     if !sets_any(scenario) {
         return;

@@ -1,10 +1,10 @@
-//! Finds values of an axis that are the same as an earlier one in everything.
+//! Finds values of an axis that duplicate an earlier one.
 
 use crate::planning::matrix::pairs::Pair;
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
 
-/// Complaints about values that would make the same cells twice.
+/// Validation errors for values that would produce the same cells twice.
 pub fn duplicates(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Vec<Complaint> {
     let mut found = Vec::new();
     let row = |s: usize| {

@@ -1,4 +1,4 @@
-//! Faults of a plan: resolved for a cell, and held against the window, the clients and the servers.
+//! Resolves the faults of each cell, and validates them against the measured window, the clients and the servers.
 
 use std::time::Duration;
 
@@ -24,8 +24,8 @@ use crate::scenario::faults::{FaultAt, Lasting, WantedFault, WantedSetting};
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
 use crate::scenario::syntax::values::{Length, show};
 
-/// The faults of the cells of `pair`, their multiples resolved, with their places in the axis. What cannot be injected
-/// is complained about.
+/// The faults of the cells of `pair` with multiples resolved, each with its index in the axis. Reports those that
+/// cannot be injected.
 pub fn of_pair(
     scenario: &Scenario,
     pair: &Pair,
@@ -38,7 +38,7 @@ pub fn of_pair(
         for wanted in &at.wanted {
             match resolve(scenario, wanted, pair) {
                 Ok(fault) => {
-                    found.extend(complaints(scenario, (at.place, wanted), pair, &fault));
+                    found.extend(validation_errors(scenario, (at.place, wanted), pair, &fault));
                     together.push(fault);
                 }
                 Err(why) => found.push(Complaint::at(at.place, why)),
@@ -51,12 +51,13 @@ pub fn of_pair(
     faults
 }
 
-/// The complaint that two faults of a combination would get in each other's way, if they would: each undoes what it did
-/// as if it had been alone.
+/// Returns a validation error if two faults of a combination share a target. Each undoes its effect as if it were the
+/// only fault, so they would interfere.
 fn collision(at: &FaultAt) -> Option<Complaint> {
     at.wanted.iter().enumerate().find_map(|(index, wanted)| {
-        let hit = hits(wanted);
-        let both = |first| Some((first, hits(first).into_iter().find(|it| hit.contains(it))?));
+        let hit = affected_targets(wanted);
+        let both =
+            |first| Some((first, affected_targets(first).into_iter().find(|it| hit.contains(it))?));
         let (first, hit) = at.wanted[..index].iter().find_map(both)?;
         let (first, second) = (first.entry.name, wanted.entry.name);
         let problem =
@@ -65,8 +66,8 @@ fn collision(at: &FaultAt) -> Option<Complaint> {
     })
 }
 
-/// Everything that a fault has its hands on, in words.
-fn hits(wanted: &WantedFault) -> Vec<String> {
+/// Describes every target that a fault affects.
+fn affected_targets(wanted: &WantedFault) -> Vec<String> {
     let lock_link = || "a link to the lock servers".to_owned();
     let agent = || "an agent".to_owned();
     let target = match wanted.entry.target {
@@ -84,7 +85,7 @@ fn hits(wanted: &WantedFault) -> Vec<String> {
         Target::Link if wanted.word(LINK.name) == Some(REGISTER) => "a link to register".to_owned(),
         Target::Link => lock_link(),
     };
-    // Whoever waits for a caller at a point stops its agent there.
+    // A fault that waits at an injection point also pauses the agent that reaches it.
     [target]
         .into_iter()
         .chain((wanted.entry.name == ISOLATE_LEADER).then(lock_link))
@@ -92,7 +93,7 @@ fn hits(wanted: &WantedFault) -> Vec<String> {
         .collect()
 }
 
-/// The fault of a cell of `pair`, its multiples resolved; the error says in words which cannot be.
+/// Resolves the multiples of a fault for a cell of `pair`. The error names the option that cannot be resolved.
 fn resolve(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Result<Fault, String> {
     let time = |what: &str, length: Length| {
         pair.yardsticks().resolve(length).map_err(|why| format!("{what}: {why}"))
@@ -105,7 +106,7 @@ fn resolve(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Result<Fau
                 + isolate_leader::MARGIN
         }
         Some(Lasting::For(length)) => time("for", length)?,
-        // Undone just before the window ends, so that what is looked at afterwards is there again.
+        // Undo it just before the window ends, so that the servers are available for the final checks.
         Some(Lasting::Rest) => scenario.measure.saturating_sub(at + Duration::from_millis(1)),
     };
     let servers = servers_of(scenario, wanted, pair);
@@ -183,7 +184,7 @@ fn servers_of(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Vec<Str
     (1..=size).map(|number| server_name(kind, number)).collect()
 }
 
-/// Why a fault makes no sense in cells of `pair`, if it does not.
+/// Why a fault does not apply to the cells of `pair`; `None` if it applies.
 pub fn nonsense(scenario: &Scenario, fault: &FaultAt, pair: &Pair) -> Option<&'static str> {
     let one = |wanted| servers_of(scenario, wanted, pair).len() == 1;
     let unsupported = if pair.needs.iter().any(|kind| kind.under_test()) {
@@ -226,14 +227,14 @@ fn has_point(pair: &Pair, point: Point) -> bool {
     }
 }
 
-/// Whether the lock of `pair` has scripts that its server could forget.
+/// Whether the lock of `pair` uses the server's script cache.
 fn sends_scripts(pair: &Pair) -> bool {
     (pair.strategy_entry.commands)(&pair.strategy_options).contains(&"EVALSHA")
         || (pair.strategy.driver().is_some() && pair.needs(BackendKind::Redis))
 }
 
-/// Everything that keeps `fault` from being injected as `wanted`, which stands at `place`.
-fn complaints(
+/// All validation errors that prevent injecting `fault`, which was resolved from `wanted` at `place`.
+fn validation_errors(
     scenario: &Scenario,
     (place, wanted): (Place, &WantedFault),
     pair: &Pair,
@@ -262,7 +263,7 @@ fn complaints(
             format!(
                 "set measure to more than {}, or {}",
                 needed.replace(' ', ""),
-                // Even at the very begin it would last too long.
+                // It would not fit even at the start of the window.
                 if fault.lasts >= scenario.measure {
                     "shorten `for`"
                 } else {
@@ -282,7 +283,7 @@ fn complaints(
     found
 }
 
-/// Why there is nobody to hit so many times, and the remedy.
+/// The problem and its remedy, if the fault has no suitable target for `times` injections.
 fn no_target(
     scenario: &Scenario,
     wanted: &WantedFault,

@@ -1,11 +1,11 @@
-//! Whether every value of an axis fits some cell: one that fits none is a mistake of its author.
+//! Checks that every value of an axis applies to some cell. One that applies to none is a validation error.
 
 use results::gate::rule::Field;
 
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
 
-/// A reason that is no mistake: the absence of a vulnerable point is a result.
+/// This reason is not an error: that a lock has no such vulnerable point is itself a result.
 pub(super) const NO_POINT: &str = "its clients never pass this fault point";
 
 /// One value of an axis.
@@ -14,7 +14,7 @@ struct Value {
     name: String,
     place: Place,
     fits: bool,
-    /// Why it did not fit the first cell that it was to blame for, or else the first that it did not fit.
+    /// The first misfit that is attributed to this axis, or else the first misfit of any cell with this value.
     misfit: Option<Misfit>,
 }
 
@@ -27,17 +27,17 @@ impl Value {
     }
 }
 
-/// Why a cell makes no sense.
+/// Why a cell is inapplicable.
 #[derive(Debug, Clone, Copy)]
 pub struct Misfit {
-    /// In words.
+    /// The reason, as shown to the user.
     pub reason: &'static str,
-    /// The axis whose value has to change if nothing else is there to go with it.
+    /// The axis that the mismatch is attributed to: its value must change if no other cell can use it.
     pub blamed: Field,
 }
 
 impl Misfit {
-    /// The one that the value on the axis `blamed` is to blame for.
+    /// A misfit attributed to the axis `blamed`.
     pub const fn of(blamed: Field, reason: &'static str) -> Self {
         Self { reason, blamed }
     }
@@ -47,7 +47,7 @@ impl Misfit {
 pub struct Fit([Vec<Value>; 6]);
 
 impl Fit {
-    /// Of a scenario of which no cell is known yet.
+    /// Starts with no cell recorded.
     pub fn new(scenario: &Scenario) -> Self {
         fn values<'s>(axis: Field, all: impl Iterator<Item = (&'s str, Place)>) -> Vec<Value> {
             let value = |(name, place): (&str, Place)| Value {
@@ -69,15 +69,15 @@ impl Fit {
         ])
     }
 
-    /// Notes the cell at `indices`, and why it makes no sense, if it does not.
+    /// Records the cell at `indices`, with its misfit if it is inapplicable.
     pub fn note(&mut self, indices: [usize; 6], misfit: Option<Misfit>) {
         for (axis, index) in self.0.iter_mut().zip(indices) {
             axis[index].note(misfit);
         }
     }
 
-    /// One complaint for each value that fits no cell, if that is its own doing: where nothing fits, all would be accused, so
-    /// only those are that are to blame; and a value that nobody wrote never is.
+    /// One validation error for each value that applies to no cell. Default values are never reported. If no cell
+    /// applies at all, only the values that caused it are reported.
     pub fn complaints(&self) -> Vec<Complaint> {
         let nothing_fits = !self.0.iter().flatten().any(|value| value.fits);
         let blameless = |value: &Value, misfit: Misfit| {
@@ -93,7 +93,7 @@ impl Fit {
     }
 }
 
-/// What to write instead.
+/// The suggested fix for a value that applies to no cell.
 fn remedy(axis: Field, reason: &str) -> &'static str {
     match reason {
         "already covered by control-none" if axis == Field::Strategy => {

@@ -1,4 +1,4 @@
-//! The rules of a plan: those of the scenario, each of which must be understood and be about some cell.
+//! Validates the gates of a scenario: each must parse and match at least one cell.
 
 use results::gate::{Gate, GateError};
 
@@ -7,20 +7,20 @@ use crate::scenario::syntax::diagnostic::{Complaint, Place};
 use crate::scenario::syntax::fields::Placed;
 use crate::scenario::{DEFAULT_GATE, Scenario};
 
-/// The rules as they were written; the usual one if nothing was.
+/// The rules as written, or the default gate if the scenario has no `gates`.
 pub fn rules(scenario: &Scenario, complaints: &mut Vec<Complaint>) -> Vec<String> {
     let Some(gates) = &scenario.gates else { return vec![DEFAULT_GATE.to_owned()] };
     for gate in gates {
         if let Err(error) = Gate::parse(&gate.value) {
-            complaints.push(misunderstood(scenario, gate, error));
+            complaints.push(parse_error(scenario, gate, error));
         }
     }
     gates.iter().map(|gate| gate.value.clone()).collect()
 }
 
-fn misunderstood(scenario: &Scenario, gate: &Placed<String>, error: GateError) -> Complaint {
+fn parse_error(scenario: &Scenario, gate: &Placed<String>, error: GateError) -> Complaint {
     let Place { start, end } = gate.place;
-    // An offset in the rule is one in the file unless the rule is quoted or folded.
+    // An offset in the rule maps directly to the file unless the rule is quoted or folded.
     let plain = scenario.source.text.get(start..end) == Some(gate.value.as_str());
     let at = if plain { (start + error.offset).min(end.saturating_sub(1)) } else { start };
     let complaint = Complaint::at(Place { start: at, end }, format!("gate: {}", error.message));
@@ -30,11 +30,11 @@ fn misunderstood(scenario: &Scenario, gate: &Placed<String>, error: GateError) -
     }
 }
 
-/// Complaints about rules that are about no cell of `plan`: they never have data, so the run could not end well.
+/// Validation errors for gates that match no cell of `plan`. They would never have data, so the run could not pass.
 pub fn idle(scenario: &Scenario, plan: &Plan) -> Vec<Complaint> {
     let heads: Vec<_> =
         plan.cells.iter().map(|cell| &cell.head).filter(|head| head.applicable).collect();
-    // A rule that is not understood has its own complaint, and so has a plan without cells.
+    // A rule that does not parse and a plan without cells are reported elsewhere.
     let idle = |rule: &str| {
         let gate = Gate::parse(rule).ok().filter(|_| !heads.is_empty());
         gate.is_some_and(|gate| !heads.iter().any(|head| gate.matches(head)))

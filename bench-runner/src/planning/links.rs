@@ -1,5 +1,5 @@
-//! What lies between callers and servers: what a scenario's `network` and its faults of links mean for its plan, which servers can be reached through a
-//! proxy, and how results say so.
+//! Plans the proxies between clients and servers for `network` and network faults: which cells use them, which servers
+//! can be proxied, and how results record it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -17,8 +17,8 @@ use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::Complaint;
 use crate::scenario::syntax::values::show;
 
-/// What lies between callers and servers in the cells of `version`: if any cell of the whole scenario needs a link, to be far
-/// away or to be broken, all go through links, so that they can be set beside each other.
+/// The network of the cells of `version`. If any cell of the scenario needs a proxy, for latency or for a fault, all
+/// cells use proxies, so that they stay comparable.
 pub fn network(scenario: &Scenario, version: &Scenario) -> Option<Network> {
     let apart = any_version(scenario, |it| breaks_links(it) || isolates(it));
     let peers = any_version(scenario, |it| {
@@ -51,7 +51,7 @@ fn breaks_links(scenario: &Scenario) -> bool {
     faults.any(|wanted| wanted.entry.target == Target::Link)
 }
 
-/// Everything that keeps a server from being reached through a proxy.
+/// Validation errors for servers that cannot be reached through a proxy.
 pub fn complaints(
     scenario: &Scenario,
     network: Option<Network>,
@@ -101,7 +101,7 @@ pub fn network_value(network: Option<Network>) -> Value {
     })
 }
 
-/// Puts the network before the servers of `cell`, and into its options, so that nobody sets it beside one without.
+/// Sets the network of `cell`, and records it in the options so that the cell is not compared with an unproxied one.
 pub fn provide(cell: &mut Cell, network: Option<Network>) {
     cell.network = network;
     if network.is_some()
@@ -111,7 +111,7 @@ pub fn provide(cell: &mut Cell, network: Option<Network>) {
     }
 }
 
-/// What every result behind proxies says.
+/// The warning on every result of a run that uses proxies.
 pub fn warning(plan: &Plan) -> Option<String> {
     let networks = plan.networks();
     let mut lengths: Vec<String> = networks.iter().map(|network| show(network.rtt)).collect();
@@ -126,7 +126,7 @@ pub fn warning(plan: &Plan) -> Option<String> {
     ))
 }
 
-/// What to know of locks whose servers would answer too late to count.
+/// Warnings for locks whose node timeout is no longer than the round trip.
 pub fn too_far(plan: &Plan) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     for cell in plan.resolved() {

@@ -1,4 +1,4 @@
-//! Loads of a plan: resolved for a cell, held against the window, and as they are stored.
+//! Resolves the load of each cell, validates it against the measured window, and serialises it.
 
 use serde_json::{Value, json};
 
@@ -32,7 +32,7 @@ pub fn highest_rate(scenario: &Scenario) -> f64 {
     rates.fold(0.0, f64::max)
 }
 
-/// Complaints about schedules that reach beyond the measured window.
+/// Validation errors for schedules that extend beyond the measured window.
 pub fn misfits(scenario: &Scenario) -> Vec<Complaint> {
     scenario.loads.iter().filter_map(|load| misfit(scenario, load)).collect()
 }

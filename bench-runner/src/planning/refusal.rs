@@ -1,4 +1,4 @@
-//! Why an entry refuses an option: serde's words in those of people, at their place, with the name that was meant.
+//! Turns serde's errors about options into readable validation errors, with a position and a spelling suggestion.
 
 use results::text::nearest::nearest;
 use strategies::strategy::OptionError;
@@ -9,14 +9,14 @@ use crate::scenario::backends::homes;
 use crate::scenario::options::{find, find_key};
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
 
-/// A word that was written, and those that could have been.
-struct Misnomer<'e> {
+/// An unknown name, and the valid alternatives.
+struct UnknownName<'e> {
     written: &'e str,
     known: Vec<&'e str>,
 }
 
-impl<'e> Misnomer<'e> {
-    /// The word between `before` and `after` in `message`; serde puts those that it knows in backticks behind it.
+impl<'e> UnknownName<'e> {
+    /// Extracts the name between `before` and `after` in `message`. Serde lists the valid names after it, in backticks.
     fn between(message: &'e str, before: &str, after: char) -> Option<Self> {
         let (_, rest) = message.split_once(before)?;
         let (written, rest) = rest.split_once(after)?;
@@ -28,7 +28,7 @@ impl<'e> Misnomer<'e> {
         Self::between(message, "unknown field `", '`')
     }
 
-    /// The word that cannot be the value of an option, if `message` is about one.
+    /// The invalid value of an option, if `message` is about one.
     fn value(message: &'e str) -> Option<Self> {
         Self::between(message, "unknown value `", '`')
             .or_else(|| Self::between(message, "string \"", '"'))
@@ -37,17 +37,17 @@ impl<'e> Misnomer<'e> {
 
 /// Whether `error` is about a key that the entry does not know.
 pub fn is_unknown_key(error: &OptionError) -> bool {
-    Misnomer::key(&error.message).is_some()
+    UnknownName::key(&error.message).is_some()
 }
 
-/// Where in the block of `wanted` the error is, and the complaint.
+/// The path of `error` within the block of `wanted`, and its validation error.
 pub fn explain(wanted: &Wanted, error: &OptionError) -> (String, Complaint) {
-    if let Some(key) = Misnomer::key(&error.message) {
+    if let Some(key) = UnknownName::key(&error.message) {
         return unknown_key(wanted, &error.path, key);
     }
     let path = error.path.clone();
-    let words = in_words(&error.message);
-    let value = Misnomer::value(&words);
+    let words = plain_message(&error.message);
+    let value = UnknownName::value(&words);
     let meant = value.as_ref().and_then(|value| nearest(value.written, &value.known));
     let remedy = meant.map_or_else(
         || format!("`lockbench explain {}` shows its options", wanted.name),
@@ -60,9 +60,9 @@ pub fn explain(wanted: &Wanted, error: &OptionError) -> (String, Complaint) {
     (path, Complaint::at(place, message).remedy(remedy))
 }
 
-/// The same for a key that the entry does not know; serde's path ends in it, or in the block around it.
-fn unknown_key(wanted: &Wanted, path: &str, key: Misnomer<'_>) -> (String, Complaint) {
-    let Misnomer { written, mut known } = key;
+/// Explains an unknown key. Serde's path ends either in the key or in the enclosing block.
+fn unknown_key(wanted: &Wanted, path: &str, key: UnknownName<'_>) -> (String, Complaint) {
+    let UnknownName { written, mut known } = key;
     let block = path.strip_suffix(written).unwrap_or(path).trim_end_matches('.');
     let path = if block.is_empty() { written.to_owned() } else { format!("{block}.{written}") };
     if block.is_empty() {
@@ -73,7 +73,7 @@ fn unknown_key(wanted: &Wanted, path: &str, key: Misnomer<'_>) -> (String, Compl
     (path, Complaint::at(place, message).suggest(written, &known))
 }
 
-/// What can stand in the block of the entry `name` besides its own options.
+/// The keys that the block of the entry `name` accepts besides its own options.
 fn keys_of_the_lock(name: &str) -> Vec<&'static str> {
     let strategy = strategies::catalog::find(name);
     let movable =
@@ -85,8 +85,8 @@ fn keys_of_the_lock(name: &str) -> Vec<&'static str> {
         .collect()
 }
 
-/// Serde's words for types in those of people.
-fn in_words(message: &str) -> String {
+/// Replaces serde's type terminology with plain words.
+fn plain_message(message: &str) -> String {
     let message =
         ["u8", "u16", "u32", "u64", "usize"].iter().fold(message.to_owned(), |message, kind| {
             message
@@ -108,13 +108,13 @@ fn in_words(message: &str) -> String {
     .fold(message, |message, (types, words)| message.replace(types, words))
 }
 
-/// Where the value at `path` stands in the block of `wanted`; its name where there is none.
+/// The position of the value at `path` in the block of `wanted`, or else of the entry's name.
 fn place(wanted: &Wanted, path: &str) -> Place {
     let block = wanted.options.as_ref().filter(|_| !path.is_empty());
     block.map_or(wanted.place, |block| find(block, path))
 }
 
-/// Where the key at `path` stands in the block of `wanted`, if it does.
+/// The position of the key at `path` in the block of `wanted`, if present.
 fn key_place(wanted: &Wanted, path: &str) -> Option<Place> {
     wanted.options.as_ref().and_then(|block| find_key(block, path))
 }

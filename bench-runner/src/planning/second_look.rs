@@ -1,5 +1,5 @@
-//! What may be measured again: cells that a rule sets against a base, and that base, because no figure fails that was
-//! worse only once.
+//! Finds the cells that may be re-run to confirm a regression: those that a gate compares with a base, and their bases.
+//! A metric that was worse only once does not fail a gate.
 
 use std::collections::HashSet;
 
@@ -19,7 +19,7 @@ pub fn cells(plan: &Plan) -> Vec<&Cell> {
     plan.cells.iter().filter(|cell| ids.contains(cell.head.id.as_str())).collect()
 }
 
-/// Ids of the cells that `gate` judges, and of those of the same plan that it sets them against.
+/// The ids of the cells that `gate` checks, and of their base cells in the same plan.
 fn sides<'p>(gate: &Gate, plan: &'p Plan) -> Vec<&'p str> {
     let base = match gate.base() {
         Some(Base::Variant(name)) => Some(name),
@@ -34,7 +34,7 @@ fn sides<'p>(gate: &Gate, plan: &'p Plan) -> Vec<&'p str> {
     bases.chain(judged.iter().copied()).map(|head| head.id.as_str()).collect()
 }
 
-/// What a cell shares with that of another variant which it is set against.
+/// The coordinates that pair a cell with its counterpart in another variant.
 fn point(head: &CellHead) -> [&str; 7] {
     let swept = head.swept.as_deref().unwrap_or_default();
     [&head.strategy, &head.workload, &head.load, &head.caller, &head.guard, &head.fault, swept]

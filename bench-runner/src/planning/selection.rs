@@ -1,4 +1,4 @@
-//! A part of a plan: the cells that somebody asked for, and the rules that can speak about them.
+//! Restricts a plan to the cells that `--only` selects, and to the gates that can be evaluated on them.
 
 use results::gate::Gate;
 use results::gate::versus::Base;
@@ -7,12 +7,8 @@ use results::run::left_out::LeftOut;
 
 use crate::plan::{Cell, Plan};
 
-/// Leaves in `plan` only the cells whose ids match `pattern`: `*` stands for anything, `?` for one character. The rules
-/// that can say nothing without the others go with them.
-///
-/// # Errors
-///
-/// In words, if nothing that can be run is left.
+/// Keeps only the cells whose ids match `pattern`, in which `*` matches any text and `?` one character. Drops the gates
+/// that need the other cells. Fails if no applicable cell matches.
 pub fn select(plan: &mut Plan, pattern: &str) -> Result<(), String> {
     let asked = |cell: &Cell| matches(pattern, &cell.head.id);
     let (cells, others): (Vec<Cell>, Vec<Cell>) = plan.cells.drain(..).partition(asked);
@@ -34,7 +30,7 @@ pub fn select(plan: &mut Plan, pattern: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Whether `rule` is about any of `cells`, and has something among them to set it against if it wants a variant.
+/// Whether `rule` matches any of `cells` and, if it compares variants, its base variant is among them.
 fn can_answer(rule: &str, cells: &[Cell]) -> bool {
     let Ok(gate) = Gate::parse(rule) else { return true };
     let heads = || cells.iter().map(|cell| &cell.head).filter(|head| head.applicable);
@@ -66,7 +62,7 @@ mod tests {
     use super::*;
     use crate::scenario::Scenario;
 
-    /// What is left of the gates of a scenario with two variants.
+    /// The gates that remain after selecting `pattern` in a scenario with two variants.
     fn gates_of(pattern: &str) -> Vec<String> {
         let text = "name: x\nstrategies: [redis-lua, redis-set-nx]\nworkloads: [lock-only]
 variants: { old: {}, new: { lock: { lease: 3s } } }
@@ -84,7 +80,7 @@ gates:
     }
 
     #[test]
-    fn gates_that_can_say_nothing_about_the_cells_asked_for_are_left_out() {
+    fn gates_without_selected_cells_are_dropped() {
         let [of_lua, of_all, versus] = [
             "throughput > 1/s where strategy == redis-lua",
             "throughput > 1/s",

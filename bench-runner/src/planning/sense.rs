@@ -1,4 +1,4 @@
-//! Which points of the matrix make sense, what is looked for in them, and what counts.
+//! Decides which cells are applicable, which checks run on them, and which violations count.
 
 use results::gate::rule::Field;
 use results::history::trial::Check;
@@ -14,7 +14,7 @@ pub use crate::plan::checks::{kind, scarce_connections};
 use crate::plan::{Cell, Clients, Lock};
 use crate::planning::fit::Misfit;
 
-/// Why a point of the matrix makes no sense, if it does not.
+/// Why a point of the matrix is inapplicable; `None` if it applies.
 pub fn nonsense(
     entry: &Entry,
     workload: &dyn Workload,
@@ -38,7 +38,7 @@ pub fn nonsense(
     if guard == Guard::Atomic {
         return misfit(Field::Guard, "an atomic update needs no lock");
     }
-    // Only who renews learns of a loss; a control's lease has no end to learn of.
+    // Only a client that renews can detect a lost lock, and a control's lease never expires.
     if caller == Caller::LostSignal && !(lock.renewed && entry.renews && entry.role == Role::Lock) {
         return misfit(Field::Caller, "its client does not signal lock loss");
     }
@@ -52,31 +52,32 @@ pub fn nonsense(
     unguarded()
 }
 
-/// Why `workload` cannot let the leases of `strategy` run out, if it means to and they do not.
+/// Returns a misfit if `workload` relies on lease expiry and the locks of `strategy` do not expire.
 pub fn endless(strategy: &dyn Strategy, workload: &dyn Workload) -> Option<Misfit> {
     let reason = "its locks do not expire, and the workload never releases them";
     let endless = workload.lapses() && !strategy.lapses();
     endless.then_some(Misfit::of(Field::Workload, reason))
 }
 
-/// Why the locks of `strategy` cannot be had in the way that `workload` wants them, if they cannot.
+/// Returns a misfit if `strategy` does not support the lock mode that `workload` needs.
 pub fn modeless(strategy: &dyn Strategy, workload: &dyn Workload) -> Option<Misfit> {
     let lack = strategy.modes().lack(match workload.demand() {
-        // Where a lock has no readers, who reads has it alone.
+        // Without a shared mode, readers take the lock exclusively.
         Demand::Alone | Demand::ReadWrite => Mode::Exclusive,
         Demand::Permits(of) => Mode::Permit { of },
     });
     lack.map(|reason| Misfit::of(Field::Workload, reason))
 }
 
-/// Everything that is looked for in the histories of `cell`.
+/// The checks that run on the histories of `cell`.
 ///
-/// Empty for names that no catalogue has, which a plan never holds.
+/// Empty if the cell has a name that is in no catalogue, which never happens in a plan.
 pub fn checks(cell: &Cell) -> Vec<Check> {
     cell.resolve().map(|cell| checks::checks(&cell)).unwrap_or_default()
 }
 
-/// The kinds that count as violations of `cell`: what it is checked for, less what the guard excuses and what nobody claims.
+/// The kinds that count as violations of `cell`: those that are checked, except what the guard tolerates and what the
+/// strategy does not guarantee.
 pub fn counted(cell: &Cell) -> Vec<ViolationKind> {
     cell.resolve().map(|cell| checks::counted(&cell)).unwrap_or_default()
 }
@@ -89,7 +90,7 @@ mod tests {
     use crate::scenario::Scenario;
 
     #[test]
-    fn who_queues_for_a_connection_of_his_own_client_was_not_left_asleep_by_the_lock() {
+    fn lost_wake_ups_do_not_count_with_an_undersized_pool() {
         let text = "name: x\nworkloads: [lock-only]\nclients: { instances: 2, workers: 8 }\n\
                     strategies: [redis-lua: { connections: { pool: 8 } }, redis-lua: { connections: { pool: 7 } }, \
                     redisson-lock: { connections: { pool: 1 } }, redis-lua: { connections: { shared: 1 } }]\n";
@@ -112,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn whose_grant_a_release_removed_is_certain_only_where_one_server_decides() {
+    fn non_owner_release_does_not_count_under_split_brain() {
         let text = "name: x\nstrategies: [redis-lua: { backend: redis-replicated }]\n\
                     workloads: [lock-only]\nfaults: [none, failover, split-brain]\n\
                     backends: { redis-replicated: { managed: { sentinels: 3 } } }\n";

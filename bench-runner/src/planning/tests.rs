@@ -14,8 +14,8 @@ fn plan(text: &str) -> Result<Plan, String> {
     Plan::from_scenario(&scenario).map_err(|complaints| scenario.source.render(&complaints))
 }
 
-/// How long this thread has worked: what others do on the machine is not counted.
-fn worked() -> Duration {
+/// The CPU time of this thread, which excludes other load on the machine.
+fn cpu_time() -> Duration {
     clock_gettime(ClockId::CLOCK_THREAD_CPUTIME_ID).expect("every thread has this clock").into()
 }
 
@@ -46,7 +46,7 @@ fn a_minimal_scenario_has_every_default_in_its_effective_form() {
 }
 
 #[test]
-fn time_and_room_are_foreseen_for_what_may_be_measured_again() {
+fn time_and_disk_estimates_include_confirming_reruns() {
     let again = |gates: &str| {
         let text = format!(
             "{MINIMAL}  - lock-only\nvariants: {{ old: {{}}, new: {{}}, newer: {{}} }}\ntrials: 20\ngates: {gates}\n"
@@ -68,7 +68,7 @@ fn time_and_room_are_foreseen_for_what_may_be_measured_again() {
 }
 
 #[test]
-fn a_block_of_gates_becomes_one_rule_each_and_enough_trials() {
+fn gate_block_expands_to_rules_and_raises_trials() {
     let text = format!(
         "{MINIMAL}variants: {{ base: {{}}, new: {{}} }}\ngates:\n  - versus: {{ variant: base }}\n    throughput: -5%\n    response.p99: +10%\n    where: load == closed\n  - versus: {{ baseline: runs/main }}\n"
     );
@@ -91,7 +91,7 @@ fn a_block_of_gates_becomes_one_rule_each_and_enough_trials() {
 }
 
 #[test]
-fn a_bad_block_of_gates_is_a_complaint_with_what_to_write() {
+fn invalid_gate_block_error_suggests_a_fix() {
     let variants = "variants: { base: {}, new: {} }";
     for (variants, block, words) in [
         (variants, "throughput: -5%", "write versus: { variant: NAME }"),
@@ -131,7 +131,7 @@ fn every_shape_of_load_is_read_and_stored_in_full() {
 }
 
 #[test]
-fn a_bad_load_is_a_complaint_with_what_to_write() {
+fn invalid_load_error_suggests_a_fix() {
     for (load, words) in [
         ("poisson: { rate: 5/s }", "write constant: { rate: 800/s, arrivals: poisson }"),
         ("ramp", "ramp has no rate"),
@@ -233,7 +233,7 @@ fn variants_are_the_scenario_with_parts_replaced() {
 }
 
 #[test]
-fn what_is_wrong_with_a_sweep_or_a_variant_is_said_where_it_stands() {
+fn sweep_and_variant_errors_have_a_position() {
     for (extra, words) in [
         ("sweep: { clients.wrokers: [1, 2] }", "s.yaml:4:10: unknown key `wrokers` in clients"),
         ("sweep: { clinets.workers: [1] }", "s.yaml:4:10: unknown key `clinets`"),
@@ -288,7 +288,7 @@ fn blocks_override_the_lock_and_the_strategy_wins() {
 }
 
 #[test]
-fn an_option_that_the_lease_is_too_short_for_is_a_complaint() {
+fn node_timeout_must_be_shorter_than_the_lease() {
     let lease = |lease| {
         let block = format!("redlock: {{ node-timeout: 150ms, lease: {lease} }}");
         plan(&format!("name: x\nstrategies: [{block}]\nworkloads: [seckill]\n"))
@@ -303,7 +303,7 @@ fn an_option_that_the_lease_is_too_short_for_is_a_complaint() {
 }
 
 #[test]
-fn an_option_of_the_watchdog_is_a_complaint_where_no_lease_is_renewed() {
+fn watchdog_option_requires_a_renewed_lease() {
     let lease = |lease| {
         let block = format!("redisson-lock: {{ watchdog-batch-size: 10, lease: {lease} }}");
         plan(&format!("name: x\nstrategies: [{block}]\nworkloads: [seckill]\n"))
@@ -317,7 +317,7 @@ fn an_option_of_the_watchdog_is_a_complaint_where_no_lease_is_renewed() {
 }
 
 #[test]
-fn points_that_make_no_sense_are_kept_with_their_reason() {
+fn inapplicable_cells_are_kept_with_their_reason() {
     let plan = plan(
         "name: x\nstrategies: [no-lock, redis-lua]\nworkloads: [seckill]\nguards: [none, cas, atomic]\n",
     )
@@ -337,7 +337,7 @@ fn points_that_make_no_sense_are_kept_with_their_reason() {
 }
 
 #[test]
-fn with_a_guard_the_damage_decides() {
+fn guarded_cells_count_data_anomalies_but_not_overlaps() {
     use results::history::verdict::ViolationKind::{LostUpdate, MutualExclusion, Oversell};
     let plan =
         plan("name: x\nstrategies: [redis-lua]\nworkloads: [seckill]\nguards: [none, cas]\n")
@@ -351,7 +351,7 @@ fn with_a_guard_the_damage_decides() {
 }
 
 #[test]
-fn a_value_that_fits_no_cell_is_a_complaint() {
+fn value_that_applies_to_no_cell_is_rejected() {
     for (extra, words) in [
         (
             "guards: [none, fence]",
@@ -366,16 +366,17 @@ fn a_value_that_fits_no_cell_is_a_complaint() {
     }
 }
 
-/// The only complaint about a scenario with these strategies, workloads and further lines.
-fn only_complaint(strategies: &str, workloads: &str, extra: &str) -> String {
+/// The rendered validation error of a scenario with these strategies, workloads and extra lines. Asserts that there is
+/// exactly one.
+fn only_error(strategies: &str, workloads: &str, extra: &str) -> String {
     let text = format!("name: x\nstrategies: [{strategies}]\nworkloads: [{workloads}]\n{extra}\n");
-    let told = plan(&text).expect_err(&text);
-    assert!(told.ends_with("\n1 validation error; nothing was started\n"), "{text}{told}");
-    told
+    let message = plan(&text).expect_err(&text);
+    assert!(message.ends_with("\n1 validation error; nothing was started\n"), "{text}{message}");
+    message
 }
 
 #[test]
-fn one_mistake_in_a_nested_option_is_one_complaint() {
+fn invalid_nested_option_is_reported_once() {
     for (options, words) in [
         ("retry: { fixed: 0ms }", "2:43: redis-lua: retry.fixed: a delay of 0"),
         ("retry: { fixed: 0x10 }", "2:43: `0x10` is ambiguous"),
@@ -383,17 +384,17 @@ fn one_mistake_in_a_nested_option_is_one_complaint() {
         ("retry: { back-off: { from: 5ms, too: 9ms } }", "2:59: unknown key `too` in redis-lua"),
         ("connections: { shared: 0 }", "expected a whole number from 1\n"),
     ] {
-        let told = only_complaint(&format!("redis-lua: {{ {options} }}"), "seckill", "");
-        assert!(told.contains(words), "{told}");
+        let message = only_error(&format!("redis-lua: {{ {options} }}"), "seckill", "");
+        assert!(message.contains(words), "{message}");
     }
     let two = "name: x\nworkloads: [seckill]\nstrategies: [redis-lua: { retry: { back-off: { form: 5ms, too: 9ms } } }]\n";
-    let told = plan(two).expect_err("two keys are misspelt");
-    assert!(told.contains("`form`") && told.contains("`too`"), "{told}");
-    assert!(told.ends_with("\n2 validation errors; nothing was started\n"), "{told}");
+    let message = plan(two).expect_err("two keys are misspelt");
+    assert!(message.contains("`form`") && message.contains("`too`"), "{message}");
+    assert!(message.ends_with("\n2 validation errors; nothing was started\n"), "{message}");
 }
 
 #[test]
-fn a_misspelt_option_is_answered_with_the_name_that_was_meant() {
+fn misspelt_option_gets_a_suggestion() {
     for (strategy, workload, place, meant) in [
         ("redis-lua: { patince: 1s }", "seckill", "2:27", "patience"),
         ("redis-lua: { leas: 1s }", "seckill", "2:27", "lease"),
@@ -406,14 +407,14 @@ fn a_misspelt_option_is_answered_with_the_name_that_was_meant() {
         ("redis-lua", "seckill: { pick: unifrom }", "3:30", "uniform"),
         ("redis-lua", "seckill: { rounds: unlimted }", "3:32", "unlimited"),
     ] {
-        let told = only_complaint(strategy, workload, "");
-        assert!(told.starts_with(&format!("s.yaml:{place}: ")), "{told}");
-        assert!(told.contains(&format!("did you mean `{meant}`?")), "{told}");
+        let message = only_error(strategy, workload, "");
+        assert!(message.starts_with(&format!("s.yaml:{place}: ")), "{message}");
+        assert!(message.contains(&format!("did you mean `{meant}`?")), "{message}");
     }
 }
 
 #[test]
-fn a_misspelt_key_is_not_missing_as_well() {
+fn misspelt_key_is_not_also_reported_as_missing() {
     for (text, meant) in [
         ("name: x\nstrategey: [redis-lua]\nworkloads: [seckill]\n", "strategies"),
         (&format!("{MINIMAL}lock: {{ lease: {{ renewd: 1s }} }}\n"), "renewed"),
@@ -428,22 +429,25 @@ fn a_misspelt_key_is_not_missing_as_well() {
             "address",
         ),
     ] {
-        let told = plan(text).expect_err(text);
-        assert!(told.contains(&format!("did you mean `{meant}`?")), "{told}");
-        assert!(told.ends_with("\n1 validation error; nothing was started\n"), "{told}");
+        let message = plan(text).expect_err(text);
+        assert!(message.contains(&format!("did you mean `{meant}`?")), "{message}");
+        assert!(message.ends_with("\n1 validation error; nothing was started\n"), "{message}");
     }
 }
 
 #[test]
 fn a_lease_that_ends_with_the_work_is_too_short() {
-    let told = only_complaint("redis-lua", "seckill: { work: 10ms }", "lock: { lease: 10ms }");
-    assert!(told.contains("a fixed lease of 10ms is no longer than the work of 10ms"), "{told}");
-    assert!(told.contains("allow-short-lease: true"), "{told}");
+    let message = only_error("redis-lua", "seckill: { work: 10ms }", "lock: { lease: 10ms }");
+    assert!(
+        message.contains("a fixed lease of 10ms is no longer than the work of 10ms"),
+        "{message}"
+    );
+    assert!(message.contains("allow-short-lease: true"), "{message}");
 }
 
 #[test]
-fn where_nothing_fits_only_the_guilty_value_is_accused() {
-    for (strategies, workloads, extra, accused, remedy) in [
+fn only_the_cause_is_reported_when_no_cell_applies() {
+    for (strategies, workloads, extra, reported, remedy) in [
         ("redis-lua", "seckill", "guards: [fence]", "guard `fence`", "redis-lua-fenced"),
         ("redis-lua, redis-set-nx", "seckill", "guards: [atomic]", "guard `atomic`", "no-lock"),
         ("redis-lua", "seckill", "guards: [none, cas, atomic]", "guard `atomic`", "no-lock"),
@@ -458,32 +462,32 @@ fn where_nothing_fits_only_the_guilty_value_is_accused() {
         ("redis-lua", "concurrency-limit", "", "workload `concurrency-limit`", "permit-semaphore"),
         ("no-lock", "seckill", "", "strategy `no-lock`", "cas or atomic"),
     ] {
-        let told = only_complaint(strategies, workloads, extra);
-        assert!(told.contains(&format!("{accused} applies to no cell")), "{told}");
-        assert!(told.contains(remedy), "{told}");
+        let message = only_error(strategies, workloads, extra);
+        assert!(message.contains(&format!("{reported} applies to no cell")), "{message}");
+        assert!(message.contains(remedy), "{message}");
     }
 }
 
 #[test]
-fn what_goes_with_something_misspelt_is_not_accused_for_it() {
+fn misspelt_strategy_causes_no_further_errors() {
     let gate = "gates: [violations == 0 where strategy == redis-lua-fenced]";
     let extra = format!("guards: [none, fence]\n{gate}");
     for misspelt in ["redis-lua-fencd", "redis-lua-fenced: { patince: 1s }"] {
-        only_complaint(&format!("redis-lua, {misspelt}"), "seckill", &extra);
+        only_error(&format!("redis-lua, {misspelt}"), "seckill", &extra);
     }
 }
 
-/// How much work it is to find and show what is wrong with `text`.
+/// The CPU time needed to find and render the validation errors of `text`.
 fn work_of(text: &str) -> Duration {
-    let begun = worked();
+    let begun = cpu_time();
     let scenario = Scenario::parse("s.yaml", text, &|_: &str| None);
     let complaints = Plan::from_scenario(&scenario).expect_err("it is none");
     assert!(scenario.source.render(&complaints).len() > 100);
-    worked().saturating_sub(begun)
+    cpu_time().saturating_sub(begun)
 }
 
 #[test]
-fn ten_times_as_many_mistakes_are_ten_times_the_work() {
+fn validation_time_is_linear_in_the_number_of_errors() {
     let same = |count: usize| "a: 1\n".repeat(count);
     let many = |count: usize| format!("guards: [{}]\n", "none, ".repeat(count));
     let unknown = |count: usize| {
@@ -493,7 +497,7 @@ fn ten_times_as_many_mistakes_are_ten_times_the_work() {
     let kinds: [&dyn Fn(usize) -> String; 3] = [&same, &many, &unknown];
     for text in kinds {
         let (few, all) = (work_of(&text(1_000)), work_of(&text(10_000)));
-        // Work that grew with their square would be a hundred times as much.
+        // Quadratic growth would take a hundred times as long.
         assert!(all < few * 40, "{few:?} and {all:?}");
     }
 }
@@ -548,9 +552,9 @@ proptest! {
 
     #[test]
     fn no_text_makes_the_reader_panic_or_hang(text in any::<String>()) {
-        let begun = worked();
+        let begun = cpu_time();
         prop_assert!(plan(&text).is_err());
-        prop_assert!(worked().saturating_sub(begun) < Duration::from_secs(1));
+        prop_assert!(cpu_time().saturating_sub(begun) < Duration::from_secs(1));
     }
 
     #[test]
@@ -565,13 +569,13 @@ proptest! {
         let end = (at + length).min(chars.len());
         let text: String =
             chars[..at].iter().copied().chain(patch.chars()).chain(chars[end..].iter().copied()).collect();
-        // Either answer is right; what matters is that there is one.
+        // Success and failure are both valid; it only must not panic.
         let _answer = plan(&text);
     }
 }
 
 #[test]
-fn a_lock_that_does_not_end_by_itself_cannot_be_let_lapse() {
+fn expiry_workload_requires_a_lock_that_expires() {
     let text = "name: x\nstrategies: [redis-lua, control-in-process]\nclients: { agents: 1 }\nworkloads:\n  - rate-limit: { mode: lapse, limit: 1, algorithm: sliding-log }\n";
     let complaint = plan(text).expect_err("the control fits no cell");
     assert!(complaint.contains("its locks do not expire"), "{complaint}");
@@ -583,7 +587,7 @@ fn a_lock_that_does_not_end_by_itself_cannot_be_let_lapse() {
 }
 
 #[test]
-fn a_workload_goes_only_with_locks_that_can_be_had_as_it_wants_them() {
+fn workload_applies_only_to_locks_with_its_mode() {
     let text = "name: x\nstrategies: [redis-lua, zookeeper-semaphore, zookeeper-read-write-lock]\nworkloads: [concurrency-limit, read-mostly]\n";
     let plan = plan(text).expect("it is a scenario");
     let reasons: Vec<Option<&str>> =
@@ -597,28 +601,28 @@ fn a_workload_goes_only_with_locks_that_can_be_had_as_it_wants_them() {
 }
 
 #[test]
-fn a_workload_that_fits_no_lock_is_a_complaint() {
+fn workload_that_applies_to_no_lock_is_rejected() {
     let text = "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only, concurrency-limit]\n";
     let complaint = plan(text).expect_err("nothing can be measured");
-    let told =
+    let message =
         "workload `concurrency-limit` applies to no cell: this lock does not support permits";
-    assert!(complaint.contains(told), "{complaint}");
+    assert!(complaint.contains(message), "{complaint}");
 }
 
 #[test]
-fn a_rule_that_no_cell_is_meant_by_is_told_before_anything_is_measured() {
+fn gate_that_matches_no_cell_is_rejected() {
     let complaint = plan(&format!("{MINIMAL}faults: [flush-all]\n")).expect_err("no data");
     for words in ["every cell has a fault", DEFAULT_GATE, "gates: []"] {
         assert!(complaint.contains(words), "{words}: {complaint}");
     }
     let gates = "gates:\n  - violations == 0\n  - throughput > 1/s where load == constant\n";
     let complaint = plan(&format!("{MINIMAL}{gates}")).expect_err("no data");
-    let told = "s.yaml:6:5: no cell matches the gate `throughput > 1/s where load == constant`";
-    assert!(complaint.contains(told) && !complaint.contains("s.yaml:5:"), "{complaint}");
+    let message = "s.yaml:6:5: no cell matches the gate `throughput > 1/s where load == constant`";
+    assert!(complaint.contains(message) && !complaint.contains("s.yaml:5:"), "{complaint}");
 }
 
 #[test]
-fn a_fault_that_fits_no_lock_says_which_one_it_would_fit() {
+fn inapplicable_fault_suggests_a_compatible_lock() {
     for (fault, remedy) in [
         ("failover", "redis-lua: { backend: redis-replicated }"),
         ("migrate-slot", "redis-lua: { backend: redis-cluster }"),
@@ -640,7 +644,7 @@ fn a_neighbour_has_defaults_and_bounds() {
 }
 
 #[test]
-fn a_neighbour_that_cannot_ask_a_server_is_missed_aloud() {
+fn neighbour_warns_about_unsupported_backends() {
     let strategies = "strategies: [redis-lua, redlock, etcd-mutex, control-flock]";
     let text = MINIMAL.replace("strategies: [redis-lua]", strategies);
     assert_ne!(text, MINIMAL);
@@ -668,13 +672,13 @@ fn faults_are_stored_in_full_and_multiply() {
     assert_eq!(ids[1], "redis-lua.seckill.closed.naive.none.pause-client");
     assert!(ids[2].starts_with("redis-lua.seckill.closed.naive.none.pause-client+"), "{}", ids[2]);
     assert_eq!(plan.cells[2].head.fault, "pause-client");
-    // Every second from the second one on, as long as it is over before the window is.
+    // Every second from 2 s on, as long as the injection ends within the window.
     let due = plan.cells[2].faults[0].due(plan.measure);
     assert_eq!(due, [2, 3, 4].map(Duration::from_secs));
 }
 
 #[test]
-fn an_address_in_any_place_keeps_its_password_to_itself() {
+fn errors_never_show_the_password_of_an_address() {
     let address = "redis://u:s3cret@h:1";
     for line in [
         "seed: ADDRESS",
@@ -709,8 +713,8 @@ fn an_address_in_any_place_keeps_its_password_to_itself() {
 }
 
 #[test]
-fn a_fault_that_cannot_be_injected_is_a_complaint() {
-    for (faults, more, told) in [
+fn fault_that_cannot_be_injected_is_rejected() {
+    for (faults, more, message) in [
         ("pause-client", "clients: { agents: 1 }", "the only agent"),
         ("kill-client: { at: 1s, every: 1s }", "", "would kill 4 of 2 agents"),
         ("pause-client: { at: 4s, for: 2s }", "", "ends 6s into the measured window"),
@@ -743,12 +747,12 @@ fn a_fault_that_cannot_be_injected_is_a_complaint() {
     ] {
         let text = format!("{MINIMAL}lock: {{ lease: 500ms }}\nfaults:\n  - {faults}\n{more}\n");
         let complaint = plan(&text).expect_err(faults);
-        assert!(complaint.contains(told), "{faults}: {complaint}");
+        assert!(complaint.contains(message), "{faults}: {complaint}");
     }
 }
 
 #[test]
-fn a_lock_without_a_server_has_no_fault_of_a_server() {
+fn server_faults_do_not_apply_without_a_server() {
     let text = "name: x\nstrategies: [no-lock, redis-lua]\nworkloads: [seckill]\nguards: [none, atomic]\nfaults: [none, flush-all]\n";
     let plan = plan(text).expect("it is a scenario");
     let reasons: Vec<Option<&str>> =
@@ -757,7 +761,7 @@ fn a_lock_without_a_server_has_no_fault_of_a_server() {
 }
 
 #[test]
-fn a_lock_without_scripts_cannot_have_them_forgotten() {
+fn flush_scripts_does_not_apply_without_scripts() {
     let text = "name: x\nstrategies: [redis-set-nx, redis-lua]\nworkloads: [lock-only]\nfaults: [none, flush-scripts]\n";
     let plan = plan(text).expect("it is a scenario");
     let reasons: Vec<Option<&str>> =
@@ -766,7 +770,7 @@ fn a_lock_without_scripts_cannot_have_them_forgotten() {
 }
 
 #[test]
-fn whoever_waits_for_a_caller_at_a_point_hits_an_agent_too() {
+fn fault_with_an_injection_point_also_targets_an_agent() {
     let text = "name: x\nstrategies: [zookeeper-mutex]\nworkloads: [lock-only]\nclients: { agents: 2, instances: 2 }\nfaults:\n  - [pause-client, kill-leader]\ngates: []\n";
     assert!(plan(text).is_ok(), "without a point it leaves agents alone");
     let complaint = plan(&text.replace("kill-leader", "kill-leader: { point: after-grant }"));
@@ -775,7 +779,7 @@ fn whoever_waits_for_a_caller_at_a_point_hits_an_agent_too() {
 }
 
 #[test]
-fn faults_of_ensembles_go_with_locks_that_live_on_one() {
+fn ensemble_faults_apply_only_to_locks_on_an_ensemble() {
     let text = "name: x\nstrategies: [redis-lua, redlock, zookeeper-mutex]\nworkloads: [seckill]\nfaults:\n  - kill-leader\n  - expire-session\n  - restart-server: { nodes: minority }\n  - evict\ngates: []\n";
     let plan = plan(text).expect("it is a scenario");
     let reasons: Vec<&str> =
@@ -789,7 +793,7 @@ fn faults_of_ensembles_go_with_locks_that_live_on_one() {
 }
 
 #[test]
-fn what_is_not_built_is_not_blamed_on_the_lock() {
+fn unsupported_faults_are_distinguished_from_inapplicable_ones() {
     let text = "name: x\nstrategies: [zookeeper-mutex, redisson-lock, etcd-mutex, postgres-advisory-lock]\nworkloads: [lock-only]\nlock: { lease: { renewed: 2s } }\nfaults: [none, expire-session, kill-server, flush-scripts]\ngates: []\n";
     let planned = plan(text).expect("it is a scenario");
     let reason = |strategy: &str, fault: &str| {
@@ -807,7 +811,7 @@ fn what_is_not_built_is_not_blamed_on_the_lock() {
 }
 
 #[test]
-fn an_ensemble_that_cannot_be_broken_is_told() {
+fn ensemble_faults_reject_external_and_single_servers() {
     let plan_with = |fault: &str, zookeeper: &str| {
         let text =
             format!("{MINIMAL}faults: [none, {fault}]\nbackends: {{ zookeeper: {zookeeper} }}\n");
@@ -824,7 +828,7 @@ fn an_ensemble_that_cannot_be_broken_is_told() {
 }
 
 #[test]
-fn every_fault_goes_with_what_it_takes_if_nothing_is_said() {
+fn every_fault_plans_with_its_defaults() {
     for entry in FAULTS {
         let name = entry.name;
         let strategy = match entry.target {
@@ -844,7 +848,7 @@ fn every_fault_goes_with_what_it_takes_if_nothing_is_said() {
 }
 
 #[test]
-fn one_fault_of_links_puts_every_cell_of_the_scenario_behind_links() {
+fn one_network_fault_proxies_every_cell() {
     let text = format!("{MINIMAL}variants: {{ now: {{}}, cut: {{ faults: [partition] }} }}\n");
     let behind = plan(&text).expect("it is a scenario");
     for cell in &behind.cells {
@@ -856,7 +860,7 @@ fn one_fault_of_links_puts_every_cell_of_the_scenario_behind_links() {
 }
 
 #[test]
-fn a_sweep_moves_the_servers_away_cell_by_cell() {
+fn variants_and_sweeps_set_the_rtt_per_cell() {
     let near =
         format!("{MINIMAL}variants: {{ here: {{}}, abroad: {{ network: {{ rtt: 90ms }} }} }}\n");
     let swept = format!("{MINIMAL}sweep: {{ network.rtt: [5ms, 1ms] }}\n");
@@ -869,7 +873,7 @@ fn a_sweep_moves_the_servers_away_cell_by_cell() {
 }
 
 #[test]
-fn a_distance_is_named_once_however_much_it_varies() {
+fn warning_names_an_rtt_once_for_all_jitters() {
     let text =
         format!("{MINIMAL}network: {{ rtt: 5ms }}\nsweep: {{ network.jitter: [0ms, 1ms] }}\n");
     let plan = plan(&text).expect("it is a scenario");
@@ -878,19 +882,19 @@ fn a_distance_is_named_once_however_much_it_varies() {
 }
 
 #[test]
-fn nodes_that_are_too_far_to_answer_in_time_are_told() {
-    for (rtt, told) in [("20ms", 0), ("50ms", 1)] {
+fn rtt_that_reaches_the_node_timeout_causes_a_warning() {
+    for (rtt, expected) in [("20ms", 0), ("50ms", 1)] {
         let text = format!(
             "name: x\nstrategies: [redlock, redis-lua]\nworkloads: [lock-only]\nnetwork: {{ rtt: {rtt} }}\n"
         );
         let plan = plan(&text).expect("it is a scenario");
         let warnings = plan.warnings.iter().filter(|line| line.contains("node-timeout"));
-        assert_eq!(warnings.count(), told, "{rtt}");
+        assert_eq!(warnings.count(), expected, "{rtt}");
     }
 }
 
 #[test]
-fn a_workload_without_a_register_has_no_link_to_one() {
+fn resource_link_fault_does_not_apply_without_a_resource() {
     let text = "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only, seckill]\nfaults:\n  - none\n  - partition: { link: register }\n";
     let plan = plan(text).expect("it is a scenario");
     let reasons: Vec<Option<&str>> =
@@ -899,7 +903,7 @@ fn a_workload_without_a_register_has_no_link_to_one() {
 }
 
 #[test]
-fn faults_side_by_side_are_one_point_of_the_axis() {
+fn concurrent_faults_are_one_value_of_the_axis() {
     let text = format!(
         "{MINIMAL}lock: {{ lease: 1s }}\nfaults:\n  - none\n  - [flush-all: {{ at: 2s }}, delay: {{ by: 50ms, link: register }}]\n"
     );

@@ -1,4 +1,5 @@
-//! Rules that set one variant against another: whether the variants are there, and whether the trials can show anything.
+//! Validates gates that compare with a base: the variants must exist, and there must be enough trials to detect a
+//! change.
 
 use results::comparison::trials_needed;
 use results::gate::Gate;
@@ -9,11 +10,11 @@ use crate::plan::Plan;
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::{Complaint, Place};
 
-/// The fewest trials of a run that is set against a base.
+/// The minimum number of trials for a comparison with a base.
 const TRIALS_MIN: u32 = 5;
 
-/// Complains about bases that are not there, and sees to it that there are enough trials: those that nobody asked for are
-/// raised, too few that somebody asked for are a complaint.
+/// Reports unknown base variants and ensures that there are enough trials. The default count is raised; an explicit
+/// count that is too low is a validation error.
 pub fn settle(scenario: &Scenario, plan: &mut Plan, complaints: &mut Vec<Complaint>) {
     let mut place = None;
     let mut cells = 0;
@@ -28,7 +29,7 @@ pub fn settle(scenario: &Scenario, plan: &mut Plan, complaints: &mut Vec<Complai
     }
     let Some(place) = place else { return };
     if plan.repeat.is_some() {
-        // A second look at a cell is as many trials as the first one.
+        // A confirming re-run of a cell must have as many trials as its first measurement.
         complaints.push(
             Complaint::at(place, "a `versus` gate cannot be combined with `repeat`")
                 .remedy("use `trials` instead of `repeat`"),
@@ -55,7 +56,7 @@ pub fn settle(scenario: &Scenario, plan: &mut Plan, complaints: &mut Vec<Complai
     }
 }
 
-/// How many cells of the plan `gate` sets against `base`.
+/// The number of cells that `gate` compares with `base`.
 fn candidates(gate: &Gate, base: &Base, plan: &Plan) -> usize {
     let heads = plan.cells.iter().map(|cell| &cell.head);
     let candidate = |variant: Option<&str>| match base {

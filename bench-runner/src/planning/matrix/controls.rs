@@ -1,4 +1,4 @@
-//! The controls: per workload one lock that must be convicted and two that must be cleared.
+//! The controls of each workload: one lock that must show violations and two that must pass.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ const LOCK: Lock =
     Lock { lease: Duration::from_secs(5), renewed: false, patience: Duration::from_secs(1) };
 const CLIENTS: Clients = Clients { agents: 1, instances: 1, workers: 8 };
 
-/// The controls of `workload`, which goes by `label`: one agent, several workers, one key, no fault.
+/// The controls of `workload`, named `label` in cell ids: one agent, several workers, one key, no fault.
 pub fn controls(
     name: &'static str,
     label: &str,

@@ -1,4 +1,4 @@
-//! Builds entries of the catalogues from option blocks; all bad options of a block are found, each at its place.
+//! Builds catalogue entries from option blocks, and reports every invalid option at its position.
 
 use serde_json::Value;
 use strategies::strategy::OptionError;
@@ -9,10 +9,10 @@ use crate::scenario::digits;
 use crate::scenario::options::{Yardsticks, lacks, remove, to_json};
 use crate::scenario::syntax::diagnostic::Complaint;
 
-/// Most bad options of one block that are reported.
-const MOST: usize = 30;
+/// The most errors reported for one block.
+const MAX_ERRORS: usize = 30;
 
-/// The option block of `wanted` as JSON and the thing that was built from it; `None` after a complaint.
+/// The option block of `wanted` as JSON, and the entry built from it; `None` if it has validation errors.
 pub fn build<T>(
     wanted: &Wanted,
     yardsticks: Yardsticks,
@@ -30,23 +30,24 @@ pub fn build<T>(
         }
         None => Value::Null,
     };
-    // A block that held nothing but keys of the lock is no block for the entry.
+    // A block that held only the lock's keys counts as absent.
     let options = if options.as_object().is_some_and(serde_json::Map::is_empty) {
         Value::Null
     } else {
         options
     };
     let mut rest = options.clone();
-    for _ in 0..MOST {
+    for _ in 0..MAX_ERRORS {
         match build(&rest) {
             Ok(made) if complaints.len() == before => return Some((options, made)),
             Ok(_) => return None,
             Err(error) => {
                 let error = located(error, &rest, build);
                 let (path, complaint) = explain(wanted, &error);
-                // A block out of which something was taken is refused for what we did, not for what its author wrote.
-                let torn = wanted.options.as_ref().is_some_and(|block| lacks(block, &rest, &path));
-                if !torn {
+                // Do not report an error that is caused by the earlier removal of an invalid option.
+                let caused_by_removal =
+                    wanted.options.as_ref().is_some_and(|block| lacks(block, &rest, &path));
+                if !caused_by_removal {
                     complaints.push(complaint);
                 }
                 if !remove(&mut rest, &path) {
@@ -58,7 +59,7 @@ pub fn build<T>(
     None
 }
 
-/// `error` with a path. One that has none is looked for by leaving out one option after the other.
+/// `error` with a path. If it has none, finds the offending option by omitting each in turn.
 fn located<T>(
     error: OptionError,
     block: &Value,
@@ -69,12 +70,12 @@ fn located<T>(
     }
     let mut paths = Vec::new();
     leaves(block, "", &mut paths);
-    let guilty = paths.into_iter().find(|path| {
+    let offending = paths.into_iter().find(|path| {
         let mut without = block.clone();
         remove(&mut without, path)
             && build(&without).err().is_none_or(|other| other.message != error.message)
     });
-    OptionError { path: guilty.unwrap_or_default(), ..error }
+    OptionError { path: offending.unwrap_or_default(), ..error }
 }
 
 fn leaves(value: &Value, path: &str, paths: &mut Vec<String>) {

@@ -1,4 +1,4 @@
-//! Multiplies the axes out.
+//! Expands the axes into their Cartesian product.
 
 use std::collections::BTreeSet;
 
@@ -21,7 +21,7 @@ use crate::scenario::faults::FaultAt;
 use crate::scenario::syntax::diagnostic::Complaint;
 use crate::scenario::syntax::yaml::Node;
 
-/// Most cells of a scenario.
+/// The limit on the cells of a scenario.
 pub const MOST: usize = 5_000;
 
 /// The cells of the matrix, and what they need.
@@ -29,11 +29,11 @@ pub const MOST: usize = 5_000;
 pub struct Matrix {
     /// In the order of the axes.
     pub cells: Vec<Cell>,
-    /// The kinds of servers that cells that are run need.
+    /// The kinds of backend that the applicable cells need.
     pub needs: BTreeSet<BackendKind>,
 }
 
-/// The complaint that the axes multiply to too much, if they do.
+/// Returns a validation error if the axes expand to more than [`MOST`] cells.
 pub fn too_many(scenario: &Scenario) -> Option<Complaint> {
     let cells = [
         scenario.strategies.len(),
@@ -44,7 +44,7 @@ pub fn too_many(scenario: &Scenario) -> Option<Complaint> {
         scenario.faults.len(),
     ]
     .into_iter()
-    // An empty axis was complained about; the others may still be far too long.
+    // An empty axis is reported elsewhere, and must not hide that the others are too long.
     .map(|values| values.max(1))
     .fold(1_usize, usize::saturating_mul);
     (cells > MOST).then(|| {
@@ -53,7 +53,7 @@ pub fn too_many(scenario: &Scenario) -> Option<Complaint> {
     })
 }
 
-/// Multiplies the axes out; `pairs[s][w]` is strategy `s` under workload `w`.
+/// Expands the axes into cells; `pairs[s][w]` is strategy `s` under workload `w`.
 pub fn expand(
     scenario: &Scenario,
     pairs: &[Vec<Option<Pair>>],
@@ -88,14 +88,15 @@ pub fn expand(
             }
         }
     }
-    // What is misspelt or refused may be what the others go with.
+    // A value may only seem to apply to no cell because its counterpart was misspelt or rejected.
     if complaints.is_empty() {
         complaints.extend(fit.complaints());
     }
     matrix
 }
 
-/// Every point of a pair under one load, with its places in the axes of callers, guards and faults; without ids.
+/// Every point of a pair under one load, with its indices in the axes of callers, guards and faults. The ids are left
+/// empty.
 fn points(
     scenario: &Scenario,
     pair: &Pair,
@@ -125,7 +126,7 @@ fn points(
     all
 }
 
-/// Why the cell at a point makes no sense, if it does not.
+/// Why the cell at `point` is inapplicable; `None` if it applies.
 fn misfit(scenario: &Scenario, pair: &Pair, (point, fault): (&Point, &FaultAt)) -> Option<Misfit> {
     let terms = (point.caller, point.guard);
     let workload = pair.workload.as_ref();

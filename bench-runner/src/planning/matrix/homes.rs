@@ -1,4 +1,4 @@
-//! Which servers a strategy needs where the scenario says on which it is to live.
+//! Validates the `backend` option of a strategy, and determines which backends the strategy needs.
 
 use strategies::redis::client::slot::slot_of;
 use strategies::strategy::{BackendKind, Entry, Strategy};
@@ -7,21 +7,18 @@ use crate::scenario::axes::Wanted;
 use crate::scenario::backends::homes::HOMES;
 use crate::scenario::syntax::diagnostic::Complaint;
 
-/// The kinds of servers that the lock of `wanted` lives on: those of its entry, unless it says another that is as good.
-///
-/// # Errors
-///
-/// Why it cannot live there.
+/// The backends that the lock of `wanted` uses: those of its entry, or the one that `backend` selects. Fails if the
+/// lock cannot run on that one.
 pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Complaint> {
     let Some(home) = &wanted.home else { return Ok(entry.needs.to_vec()) };
     let in_cluster = home.value == BackendKind::RedisCluster;
-    let as_good = match entry.needs {
+    let compatible = match entry.needs {
         [BackendKind::Redis] => HOMES.contains(&home.value) || entry.name == "external",
         // The masters of a Cluster have replicas too.
         [BackendKind::RedisReplicated] if in_cluster => true,
         needs => needs == [home.value],
     };
-    if as_good {
+    if compatible {
         return Ok(vec![home.value]);
     }
     let needed: Vec<&str> = entry.needs.iter().map(|kind| kind.name()).collect();
@@ -47,8 +44,8 @@ pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Complai
     })
 }
 
-/// Why the locks of `strategy` cannot live in a Cluster, if `wanted` has them there and they cannot: one step reaches the
-/// keys of one slot only.
+/// Returns a validation error if `wanted` selects a Cluster and the keys of one lock hash to different slots. An atomic
+/// step can reach only one slot.
 pub fn scattered(wanted: &Wanted, strategy: &dyn Strategy) -> Option<Complaint> {
     let home = wanted.home.as_ref().filter(|home| home.value == BackendKind::RedisCluster)?;
     let objects = strategy.objects("LOCK");

@@ -1,4 +1,4 @@
-//! Names that are safe as names of files: of runs, of cells.
+//! Names of runs and cells that are safe as file names.
 
 use crate::scenario::syntax::yaml::{Node, Shape};
 
@@ -58,7 +58,8 @@ pub fn cell_id(labels: &[&str]) -> String {
     format!("{}-{}", cut.trim_end_matches(['-', '.', '+']), hash(&id))
 }
 
-/// One label for each value of an axis: its name, and where the name alone stands for several, the options in which they differ.
+/// One label for each value of an axis: its name, followed by the options that differ if the name appears more than
+/// once.
 pub fn labels(values: &[(&str, Option<&Node>)]) -> Vec<String> {
     let options: Vec<Vec<String>> = values.iter().map(|(_, block)| parts(*block)).collect();
     let mut labels: Vec<String> = Vec::new();

@@ -1,4 +1,5 @@
-//! One strategy and one workload together: their options and the lock resolved, as far as they depend on each other.
+//! Combines one strategy with one workload, and resolves their options and lock settings, which can depend on each
+//! other.
 
 use std::time::Duration;
 
@@ -22,7 +23,7 @@ use crate::scenario::{DEFAULT_LEASE, DEFAULT_PATIENCE, Scenario};
 pub struct Pair {
     /// The strategy's entry.
     pub strategy_entry: &'static strategy::Entry,
-    /// The kinds of servers that its lock lives on.
+    /// The kinds of backend that its lock uses.
     pub needs: Vec<BackendKind>,
     /// The strategy, built.
     pub strategy: Box<dyn Strategy>,
@@ -32,24 +33,24 @@ pub struct Pair {
     pub workload: Box<dyn Workload>,
     /// Its option block, resolved.
     pub workload_options: Value,
-    /// How the lock is asked for.
+    /// The lease and the acquire timeout.
     pub lock: Lock,
     /// A warning that goes with every result.
     pub warning: Option<String>,
 }
 
 impl Pair {
-    /// What multiples mean in this pair.
+    /// The reference durations for multiples of the lease and of the work.
     pub fn yardsticks(&self) -> Yardsticks {
         Yardsticks { lease: Some(self.lock.lease), work: Some(self.workload.work()) }
     }
 
-    /// Whether the lock lives on this kind of server.
+    /// Whether the lock uses this kind of backend.
     pub fn needs(&self, backend: BackendKind) -> bool {
         self.needs.contains(&backend)
     }
 
-    /// The options of the strategy with every default, and where it lives if that could be elsewhere.
+    /// The options of the strategy with every default, plus `backend` if it is not the usual one.
     pub fn all_strategy_options(&self) -> Value {
         let mut options = self.strategy.options();
         if self.needs != self.strategy_entry.needs
@@ -60,7 +61,7 @@ impl Pair {
         options
     }
 
-    /// What makes this pair different from another of the same names.
+    /// A key for detecting duplicates among pairs with the same names.
     pub fn essence(&self) -> (Value, Value, Lock) {
         (self.all_strategy_options(), self.workload.options(), self.lock)
     }
@@ -123,7 +124,7 @@ pub fn pair(
     })
 }
 
-/// The strategy with sessions as long as the lease, if it lives by sessions and its options say nothing else.
+/// Rebuilds a session-based strategy with the lease as its session timeout, unless its options set one.
 fn with_session(
     entry: &strategy::Entry,
     (mut options, strategy): (Value, Box<dyn Strategy>),
@@ -152,7 +153,7 @@ fn resolve(
     bounds: Bounds,
     complaints: &mut Vec<Complaint>,
 ) -> Option<Duration> {
-    // Where the workload could not be built, its own complaint says enough.
+    // The workload or the lease is invalid, which has already been reported.
     if yardsticks.work.is_none() && matches!(length, Length::Works(_)) {
         return None;
     }
@@ -172,8 +173,8 @@ fn resolve(
     good.then_some(resolved)
 }
 
-/// A fixed lease that the work outlives: a complaint, or a warning where it is meant. What callers do at the register comes on
-/// top of the work, so a lease as long as the work is too short as well.
+/// Reports a fixed lease that is no longer than the work: as a validation error, or as the returned warning with
+/// `allow-short-lease`. Resource access adds to the work, so an equal lease is also too short.
 fn short_lease(
     entry: &strategy::Entry,
     asked: &Overrides,
@@ -201,7 +202,7 @@ fn short_lease(
     None
 }
 
-/// Whether connections are bounded by what an owner allowed, and how.
+/// Returns a validation error if the rate or the number of clients exceeds the server's ceiling.
 pub fn ceiling_complaint(
     ceiling: Option<Ceiling>,
     callers: u32,

@@ -1,4 +1,4 @@
-//! The plans of all versions of a scenario as one, whose cells say which version they are of.
+//! Merges the plans of all versions of a scenario into one, in which each cell records its version.
 
 use std::collections::HashSet;
 
@@ -10,7 +10,7 @@ use crate::scenario::Version;
 use crate::scenario::syntax::diagnostic::Complaint;
 use crate::scenario::versions::Swept;
 
-/// One plan of those of several versions. Cells that a sweep does not concern are kept once.
+/// Merges the plans of several versions. Cells that a sweep does not affect are kept once.
 pub fn merged(plans: Vec<(&Version, Plan)>) -> Option<Plan> {
     let mut whole: Option<Plan> = None;
     let mut ids = HashSet::new();
@@ -49,7 +49,7 @@ fn add(whole: &mut Plan, mut plan: Plan) {
     whole.warnings.extend(plan.warnings);
 }
 
-/// Says in a cell which version it is of.
+/// Records the variant and the swept values in the id and options of `cell`.
 fn mark(cell: &mut Cell, version: &Version) {
     let swept: Vec<&Swept> = version.swept.iter().filter(|swept| concerns(swept, cell)).collect();
     let label = label(&swept);
@@ -65,7 +65,7 @@ fn mark(cell: &mut Cell, version: &Version) {
     cell.head.swept = label;
 }
 
-/// Whether the value makes a difference to `cell`: one in the block of an entry does so only where it is used.
+/// Whether the swept value affects `cell`. An option of an entry affects only the cells that use that entry.
 fn concerns(swept: &Swept, cell: &Cell) -> bool {
     match swept.entry() {
         Some(("strategies", name)) => cell.head.strategy == name,
@@ -75,7 +75,7 @@ fn concerns(swept: &Swept, cell: &Cell) -> bool {
     }
 }
 
-/// The swept values in short: `workers-16+lease-1s`; the whole path where its last word says it not clearly.
+/// A short label of the swept values, such as `workers-16+lease-1s`. Uses the whole path if its last key is ambiguous.
 fn label(swept: &[&Swept]) -> Option<String> {
     let last = |path: &str| path.rsplit('.').next().unwrap_or_default().to_owned();
     let parts: Vec<String> = swept
@@ -96,7 +96,7 @@ fn values(swept: &[&Swept]) -> Value {
     map.into()
 }
 
-/// The complaint that all versions together have too many cells, if they do.
+/// Returns a validation error if all versions together have more than `most` cells.
 pub fn too_many(cells: usize, most: usize) -> Option<Complaint> {
     (cells > most).then(|| {
         Complaint::of_file(format!("variants and sweep expand to {cells} cells"))
