@@ -1,4 +1,4 @@
-//! What can be typed after `lockbench`.
+//! The command-line arguments.
 
 mod capacity;
 mod driver;

@@ -1,4 +1,4 @@
-//! From what was typed to an exit.
+//! The command line: parses the arguments, runs the command and returns its exit code.
 
 pub mod arguments;
 pub mod commands;
@@ -21,18 +21,18 @@ use crate::exit::Exit;
 use crate::os::terminal;
 use crate::{agent, supervisor};
 
-/// Does what `arguments` (the name of the program first) say.
+/// Runs the command in `arguments`, whose first item is the program name.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
     let matches = Arguments::command().try_get_matches_from(arguments);
     match matches.and_then(|it| {
         Ok((Arguments::from_arg_matches(&it)?, view::chosen(&it), view::launch(&it)?))
     }) {
-        // A panic has told its story on standard error; what is left is its exit code.
+        // The panic hook has already printed the message; only the exit code remains.
         Ok((arguments, view, launch)) => {
             catch_unwind(|| dispatch(arguments, view, &launch)).unwrap_or(Exit::Internal)
         }
         Err(error) => {
-            // Standard output or standard error is gone; nobody can be told.
+            // A failure to print is ignored, because there is nowhere left to report it.
             let words = error.to_string();
             if results::text::escape::for_terminal(&words) == words {
                 let _ = error.print();

@@ -1,4 +1,4 @@
-//! The violations of a saved run: listed, told, drawn.
+//! Lists, traces and draws the violations of a saved run.
 
 use std::path::Path;
 
@@ -18,13 +18,13 @@ use crate::os::terminal;
 use crate::store::saved_run::{SavedRun, SavedTrial};
 use crate::text::push;
 
-/// A trial with what was found in it.
-struct Judged {
+/// A trial with the result of its checks.
+struct CheckedTrial {
     trial: SavedTrial,
     result: TrialResult,
 }
 
-/// Prints or draws what `which` asks for: one violation, or the list where it names none and there are several.
+/// Prints or draws the violation that `which` selects. Prints the list if it selects none and there are several.
 ///
 /// # Errors
 ///
@@ -35,26 +35,26 @@ pub fn show(
     which: Option<WhichViolation>,
 ) -> anyhow::Result<()> {
     let trials = judged(run, args)?;
-    let told = trials.iter().filter(|trial| trial.result.violations().next().is_some());
-    let told: Vec<&Judged> = told.collect();
-    let Some(first) = told.first() else { return Err(none_found(run, args).into()) };
-    let several = told.len() > 1 || first.result.violations().nth(1).is_some();
+    let with_violations = trials.iter().filter(|trial| trial.result.violations().next().is_some());
+    let with_violations: Vec<&CheckedTrial> = with_violations.collect();
+    let Some(first) = with_violations.first() else { return Err(none_found(run, args).into()) };
+    let several = with_violations.len() > 1 || first.result.violations().nth(1).is_some();
     match which {
-        Some(WhichViolation::Number(number)) => tell(run, args, first, number),
-        None if !several => tell(run, args, first, 1),
+        Some(WhichViolation::Number(number)) => show_one(run, args, first, number),
+        None if !several => show_one(run, args, first, 1),
         _ if args.svg.is_some() => {
-            let list = list(args, &told);
+            let list = list(args, &with_violations);
             Err(Misuse(format!("select the violation to draw with --violation N:\n{list}")).into())
         }
-        _ => Ok(terminal::print(&list(args, &told))?),
+        _ => Ok(terminal::print(&list(args, &with_violations))?),
     }
 }
 
-/// The trials that are meant, all of them unless one is named.
-fn judged(run: &SavedRun, args: &HistoryArgs) -> anyhow::Result<Vec<Judged>> {
+/// Loads the trial that `--trial` selects, or else all trials of the cell.
+fn judged(run: &SavedRun, args: &HistoryArgs) -> anyhow::Result<Vec<CheckedTrial>> {
     let trials = match args.trial {
         Some(trial) => vec![run.trial(&args.cell, trial)?],
-        // Complains of an unknown cell.
+        // `trial` fails for an unknown cell.
         None => [run.trial(&args.cell, 1)?]
             .into_iter()
             .chain(run.trials_of(&args.cell)?.into_iter().skip(1))
@@ -70,12 +70,12 @@ fn judged(run: &SavedRun, args: &HistoryArgs) -> anyhow::Result<Vec<Judged>> {
             ))
             .into());
         }
-        Ok(Judged { result: judgement::load_result(&trial.folder)?, trial })
+        Ok(CheckedTrial { result: judgement::load_result(&trial.folder)?, trial })
     });
     judged.collect()
 }
 
-/// Where there is nothing to tell: what was found instead, and where violations are.
+/// The error for a selection without violations. It names the cells that have some.
 fn none_found(run: &SavedRun, args: &HistoryArgs) -> Misuse {
     let what = match args.trial {
         Some(trial) => format!("trial {trial} of `{}` has no violation", args.cell),
@@ -99,8 +99,8 @@ fn none_found(run: &SavedRun, args: &HistoryArgs) -> Misuse {
     Misuse(format!("{what}; {remedy}"))
 }
 
-/// The violations of `trials` that were put into words, one to a line.
-fn list(args: &HistoryArgs, trials: &[&Judged]) -> String {
+/// The violations of `trials` that have saved details, one per line.
+fn list(args: &HistoryArgs, trials: &[&CheckedTrial]) -> String {
     let mut text = format!("violations of {}\n", args.cell);
     for judged in trials {
         let found = judged.result.findings.iter().filter(|finding| finding.count > 0);
@@ -127,8 +127,13 @@ fn list(args: &HistoryArgs, trials: &[&Judged]) -> String {
 }
 
 /// Prints or draws violation `number` of a trial.
-fn tell(run: &SavedRun, args: &HistoryArgs, judged: &Judged, number: u32) -> anyhow::Result<()> {
-    let Judged { trial, result } = judged;
+fn show_one(
+    run: &SavedRun,
+    args: &HistoryArgs,
+    judged: &CheckedTrial,
+    number: u32,
+) -> anyhow::Result<()> {
+    let CheckedTrial { trial, result } = judged;
     let found = result.violations().find(|(known, _)| *known == number);
     let Some((_, violation)) = found else {
         let known = result.violations().count();

@@ -2,12 +2,12 @@
 
 use std::str::FromStr;
 
-/// What can stand behind `--violation`.
+/// The value of `--violation`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WhichViolation {
-    /// None: list them.
+    /// List all violations.
     List,
-    /// The one of this number within its trial, from 1.
+    /// The violation with this 1-based number within its trial.
     Number(u32),
 }
 

@@ -15,7 +15,7 @@ use crate::exit::Exit;
 use crate::os::terminal::print;
 use crate::store::saved_run::SavedRun;
 
-/// Prints the comparison. Runs that are not alike are refused, unless the user wants to see them anyway.
+/// Prints the comparison. Rejects runs that are not comparable, unless `--anyway` is given.
 pub fn run(args: &CompareArgs) -> anyhow::Result<Exit> {
     run_with(args, View::default())
 }

@@ -9,13 +9,13 @@ use crate::os::terminal::print;
 /// Prints the completion script of a shell.
 pub fn run(args: &CompletionsArgs) -> anyhow::Result<Exit> {
     let mut script = Vec::new();
-    clap_complete::generate(args.shell, &mut for_people(), "lockbench", &mut script);
+    clap_complete::generate(args.shell, &mut visible_commands(), "lockbench", &mut script);
     print(&String::from_utf8_lossy(&script))?;
     Ok(Exit::Pass)
 }
 
-/// All that can be typed, without the commands that only lockbench itself calls: a script would offer them.
-fn for_people() -> Command {
+/// The command tree without hidden commands, which a completion script would otherwise offer.
+fn visible_commands() -> Command {
     let whole = Arguments::command();
     let open = whole.get_subcommands().filter(|command| !command.is_hide_set()).cloned();
     Command::new("lockbench")

@@ -1,4 +1,4 @@
-//! `lockbench doctor`: what this machine has and lacks, and how to get it.
+//! `lockbench doctor`: checks this machine for prerequisites and suggests fixes.
 
 pub(crate) mod servers;
 
@@ -23,10 +23,10 @@ const DISK_NEEDED: u64 = 2 << 30;
 /// Open files that the quickstart needs.
 const FILES_NEEDED: u64 = 512;
 
-/// Longer steps back of the clock make overlaps hard to prove.
+/// If the clock steps back further than this between cores, overlaps are hard to prove.
 const CLOCK_BOUND_NS: u64 = 1_000;
 
-/// One thing looked at.
+/// The result of one check.
 struct Finding {
     state: State,
     what: String,
@@ -34,17 +34,17 @@ struct Finding {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum State {
-    /// As it should be.
+    /// No problem found.
     Good,
-    /// Works, but a reader of results should know.
+    /// Usable, but it may affect results.
     Warning,
     /// The quickstart cannot run.
     Lacking,
-    /// Only some strategies need it.
+    /// Missing, but only some strategies need it.
     Absent,
 }
 
-/// Says what this machine has and lacks: passes when the quickstart can run.
+/// Prints the result of each check. Passes if the quickstart can run.
 pub fn run() -> anyhow::Result<Exit> {
     let mut findings = vec![redis(), files(), disk(), cores(), clock()];
     findings.extend(services().map(service));
@@ -163,7 +163,7 @@ fn clock() -> Finding {
     }
 }
 
-/// Whether servers can be started that only some strategies need.
+/// Checks that the server program of a service is installed. Only some strategies need it.
 fn service(entry: &Entry) -> Finding {
     let name = entry.kind.name();
     match (entry.program)() {

@@ -1,4 +1,4 @@
-//! `lockbench explain`: the page of one name.
+//! `lockbench explain`: prints the reference page of one name.
 
 use crate::cli::arguments::ExplainArgs;
 use crate::cli::docs::glossary::{all, find};

@@ -21,7 +21,7 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     let run = SavedRun::open(&args.run)?;
     let mut result = completed(&run)?;
     let mut gates = Gates::of_run(&run)?;
-    must_belong_together(&run, &result)?;
+    ensure_same_run(&run, &result)?;
     if let Some(baseline) = &args.baseline {
         gates = gates.against(baseline)?;
         gates.must_have_baselines()?;
@@ -53,12 +53,13 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     Ok(judging::exit(&result))
 }
 
-/// The rules of one run say nothing about the results of another.
-fn must_belong_together(run: &SavedRun, result: &RunResult) -> Result<(), Misuse> {
-    // Where one of them does not tell its scenario, the rules have no data to go by.
-    let told = |scenario: &&Value| scenario.as_object().is_some_and(|keys| !keys.is_empty());
-    let planned = run.plan().get("effective").filter(told);
-    let measured = Some(&result.scenario).filter(told);
+/// Rejects a directory whose plan.json and run.json come from different runs: the gates of one do not apply to the
+/// other.
+fn ensure_same_run(run: &SavedRun, result: &RunResult) -> Result<(), Misuse> {
+    // Skip the check if either file lacks its scenario; the gates then have no data.
+    let is_recorded = |scenario: &&Value| scenario.as_object().is_some_and(|keys| !keys.is_empty());
+    let planned = run.plan().get("effective").filter(is_recorded);
+    let measured = Some(&result.scenario).filter(is_recorded);
     if planned.zip(measured).is_none_or(|(planned, measured)| planned == measured) {
         return Ok(());
     }
@@ -69,13 +70,13 @@ fn must_belong_together(run: &SavedRun, result: &RunResult) -> Result<(), Misuse
 }
 
 fn describe(run: &RunResult, gate: &GateResult, text: &mut String) {
-    push(text, format_args!("{:<8} {}\n", word(gate.outcome), plain(&gate.rule)));
+    push(text, format_args!("{:<8} {}\n", outcome_label(gate.outcome), plain(&gate.rule)));
     for detail in &gate.details {
         push(
             text,
             format_args!(
                 "  {:<8} {}: {}, allowed {}\n           {}\n",
-                word(detail.outcome),
+                outcome_label(detail.outcome),
                 plain(&detail.cell),
                 plain(&detail.measured),
                 plain(&detail.allowed),
@@ -85,7 +86,7 @@ fn describe(run: &RunResult, gate: &GateResult, text: &mut String) {
     }
 }
 
-const fn word(outcome: GateOutcome) -> &'static str {
+const fn outcome_label(outcome: GateOutcome) -> &'static str {
     match outcome {
         GateOutcome::Pass => "pass",
         GateOutcome::NoData => "no data",

@@ -1,4 +1,4 @@
-//! `lockbench history`: the events of a trial as JSON lines, or the story of a violation.
+//! `lockbench history`: the events of a trial as JSON lines, or the trace of a violation.
 
 use std::io::{BufWriter, ErrorKind, Write};
 
@@ -11,7 +11,7 @@ use crate::cli::violations;
 use crate::exit::Exit;
 use crate::store::saved_run::SavedRun;
 
-/// Prints the events of one trial in order of time, or what was asked for of its violations.
+/// Prints the events of one trial in time order, or its violations with `--violation`.
 pub fn run(args: &HistoryArgs) -> anyhow::Result<Exit> {
     let run = SavedRun::open(&args.run)?;
     if let Some(which) = args.violation {
@@ -27,7 +27,7 @@ pub fn run(args: &HistoryArgs) -> anyhow::Result<Exit> {
     let events = events(&trial.folder, &trial.facts)?;
     let wanted = events.filter(|event| args.key.is_none_or(|key| event.key == key));
     match write(BufWriter::new(std::io::stdout().lock()), wanted) {
-        // The reader has seen enough (`| head`).
+        // The reader closed the pipe, as `| head` does.
         Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(Exit::Pass),
         written => Ok(written.map(|()| Exit::Pass)?),
     }

@@ -1,4 +1,4 @@
-//! `lockbench init`: a first scenario.
+//! `lockbench init`: creates a starter scenario.
 
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write as _};
@@ -41,7 +41,7 @@ mod tests {
     use crate::scenario::Scenario;
     use crate::scenario::syntax::diagnostic::Source;
 
-    /// [`FIRST`] with the example that begins so made part of it.
+    /// [`FIRST`] with the example that starts with `begin` uncommented.
     fn uncommented(begin: &str) -> String {
         let (before, behind) = FIRST.split_once(&format!("# {begin}")).expect(begin);
         let mut text = format!("{before}{}", begin.replace("\n# ", "\n"));

@@ -1,4 +1,4 @@
-//! `lockbench judge`: a saved run judged again, without any server.
+//! `lockbench judge`: re-runs the checkers on a saved run, without any server.
 
 use anyhow::Context;
 use results::report::model::View;
@@ -12,7 +12,7 @@ use crate::run::rejudging::rejudge;
 use crate::store::run_directory::RUN_FILE;
 use crate::store::saved_run::SavedRun;
 
-/// Replaces run.json, or makes it anew, and the results of the trials, and prints the matrix.
+/// Rewrites or recreates run.json and the results of the trials, and prints the matrix.
 pub fn run(args: &RunPath) -> anyhow::Result<Exit> {
     run_with(args, View::default())
 }

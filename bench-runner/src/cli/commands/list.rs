@@ -1,4 +1,4 @@
-//! `lockbench list`: everything that has a name.
+//! `lockbench list`: the names of strategies, workloads, faults and other components.
 
 use crate::cli::arguments::{Kind, ListArgs};
 use crate::cli::docs::glossary::of;

@@ -12,7 +12,7 @@ use crate::os::terminal::print;
 use crate::run::rejudging::completed;
 use crate::store::saved_run::SavedRun;
 
-/// Prints the report. It says what was measured; whether that is good is the business of `gate`.
+/// Prints the report. The exit code does not depend on the results; `gate` evaluates those.
 pub fn run(args: &ReportArgs) -> anyhow::Result<Exit> {
     run_with(args, View::default())
 }

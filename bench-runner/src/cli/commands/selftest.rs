@@ -1,4 +1,4 @@
-//! `lockbench selftest`: does this build catch what is broken, and clear what is not?
+//! `lockbench selftest`: verifies that the checkers detect known defects and pass correct locks.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -37,11 +37,11 @@ use crate::trial::progress::{Display, Loudness};
 use crate::trial::schedule::Job;
 use crate::trial::{self, Stage};
 
-/// Runs every broken lock, every lie and every control, and prints the score.
+/// Runs every broken lock, injected harness defect and control, and prints the score.
 pub fn run(args: &SelftestArgs, quiet: bool) -> anyhow::Result<Exit> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let loudness = if quiet { Loudness::Quiet } else { Loudness::Normal };
-    let folder = workplace();
+    let folder = temp_folder();
     let done = runtime.block_on(async {
         let mut listeners = JoinSet::new();
         let signals = Signals::listen(&mut listeners)?;
@@ -56,7 +56,7 @@ pub fn run(args: &SelftestArgs, quiet: bool) -> anyhow::Result<Exit> {
         Ok(lines) => conclude(args.format, &lines, &folder),
         Err(Failure { exit, error }) => {
             terminal::error(&error);
-            // Logs of a server that failed may say why.
+            // Keep the folder after an environment failure: the server logs may explain it.
             if exit != Exit::Environment {
                 clear(&folder);
             }
@@ -67,7 +67,7 @@ pub fn run(args: &SelftestArgs, quiet: bool) -> anyhow::Result<Exit> {
 
 fn conclude(format: SelftestFormat, lines: &[Line], folder: &Path) -> anyhow::Result<Exit> {
     let score = Score::of(lines);
-    // Without it reports say that there was none: nothing worse.
+    // Not fatal: reports will only say that no selftest has run.
     if let Err(error) = selftest_score::keep(&score) {
         terminal::note(&format!("could not save the score for reports: {error:#}\n"));
     }
@@ -88,14 +88,14 @@ fn conclude(format: SelftestFormat, lines: &[Line], folder: &Path) -> anyhow::Re
     Ok(Exit::Gate)
 }
 
-/// Removes what takes room and tells nothing.
+/// Deletes the working folder once it has no diagnostic value.
 fn clear(folder: &Path) {
-    // What cannot be removed harms nobody.
+    // Leftover temporary files are harmless.
     let _ = fs::remove_dir_all(folder);
 }
 
-/// The folder of one selftest, below that for temporary files.
-fn workplace() -> PathBuf {
+/// A unique path for this selftest in the temporary directory.
+fn temp_folder() -> PathBuf {
     let name = format!("lockbench-selftest-{}-{:08x}", std::process::id(), rand::random::<u32>());
     std::env::temp_dir().join(name)
 }
@@ -152,11 +152,11 @@ async fn all(
     let Stage { testbed, display, .. } = bench.stage;
     display.end();
     testbed.end().await;
-    lines.extend(lies(&recorded, &directory.path().join("lies"))?);
+    lines.extend(inject_defects(&recorded, &directory.path().join("lies"))?);
     Ok(lines)
 }
 
-/// What the trials of a selftest have in common.
+/// State shared by the trials of a selftest.
 struct Bench<'a> {
     stage: Stage<'a>,
     seed: u64,
@@ -165,7 +165,7 @@ struct Bench<'a> {
 }
 
 impl Bench<'_> {
-    /// Runs and judges one lock, and compares what came out with what must.
+    /// Runs and checks one lock, and compares the verdict with the expected one.
     async fn lock(&mut self, case: &LockCase, cell: &Cell) -> Result<Line, Failure> {
         let began = Moment::now();
         self.trial(case, cell).await?;
@@ -183,7 +183,7 @@ impl Bench<'_> {
         Ok(Line { name: case.name.clone(), group, expected, found, right, seconds })
     }
 
-    /// Runs one lock and saves what there is to judge.
+    /// Runs one trial of a lock and saves its histories.
     async fn trial(&mut self, case: &LockCase, cell: &Cell) -> Result<(), Failure> {
         self.stage.display.begin(case.name.clone(), self.before);
         self.before = length(case);
@@ -215,7 +215,7 @@ fn length(case: &LockCase) -> Duration {
     case.shape.measure + OVERHEAD
 }
 
-/// The recordings that lies are told about.
+/// The cases whose recordings the harness defects are injected into.
 fn subjects() -> Vec<(About, LockCase)> {
     let case = |name: &str, strategy, workload, shape| LockCase {
         name: name.to_owned(),
@@ -237,26 +237,29 @@ fn subjects() -> Vec<(About, LockCase)> {
     ]
 }
 
-fn lies(recorded: &BTreeMap<About, Evidence>, folder: &Path) -> Result<Vec<Line>, Failure> {
+fn inject_defects(
+    recorded: &BTreeMap<About, Evidence>,
+    folder: &Path,
+) -> Result<Vec<Line>, Failure> {
     fs::create_dir(folder).with_context(|| format!("could not create {}", folder.display()))?;
     let mut lines = Vec::new();
-    for lie in LIES {
+    for defect in LIES {
         let began = Moment::now();
-        let evidence = recorded.get(&lie.about).context("a recording is missing")?.clone();
-        let noticed = (lie.tell)(evidence, &folder.join(lie.name))?;
+        let evidence = recorded.get(&defect.about).context("a recording is missing")?.clone();
+        let noticed = (defect.tell)(evidence, &folder.join(defect.name))?;
         lines.push(Line {
-            name: lie.name.to_owned(),
+            name: defect.name.to_owned(),
             group: Group::Harness,
             expected: "noticed".to_owned(),
             right: noticed.is_some(),
-            found: noticed.unwrap_or_else(|| format!("not detected: {}", lie.what)),
+            found: noticed.unwrap_or_else(|| format!("not detected: {}", defect.what)),
             seconds: Moment::now().since(began).as_secs_f64(),
         });
     }
     Ok(lines)
 }
 
-/// A plan of everything that is run, for the servers that it needs.
+/// A plan with all cells of the selftest, used to start the servers that they need.
 fn plan(seed: u64, cells: Vec<Cell>) -> Plan {
     let managed = RedisBackend::Managed { persistence: Persistence::None };
     Plan {

@@ -1,4 +1,4 @@
-//! `lockbench trend`: one figure over a series of runs.
+//! `lockbench trend`: one metric over a series of runs.
 
 use results::comparison::trend::picture::svg;
 use results::comparison::trend::story::text;
@@ -12,9 +12,9 @@ use crate::exit::Exit;
 use crate::os::terminal::print;
 use crate::store::saved_run::SavedRun;
 
-/// Prints the trend. It is no gate: whatever it shows, it ends well.
+/// Prints the trend. It is not a gate: the exit code does not depend on what it shows.
 pub fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
-    // Before the runs are read: there may be hundreds.
+    // Validate the name before reading the runs, of which there may be hundreds.
     if !is_metric(&args.metric) {
         return Err(unknown(&args.metric).into());
     }

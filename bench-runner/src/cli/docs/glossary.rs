@@ -1,4 +1,4 @@
-//! Every name that can stand in a scenario or on the command line, with its page.
+//! The reference entry of every name that a scenario or the command line accepts.
 
 use results::gate::{explained_as, metric_words};
 use results::history::verdict::ViolationKind;
@@ -20,7 +20,7 @@ use crate::scenario::builtin;
 use crate::scenario::faults::REST;
 use crate::text::push;
 
-/// One name.
+/// The reference entry of one name.
 #[derive(Debug, Clone)]
 pub struct Word {
     /// What kind of thing it names.
@@ -38,8 +38,9 @@ pub struct Word {
 }
 
 impl Word {
-    /// Whether somebody who asks for `name` means it: columns may be written with hyphens, and by half.
-    fn answers_to(&self, name: &str) -> bool {
+    /// Whether `name` refers to this entry. A column also matches with hyphens for spaces, or by one part of a heading
+    /// with `/`.
+    fn matches_name(&self, name: &str) -> bool {
         let loose = |text: &str| text.to_lowercase().replace('-', " ");
         let part = |part: &str| part.len() > 1 && loose(part) == loose(name);
         self.name == name
@@ -93,23 +94,23 @@ const fn singular(kind: Kind) -> &'static str {
     }
 }
 
-/// Every word, in the order of lists.
+/// Every entry, in the order of `lockbench list`.
 pub fn all() -> Vec<Word> {
     Kind::ALL.into_iter().flat_map(of).collect()
 }
 
-/// The words that go by `name`; one name may stand for things of several kinds. A metric at a percentile is found under
-/// its latency, and a column under each part of its head.
+/// The entries called `name`, which may be of several kinds. A percentile is found under its latency metric, and a
+/// column under each part of its heading.
 pub fn find(name: &str) -> Vec<Word> {
     let name = explained_as(name).filter(|_| !is_word(name)).unwrap_or(name);
-    all().into_iter().filter(|word| word.answers_to(name)).collect()
+    all().into_iter().filter(|word| word.matches_name(name)).collect()
 }
 
 fn is_word(name: &str) -> bool {
     all().iter().any(|word| word.name == name)
 }
 
-/// The words of one kind.
+/// The entries of one kind.
 pub fn of(kind: Kind) -> Vec<Word> {
     match kind {
         Kind::Strategies => strategies::catalog::all().map(of_strategy).collect(),
@@ -153,7 +154,7 @@ pub fn of(kind: Kind) -> Vec<Word> {
     }
 }
 
-/// What a time of a fault may be.
+/// The type of a fault's duration options.
 const MULTIPLE: &str = "duration, or multiple of the lease or of the work";
 
 const LOADS: [(&str, &str); 5] = [
@@ -303,7 +304,7 @@ fn of_strategy(entry: &strategy::Entry) -> Word {
     }
 }
 
-/// In which ways it can be had, if there are others than alone.
+/// Describes the supported lock modes; `None` if the lock is exclusive only.
 fn modes(entry: &strategy::Entry) -> Option<String> {
     let modes = (entry.build)(&Value::Null).ok()?.modes();
     let named = [

@@ -7,11 +7,11 @@ use serde_json::Value;
 pub struct OptionLine {
     /// Dotted path inside the block.
     pub path: String,
-    /// What it takes.
+    /// The type of its value.
     pub form: String,
-    /// What it is if left out.
+    /// Its default.
     pub default: String,
-    /// What it means.
+    /// Its description.
     pub meaning: String,
 }
 
@@ -53,7 +53,7 @@ fn resolve<'v>(root: &'v Value, schema: &'v Value) -> &'v Value {
     target.unwrap_or(schema)
 }
 
-/// The form of one of several choices: what is inside a block has no line of its own, so it is told here.
+/// Describes one alternative of a union. Its nested keys have no line of their own, so they are shown inline.
 fn spelled(root: &Value, schema: &Value) -> String {
     let Some(keys) = resolve(root, schema).get("properties").and_then(Value::as_object) else {
         return form(root, schema);
