@@ -1,4 +1,4 @@
-//! The examples of `docs/agent-protocol.md` are what agents and controllers really say to each other.
+//! The examples in `docs/agent-protocol.md` match the real messages between agents and controllers.
 
 use bench_runner::assignment::{Assignment, Order, Report};
 use results::history::Header;
@@ -15,7 +15,7 @@ fn examples() -> Vec<Value> {
     text.map(|text| serde_json::from_str(text).expect("the examples are JSON")).collect()
 }
 
-/// Whether `example` is exactly a `T`, with nothing missing and nothing made up.
+/// Whether `example` round-trips as a `T`, with no missing or extra fields.
 fn is_a<T: DeserializeOwned + Serialize>(example: &Value) -> bool {
     let read: Result<T, _> = serde_json::from_value(example.clone());
     read.is_ok_and(|value| serde_json::to_value(value).expect("it came from JSON") == *example)

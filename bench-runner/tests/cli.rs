@@ -1,4 +1,4 @@
-//! The command line as its users meet it: help, plans, complaints and exit codes.
+//! The command line: help, plans, validation errors and exit codes.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -32,7 +32,7 @@ fn ask(folder: &Path, arguments: &[&str]) -> Answer {
     }
 }
 
-/// Plans the bytes of a scenario; fails if that takes a second.
+/// Plans a scenario given as bytes; fails if that exceeds `promised(2)`.
 fn plan_bytes(bytes: &[u8]) -> Answer {
     let folder = tempfile::tempdir().expect("a folder");
     std::fs::write(folder.path().join("s.yaml"), bytes).expect("the file is written");
@@ -42,7 +42,7 @@ fn plan_bytes(bytes: &[u8]) -> Answer {
     answer
 }
 
-/// A scenario with `extra` lines behind three good ones; extra line 1 is line 4 of the file.
+/// Plans three valid lines followed by `extra`, which starts at line 4 of the file.
 fn plan_with(extra: &str) -> Answer {
     plan_bytes(
         format!("name: x\nstrategies: [redis-lua]\nworkloads: [seckill]\n{extra}").as_bytes(),
@@ -50,7 +50,7 @@ fn plan_with(extra: &str) -> Answer {
 }
 
 #[track_caller]
-fn complains(answer: &Answer, place: &str, words: &[&str]) {
+fn assert_rejected(answer: &Answer, place: &str, words: &[&str]) {
     assert_eq!(answer.code, 2, "{}{}", answer.out, answer.err);
     assert_eq!(answer.out, "");
     let colon = if place.ends_with(':') { "" } else { ": " };
@@ -62,12 +62,16 @@ fn complains(answer: &Answer, place: &str, words: &[&str]) {
 }
 
 #[test]
-fn c1_unknown_keys_and_names_have_a_place_and_the_nearest_guess() {
+fn unknown_keys_and_names_have_a_position_and_a_suggestion() {
     let answer = plan_bytes(b"name: x\nstrategey: [redis-lua]\nworkloads: [seckill]\n");
-    complains(&answer, ":2:1", &["unknown key `strategey`", "did you mean `strategies`?"]);
+    assert_rejected(&answer, ":2:1", &["unknown key `strategey`", "did you mean `strategies`?"]);
     let answer = plan_bytes(b"name: x\nstrategies: [redis-lau]\nworkloads: [sekill]\n");
-    complains(&answer, ":2:14", &["unknown strategy `redis-lau`", "did you mean `redis-lua`?"]);
-    complains(&answer, ":3:13", &["unknown workload `sekill`", "did you mean `seckill`?"]);
+    assert_rejected(
+        &answer,
+        ":2:14",
+        &["unknown strategy `redis-lau`", "did you mean `redis-lua`?"],
+    );
+    assert_rejected(&answer, ":3:13", &["unknown workload `sekill`", "did you mean `seckill`?"]);
     for (extra, place, guess) in [
         ("load: [close]", ":4:8", "closed"),
         ("callers: [navie]", ":4:11", "naive"),
@@ -76,30 +80,34 @@ fn c1_unknown_keys_and_names_have_a_place_and_the_nearest_guess() {
         ("backends: { reddis: managed }", ":4:13", "redis"),
         ("keep: al", ":4:7", "all"),
     ] {
-        complains(&plan_with(extra), place, &["unknown", &format!("did you mean `{guess}`?")]);
+        assert_rejected(
+            &plan_with(extra),
+            place,
+            &["unknown", &format!("did you mean `{guess}`?")],
+        );
     }
 }
 
 #[test]
-fn c2_unknown_keys_deep_inside_are_found() {
-    complains(
+fn nested_unknown_keys_are_reported() {
+    assert_rejected(
         &plan_with("load:\n  - closed: { thnk: 0ms }\n"),
         ":5:15",
         &["did you mean `think`?"],
     );
     let text = b"name: x\nstrategies: [redis-lua]\nworkloads:\n  - seckill: { itms: 3, stok: 4 }\n";
     let answer = plan_bytes(text);
-    complains(&answer, ":4:16", &["unknown key `itms` in seckill", "did you mean `items`?"]);
-    complains(&answer, ":4:25", &["unknown key `stok` in seckill", "did you mean `stock`?"]);
+    assert_rejected(&answer, ":4:16", &["unknown key `itms` in seckill", "did you mean `items`?"]);
+    assert_rejected(&answer, ":4:25", &["unknown key `stok` in seckill", "did you mean `stock`?"]);
 }
 
 #[test]
-fn c3_duplicate_keys_name_both_lines() {
-    complains(&plan_with("seed: 1\nseed: 2\n"), ":5:1", &["duplicate key `seed`", "line 4"]);
+fn duplicate_keys_name_both_lines() {
+    assert_rejected(&plan_with("seed: 1\nseed: 2\n"), ":5:1", &["duplicate key `seed`", "line 4"]);
 }
 
 #[test]
-fn c4_wrong_types_are_never_coerced() {
+fn wrong_types_are_never_coerced() {
     for (extra, place, words) in [
         ("clients: { workers: \"ten\" }", ":4:21", "without quotes"),
         ("clients: { workers: ten }", ":4:21", "not a whole number"),
@@ -113,24 +121,28 @@ fn c4_wrong_types_are_never_coerced() {
         ("seed: [1]", ":4:7", "a whole number, not a list"),
         ("warmup:", ":4:", "not nothing"),
     ] {
-        complains(&plan_with(extra), place, &[words]);
+        assert_rejected(&plan_with(extra), place, &[words]);
     }
     let text = b"name: x\nstrategies: [redis-lua]\nworkloads:\n  - seckill: { items: ten }\n";
-    complains(&plan_bytes(text), ":4:23", &["seckill: items"]);
+    assert_rejected(&plan_bytes(text), ":4:23", &["seckill: items"]);
     let text = b"name: x\nstrategies: [redis-lua]\nworkloads:\n  - seckill: { items: 010 }\n";
-    complains(&plan_bytes(text), ":4:23", &["`010` is ambiguous"]);
+    assert_rejected(&plan_bytes(text), ":4:23", &["`010` is ambiguous"]);
 }
 
 #[test]
-fn c5_durations_carry_their_unit() {
-    complains(&plan_with("lock: { lease: 5 }"), ":4:16", &["`5` has no unit", "write 5s or 5ms"]);
-    complains(&plan_with("load: [constant: { rate: 800 }]"), ":4:26", &["800/s"]);
+fn durations_and_rates_need_a_unit() {
+    assert_rejected(
+        &plan_with("lock: { lease: 5 }"),
+        ":4:16",
+        &["`5` has no unit", "write 5s or 5ms"],
+    );
+    assert_rejected(&plan_with("load: [constant: { rate: 800 }]"), ":4:26", &["800/s"]);
     let text = b"name: x\nstrategies: [redis-lua]\nworkloads:\n  - seckill: { work: 5 }\n";
-    complains(&plan_bytes(text), ":4:22", &["`5` has no unit: write 5s or 5ms"]);
+    assert_rejected(&plan_bytes(text), ":4:22", &["`5` has no unit: write 5s or 5ms"]);
 }
 
 #[test]
-fn c6_zero_negative_and_overflowing_values_are_refused() {
+fn zero_negative_and_overflowing_values_are_refused() {
     for (extra, place, words) in [
         ("measure: 0s", ":4:10", "too short"),
         ("lock: { lease: 0s }", ":4:16", "too short"),
@@ -147,31 +159,31 @@ fn c6_zero_negative_and_overflowing_values_are_refused() {
         ("load: [constant: { rate: -1/s }]", ":4:26", "out of range"),
         ("load: [constant: { rate: 99999999/s }]", ":4:26", "out of range"),
     ] {
-        complains(&plan_with(extra), place, &[words]);
+        assert_rejected(&plan_with(extra), place, &[words]);
     }
 }
 
 #[test]
-fn c7_contradictions_are_complaints_or_named_warnings() {
+fn contradictions_are_errors_or_warnings() {
     let text = b"name: x\nstrategies: [redis-lua]\nworkloads: [seckill: { work: 20ms }]\nlock: { lease: 10ms }";
-    complains(
+    assert_rejected(
         &plan_bytes(text),
         ":4:16",
         &["a fixed lease of 10ms is shorter than the work of 20ms", "allow-short-lease: true"],
     );
     let answer = plan_with("lock: { lease: 1us }");
-    complains(&answer, ":4:16", &["too short"]);
+    assert_rejected(&answer, ":4:16", &["too short"]);
     let extra = "clients: { instances: 2, agents: 3 }";
-    complains(&plan_with(extra), ":4:34", &["agents: 3, but instances: 2"]);
-    complains(&plan_with("guards: [none, none]"), ":4:16", &["duplicate cells", "4:10"]);
+    assert_rejected(&plan_with(extra), ":4:34", &["agents: 3, but instances: 2"]);
+    assert_rejected(&plan_with("guards: [none, none]"), ":4:16", &["duplicate cells", "4:10"]);
     let text = b"name: x\nstrategies: [redis-lua, redis-set-nx, redis-lua]\nworkloads: [seckill]\n";
-    complains(&plan_bytes(text), ":2:39", &["duplicate cells"]);
-    complains(
+    assert_rejected(&plan_bytes(text), ":2:39", &["duplicate cells"]);
+    assert_rejected(
         &plan_with("guards: [none, fence]"),
         ":4:16",
         &["applies to no cell", "no fencing tokens"],
     );
-    complains(&plan_with("callers: []"), ":4:10", &["the caller list is empty"]);
+    assert_rejected(&plan_with("callers: []"), ":4:10", &["the caller list is empty"]);
     let answer = plan_with("lock: { patience: 1m }\ncontrols: false");
     assert_eq!(answer.code, 0, "{}", answer.err);
     assert!(answer.out.contains("warning: an acquire timeout of 1m"), "{}", answer.out);
@@ -179,13 +191,13 @@ fn c7_contradictions_are_complaints_or_named_warnings() {
 }
 
 #[test]
-fn c8_files_that_are_no_scenarios_end_at_once() {
-    complains(&plan_bytes(b""), "", &["no scenario", "lockbench init"]);
-    complains(&plan_bytes(b"# nothing\n\n# here\n"), "", &["no scenario"]);
-    complains(&plan_bytes(b"name: x\nlock:\n\tlease: 2s\n"), ":3:", &["tabs"]);
-    complains(&plan_bytes(b"name: x\nseed: \xff\xfe\n"), ":2:7", &["not UTF-8"]);
-    complains(&plan_bytes("[".repeat(10_000).as_bytes()), ":1:", &["nest"]);
-    complains(&plan_bytes(&vec![b'a'; 100 << 20]), "", &["longer than 1024 KiB"]);
+fn malformed_files_are_rejected_quickly() {
+    assert_rejected(&plan_bytes(b""), "", &["no scenario", "lockbench init"]);
+    assert_rejected(&plan_bytes(b"# nothing\n\n# here\n"), "", &["no scenario"]);
+    assert_rejected(&plan_bytes(b"name: x\nlock:\n\tlease: 2s\n"), ":3:", &["tabs"]);
+    assert_rejected(&plan_bytes(b"name: x\nseed: \xff\xfe\n"), ":2:7", &["not UTF-8"]);
+    assert_rejected(&plan_bytes("[".repeat(10_000).as_bytes()), ":1:", &["nest"]);
+    assert_rejected(&plan_bytes(&vec![b'a'; 100 << 20]), "", &["longer than 1024 KiB"]);
     let mut bomb = String::from("a0: &a0 [x, x, x, x, x, x, x, x, x]\n");
     for level in 1..15 {
         let below = format!("*a{}, ", level - 1).repeat(9);
@@ -193,7 +205,7 @@ fn c8_files_that_are_no_scenarios_end_at_once() {
             .concat()
             .as_str();
     }
-    complains(&plan_bytes(bomb.as_bytes()), ":5:", &["more than 20000 values"]);
+    assert_rejected(&plan_bytes(bomb.as_bytes()), ":5:", &["more than 20000 values"]);
     for good in [
         "\u{feff}name: x\nstrategies: [redis-lua]\nworkloads: [seckill]\n".to_owned(),
         "name: x\r\nstrategies: [redis-lua]\r\nworkloads:\r\n  - seckill\r\n".to_owned(),
@@ -210,7 +222,7 @@ fn c8_files_that_are_no_scenarios_end_at_once() {
 }
 
 #[test]
-fn c9_a_missing_variable_is_named_and_no_value_is_shown() {
+fn a_missing_variable_is_named_and_no_value_is_shown() {
     let extra = "backends: { redis: \"redis://me:${LOCKBENCH_SECRET}@127.0.0.1:${NO_SUCH_PORT}\" }";
     let text = format!("name: x\nstrategies: [redis-lua]\nworkloads: [seckill]\n{extra}\n");
     let folder = tempfile::tempdir().expect("a folder");
@@ -245,7 +257,7 @@ fn c9_a_missing_variable_is_named_and_no_value_is_shown() {
 }
 
 #[test]
-fn c10_names_that_look_alike_have_different_slugs() {
+fn names_that_look_alike_have_different_slugs() {
     let slug = |name: &str| {
         let text = format!("name: '{name}'\nstrategies: [redis-lua]\nworkloads: [seckill]\n");
         let folder = tempfile::tempdir().expect("a folder");
@@ -260,7 +272,7 @@ fn c10_names_that_look_alike_have_different_slugs() {
 }
 
 #[test]
-fn c11_hostile_names_write_nothing() {
+fn hostile_names_write_nothing() {
     for name in ["../../etc/x", "/etc/x", "a\\0b", "CON", "-rf", &"x".repeat(300)] {
         let text = format!("name: \"{name}\"\nstrategies: [redis-lua]\nworkloads: [seckill]\n");
         let folder = tempfile::tempdir().expect("a folder");
@@ -277,17 +289,17 @@ fn c11_hostile_names_write_nothing() {
 }
 
 #[test]
-fn c12_what_cannot_be_done_is_refused_and_never_ignored() {
+fn external_cluster_needs_a_ceiling() {
     let answer = plan_with("backends: { redis-cluster: { address: \"redis://h:1\" } }");
-    complains(&answer, ":4:39", &["has no ceiling"]);
+    assert_rejected(&answer, ":4:39", &["has no ceiling"]);
 }
 
 #[test]
 fn bad_gates_have_a_column() {
     let answer =
         plan_with("gates:\n  - violations == 0\n  - violatoins == 0\n  - throughput ~ 3\n");
-    complains(&answer, ":6:5", &["violatoins"]);
-    complains(&answer, ":7:16", &["gate: "]);
+    assert_rejected(&answer, ":6:5", &["violatoins"]);
+    assert_rejected(&answer, ":7:16", &["gate: "]);
 }
 
 #[test]
@@ -307,13 +319,17 @@ fn all_complaints_come_together_sorted_by_place() {
 }
 
 #[test]
-fn addresses_elsewhere_need_what_their_owner_allows() {
+fn remote_addresses_need_a_ceiling() {
     let answer = plan_with("backends: { redis: redis://redis.example.com:6379 }");
-    complains(&answer, ":4:20", &["is not on this host and has no ceiling", "ceiling: {"]);
+    assert_rejected(&answer, ":4:20", &["is not on this host and has no ceiling", "ceiling: {"]);
     let extra = "backends: { redis: { address: redis://redis.example.com, ceiling: { operations: 10/s, connections: 4 } } }";
-    complains(&plan_with(extra), ":4:13", &["16 clients exceed the ceiling of 4 connections"]);
-    complains(&plan_with("backends: { redis: manged }"), ":4:20", &["redis://"]);
-    complains(
+    assert_rejected(
+        &plan_with(extra),
+        ":4:13",
+        &["16 clients exceed the ceiling of 4 connections"],
+    );
+    assert_rejected(&plan_with("backends: { redis: manged }"), ":4:20", &["redis://"]);
+    assert_rejected(
         &plan_with("backends: { redis: { disposable: true } }"),
         ":4:20",
         &["either managed"],
@@ -321,7 +337,7 @@ fn addresses_elsewhere_need_what_their_owner_allows() {
 }
 
 #[test]
-fn a_network_is_as_far_as_it_can_be_made() {
+fn network_settings_are_validated() {
     let answer = plan_with("network: { rtt: 1ms, jitter: 50us }");
     assert_eq!(answer.code, 0, "{}", answer.err);
     assert!(answer.out.contains("use a proxy so that a round trip takes 1ms"), "{}", answer.out);
@@ -334,7 +350,7 @@ fn a_network_is_as_far_as_it_can_be_made() {
         ("network: { rtt: 1ms, loss: 1 }", ":4:22", "unknown key `loss`"),
         ("network: { rtt: 1ms }\nbackends: { redis: rediss://127.0.0.1 }", ":5:13", "certificate"),
     ] {
-        complains(&plan_with(extra), place, &[words]);
+        assert_rejected(&plan_with(extra), place, &[words]);
     }
 }
 

@@ -1,11 +1,11 @@
-//! docker-compose.yml, the scenario that uses it and the page that explains it say the same.
+//! docker-compose.yml, the scenario that uses it and its documentation page agree.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use serde_json::Value;
 
-/// The backends of scenarios, with the servers that each has.
+/// Each backend with its number of servers.
 const BACKENDS: [(&str, usize); 9] = [
     ("hosts", 1),
     ("witness", 1),
@@ -48,7 +48,7 @@ fn ports(service: &Value) -> Vec<u16> {
     words(&service["ports"]).into_iter().map(port).collect()
 }
 
-/// The backend of a service: itself without what follows, or its profile.
+/// The backend of a service: its first profile, or else its name.
 fn backend(name: &str, service: &Value) -> String {
     let profiles = words(&service["profiles"]);
     profiles.first().map_or(name, |profile| *profile).to_owned()
@@ -78,7 +78,7 @@ fn every_backend_is_there_with_all_its_servers() {
 }
 
 #[test]
-fn images_are_pinned_and_services_tell_their_health() {
+fn images_are_pinned_and_services_have_health_checks() {
     for (name, service) in services() {
         let image = service["image"].as_str().unwrap();
         let (_, tag) = image.rsplit_once(':').unwrap();

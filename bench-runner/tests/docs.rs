@@ -1,4 +1,4 @@
-//! Pages made from the code are as fresh as the code.
+//! The generated pages are up to date.
 
 use std::path::Path;
 

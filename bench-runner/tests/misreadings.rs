@@ -1,4 +1,4 @@
-//! Scenarios that could be read in another way than their author meant, and text that could deceive a reader.
+//! Scenarios that are easy to misread, and text that could deceive a reader.
 
 use serde_json::Value;
 

@@ -1,4 +1,4 @@
-//! The scenarios that the READMEs show can be planned as they stand, and those that are there are listed.
+//! The scenarios in the READMEs are valid, and the index lists every shipped scenario.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! The agent as a process, on a real server: what it says, what it leaves on disk, how it ends.
+//! The agent process against a real server: its reports, its histories and its shutdown.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};
@@ -20,8 +20,8 @@ use crate::support::promised;
 
 const SECOND: u64 = 1_000_000_000;
 
-/// A server with a password that must be found nowhere.
-fn guarded() -> RedisServer {
+/// A server whose password must not appear in any output.
+fn with_password() -> RedisServer {
     RedisServer::start(&["--requirepass", "canary"])
 }
 
@@ -41,48 +41,49 @@ impl Agent {
             .expect("the agent starts");
         let output = BufReader::new(child.stdout.take().expect("it is piped"));
         let mut agent = Self { child, output };
-        agent.tell(&serde_json::to_string(assignment).expect("plain JSON"));
+        agent.send_line(&serde_json::to_string(assignment).expect("plain JSON"));
         agent
     }
 
-    fn tell(&mut self, line: &str) {
+    fn send_line(&mut self, line: &str) {
         let input = self.child.stdin.as_mut().expect("it is piped");
         writeln!(input, "{line}").expect("the agent listens");
     }
 
     fn order(&mut self, order: &Order) {
-        self.tell(&serde_json::to_string(order).expect("plain JSON"));
+        self.send_line(&serde_json::to_string(order).expect("plain JSON"));
     }
 
-    fn hear(&mut self) -> Option<Report> {
+    fn receive(&mut self) -> Option<Report> {
         let mut line = String::new();
         self.output.read_line(&mut line).expect("the agent speaks");
         assert!(!line.contains("canary"), "a secret in {line}");
         (!line.is_empty()).then(|| serde_json::from_str(&line).expect("a report"))
     }
 
-    /// Starts as soon as the agent is ready; when that is.
+    /// Waits until the agent is ready, orders it to start, and returns the start time.
     fn begin(&mut self) -> Moment {
-        assert_eq!(self.hear(), Some(Report::Ready));
+        assert_eq!(self.receive(), Some(Report::Ready));
         let start = Moment::now() + Duration::from_millis(50);
         self.order(&Order::Start(start.0));
         start
     }
 
-    /// One that carries `assignment` and has been granted a lock.
+    /// Starts an agent on `assignment`, and waits for its first acquisition.
     fn at_work(assignment: &Assignment) -> Self {
         prepare(assignment);
         let mut agent = Self::start(assignment);
         agent.begin();
-        while !matches!(agent.hear(), Some(Report::Progress(progress)) if progress.granted > 0) {}
+        while !matches!(agent.receive(), Some(Report::Progress(progress)) if progress.granted > 0) {
+        }
         agent
     }
 
-    /// Waits for its last word; how often it told its progress before.
+    /// Waits for the final report, and returns it with the number of progress reports before it.
     fn done(&mut self) -> (Done, u32) {
         let mut progress = 0;
         loop {
-            match self.hear().expect("a last word") {
+            match self.receive().expect("a last word") {
                 Report::Progress(_) => progress += 1,
                 Report::Done(done) => return (done, progress),
                 other => panic!("{other:?}"),
@@ -134,7 +135,7 @@ fn assignment(redis: &RedisServer, directory: &Path) -> Assignment {
     }
 }
 
-/// Lays out the register as the controller would.
+/// Initialises the protected resource, as the controller would.
 fn prepare(assignment: &Assignment) {
     let entry = workloads::catalog::find(&assignment.workload).expect("it exists");
     let workload = (entry.build)(&assignment.workload_options).expect("good options");
@@ -146,7 +147,7 @@ fn prepare(assignment: &Assignment) {
     runtime.expect("a runtime").block_on(workload.prepare(&setup)).expect("the witness answers");
 }
 
-/// Starts and ends in the histories of `directory`, and how many ended in which way.
+/// The numbers of started and finished operations in the histories of `directory`, and the count of each outcome.
 fn read(directory: &Path) -> (u64, u64, [u64; 6]) {
     let (mut starts, mut ends, mut outcomes) = (0, 0, [0; 6]);
     for instance in 0..2 {
@@ -166,7 +167,7 @@ fn read(directory: &Path) -> (u64, u64, [u64; 6]) {
     (starts, ends, outcomes)
 }
 
-/// The starts of operations in the histories of `directory`, and whether they have this flag.
+/// The start events in the histories of `directory`: those with `flag`, and those without.
 fn starts(directory: &Path, flag: u16) -> (Vec<Event>, Vec<Event>) {
     let history = |instance| {
         let path = directory.join(format!("history-{instance}.lbh"));
@@ -184,8 +185,8 @@ fn twenty() -> Load {
 }
 
 #[test]
-fn a_closed_load_is_carried_and_recorded() {
-    let (redis, folder) = (guarded(), tempfile::tempdir().expect("a folder"));
+fn closed_loop_load_is_generated_and_recorded() {
+    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
     let assignment = assignment(&redis, folder.path());
     prepare(&assignment);
     let mut agent = Agent::start(&assignment);
@@ -205,8 +206,8 @@ fn a_closed_load_is_carried_and_recorded() {
 }
 
 #[test]
-fn what_wakes_waiters_is_counted() {
-    let (redis, folder) = (guarded(), tempfile::tempdir().expect("a folder"));
+fn causes_of_wake_ups_are_counted() {
+    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
     let assignment = Assignment {
         strategy: "redisson-lock".into(),
         workload: "lock-only".into(),
@@ -223,7 +224,7 @@ fn what_wakes_waiters_is_counted() {
 
 #[test]
 fn every_scheduled_operation_is_accounted_for() {
-    let (redis, folder) = (guarded(), tempfile::tempdir().expect("a folder"));
+    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
     let assignment = Assignment {
         strategy: "control-in-process".into(),
         workload: "lock-only".into(),
@@ -243,8 +244,8 @@ fn every_scheduled_operation_is_accounted_for() {
 }
 
 #[test]
-fn what_cannot_be_served_is_cancelled_and_recorded() {
-    let (redis, folder) = (guarded(), tempfile::tempdir().expect("a folder"));
+fn unserved_operations_are_cancelled_and_recorded() {
+    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
     let assignment = Assignment {
         strategy: "control-in-process".into(),
         workload: "lock-only".into(),
@@ -263,8 +264,8 @@ fn what_cannot_be_served_is_cancelled_and_recorded() {
 }
 
 #[test]
-fn whoever_will_come_back_keeps_nobody_waiting() {
-    let (redis, folder) = (guarded(), tempfile::tempdir().expect("a folder"));
+fn retry_pause_does_not_block_the_worker() {
+    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
     test_servers::ask::<()>(&redis.url_as(":canary"), &["SET", "t:lock:0", "a stranger"]);
     let usual = assignment(&redis, folder.path());
     let assignment = Assignment {
@@ -284,14 +285,14 @@ fn whoever_will_come_back_keeps_nobody_waiting() {
     let (retries, firsts) = starts(folder.path(), flags::RETRY);
     assert_eq!((retries.len(), firsts.len()), (40, 20));
     assert!(retries.iter().all(|start| start.at >= begin.0 + 3 * SECOND), "somebody did not pause");
-    // A worker that paused with its buyer would have the next one wait for six seconds.
+    // If the worker slept through the retry pauses, the next buyer would queue for six seconds.
     let queued = firsts.iter().map(|start| start.at - start.seq).max();
     assert!(queued < Some(9 * SECOND / 2), "{queued:?} ns");
 }
 
 #[test]
-fn whoever_clicks_twice_orders_once() {
-    let (redis, folder) = (guarded(), tempfile::tempdir().expect("a folder"));
+fn duplicate_submission_stores_one_order() {
+    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
     let usual = assignment(&redis, folder.path());
     let assignment = Assignment {
         strategy: "control-in-process".into(),
@@ -315,13 +316,13 @@ fn whoever_clicks_twice_orders_once() {
 
 #[test]
 fn a_killed_agent_leaves_a_readable_history() {
-    let (redis, folder) = (guarded(), tempfile::tempdir().expect("a folder"));
+    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
     let assignment = Assignment { measure_ns: 60 * SECOND, ..assignment(&redis, folder.path()) };
     prepare(&assignment);
     let mut agent = Agent::start(&assignment);
     agent.begin();
     let granted = loop {
-        if let Some(Report::Progress(progress)) = agent.hear()
+        if let Some(Report::Progress(progress)) = agent.receive()
             && progress.granted > 20
         {
             break progress.granted;
@@ -335,7 +336,7 @@ fn a_killed_agent_leaves_a_readable_history() {
 
 #[test]
 fn the_end_of_its_input_ends_it_within_two_seconds() {
-    let (redis, folder) = (guarded(), tempfile::tempdir().expect("a folder"));
+    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
     let assignment = Assignment { measure_ns: 60 * SECOND, ..assignment(&redis, folder.path()) };
     let mut agent = Agent::at_work(&assignment);
     drop(agent.child.stdin.take());
@@ -349,7 +350,7 @@ fn the_end_of_its_input_ends_it_within_two_seconds() {
 
 #[test]
 fn an_order_to_stop_lets_operations_end() {
-    let (redis, folder) = (guarded(), tempfile::tempdir().expect("a folder"));
+    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
     let assignment = Assignment { measure_ns: 60 * SECOND, ..assignment(&redis, folder.path()) };
     let mut agent = Agent::at_work(&assignment);
     agent.order(&Order::Stop);
@@ -357,7 +358,7 @@ fn an_order_to_stop_lets_operations_end() {
     let (done, _) = agent.done();
     let took = Moment::now().since(asked);
     assert!(took < promised(2), "{took:?}");
-    // Only what a busy machine held up for longer than operations are waited for is cancelled.
+    // An operation is cancelled only if a busy machine delays it beyond the drain time.
     let in_time = took < Duration::from_secs(1);
     assert!(!in_time || done.outcomes["cancelled"] == 0, "{:?} after {took:?}", done.outcomes);
 }
@@ -365,13 +366,13 @@ fn an_order_to_stop_lets_operations_end() {
 #[test]
 fn an_unreachable_server_is_named_without_secrets() {
     let folder = tempfile::tempdir().expect("a folder");
-    let redis = guarded();
+    let redis = with_password();
     let assignment = Assignment {
         redis: Some("redis://:canary@127.0.0.1:1/".into()),
         ..assignment(&redis, folder.path())
     };
     let mut agent = Agent::start(&assignment);
-    let Some(Report::Failed(reason)) = agent.hear() else { panic!("it claims to be ready") };
+    let Some(Report::Failed(reason)) = agent.receive() else { panic!("it claims to be ready") };
     assert!(reason.contains("could not reach redis://127.0.0.1:1"), "{reason}");
     assert_eq!(agent.child.wait().expect("it ends").code(), Some(3));
 }

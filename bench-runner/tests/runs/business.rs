@@ -1,4 +1,4 @@
-//! Limiters, caches and neighbours on real servers, as a user runs them.
+//! Rate limiters, caches and the neighbour probe, end to end on real servers.
 
 use serde_json::Value;
 
@@ -63,7 +63,7 @@ fn limiters_and_caches_are_judged_and_their_figures_shown() {
 }
 
 #[test]
-fn without_a_neighbour_nobody_probes() {
+fn neighbour_probe_is_off_by_default() {
     let text = SCENARIO.replace("neighbour: { rate: 200/s, quiet: 500ms }\n", "controls: false\n");
     let text = text.replace("measure: 3s", "measure: 200ms");
     let bench = Bench::new(&text);

@@ -48,7 +48,7 @@ fn the_exit_code_decides_and_every_report_is_written() {
 }
 
 #[test]
-fn what_was_not_run_leaves_no_report_of_somebody_else() {
+fn failed_start_leaves_no_stale_report() {
     let bench = Bench::new(SCENARIO);
     let none = gate(&bench, &["nowhere.yaml"]);
     assert_eq!(none.status.code(), Some(2), "{none:?}");
@@ -61,7 +61,7 @@ fn what_was_not_run_leaves_no_report_of_somebody_else() {
 }
 
 #[test]
-fn a_run_that_goes_on_is_reported_too() {
+fn resumed_run_is_reported() {
     let bench = Bench::new(SCENARIO);
     assert_eq!(gate(&bench, &["scenario.yaml"]).status.code(), Some(0));
     fs::remove_file(bench.folder.path().join("summary")).unwrap();
@@ -71,7 +71,7 @@ fn a_run_that_goes_on_is_reported_too() {
 }
 
 #[test]
-fn the_plan_of_another_run_decides_nothing() {
+fn gate_rejects_the_plan_of_another_run() {
     let rule = |rule: &str| Bench::new(&format!("{SCENARIO}gates: [ {rule} ]\n"));
     let (strict, lax) = (rule("throughput >= 1000000000"), rule("throughput >= 0/s"));
     let code = |bench: &Bench| bench.run(&["--quiet"]).ends().code;
@@ -101,7 +101,7 @@ fn the_scenario_for_ci_takes_less_than_five_minutes_even_if_all_is_measured_agai
     assert!(whole < 300.0, "{whole} s");
 }
 
-/// The short form of the measurement: its machinery, not its figures.
+/// A shortened measurement, which tests the script and not its results.
 #[test]
 fn the_quality_of_the_gate_can_be_measured() {
     let folder = tempfile::tempdir().unwrap();

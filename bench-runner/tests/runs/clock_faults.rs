@@ -1,4 +1,4 @@
-//! Wall clocks that are set under load: of the server, and of a client.
+//! Clock faults under load, on the server and on a client.
 
 use serde_json::Value;
 use test_servers::RedisServer;
@@ -8,7 +8,7 @@ use crate::support::faulted::{
 };
 use crate::support::{Bench, descendants};
 
-/// Whether this proves a jump of the minute that was asked for, give or take what the machine did meanwhile.
+/// Whether the injection's proof shows the requested jump of one minute, within 10 % for a busy machine.
 fn by_a_minute(injection: &Value) -> bool {
     let words = injection["proof"].as_str().and_then(|it| it.strip_prefix("the clock jumped by "));
     let seconds = words.and_then(|it| it.strip_suffix(" s")?.parse::<f64>().ok());
@@ -16,17 +16,17 @@ fn by_a_minute(injection: &Value) -> bool {
 }
 
 #[test]
-fn r9_leases_end_at_once_when_the_clock_of_their_server_jumps_forward() {
+fn forward_server_clock_jump_expires_leases_early() {
     let fault = "clock-jump: { at: 500ms, every: 300ms }";
     let (bench, cell) = measured(&scenario("redis-lua", "200ms", fault));
     assert!(overlapped(&cell), "{cell}");
-    let told = &injections(&bench, &cell)[0];
-    assert!(by_a_minute(told), "{told}");
+    let recorded = &injections(&bench, &cell)[0];
+    assert!(by_a_minute(recorded), "{recorded}");
     assert_eq!(cell["options"]["clocks"], "own", "{cell}");
 }
 
 #[test]
-fn f10b_a_clock_that_is_set_back_lets_nobody_in_beside_a_holder() {
+fn f10b_backward_server_clock_jump_causes_no_overlap() {
     let fault = "clock-jump: { at: 500ms, way: backward, by: 10s, every: 300ms }";
     let hit = |cell: &Value| proved(cell).1 >= 1;
     let (_bench, cell) = measured(&steady("redis-lua", "100ms", fault));
@@ -35,7 +35,7 @@ fn f10b_a_clock_that_is_set_back_lets_nobody_in_beside_a_holder() {
 }
 
 #[test]
-fn f11_a_lock_that_looks_at_no_wall_clock_does_not_notice_that_of_its_client() {
+fn f11_client_clock_jump_does_not_affect_a_lock_without_wall_time() {
     let fault = "clock-jump: { of: client, at: 300ms, every: 80ms }";
     // With many keys and more workers than keys, whichever agent the fault picks holds a contended lock.
     let text = steady("redis-lua", "20ms", fault)
@@ -44,12 +44,12 @@ fn f11_a_lock_that_looks_at_no_wall_clock_does_not_notice_that_of_its_client() {
     let (bench, cell) = measured(&text);
     assert!(proved(&cell).1 >= 1, "{}", cell["injections"]);
     harmless(&cell);
-    let told = injections(&bench, &cell);
-    let mut struck = told.iter().filter(|it| it["proof"].is_string());
-    assert!(struck.all(|it| it["target"].as_str().unwrap().starts_with("clock of agent")));
+    let recorded = injections(&bench, &cell);
+    let mut confirmed = recorded.iter().filter(|it| it["proof"].is_string());
+    assert!(confirmed.all(|it| it["target"].as_str().unwrap().starts_with("clock of agent")));
 }
 
-/// Two clients a round trip away, whose clocks are set back all the time, and who stand still for two leases now and then.
+/// Two clients with added latency, whose clocks are repeatedly set back, and which periodically pause for two leases.
 fn redlock(strategy: &str, lease: &str) -> String {
     let fault = "- clock-jump: { of: client, way: backward, at: 100ms, every: 25ms }
     - pause-client: { point: after-grant, at: 400ms, for: 2x lease, every: 2.5x lease }";
@@ -62,7 +62,7 @@ fn redlock(strategy: &str, lease: &str) -> String {
 }
 
 #[test]
-fn r10_a_client_that_times_itself_by_the_wall_clock_believes_in_leases_that_are_over() {
+fn wall_clock_client_trusts_expired_leases() {
     let (_bench, wall) = measured(&redlock("redlock-wall-clock", "300ms"));
     assert!(overlapped(&wall), "{wall}");
     let (_bench, monotonic) = measured(&redlock("redlock", "2s"));
@@ -71,20 +71,20 @@ fn r10_a_client_that_times_itself_by_the_wall_clock_believes_in_leases_that_are_
 }
 
 #[test]
-fn the_next_trial_begins_with_the_right_time() {
+fn clock_is_reset_between_trials() {
     let text = scenario("redis-lua", "50ms", "clock-jump: { at: 500ms }");
     let (bench, cell) = measured(&text.replace("trials: 1", "trials: 3"));
     assert_eq!(proved(&cell).0, 3, "{}", cell["injections"]);
     let id = cell["id"].as_str().unwrap();
     for trial in ["1", "2", "3"] {
         let facts = bench.latest().join("cells").join(id).join(trial).join("trial.json");
-        let told = &crate::support::json(&facts)["injections"][0];
-        assert!(by_a_minute(told), "{told}");
+        let recorded = &crate::support::json(&facts)["injections"][0];
+        assert!(by_a_minute(recorded), "{recorded}");
     }
 }
 
 #[test]
-fn clocks_of_others_are_left_alone() {
+fn clocks_are_untouched_without_a_clock_fault() {
     let bench = Bench::new(&scenario("redis-lua", "50ms", "none"));
     let running = bench.run(&[]);
     test_servers::within(test_servers::PATIENCE, "an agent runs", || !running.agents().is_empty());
@@ -97,7 +97,7 @@ fn clocks_of_others_are_left_alone() {
 }
 
 #[test]
-fn the_clock_of_somebodys_server_cannot_be_set() {
+fn clock_jump_rejects_an_external_server() {
     let server = RedisServer::start(&[]);
     let address =
         format!("backends: {{ redis: {{ address: \"{}\", disposable: true }} }}", server.url());

@@ -1,4 +1,4 @@
-//! Locks in a Redis Cluster: which can live there, and what the death of a master and the move of a slot do to them.
+//! Locks on a Redis Cluster: which ones can run there, and how failover and slot migration affect them.
 
 use serde_json::Value;
 
@@ -7,7 +7,7 @@ use crate::support::faulted::{
     by_the_lock, count, harmless, in_the_end, injections, measured, proved, scenario,
 };
 
-/// The locks that can live in a Cluster, each in its block.
+/// The locks that can run on a Cluster.
 const LOCKS: [&str; 13] = [
     "redis-setnx-expire",
     "redis-set-nx",
@@ -29,10 +29,10 @@ const NATIVE: &str = "redis-lua: { backend: redis-cluster }";
 /// A lease that no holder outlives on a busy machine.
 const LONG: &str = "2s";
 
-/// Replicas may take so long that enough of the lease is left for the work.
+/// A lock that waits for replication, with a timeout that leaves enough of the lease for the work.
 const WAITING: &str = "redis-lua-wait: { backend: redis-cluster, replicas-timeout: 200ms }";
 
-/// `strategy` with work of `hold` under such a lease, in a Cluster where this one replaces masters.
+/// A scenario of `strategy` with this hold time and lease, on a Cluster with this `promotion` mode.
 fn in_cluster(strategy: &str, (hold, lease): (&str, &str), promotion: &str, fault: &str) -> String {
     let measure = if promotion == "operator" { "measure: 5s" } else { "measure: 12s" };
     let text = scenario(strategy, hold, fault)
@@ -43,20 +43,20 @@ fn in_cluster(strategy: &str, (hold, lease): (&str, &str), promotion: &str, faul
 }
 
 fn proof(bench: &Bench, cell: &Value) -> String {
-    let told = &injections(bench, cell)[0];
-    told["proof"].as_str().unwrap_or_else(|| panic!("{told}")).to_owned()
+    let recorded = &injections(bench, cell)[0];
+    recorded["proof"].as_str().unwrap_or_else(|| panic!("{recorded}")).to_owned()
 }
 
 #[test]
 fn every_lock_whose_keys_are_in_one_slot_works_there() {
     let home = |name: &&str| format!("{name}: {{ backend: redis-cluster }}");
     let all: Vec<String> = LOCKS.iter().map(home).collect();
-    // As many keys as find their way to every master.
+    // Enough keys to reach every master.
     let text = scenario(&all.join(", "), "1ms", "none")
         .replace("keys: 1,", "keys: 12,")
         .replace("lease: 400ms", "lease: 2s")
         .replace("measure: 2500ms", "measure: 700ms");
-    // Nobody replaces a master that a busy machine keeps silent.
+    // Disable automatic failover, which a master stalled by a busy machine could trigger.
     let text =
         format!("{text}backends: {{ redis-cluster: {{ managed: {{ promotion: operator }} }} }}\n");
     let (bench, _) = measured(&text);
@@ -76,7 +76,7 @@ fn every_lock_whose_keys_are_in_one_slot_works_there() {
 }
 
 #[test]
-fn a_grant_that_no_replica_has_heard_of_is_lost_with_its_master() {
+fn unreplicated_lock_is_lost_with_its_master() {
     let fault = "failover: { at: 300ms, replication: reset }";
     let text = in_cluster(NATIVE, ("400ms", "500ms"), "operator", fault);
     let (bench, cell) = measured(&text);
@@ -96,7 +96,7 @@ fn a_lock_that_waits_for_its_replica_is_not_lost() {
 }
 
 #[test]
-fn the_other_masters_replace_one_that_is_gone() {
+fn automatic_failover_replaces_a_dead_master() {
     let fault = "failover: { at: 300ms, replication: healthy }";
     let (bench, cell) = measured(&in_cluster(NATIVE, ("5ms", LONG), "automatic", fault));
     assert_eq!(proved(&cell).0, 1, "{:?}", injections(&bench, &cell));
@@ -107,17 +107,17 @@ fn the_other_masters_replace_one_that_is_gone() {
 fn a_lock_moves_with_its_slot_and_is_not_lost() {
     let fault = "migrate-slot: { at: 200ms, for: 150ms, every: 600ms }";
     let (bench, cell) = measured(&in_cluster(NATIVE, ("100ms", "10s"), "operator", fault));
-    let told = injections(&bench, &cell);
-    assert!(proved(&cell).0 >= 2, "{told:?}");
-    assert!(told.iter().all(|one| one["unproved"].is_null()), "{told:?}");
+    let recorded = injections(&bench, &cell);
+    assert!(proved(&cell).0 >= 2, "{recorded:?}");
+    assert!(recorded.iter().all(|one| one["unproved"].is_null()), "{recorded:?}");
     assert!(proof(&bench, &cell).contains("was held when it moved with slot"), "{cell}");
     harmless(&cell);
     assert_eq!(cell["outcomes"]["error"], 0, "a command that is told to go elsewhere goes: {cell}");
 }
 
 #[test]
-fn who_cannot_live_in_a_cluster_or_be_hit_there_is_told_at_once() {
-    for (strategy, fault, told) in [
+fn incompatible_locks_and_faults_are_rejected() {
+    for (strategy, fault, expected) in [
         ("redlock: { backend: redis-cluster }", "none", "each key belongs to one master"),
         ("redis-lua-fenced: { backend: redis-cluster }", "none", "may be on different servers"),
         ("etcd-mutex: { backend: redis-cluster }", "none", "runs only on etcd"),
@@ -128,6 +128,6 @@ fn who_cannot_live_in_a_cluster_or_be_hit_there_is_told_at_once() {
     ] {
         let ended = Bench::new(&scenario(strategy, "5ms", fault)).run(&[]).ends();
         assert_eq!(ended.code, Some(2), "{strategy}: {ended:?}");
-        assert!(ended.stderr.contains(told), "{strategy}: {}", ended.stderr);
+        assert!(ended.stderr.contains(expected), "{strategy}: {}", ended.stderr);
     }
 }

@@ -1,4 +1,4 @@
-//! Two runs and two variants side by side, as a user compares them.
+//! `lockbench compare` on two runs and on two variants.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -23,7 +23,7 @@ controls: false
 gates: []
 ";
 
-/// The result of `run` with a change, as another run.
+/// Copies `run` to `to`, with `change` applied to its run.json.
 fn changed(run: &Path, to: &Path, change: impl Fn(&mut Value)) -> PathBuf {
     fs::create_dir(to).unwrap();
     fs::copy(run.join("plan.json"), to.join("plan.json")).unwrap();
@@ -35,7 +35,7 @@ fn changed(run: &Path, to: &Path, change: impl Fn(&mut Value)) -> PathBuf {
 }
 
 #[test]
-fn what_is_slower_is_found_and_what_is_not_alike_is_refused() {
+fn regressions_are_detected_and_incomparable_runs_are_rejected() {
     let bench = Bench::new(SCENARIO);
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
@@ -83,7 +83,7 @@ fn what_is_slower_is_found_and_what_is_not_alike_is_refused() {
         "differences come first: {line}"
     );
 
-    // One run is like itself, and no change of level is shown by three values.
+    // The repeated run equals itself, and three values are too few to show a change point.
     let (this, that) = (at(&run), at(&other));
     let series = [this.as_str(), &this, &that];
     let trend = bench.command(&[&["trend", "throughput"], &series[..]].concat()).ends();

@@ -1,10 +1,10 @@
-//! Buyers who come back and buyers who click twice, on a real server, as a user runs them.
+//! Buyers who retry or submit twice, end to end on a real server.
 
 use serde_json::Value;
 
 use crate::support::Bench;
 
-/// Everybody wants the same five things; after the sale they look and go away.
+/// All buyers compete for five units. After the sell-out, they are rejected before taking the lock.
 const SCENARIO: &str = "name: an impatient crowd
 strategies: [redis-lua]
 workloads:
@@ -21,7 +21,7 @@ gates: []
 ";
 
 #[test]
-fn what_a_crowd_does_on_top_of_the_load_is_counted() {
+fn retries_and_duplicate_submissions_are_counted() {
     let bench = Bench::new(SCENARIO);
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");

@@ -31,7 +31,7 @@ backends:
     )
 }
 
-/// Runs against `address` and expects to be refused with these words.
+/// Runs against `address`, and asserts exit code 3 with each of `words` in the error.
 fn refused(address: &str, words: &[&str]) -> Ended {
     let bench = Bench::new(&scenario(address));
     let begun = Instant::now();
@@ -68,7 +68,7 @@ fn an_unknown_host_is_refused() {
 }
 
 #[test]
-fn a_closed_load_on_somebodys_server_is_refused() {
+fn closed_loop_load_on_a_server_with_a_ceiling_is_rejected() {
     let text = scenario("redis://10.255.255.1:6379").replace(
         "6379\" }",
         "6379\", disposable: false, ceiling: { operations: 100/s, connections: 10 } }",
@@ -80,7 +80,7 @@ fn a_closed_load_on_somebodys_server_is_refused() {
 }
 
 #[test]
-fn callers_who_ask_again_and_again_are_held_against_the_ceiling() {
+fn polling_waiters_count_towards_the_ceiling() {
     let load = "load:\n  - constant: { rate: 50/s }\n";
     let text = scenario("redis://10.255.255.1:6379")
         .replace("6379\" }", "6379\", ceiling: { operations: 600/s, connections: 10 } }");
@@ -96,7 +96,7 @@ fn callers_who_ask_again_and_again_are_held_against_the_ceiling() {
     assert_eq!(planned.code, Some(0), "{planned:?}");
 }
 
-/// A listener that treats each connection like this, until the test ends.
+/// Starts a listener that passes each connection to `treat` until the test ends, and returns its address.
 fn listener(treat: fn(TcpStream)) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("redis://127.0.0.1:{}", listener.local_addr().unwrap().port());
@@ -114,7 +114,7 @@ fn swallow(mut stream: TcpStream) {
 }
 
 #[test]
-fn a_silent_port_is_given_up() {
+fn silent_port_times_out() {
     refused(&listener(swallow), &["no answer within 5 s"]);
 }
 
@@ -135,8 +135,8 @@ fn a_server_of_another_kind_is_recognised() {
     refused(&hangs_up, &["does not speak the Redis protocol"]);
 }
 
-/// Answers as a server of long ago would, as far as it is asked before it is refused.
-fn of_long_ago(mut stream: TcpStream) {
+/// Imitates Redis 2.6.9, well enough for the preflight to reject it.
+fn old_redis(mut stream: TcpStream) {
     const INFO: &str =
         "# Server\r\nredis_version:2.6.9\r\nredis_mode:standalone\r\nrole:master\r\n";
     let mut bytes = [0; 4096];
@@ -154,11 +154,11 @@ fn of_long_ago(mut stream: TcpStream) {
 
 #[test]
 fn a_server_that_is_too_old_is_refused() {
-    refused(&listener(of_long_ago), &["version 2.6.9 is too old", "2.6.12 or newer"]);
+    refused(&listener(old_redis), &["version 2.6.9 is too old", "2.6.12 or newer"]);
 }
 
 #[test]
-fn a_server_that_echoes_secrets_does_not_make_us_print_them() {
+fn secrets_echoed_by_a_server_are_not_printed() {
     let echo = listener(|mut stream| {
         let mut bytes = [0; 1024];
         while let Ok(count @ 1..) = stream.read(&mut bytes) {
@@ -172,7 +172,7 @@ fn a_server_that_echoes_secrets_does_not_make_us_print_them() {
 }
 
 #[test]
-fn a_missing_or_wrong_password_is_told_without_showing_it() {
+fn missing_or_wrong_password_is_reported_without_showing_it() {
     let server = RedisServer::start(&["--requirepass", "right"]);
     refused(&server.url(), &["NOAUTH", "${PASSWORD}"]);
     let ended = refused(&server.url_as(&format!(":{CANARY}")), &["password", "wrong"]);
@@ -195,7 +195,7 @@ fn a_replica_is_refused() {
     let master = RedisServer::start(&[]);
     let replica = RedisServer::start(&["--replicaof", &format!("127.0.0.1 {}", master.port())]);
     refused(&replica.url(), &["replica", "READONLY", "master"]);
-    // Without INFO its writes tell.
+    // Without INFO, a rejected write reveals the replica.
     let rules = ["ACL", "SETUSER", "bob", "on", ">pw", "~*", "+@all", "-info"];
     replica.ask::<()>(&rules);
     refused(&replica.url_as("bob:pw"), &["replica", "READONLY"]);
@@ -244,7 +244,7 @@ fn a_server_that_takes_no_writes_is_refused() {
 }
 
 #[test]
-fn what_may_hurt_is_recorded_and_foreign_keys_are_left_alone() {
+fn risky_settings_are_recorded_and_other_keys_are_kept() {
     let server =
         RedisServer::start(&["--maxmemory", "200mb", "--maxmemory-policy", "volatile-lru"]);
     server.ask::<()>(&["SET", "precious", "mine"]);
@@ -278,7 +278,7 @@ fn what_may_hurt_is_recorded_and_foreign_keys_are_left_alone() {
 }
 
 #[test]
-fn a_witness_that_is_the_server_under_test_is_refused_under_any_name() {
+fn resource_store_must_differ_from_the_server_under_test() {
     let server = RedisServer::start(&[]);
     let refused = |witness: &str, code: i32, words: &str| {
         let text = format!("{}  witness: \"{witness}\"\n", scenario(&server.url()));
@@ -288,12 +288,12 @@ fn a_witness_that_is_the_server_under_test_is_refused_under_any_name() {
         assert!(ended.stderr.contains("omit it to start a managed one"), "{ended:?}");
     };
     refused(&format!("{}/2", server.url()), 2, "the witness is the server under test");
-    // Under another name only the server itself can tell.
+    // With a different host name, only the preflight can detect that it is the same server.
     refused(&server.url().replace("127.0.0.1", "localhost"), 3, "are the same server");
 }
 
 #[test]
-fn a_password_is_found_nowhere() {
+fn password_appears_in_no_file_or_command_line() {
     let server = RedisServer::start(&["--requirepass", CANARY]);
     let text = scenario(&server.url_as(":${LOCKBENCH_TEST_PASSWORD}"));
     for (text, environment) in

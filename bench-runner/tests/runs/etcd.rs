@@ -1,4 +1,4 @@
-//! Locks on a cluster of etcd: started, given by address, refused where it cannot be used, and broken by a pause.
+//! Locks on etcd: managed and external clusters, unusable addresses, and faults.
 
 use std::net::TcpListener;
 use std::process::Command;
@@ -38,10 +38,10 @@ fn three_members_are_started_measured_and_gone_afterwards() {
     }
     let cell = cell(&bench);
     assert_eq!(cell["violations"]["mutual-exclusion"]["verdict"], "valid", "{cell:#}");
-    // A transaction to get the lock, and a deletion to give it back.
+    // One transaction to acquire, and one deletion to release.
     assert!(cell["cost"]["commands_per_grant"].as_f64().unwrap() >= 2.0, "{}", cell["cost"]);
-    for figure in ["bytes_per_grant", "syncs_per_grant", "sync_us_per_grant", "watches_per_grant"] {
-        assert!(cell["cost"][figure].as_f64().unwrap() > 0.0, "{figure}: {}", cell["cost"]);
+    for metric in ["bytes_per_grant", "syncs_per_grant", "sync_us_per_grant", "watches_per_grant"] {
+        assert!(cell["cost"][metric].as_f64().unwrap() > 0.0, "{metric}: {}", cell["cost"]);
     }
     let session = &cell["options"]["strategy"]["session-ttl"];
     assert_eq!(session, "4s", "the lease is the length of the session");
@@ -52,7 +52,7 @@ fn three_members_are_started_measured_and_gone_afterwards() {
 }
 
 #[test]
-fn somebodys_cluster_is_used_and_keeps_what_is_not_ours() {
+fn external_cluster_is_used_and_keeps_other_keys() {
     let cluster = EtcdCluster::start(1);
     for key in ["lockbench", "lockbench:precious", "somebody"] {
         cluster.ask(async |client| client.put(key, "mine", None).await);
@@ -69,7 +69,7 @@ fn somebodys_cluster_is_used_and_keeps_what_is_not_ours() {
     assert_eq!(left, ["lockbench", "lockbench:precious", "somebody"]);
 }
 
-/// Runs against `address` and expects to be refused with these words.
+/// Runs against `address`, and asserts exit code 3 with `words` in the error.
 fn refused(address: &str, words: &str) {
     let (bench, ended) = run(&format!("backends: {{ etcd: \"{address}\" }}"));
     assert_eq!(ended.code, Some(3), "{address}: {ended:?}");
@@ -81,7 +81,7 @@ fn refused(address: &str, words: &str) {
 }
 
 #[test]
-fn what_is_no_cluster_is_refused_before_any_load() {
+fn address_without_etcd_is_rejected_before_any_load() {
     refused(&format!("etcd://127.0.0.1:{}", free_port()), "connection refused");
     let redis = RedisServer::start(&[]);
     let address = format!("etcd://127.0.0.1:{}", redis.port());
@@ -91,7 +91,7 @@ fn what_is_no_cluster_is_refused_before_any_load() {
     refused(&format!("etcd://127.0.0.1:{port}"), "no answer within 5 s");
 }
 
-/// Requests are dealt out to all members: some of them meet the dead one first.
+/// Requests are spread over all members, so some try the dead one first.
 #[test]
 fn a_cluster_is_used_while_one_of_three_members_is_dead() {
     let mut cluster = EtcdCluster::start(3);
@@ -110,8 +110,8 @@ fn a_cluster_without_a_quorum_is_refused() {
     refused(&cluster.url(), "quorum");
 }
 
-/// Lets users in only, of whom `root` may do everything.
-async fn shut(client: &mut Client) -> Result<(), Error> {
+/// Enables authentication, with `root` as the only user.
+async fn enable_auth(client: &mut Client) -> Result<(), Error> {
     client.user_add("root", "canary", None).await?;
     client.role_add("root").await?;
     client.user_grant_role("root", "root").await?;
@@ -119,11 +119,11 @@ async fn shut(client: &mut Client) -> Result<(), Error> {
 }
 
 #[test]
-fn users_are_told_what_they_lack_and_what_is_printed_is_enough() {
+fn auth_errors_are_explained_and_the_printed_acl_suffices() {
     let cluster = EtcdCluster::start(1);
     let as_user = |user: &str| cluster.url().replace("etcd://", &format!("etcd://{user}@"));
     refused(&as_user("root:canary"), "authentication is disabled");
-    cluster.ask(shut);
+    cluster.ask(enable_auth);
     refused(&cluster.url(), "authentication required");
     refused(&as_user("root:canary-wrong"), "wrong user or password");
     let backends = format!("backends: {{ etcd: \"{}\" }}", as_user("root:canary"));
@@ -134,7 +134,7 @@ fn users_are_told_what_they_lack_and_what_is_printed_is_enough() {
     let commands = printed.stdout.lines().filter(|line| line.starts_with("etcdctl "));
     for (number, command) in commands.enumerate() {
         if number == 2 {
-            // It is there, and may do nothing yet.
+            // The user exists now, but has no permissions yet.
             refused(&as_user("lockbench:PASSWORD"), "has no write permission");
         }
         let words = command.split(' ').skip(1);
@@ -151,7 +151,7 @@ fn users_are_told_what_they_lack_and_what_is_printed_is_enough() {
 }
 
 #[test]
-fn addresses_and_numbers_that_make_no_sense_are_complained_of() {
+fn invalid_addresses_and_node_counts_are_rejected() {
     for (backend, words) in [
         ("{ managed: { nodes: 2 } }", "nodes"),
         ("\"redis://127.0.0.1:1\"", "must start with etcd://"),

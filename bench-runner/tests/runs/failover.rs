@@ -1,4 +1,4 @@
-//! Failovers of a replicated Redis: what they lose, and what waits for replicas does not.
+//! Failovers of a replicated Redis: they lose locks, unless the lock waits for replication.
 
 use serde_json::Value;
 
@@ -7,8 +7,7 @@ use crate::support::faulted::{
     by_the_lock, count, in_the_end, injections, measured, overlapped, proved, scenario,
 };
 
-/// `strategy` with work of `hold` under a lease that outlives a standstill of the machine, on a replicated Redis with so many
-/// sentinels.
+/// A scenario of `strategy` on a replicated Redis with this many sentinels. The lease outlasts a stall of the machine.
 fn replicated(strategy: &str, hold: &str, sentinels: u32, fault: &str) -> String {
     let text = scenario(strategy, hold, fault)
         .replace("lease: 400ms", "lease: 2s")
@@ -17,18 +16,18 @@ fn replicated(strategy: &str, hold: &str, sentinels: u32, fault: &str) -> String
     format!("{text}backends: {{ {backend} }}\n")
 }
 
-/// Replicas may take so long that enough of the lease is left for the work.
+/// A lock that waits for replication, with a timeout that leaves enough of the lease for the work.
 const WAITING: &str = "redis-lua-wait: { replicas-timeout: 200ms }";
 
 const NATIVE: &str = "redis-lua: { backend: redis-replicated }";
 
 fn proof(bench: &Bench, cell: &Value) -> String {
-    let told = &injections(bench, cell)[0];
-    told["proof"].as_str().unwrap_or_else(|| panic!("{told}")).to_owned()
+    let recorded = &injections(bench, cell)[0];
+    recorded["proof"].as_str().unwrap_or_else(|| panic!("{recorded}")).to_owned()
 }
 
 #[test]
-fn f7_a_lock_that_no_replica_has_heard_of_is_granted_again_after_a_failover() {
+fn f7_unreplicated_lock_is_granted_again_after_a_failover() {
     let text = replicated(NATIVE, "1s", 0, "failover: { at: 300ms }");
     let (bench, cell) = measured(&text);
     assert!(overlapped(&cell), "{:?}", injections(&bench, &cell));
@@ -47,7 +46,7 @@ fn f7_a_lock_that_waits_for_its_replica_is_not_lost() {
 }
 
 #[test]
-fn replicas_that_are_cut_off_matter_to_who_waits_for_them() {
+fn replica_partition_blocks_only_locks_that_wait_for_replication() {
     let fault = "partition-servers: { at: 500ms, for: 2s }";
     let grants = |cell: &Value| cell["availability"]["during"]["grants"].as_u64().unwrap();
     let (bench, cell) = measured(&replicated(NATIVE, "5ms", 0, fault));
@@ -55,20 +54,20 @@ fn replicas_that_are_cut_off_matter_to_who_waits_for_them() {
     assert!(grants(&cell) > 0, "{cell}");
     let (bench, cell) = measured(&replicated(WAITING, "5ms", 0, fault));
     assert_eq!(proved(&cell).0, 1, "{:?}", injections(&bench, &cell));
-    // One may have been under way.
+    // One acquisition may have been in flight.
     assert!(grants(&cell) <= 1, "{cell}");
     assert!(cell["errors"]["no-quorum"].as_u64() > Some(0), "{cell}");
 }
 
 #[test]
-fn f8_two_masters_grant_the_same_lock_and_the_one_without_replicas_no_lock_that_waits_for_them() {
+fn f8_split_brain_grants_twice_unless_the_lock_waits_for_replication() {
     let fault = "split-brain: { at: 300ms, for: 4s }";
     let seen = |cell: &Value| count(cell, "mutual-exclusion") > 0;
     let (bench, cell) = measured(&replicated(NATIVE, "200ms", 3, fault));
     assert!(seen(&cell), "{:?}", injections(&bench, &cell));
     assert!(count(&cell, "split-grant") > 0, "{cell}");
     assert!(proof(&bench, &cell).contains("both reported the master role"), "{cell}");
-    // Sentinels take as long as they take: perhaps longer than the window.
+    // The time that sentinels need is unbounded, and may exceed the window.
     let split = |cell: &Value| proved(cell).0 == 1;
     let (bench, cell) = measured(&replicated(WAITING, "200ms", 3, fault));
     assert!(split(&cell), "{:?}", injections(&bench, &cell));
@@ -76,8 +75,8 @@ fn f8_two_masters_grant_the_same_lock_and_the_one_without_replicas_no_lock_that_
 }
 
 #[test]
-fn who_has_no_replicas_or_no_sentinels_is_told_at_once() {
-    for (strategy, fault, told) in [
+fn missing_replicas_or_sentinels_are_rejected() {
+    for (strategy, fault, expected) in [
         ("redis-lua", "failover", "its servers have no replicas"),
         (NATIVE, "split-brain", "needs sentinels"),
         ("redlock: { backend: redis-replicated }", "none", "all its votes from one master"),
@@ -89,6 +88,6 @@ fn who_has_no_replicas_or_no_sentinels_is_told_at_once() {
             format!("{text}backends: {{ redis-replicated: {{ managed: {{ sentinels: 0 }} }} }}\n");
         let ended = Bench::new(&text).run(&[]).ends();
         assert_eq!(ended.code, Some(2), "{strategy}: {ended:?}");
-        assert!(ended.stderr.contains(told), "{strategy}: {}", ended.stderr);
+        assert!(ended.stderr.contains(expected), "{strategy}: {}", ended.stderr);
     }
 }

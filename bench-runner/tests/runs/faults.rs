@@ -1,4 +1,4 @@
-//! Faults under load on real servers: each has a proved effect, is undone, and shows what a lock is worth.
+//! Faults under load on real servers: each has a confirmed effect, is undone, and tests the lock.
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
@@ -12,7 +12,7 @@ use crate::support::faulted::{
 const LOCK_ONLY: &str = "lock-only: { keys: 1, hold: 5ms }";
 
 #[test]
-fn r1_a_holder_that_pauses_longer_than_its_lease_is_not_alone_any_more() {
+fn pause_longer_than_the_lease_causes_an_overlap() {
     let fault = "pause-client: { at: 500ms, for: 3x lease, point: after-grant }";
     let violated = |cell: &Value| cell["verdict"] == "violated";
     let (bench, cell) = measured(&scenario("redis-lua", "5ms", fault));
@@ -37,7 +37,7 @@ fn f2_a_pause_that_is_shorter_than_the_lease_does_no_harm() {
 }
 
 #[test]
-fn f4_the_lock_of_a_holder_that_died_comes_back_with_its_lease_and_nothing_is_partial() {
+fn f4_lock_of_a_killed_holder_is_freed_by_its_lease() {
     let fault = "kill-client: { at: 500ms, point: after-grant }";
     let text = scenario("redis-lua", "5ms", fault).replace("lease: 400ms", "lease: 5s");
     let (bench, cell) = measured(&text.replace("measure: 2500ms", "measure: 9s"));
@@ -45,14 +45,14 @@ fn f4_the_lock_of_a_holder_that_died_comes_back_with_its_lease_and_nothing_is_pa
     harmless(&cell);
     assert_eq!(bench.run_json()["partial"], false);
     let recovery = cell["recovery_us"]["max"].as_f64().unwrap();
-    // Not before the lease ended, which had begun some time before the death was seen.
+    // Recovery waits for the lease, which started some time before the kill was observed.
     assert!(recovery > 1_000_000.0, "{recovery} µs");
     let injection = &injections(&bench, &cell)[0];
     assert!(injection["proof"].as_str().unwrap().contains("SIGKILL"), "{injection}");
 }
 
 #[test]
-fn r3_who_dies_between_setnx_and_expire_leaves_a_lock_for_ever() {
+fn kill_between_setnx_and_expire_leaks_the_lock() {
     let fault = "kill-client: { at: 500ms, point: after-setnx }";
     let (_bench, cell) = measured(&steady("redis-setnx-expire", "5ms", fault));
     assert_eq!(proved(&cell).0, 1);
@@ -61,9 +61,9 @@ fn r3_who_dies_between_setnx_and_expire_leaves_a_lock_for_ever() {
 }
 
 #[test]
-fn r8_a_server_that_forgets_its_locks_grants_them_twice_and_one_that_keeps_them_does_not() {
+fn restart_grants_twice_only_without_persistence() {
     let fault = "restart-server: { at: 500ms, every: 1200ms }";
-    // Held so long that the holder still works when the server is back.
+    // The hold is long enough that the holder is still working when the server is back.
     let forgetful = steady("redis-lua", "1s", fault).replace("measure: 2500ms", "measure: 4s");
     let (bench, cell) = measured(&forgetful);
     assert!(overlapped(&cell), "{cell}");
@@ -76,8 +76,8 @@ fn r8_a_server_that_forgets_its_locks_grants_them_twice_and_one_that_keeps_them_
 }
 
 #[test]
-fn f12_a_server_that_stands_still_longer_than_a_lease_has_no_lock_any_more() {
-    // Only who works longer than that meets the next one, and only a lease that is renewed lasts so long.
+fn f12_server_pause_longer_than_the_lease_loses_the_lock() {
+    // An overlap needs a hold that outlasts the pause, and only a renewed lease lasts that long.
     let text = scenario("redisson-lock", "3s", "pause-server: { at: 500ms, for: 2x lease }")
         .replace("lease: 400ms, patience: 3s", "lease: { renewed: 1s }, patience: 10s")
         .replace("measure: 2500ms", "measure: 6s");
@@ -85,7 +85,7 @@ fn f12_a_server_that_stands_still_longer_than_a_lease_has_no_lock_any_more() {
     assert!(overlapped(&cell), "{cell}");
 }
 
-/// Holders stand still for five leases right before they write.
+/// Holders pause for five leases just before they write.
 fn late_writers(guard: &str) -> String {
     let fault = "pause-client: { at: 300ms, for: 5x lease, every: 1200ms, point: before-write }";
     scenario("redis-lua-fenced", "5ms", fault)
@@ -96,7 +96,7 @@ fn late_writers(guard: &str) -> String {
 }
 
 #[test]
-fn f1f_a_fence_refuses_the_writes_of_holders_who_were_replaced_and_takes_none() {
+fn f1f_fencing_rejects_every_stale_write() {
     let taken = |cell: &Value| count(cell, "stale-write-accepted") > 0;
     let (_bench, open) = measured(&late_writers("none"));
     assert!(taken(&open) && proved(&open).1 >= 1, "{open}");
@@ -111,7 +111,7 @@ fn f1f_a_fence_refuses_the_writes_of_holders_who_were_replaced_and_takes_none() 
 }
 
 #[test]
-fn a3_tokens_that_begin_anew_are_seen() {
+fn token_counter_reset_is_detected() {
     let fault = "flush-all: { at: 500ms }";
     let seen = |cell: &Value| count(cell, "token-not-monotonic") > 0;
     let (_bench, cell) = measured(&scenario("redis-lua-fenced", "20ms", fault));
@@ -130,7 +130,7 @@ fn f20_flushed_locks_are_granted_again() {
 }
 
 #[test]
-fn f22_forgotten_scripts_are_a_fault_that_nobody_notices() {
+fn f22_script_flush_is_harmless() {
     let fault = "flush-scripts: { at: 300ms, every: 300ms }";
     let (_bench, cell) = measured(&steady("redis-lua", "5ms", fault));
     assert!(proved(&cell).0 >= 1, "{cell}");
@@ -138,14 +138,14 @@ fn f22_forgotten_scripts_are_a_fault_that_nobody_notices() {
 }
 
 #[test]
-fn how_much_is_granted_before_during_and_after_a_fault_is_told() {
+fn availability_is_reported_before_during_and_after_a_fault() {
     let fault = "pause-server: { at: 1s, for: 1s }";
     let text = scenario("redis-lua", "5ms", fault).replace("measure: 2500ms", "measure: 4s");
     let (bench, cell) = measured(&text);
     let grants = |phase: &str| cell["availability"][phase]["grants"].as_u64().unwrap();
     let length = |phase: &str| cell["availability"][phase]["ns"].as_u64().unwrap();
     assert!(grants("before") > 0 && grants("after") > 0, "{}", cell["availability"]);
-    // One answer may have been on its way when the server was stopped.
+    // Each worker may have had one reply in flight when the server was paused.
     assert!(grants("during") <= 4, "{}", cell["availability"]);
     assert!(length("during") >= 1_000_000_000, "{}", cell["availability"]);
     let window = length("before") + length("during") + length("after");
@@ -163,30 +163,31 @@ fn f20_the_watchdog_tells_a_holder_that_its_lock_was_deleted() {
         let text = scenario("redisson-lock", "700ms", fault)
             .replace("lease: 400ms", "lease: { renewed: 450ms }")
             .replace("gates: []", &format!("callers: [{caller}]\ngates: []"));
-        let told = |cell: &Value| cell["loss_notice_us"]["count"].as_u64() >= Some(1);
+        let notified = |cell: &Value| cell["loss_notice_us"]["count"].as_u64() >= Some(1);
         let (_bench, cell) = measured(&text);
-        assert!(told(&cell), "{caller}: {cell}");
-        // It looks every third of the lease.
+        assert!(notified(&cell), "{caller}: {cell}");
+        // The watchdog runs every third of the lease.
         assert!(cell["loss_notice_us"]["max"].as_f64() > Some(0.0), "{caller}: {cell}");
     }
 }
 
 #[test]
-fn faults_whose_turn_comes_too_late_do_not_begin_after_the_window() {
-    // Each waits until its victim comes to the point, which nobody does while the last one works: so the later ones are late.
+fn delayed_injections_do_not_start_after_the_window() {
+    // Each injection waits for a client to reach the point. None does while the previous holder works, so later
+    // injections fall behind.
     let fault = "pause-client: { point: after-grant, at: 0ms, for: 80ms, every: 81ms }";
     let (bench, cell) = measured(&steady("redis-lua", "50ms", fault));
-    let told = injections(&bench, &cell);
-    assert!(told.iter().all(|it| it["unproved"].is_null()), "{told:#?}");
+    let recorded = injections(&bench, &cell);
+    assert!(recorded.iter().all(|it| it["unproved"].is_null()), "{recorded:#?}");
     let missed = |it: &&Value| {
         it["missed"].as_str().is_some_and(|why| why.contains("ended before the injection"))
     };
-    assert!(told.iter().filter(missed).count() > 0, "{told:#?}");
+    assert!(recorded.iter().filter(missed).count() > 0, "{recorded:#?}");
     harmless(&cell);
 }
 
 #[test]
-fn a_fault_that_struck_nobody_leaves_the_verdict_unknown() {
+fn fault_that_affects_no_client_leaves_the_verdict_unknown() {
     // The first release comes after the trial.
     let fault = "pause-client: { at: 500ms, for: 80ms, point: before-release }";
     let (bench, cell) = measured(&steady("redis-lua", "3s", fault));
@@ -198,7 +199,7 @@ fn a_fault_that_struck_nobody_leaves_the_verdict_unknown() {
     assert!(injections(&bench, &cell)[0]["proof"].is_null());
 }
 
-/// Waits until a process with this word in its command line stands still; its id.
+/// Waits until a process with `word` in its command line is stopped, and returns its id.
 fn stopped(running: &crate::support::Running, word: &str) -> u32 {
     let mut found = None;
     within(PATIENCE, "a process stands still", || {
@@ -217,7 +218,7 @@ fn state(pid: u32) -> Option<char> {
 }
 
 #[test]
-fn d1_a_server_that_is_gone_until_the_end_grants_nothing_and_is_there_for_the_next_trial() {
+fn killed_server_grants_nothing_and_is_restarted_for_the_next_trial() {
     let text = scenario("redis-lua", "5ms", "kill-server: { at: 1s }")
         .replace("measure: 2500ms", "measure: 5s");
     let (bench, cell) = measured(&text.replace("trials: 1", "trials: 2"));
@@ -226,14 +227,14 @@ fn d1_a_server_that_is_gone_until_the_end_grants_nothing_and_is_there_for_the_ne
     let per_second = cell["series"][1]["granted"].as_array().unwrap();
     assert!(per_second[0].as_u64() > Some(0), "it was there at first: {cell}");
     assert_eq!(per_second[4].as_u64(), Some(0), "{cell}");
-    // Callers come back after a pause, and do not hammer at a closed door.
+    // Clients back off after an error instead of retrying in a busy loop.
     let failed = cell["outcomes"]["error"].as_u64().unwrap();
     assert!((1..2_000).contains(&failed), "{cell}");
     assert!(cell["errors"]["unreachable"].as_u64() > Some(0), "{cell}");
 }
 
 #[test]
-fn a_client_that_gets_little_of_its_processor_is_slow_and_right() {
+fn slow_client_causes_no_violation() {
     let fault = "slow-client: { at: 300ms, for: 1500ms, still: 40ms, runs: 10ms }";
     let (bench, cell) = measured(&steady("redis-lua", "5ms", fault));
     let injections = injections(&bench, &cell);
@@ -244,14 +245,14 @@ fn a_client_that_gets_little_of_its_processor_is_slow_and_right() {
 }
 
 #[test]
-fn r21_evicted_locks_are_granted_again_and_tokens_stay_where_only_what_expires_is_evicted() {
+fn eviction_grants_twice_and_only_volatile_policies_keep_tokens() {
     let by = |policy: &str, seen: fn(&Value) -> bool| {
         let fault = format!("evict: {{ at: 300ms, every: 300ms, policy: {policy} }}");
         let (_bench, cell) = measured(&scenario("redis-lua-fenced", "100ms", &fault));
         assert!(seen(&cell), "{policy}: {cell}");
         cell
     };
-    // The counter of tokens is gone too.
+    // This policy also evicts the token counter.
     by("allkeys-lru", |cell| overlapped(cell) && count(cell, "token-not-monotonic") > 0);
     let expiring = by("volatile-ttl", overlapped);
     assert_eq!(count(&expiring, "token-not-monotonic"), 0, "{expiring}");
@@ -270,7 +271,7 @@ fn f21_a_server_without_memory_refuses_and_loses_nothing() {
 }
 
 #[test]
-fn t2_who_interrupts_while_a_client_stands_still_waits_no_longer_than_else() {
+fn interrupt_is_not_delayed_by_a_paused_client() {
     let fault = "pause-client: { at: 300ms, for: rest }";
     let text = scenario("redis-lua", "5ms", fault).replace("measure: 2500ms", "measure: 90s");
     let bench = Bench::new(&text);
@@ -280,12 +281,12 @@ fn t2_who_interrupts_while_a_client_stands_still_waits_no_longer_than_else() {
     let ended = running.ends_within(PATIENCE);
     assert_eq!(ended.code, Some(130), "{ended:?}");
     let cell = bench.run_json()["cells"][0].clone();
-    let told = &injections(&bench, &cell)[0];
-    assert!(told["ended"].as_u64().is_some(), "it was undone: {told}");
+    let recorded = &injections(&bench, &cell)[0];
+    assert!(recorded["ended"].as_u64().is_some(), "it was undone: {recorded}");
 }
 
 #[test]
-fn a_server_that_withholds_its_counters_does_not_cost_the_injection() {
+fn unresponsive_server_counters_do_not_delay_the_injection() {
     let text = steady("redis-lua", "5ms", "pause-client: { at: 0ms, for: 100ms }");
     let bench = Bench::new(&text.replace("warmup: 0ms", "warmup: 3s").replace("2500ms", "4s"));
     let running = bench.run(&[]);

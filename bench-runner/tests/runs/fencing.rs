@@ -1,12 +1,11 @@
-//! Guards and tokens from a scenario to its verdict: what a fence saves, and what becomes of it when the lock's server
-//! loses its data.
+//! Guards and fencing tokens, end to end: what fencing prevents, and what happens when the lock server loses its data.
 
 use serde_json::Value;
 use test_servers::{RedisServer, eventually};
 
 use crate::support::Bench;
 
-/// Leases that end while their holders work.
+/// Leases that expire while their holders work.
 const OUTLIVED: &str = "name: outlived
 strategies: [redis-lua, redis-lua-fenced]
 workloads:
@@ -35,7 +34,7 @@ fn cell<'r>(run: &'r Value, strategy: &str, caller: &str, guard: &str) -> &'r Va
 }
 
 #[test]
-fn a_fence_refuses_what_a_register_without_one_takes() {
+fn fencing_rejects_stale_writes_that_an_unguarded_resource_accepts() {
     let without_signal = OUTLIVED.replace("[naive, lost-signal]", "[naive]");
     let without_atomic = without_signal.replace("[none, fence, cas, atomic]", "[none, fence, cas]");
     let bench = Bench::new(&without_atomic);
@@ -76,7 +75,7 @@ fn a_fence_refuses_what_a_register_without_one_takes() {
 }
 
 #[test]
-fn points_that_make_no_sense_are_dashes_with_their_reason() {
+fn inapplicable_guards_and_callers_are_rejected() {
     let bench = Bench::new(OUTLIVED);
     let ended = bench.command(&["plan", "scenario.yaml"]).ends();
     assert_eq!(
@@ -89,7 +88,7 @@ fn points_that_make_no_sense_are_dashes_with_their_reason() {
     }
 }
 
-/// Leases that nobody outlives, on a server that loses its data.
+/// A scenario whose leases outlast the work, on an external server that the test flushes.
 fn lossy(address: &str) -> String {
     format!(
         "name: lossy
@@ -111,7 +110,7 @@ backends:
 }
 
 #[test]
-fn tokens_begin_again_when_the_server_loses_its_data_and_the_register_turns_everybody_away() {
+fn data_loss_resets_tokens_and_fencing_rejects_the_writes() {
     let redis = RedisServer::start(&[]);
     let bench = Bench::new(&lossy(&redis.url()));
     let running = bench.run(&[]);

@@ -1,4 +1,4 @@
-//! `lockbench` killed in the middle of each fault of the catalogue: soon nothing of it is left.
+//! Killing `lockbench` during any fault of the catalogue leaves no process or folder behind.
 
 use bench_runner::fault::Entry;
 use bench_runner::faults::FAULTS;
@@ -9,15 +9,16 @@ use test_servers::{PATIENCE, within};
 use crate::support::metrics::{announced, get, value};
 use crate::support::{Bench, Running, alive, folders};
 
-/// Waiters of this one subscribe and renew: it has everything that a fault of Redis can strike.
+/// The preferred lock. It subscribes and renews, so it has everything that a Redis fault can affect.
 const FIRST: &str = "redisson-lock";
 
-/// And what can be struck in a Cluster alone.
+/// The lock for faults that apply only to a Cluster.
 const IN_CLUSTER: &str = "redisson-lock: { backend: redis-cluster }";
 
-/// `strategy` under nothing but this fault, from the begin of the window on.
+/// A scenario of `strategy` with only this fault, from the start of the window.
 fn scenario(entry: &Entry, strategy: &str) -> String {
-    // What lasts, lasts until the end; what is over in an instant happens all the time, except that the dead stay dead.
+    // A lasting fault continues to the end. An instantaneous one repeats, except `kill-client`, whose target stays
+    // dead.
     let times = match entry.lasts {
         Some(_) => ", for: rest",
         None if entry.name == "kill-client" => "",
@@ -52,8 +53,8 @@ fn fitting(entry: &Entry) -> Bench {
     benches.find(plans).unwrap_or_else(|| panic!("{} fits no lock", entry.name))
 }
 
-/// Waits until the fault is at work.
-fn strikes(entry: &Entry, bench: &Bench, running: &Running) {
+/// Waits until the fault is active.
+fn wait_for_fault(entry: &Entry, bench: &Bench, running: &Running) {
     let address = announced(bench);
     let killed = format!("{} is at work", entry.name);
     within(PATIENCE, &killed, || {
@@ -75,7 +76,7 @@ fn killed_in_the_middle_of(entry: &Entry, bench: &Bench) {
         all.extend(running.children());
         running.agents().len() == 3
     });
-    strikes(entry, bench, &running);
+    wait_for_fault(entry, bench, &running);
     all.extend(running.children());
     assert_eq!(folders(&all), 1, "{}: the supervisor has one", entry.name);
     running.signal(Signal::SIGKILL);
@@ -86,7 +87,7 @@ fn killed_in_the_middle_of(entry: &Entry, bench: &Bench) {
 }
 
 #[test]
-fn d21_when_lockbench_is_killed_in_the_middle_of_any_fault_nothing_is_left() {
+fn when_lockbench_is_killed_in_the_middle_of_any_fault_nothing_is_left() {
     for entry in FAULTS {
         killed_in_the_middle_of(entry, &fitting(entry));
     }

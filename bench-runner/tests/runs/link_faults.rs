@@ -1,4 +1,4 @@
-//! Faults of links on real servers: each has a proved effect, is undone, and shows what a lock is worth.
+//! Network faults on real servers: each has a confirmed effect, is undone, and tests the lock.
 
 use serde_json::Value;
 use test_servers::PATIENCE;
@@ -8,8 +8,8 @@ use crate::support::faulted::{count, harmless, injections, measured, proved, sce
 
 const LOCK_ONLY: &str = "lock-only: { keys: 1, hold: 5ms }";
 
-/// Writes of a `caller` that arrive late are taken without a guard, and refused with a fence. Two callers, one per agent, write to a
-/// register under a lock with tokens.
+/// Asserts that late writes of `caller` are accepted without a guard and rejected with fencing. Two clients, one per
+/// agent, write to the resource under a lock with tokens.
 fn only_a_fence_refuses(fault: &str, caller: &str) {
     let under = |guard: &str, seen: &dyn Fn(&Value) -> bool| {
         let text = scenario("redis-lua-fenced", "5ms", fault)
@@ -27,7 +27,7 @@ fn only_a_fence_refuses(fault: &str, caller: &str) {
     assert_eq!(count(&fenced, "stale-write-accepted"), 0, "{fenced}");
 }
 
-/// What proves the first injection.
+/// The proof of the first injection.
 fn proof(injections: &[Value]) -> &str {
     injections[0]["proof"].as_str().unwrap_or_else(|| panic!("{injections:?}"))
 }
@@ -56,7 +56,7 @@ fn who_is_cut_off_from_the_lock_comes_back_and_has_done_no_harm() {
 }
 
 #[test]
-fn connections_that_are_reset_are_made_anew_and_nothing_is_broken() {
+fn reset_connections_are_reopened_without_violations() {
     let fault = "partition: { at: 300ms, for: 200ms, every: 500ms, how: reset, agents: all }";
     let (bench, cell) = measured(&steady("redis-lua", "5ms", fault));
     assert!(proved(&cell).0 >= 1, "{cell}");
@@ -68,11 +68,11 @@ fn connections_that_are_reset_are_made_anew_and_nothing_is_broken() {
 }
 
 #[test]
-fn d6_a_run_whose_callers_hear_nothing_any_more_ends_on_time() {
+fn run_ends_on_time_under_a_permanent_partition() {
     let fault = "partition: { at: 500ms, for: rest, agents: all }";
     let text = scenario("redis-lua", "5ms", fault).replace("measure: 2500ms", "measure: 4s");
     let bench = Bench::new(&text);
-    // A window of four seconds, and whatever a busy machine adds to it.
+    // The window is four seconds; the rest is slack for a busy machine.
     let ended = bench.run(&[]).ends_within(PATIENCE);
     assert_eq!(ended.code, Some(0), "{ended:?}");
     let cell = &bench.run_json()["cells"][0];
@@ -82,7 +82,7 @@ fn d6_a_run_whose_callers_hear_nothing_any_more_ends_on_time() {
 }
 
 #[test]
-fn a_grant_whose_reply_comes_after_its_lease_is_born_dead() {
+fn reply_delayed_beyond_the_lease_grants_an_expired_lock() {
     let fault = "partition: { at: 300ms, for: 1.2x lease, every: 700ms, way: back }";
     let text = scenario("redis-lua", "5ms", fault)
         .replace(LOCK_ONLY, "lock-only: { keys: 64, hold: 0ms }")
@@ -93,13 +93,13 @@ fn a_grant_whose_reply_comes_after_its_lease_is_born_dead() {
 }
 
 #[test]
-fn a_write_that_was_cut_off_arrives_after_the_lock_is_somebody_elses_and_only_a_fence_refuses_it() {
+fn only_fencing_rejects_a_write_held_up_by_a_partition() {
     let fault = "partition: { link: register, at: 200ms, for: 3x lease, every: 500ms, way: out }";
     only_a_fence_refuses(fault, "naive");
 }
 
 #[test]
-fn a_write_that_is_late_does_harm_although_its_caller_looked_at_the_clock_and_a_fence_refuses_it() {
+fn only_fencing_rejects_a_delayed_write_despite_a_deadline_check() {
     let fault = "delay: { link: register, by: 3x lease, at: 200ms, for: 1x lease, every: 500ms }";
     only_a_fence_refuses(fault, "deadline");
 }
@@ -117,7 +117,7 @@ fn f15_a_round_trip_longer_than_the_lease_gives_out_dead_leases() {
 }
 
 #[test]
-fn a_delay_that_outlasts_the_patience_of_the_controller_is_proved() {
+fn delay_longer_than_the_probe_timeout_is_confirmed() {
     let fault = "delay: { by: 8s, at: 200ms, for: 6s }";
     let text = steady("redis-lua", "5ms", fault).replace("measure: 2500ms", "measure: 7s");
     let (bench, cell) = measured(&text);
@@ -126,7 +126,7 @@ fn a_delay_that_outlasts_the_patience_of_the_controller_is_proved() {
 }
 
 #[test]
-fn r19_a_grant_whose_reply_is_lost_blocks_the_lock_until_its_lease_ends() {
+fn lost_acquire_reply_blocks_the_lock_until_its_lease_expires() {
     let fault = "lost-reply: { command: SET, at: 300ms, for: 200ms, every: 700ms }";
     let (bench, cell) = measured(&steady("redis-lua", "5ms", fault));
     assert!(proved(&cell).0 >= 1, "{cell}");
@@ -138,7 +138,7 @@ fn r19_a_grant_whose_reply_is_lost_blocks_the_lock_until_its_lease_ends() {
 }
 
 #[test]
-fn r19_without_a_lease_it_is_blocked_for_ever() {
+fn lost_setnx_reply_leaks_the_lock() {
     let fault = "lost-reply: { command: SETNX, at: 300ms, for: 2s }";
     let blocked = |cell: &Value| (proved(cell).0, count(cell, "leak")) == (1, 1);
     let (_bench, cell) = measured(&steady("redis-setnx-expire", "5ms", fault));
@@ -146,7 +146,7 @@ fn r19_without_a_lease_it_is_blocked_for_ever() {
 }
 
 #[test]
-fn faults_side_by_side_are_all_proved_and_undone() {
+fn concurrent_faults_are_all_confirmed_and_undone() {
     let fault = "[evict: { at: 300ms, every: 500ms }, delay: { by: 20ms, at: 400ms, for: 1s }, pause-client: { at: 500ms, for: 100ms }]";
     let (bench, cell) = measured(&scenario("redis-lua", "100ms", fault));
     assert_eq!(cell["fault"], "evict+delay+pause-client", "{cell}");
@@ -176,20 +176,20 @@ fn a_network_fault_waits_for_a_slow_server() {
 #[test]
 fn a_fault_that_does_nothing_leaves_the_verdict_unknown() {
     // No lock sends such a command, so no reply to it is lost.
-    struck_nobody("lost-reply: { command: BITOP, at: 100ms, for: 100ms }");
+    assert_no_effect("lost-reply: { command: BITOP, at: 100ms, for: 100ms }");
 }
 
-/// Nothing is known of a lock under this fault, because it had no effect.
-fn struck_nobody(fault: &str) {
+/// Asserts that `fault` has no effect, and that the verdict is therefore unknown.
+fn assert_no_effect(fault: &str) {
     let text = steady("redis-lua", "50ms", fault).replace("measure: 2500ms", "measure: 4s");
     let (bench, cell) = measured(&text);
     assert_eq!(proved(&cell).0, 0, "{cell}");
     assert_eq!(cell["violations"]["mutual-exclusion"]["verdict"], "unknown", "{cell}");
-    let told = &injections(&bench, &cell)[0]["unproved"];
-    assert!(told.as_str().unwrap().contains("no effect was seen"), "{told}");
+    let reason = &injections(&bench, &cell)[0]["unproved"];
+    assert!(reason.as_str().unwrap().contains("no effect was seen"), "{reason}");
 }
 
-/// One caller holds for two seconds and thinks long, the other waits for a message.
+/// One client holds the lock for two seconds and then has a long think time; the other waits for the release message.
 fn deaf_waiter(fault: &str) -> Value {
     let text = scenario("redisson-lock", "2s", fault)
         .replace("workers: 2", "workers: 1")
@@ -200,7 +200,7 @@ fn deaf_waiter(fault: &str) -> Value {
 }
 
 #[test]
-fn r20_a_waiter_that_missed_the_message_sleeps_until_the_lease_that_it_saw_ends() {
+fn waiter_that_missed_the_release_sleeps_until_the_lease_expires() {
     let slowest = |cell: &Value| cell["hand_over_us"]["max"].as_f64().unwrap();
     let deaf = deaf_waiter("drop-subscriptions: { agents: all, at: 1s, for: 1s }");
     assert_eq!(proved(&deaf).0, 1, "{}", deaf["injections"]);
@@ -211,6 +211,6 @@ fn r20_a_waiter_that_missed_the_message_sleeps_until_the_lease_that_it_saw_ends(
 }
 
 #[test]
-fn subscriptions_of_nobody_cannot_be_dropped() {
-    struck_nobody("drop-subscriptions: { at: 100ms }");
+fn dropping_subscriptions_has_no_effect_without_subscribers() {
+    assert_no_effect("drop-subscriptions: { at: 100ms }");
 }

@@ -28,7 +28,7 @@ fn stop(running: Running) {
 }
 
 #[test]
-fn a_long_run_shows_how_far_it_is_and_its_figures_so_far() {
+fn running_benchmark_exposes_progress_and_metrics() {
     let bench = Bench::new(SCENARIO);
     let running = bench.run(&["--metrics-address", "127.0.0.1:0"]);
     let address = announced(&bench);

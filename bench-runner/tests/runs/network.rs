@@ -1,4 +1,4 @@
-//! `network`: every cell as far from its servers as the scenario says, on servers of ours and of somebody.
+//! `network` adds the configured latency to every cell, on managed and external servers.
 
 use std::ops::Range;
 
@@ -7,8 +7,9 @@ use test_servers::{RedisServer, eventually};
 
 use crate::support::{Bench, alive};
 
-/// A median round trip of 20 ms in microseconds. Never much less, however busy the machine; how exact it is on an idle one is measured by `scripts/perf/proxy.sh`.
-const AS_ASKED: Range<f64> = 19_500.0..40_000.0;
+/// The accepted median, in microseconds, for a round trip of 20 ms. A busy machine can only raise it;
+/// `scripts/perf/proxy.sh` measures the accuracy on an idle one.
+const EXPECTED_RTT_US: Range<f64> = 19_500.0..40_000.0;
 
 fn scenario(extra: &str) -> String {
     format!(
@@ -43,12 +44,12 @@ fn round_trip_us(run: &Value, cell: usize) -> f64 {
 fn a_round_trip_is_as_long_as_the_scenario_says() {
     let run = measured("network: { rtt: 20ms, jitter: 1ms }\n");
     let seen = round_trip_us(&run, 0);
-    assert!(AS_ASKED.contains(&seen), "{seen} µs");
+    assert!(EXPECTED_RTT_US.contains(&seen), "{seen} µs");
     let network = &run["environment"]["networks"][0];
     assert_eq!((&network["rtt_us"], &network["jitter_us"]), (&20_000.0.into(), &1_000.0.into()));
     for server in ["redis", "witness"] {
         let ping = network["links"][server]["round_trip_us"].as_f64().unwrap();
-        assert!(AS_ASKED.contains(&ping), "{server}: {ping} µs");
+        assert!(EXPECTED_RTT_US.contains(&ping), "{server}: {ping} µs");
         assert!(network["links"][server]["own_cost_us"].is_number());
     }
     assert_eq!(run["scenario"]["network"]["rtt"], "20ms");
@@ -58,11 +59,11 @@ fn a_round_trip_is_as_long_as_the_scenario_says() {
 }
 
 #[test]
-fn a_sweep_shows_what_distance_costs() {
+fn sweep_sets_the_rtt_of_each_cell() {
     let run = measured("sweep: { network.rtt: [5ms, 20ms] }\n");
     let seen = [0, 1].map(|cell| round_trip_us(&run, cell));
     assert!(
-        seen[0] > 4_900.0 && seen[0] < AS_ASKED.start && AS_ASKED.contains(&seen[1]),
+        seen[0] > 4_900.0 && seen[0] < EXPECTED_RTT_US.start && EXPECTED_RTT_US.contains(&seen[1]),
         "{seen:?}"
     );
     let networks = run["environment"]["networks"].as_array().unwrap();
@@ -71,13 +72,13 @@ fn a_sweep_shows_what_distance_costs() {
 }
 
 #[test]
-fn the_register_is_as_far_away_as_the_lock() {
+fn latency_also_applies_to_the_resource_store() {
     let text = scenario("network: { rtt: 10ms }\n")
         .replace("lock-only: { keys: 1, hold: 0ms }", "seckill: { work: 0ms }");
     let bench = Bench::new(&text);
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
-    // The hold of a sale reads and writes the register: two round trips at least.
+    // A sale reads and writes the resource under the lock: at least two round trips.
     let hold = bench.run_json()["cells"][0]["hold_us"]["granted"]["p50"].as_f64().unwrap();
     assert!(hold > 19_000.0, "{hold} µs");
 }
@@ -92,13 +93,13 @@ fn servers_by_address_are_reached_through_proxies_too() {
         witness.url()
     ));
     let seen = round_trip_us(&run, 0);
-    assert!(AS_ASKED.contains(&seen), "{seen} µs");
+    assert!(EXPECTED_RTT_US.contains(&seen), "{seen} µs");
     assert_eq!(run["environment"]["servers"]["redis"]["address"], redis.url());
     assert!(!run.to_string().contains("hush"));
 }
 
 #[test]
-fn a_server_that_is_not_there_is_named_and_not_its_proxy() {
+fn error_names_the_unreachable_server_instead_of_its_proxy() {
     let port = test_servers::free_port();
     let text = scenario(&format!(
         "network: {{ rtt: 5ms }}\nbackends:\n  redis: redis://127.0.0.1:{port}\n"
@@ -109,7 +110,7 @@ fn a_server_that_is_not_there_is_named_and_not_its_proxy() {
 }
 
 #[test]
-fn controls_give_the_right_answer_however_far_the_servers_are() {
+fn controls_give_the_expected_verdict_at_the_highest_rtt() {
     let text = scenario("network: { rtt: 250ms }\n")
         .replace("lock-only: { keys: 1, hold: 0ms }", "seckill: { work: 0ms }")
         .replace("controls: false", "controls: true");

@@ -1,4 +1,4 @@
-//! An injection counts only if it tested the lock, and contenders and points see to it that it does.
+//! An injection counts only if it tested the lock. Contenders and injection points ensure that it does.
 
 use std::process::Command;
 

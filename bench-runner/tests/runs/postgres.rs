@@ -1,4 +1,4 @@
-//! Locks on a PostgreSQL server: started, given by address, and refused where it cannot be used.
+//! Locks on PostgreSQL: managed and external servers, and unusable addresses.
 
 use std::io::{Read, Write};
 use std::net::TcpListener;
@@ -10,7 +10,7 @@ use test_servers::{PostgresServer, RedisServer, eventually, free_port};
 use crate::support::faulted::{measured, overlapped};
 use crate::support::{Bench, Ended, alive, descendants, files, on_a_service};
 
-/// Both ways to hold a lock there.
+/// Session-level and transaction-level advisory locks.
 const LOCKS: &str = "postgres-advisory-lock, postgres-advisory-lock: { level: transaction }";
 
 fn scenario(more: &str) -> String {
@@ -43,13 +43,13 @@ fn a_server_is_started_as_an_ordinary_user_measured_and_gone_afterwards() {
     for cell in cells(&bench) {
         assert_eq!(cell["violations"]["mutual-exclusion"]["verdict"], "valid", "{cell:#}");
         assert_eq!(cell["violations"]["leak"]["verdict"], "valid", "{cell:#}");
-        // One statement to get the lock, and one to give it back; two more where a transaction has it. Of the last grant of
-        // the window the second may be missing.
+        // One statement to acquire and one to release, plus two for a transaction-level lock. The last release may fall
+        // outside the window.
         let commands = cell["cost"]["commands_per_grant"].as_f64().unwrap();
         assert!((1.9..4.5).contains(&commands), "{}", cell["cost"]);
         assert!(cell["cost"]["server_cpu_us_per_grant"].as_f64() > Some(0.0), "{}", cell["cost"]);
     }
-    // Such locks write nothing, and nobody asked the server to take the time.
+    // Advisory locks write nothing, and the server is not configured to time its syncs.
     let cost = &cells(&bench)[0]["cost"];
     assert!(cost["syncs_per_grant"].is_number() && cost["sync_us_per_grant"].is_null(), "{cost}");
     for (name, pid) in run["environment"]["processes"].as_object().unwrap() {
@@ -59,14 +59,14 @@ fn a_server_is_started_as_an_ordinary_user_measured_and_gone_afterwards() {
 }
 
 #[test]
-fn who_lost_its_session_works_on_beside_the_next() {
+fn expired_session_causes_an_overlap() {
     let fault = "expire-session: { point: after-grant, at: 300ms, every: 700ms }";
     let text = crate::support::faulted::steady("postgres-advisory-lock", "50ms", fault);
     let (_bench, cell) = measured(&text.replace("5s", "{ renewed: 5s }"));
     assert!(overlapped(&cell), "{cell}");
 }
 
-/// Whether there is memory that this process made for others to share, and that can outlive it.
+/// Whether a System V shared memory segment created by `pid` exists. Such a segment can outlive its process.
 fn left_memory(pid: u32) -> bool {
     let segments = std::fs::read_to_string("/proc/sysvipc/shm").unwrap();
     segments.lines().any(|line| line.split_whitespace().nth(4) == Some(&pid.to_string()))
@@ -93,7 +93,7 @@ fn nothing_is_left_when_lockbench_is_killed() {
 }
 
 #[test]
-fn somebodys_server_is_used_and_keeps_what_is_not_ours() {
+fn external_server_is_used_and_keeps_other_tables() {
     let server = PostgresServer::start();
     server.ask("postgres", "CREATE TABLE precious (id int)");
     let (bench, ended) = run(&format!("backends: {{ postgres: \"{}\" }}", server.url("postgres")));
@@ -106,7 +106,7 @@ fn somebodys_server_is_used_and_keeps_what_is_not_ours() {
     assert_eq!(server.ask("postgres", tables), ["precious"]);
 }
 
-/// Runs against `address` and expects to be refused with these words.
+/// Runs against `address`, and asserts exit code 3 with `words` in the error.
 fn refused(address: &str, words: &str) {
     let (bench, ended) = run(&format!("backends: {{ postgres: \"{address}\" }}"));
     assert_eq!(ended.code, Some(3), "{address}: {ended:?}");
@@ -118,11 +118,11 @@ fn refused(address: &str, words: &str) {
 }
 
 #[test]
-fn what_is_no_server_is_refused_before_any_load() {
+fn address_without_postgres_is_rejected_before_any_load() {
     let at = |port: u16| format!("postgres://me@127.0.0.1:{port}/x");
     refused(&at(free_port()), "connection refused");
     let redis = RedisServer::start(&[]);
-    // It waits for the end of a line that never comes.
+    // Redis waits for a line ending that never comes.
     refused(&at(redis.port()), "check that PostgreSQL is listening");
     let chatty = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = chatty.local_addr().unwrap().port();
@@ -138,7 +138,7 @@ fn what_is_no_server_is_refused_before_any_load() {
 }
 
 #[test]
-fn users_are_told_what_they_lack() {
+fn login_errors_are_explained() {
     let server = PostgresServer::start_with_password("canary");
     refused(&server.url("postgres"), "password required");
     let with = |password: &str, database: &str| {
@@ -158,7 +158,7 @@ fn a_standby_is_refused() {
 }
 
 #[test]
-fn a_fence_makes_no_sense_without_tokens() {
+fn fencing_does_not_apply_without_tokens() {
     let bench = Bench::new(
         &scenario("guards: [none, fence]")
             .replace("lock-only: { keys: 1, pick: uniform, hold: 1ms }", "seckill"),

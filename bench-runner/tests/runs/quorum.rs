@@ -1,4 +1,4 @@
-//! Locks on several independent Redis servers: started, given by address, and refused where they are not independent.
+//! Locks on a quorum of Redis servers: managed, external, and rejected if the servers are not independent.
 
 use serde_json::Value;
 use test_servers::RedisServer;
@@ -32,7 +32,7 @@ fn run(bench: &Bench) -> (Ended, Value) {
 fn commands(run: &Value, strategy: &str) -> f64 {
     let cells = run["cells"].as_array().unwrap();
     let cell = cells.iter().find(|cell| cell["strategy"] == strategy).unwrap();
-    // Each worker has a key of its own: nobody waits, and nobody overlaps.
+    // Each worker has its own key, so there is no waiting and no overlap.
     assert_eq!(cell["violations"]["leak"]["count"], 0, "{cell:#}");
     cell["cost"]["commands_per_grant"].as_f64().unwrap()
 }
@@ -46,7 +46,7 @@ fn five_servers_are_started_and_the_costs_are_those_of_all_of_them() {
     for number in 1..=5 {
         assert_eq!(servers[&format!("redis-quorum-{number}")]["managed"], true, "{servers:?}");
     }
-    // One command of its own on one server, against one on each of five.
+    // RedLock sends the same commands to five servers instead of one.
     let ratio = commands(&run, "redlock") / commands(&run, "redis-lua");
     assert!((4.0..6.0).contains(&ratio), "{ratio}");
 }
@@ -61,7 +61,7 @@ fn a_redlock_that_does_one_step_wrong_is_convicted() {
         )
         .replace("measure: 400ms", "measure: 4s");
     let (_, run) = run(&Bench::new(&text));
-    // Overlaps while both leases were good: no caller is to blame.
+    // Overlaps while both leases were valid, which no client can have caused.
     let broken = run["cells"].as_array().unwrap().iter().map(|cell| {
         let overlaps = &cell["violations"]["mutual-exclusion"]["within_lease"];
         (cell["strategy"].as_str().unwrap(), overlaps.as_u64().unwrap() > 0)
@@ -71,7 +71,7 @@ fn a_redlock_that_does_one_step_wrong_is_convicted() {
 }
 
 #[test]
-fn three_servers_given_by_address_are_used_and_keep_what_is_not_ours() {
+fn external_quorum_is_used_and_keeps_other_keys() {
     let nodes = RedisServer::start_several(3);
     for node in &nodes {
         node.ask::<()>(&["SET", "somebody", "else"]);
@@ -82,7 +82,7 @@ fn three_servers_given_by_address_are_used_and_keep_what_is_not_ours() {
     let (_, run) = run(&bench);
     assert_eq!(run["environment"]["servers"]["redis-quorum-3"]["managed"], false);
     for node in &nodes {
-        // The scripts of a client stay; of its keys nothing does.
+        // Cached scripts remain, but none of the run's keys.
         assert_eq!(node.keys(), ["somebody"]);
     }
 }
@@ -98,12 +98,12 @@ fn the_same_server_twice_is_no_quorum() {
         assert!(ended.stderr.contains(words), "{ended:?}");
     };
     refused(&one, 2, "this server is already a node of the quorum");
-    // Under another name only the server itself can tell.
+    // With a different host name, only the preflight can detect that it is the same server.
     refused(&one.replace("127.0.0.1", "localhost"), 3, "are the same server");
 }
 
 #[test]
-fn nodes_that_make_no_quorum_are_complained_of() {
+fn invalid_quorums_are_rejected() {
     for (backend, words) in [
         ("{ managed: { nodes: 2 } }", "nodes"),
         ("{ managed: { nodes: 4 } }", "no more failures than one of 3"),

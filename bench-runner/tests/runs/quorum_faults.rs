@@ -1,17 +1,17 @@
-//! Faults of single nodes of a quorum: some stand still, die, come back without their data, or get another time.
+//! Faults on some nodes of a quorum: pauses, kills, restarts with data loss, and clock jumps.
 
 use serde_json::Value;
 
 use crate::support::Bench;
 use crate::support::faulted::{count, injections, measured, overlapped, proved, scenario, steady};
 
-/// RedLock with work of `hold`, for so long that a majority can come back from a fault meanwhile.
+/// RedLock with this hold time, and a window long enough for a majority to recover from a fault.
 fn redlock(hold: &str, fault: &str) -> String {
     steady("redlock", hold, fault).replace("measure: 2500ms", "measure: 4s")
 }
 
 #[test]
-fn a_minority_that_is_gone_stops_nobody_and_a_majority_stops_all() {
+fn quorum_tolerates_losing_a_minority_but_not_a_majority() {
     let grants = |cell: &Value| cell["availability"]["during"]["grants"].as_u64().unwrap();
     let fault = "kill-server: { nodes: minority, at: 500ms, for: 1s }";
     let (bench, cell) = measured(&redlock("5ms", fault));
@@ -21,21 +21,26 @@ fn a_minority_that_is_gone_stops_nobody_and_a_majority_stops_all() {
     assert_eq!(count(&cell, "mutual-exclusion"), 0, "{cell}");
     let fault = "pause-server: { nodes: majority, at: 500ms, for: 1s }";
     let (bench, cell) = measured(&redlock("5ms", fault));
-    let told = &injections(&bench, &cell)[0];
-    assert_eq!(told["target"].as_str().unwrap().matches("redis-quorum-").count(), 3, "{told}");
-    // One answer of the last node may have been on its way.
+    let injection = &injections(&bench, &cell)[0];
+    assert_eq!(
+        injection["target"].as_str().unwrap().matches("redis-quorum-").count(),
+        3,
+        "{injection}"
+    );
+    // Each worker may have had one reply from the last node in flight.
     assert!(grants(&cell) <= 4, "{}", cell["availability"]);
 }
 
 #[test]
-fn r11_a_majority_that_forgot_its_locks_grants_them_again() {
+fn restarted_majority_grants_the_lock_again() {
     let fault = "restart-server: { nodes: majority, at: 500ms, every: 1200ms }";
     let (_bench, cell) = measured(&redlock("1s", fault));
     assert!(overlapped(&cell), "{cell}");
 }
 
-/// A caller comes alone and gets all five nodes, a second one comes a second later; a second after that `fault` strikes one node. A
-/// holder with a bare majority, as it is left after a tie, would lose it.
+/// Asserts that `fault` on one node causes no overlap. The first client acquires all five nodes uncontended, a second
+/// arrives after 1 s, and the fault follows 1 s later. A holder with a bare majority, as after a tie, would lose the
+/// lock.
 fn is_outvoted(fault: &str) {
     let text = redlock("3s", &format!("{fault}: {{ at: 2s }}"))
         .replace("workers: 2", "workers: 1")
@@ -51,7 +56,7 @@ fn one_node_that_forgot_its_locks_is_outvoted() {
 }
 
 #[test]
-fn clocks_of_a_majority_that_jump_end_the_lock_and_one_does_not() {
+fn clock_jump_loses_the_lock_on_a_majority_but_not_on_one_node() {
     let fault = "clock-jump: { nodes: majority, at: 500ms, every: 300ms }";
     let (_bench, cell) = measured(&redlock("400ms", fault));
     assert!(overlapped(&cell), "{cell}");
@@ -66,8 +71,9 @@ fn one_server_has_no_minority() {
     assert_eq!(ended.code, Some(2), "{ended:?}");
 }
 
-/// Two of five nodes are cut off while a second caller is granted the lock that the first one gives back, and come back just before
-/// `then` hits one of the others. By then the lease has run out that the first one could not give back there.
+/// Partitions two of five nodes while the first client releases the lock and a second acquires it. They rejoin just
+/// before `then` affects one of the other three. By then, the lease that the first client could not release on them has
+/// expired.
 fn smallest_majority(then: &str) -> Value {
     let cut = "partition: { nodes: minority, which: last, agents: all, how: reset, at: 100ms, for: 2900ms }";
     let fault = format!("[{cut}, {then}: {{ which: first, at: 3200ms }}]");
@@ -79,7 +85,7 @@ fn smallest_majority(then: &str) -> Value {
 }
 
 #[test]
-fn r10_r11_one_node_of_the_smallest_majority_is_enough_to_lose_the_lock() {
+fn fault_on_one_node_of_a_bare_majority_loses_the_lock() {
     for then in ["clock-jump", "restart-server"] {
         let cell = smallest_majority(then);
         assert!(overlapped(&cell), "{then}: {cell}");
@@ -91,7 +97,7 @@ fn who_is_cut_off_from_a_majority_is_granted_nothing() {
     let fault = "partition: { nodes: majority, agents: all, how: reset, at: 500ms, for: 1s }";
     let (_bench, cell) = measured(&redlock("5ms", fault));
     let grants = cell["availability"]["during"]["grants"].as_u64().unwrap();
-    // One answer may have been on its way.
+    // Each worker may have had one reply in flight.
     assert!(grants <= 4, "{}", cell["availability"]);
     assert_eq!(count(&cell, "mutual-exclusion"), 0, "{cell}");
 }

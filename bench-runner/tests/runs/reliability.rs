@@ -1,4 +1,4 @@
-//! What goes wrong while a run is under way, and what is saved of it: each with its exit code and its words.
+//! Failures during a run: their exit codes, their messages and what is saved.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -29,7 +29,7 @@ use crate::support::{Bench, Running, files, json, promised};
 
 const CANARY: &str = "canary-91c7e2";
 
-/// One cell of `redis-lua` on somebody's server.
+/// One cell of `redis-lua` on an external server.
 fn scenario(address: &str, measure: &str) -> String {
     format!(
         "name: reliability
@@ -49,12 +49,12 @@ backends:
     )
 }
 
-/// The same under a lease that outlives every standstill of a busy machine: what is violated then is the doing of the server.
+/// Like `scenario`, with a lease that outlasts any stall of a busy machine, so that violations come from the server.
 fn steady(address: &str, measure: &str) -> String {
     scenario(address, measure).replace("lease: 500ms", "lease: 5s")
 }
 
-/// Waits until locks were given back: more often than by agents that only get ready.
+/// Waits until the server has seen more releases than agent start-up alone causes.
 fn under_load(server: &RedisServer, running: &Running) {
     within(PATIENCE, "agents carry load", || {
         !running.agents().is_empty() && server.calls_of("evalsha") >= 100
@@ -69,7 +69,7 @@ fn outcome(cell: &Value, name: &str) -> u64 {
     cell["outcomes"][name].as_u64().unwrap()
 }
 
-/// Everything that happened in the first trial of the only cell.
+/// The events of the first trial of the only cell.
 fn events(bench: &Bench) -> Vec<Event> {
     let (run, id) = (bench.latest(), cell(bench)["id"].as_str().unwrap().to_owned());
     let events = bench.command(&["history", run.to_str().unwrap(), &id]).ends().stdout;
@@ -86,7 +86,7 @@ fn cpu_seconds(pid: u32) -> f64 {
 }
 
 #[test]
-fn d1_a_server_that_is_killed_for_good_ends_the_run_in_part_without_a_busy_loop() {
+fn killed_server_gives_a_partial_run_without_a_busy_loop() {
     let server = RedisServer::start(&[]);
     let bench = Bench::new(&scenario(&server.url(), "4s"));
     let running = bench.run(&[]);
@@ -111,7 +111,7 @@ fn d1_a_server_that_is_killed_for_good_ends_the_run_in_part_without_a_busy_loop(
 }
 
 #[test]
-fn d2_a_server_that_comes_back_is_used_again_by_every_worker() {
+fn every_worker_reconnects_to_a_restarted_server() {
     let server = RedisServer::start(&[]);
     let (port, url) = (server.port(), server.url());
     let bench = Bench::new(&scenario(&url, "8s").replace("keys: 2", "pick: own"));
@@ -138,7 +138,7 @@ fn d2_a_server_that_comes_back_is_used_again_by_every_worker() {
 }
 
 #[test]
-fn d3_forgotten_scripts_are_loaded_again_and_nobody_notices() {
+fn flushed_scripts_are_reloaded_without_errors() {
     let server = RedisServer::start(&[]);
     let bench = Bench::new(&steady(&server.url(), "5s"));
     let running = bench.run(&[]);
@@ -159,11 +159,11 @@ fn d3_forgotten_scripts_are_loaded_again_and_nobody_notices() {
 }
 
 #[test]
-fn d5_a_worker_that_panics_leaves_a_run_in_part_and_the_others_go_on() {
+fn worker_panic_gives_a_partial_run_and_other_workers_continue() {
     let server = RedisServer::start(&[]);
     let text = scenario(&server.url(), "3s");
     let mut plan = Plan::from_scenario(&Scenario::parse("s.yaml", &text, &|_| None)).unwrap();
-    // No scenario can name it: a lock with a bug that ends one worker of each instance.
+    // A mutant, which no scenario can select: its bug panics one worker of each instance.
     plan.cells[0].strategy = Chosen { name: "mutant-panics".to_owned(), options: Value::Null };
     let folder = tempfile::tempdir().unwrap();
     let order = Order {
@@ -184,12 +184,12 @@ fn d5_a_worker_that_panics_leaves_a_run_in_part_and_the_others_go_on() {
     let run = json(&folder.path().join("latest/run.json"));
     assert_eq!(run["partial"], true);
     assert!(run["warnings"].to_string().contains("1 worker of agent 0 panicked"), "{run}");
-    // One worker of an instance ends at its twentieth try.
+    // One worker of an instance panics on its twentieth attempt.
     assert!(outcome(&run["cells"][0], "granted") > 40, "{}", run["cells"][0]["outcomes"]);
 }
 
 #[test]
-fn d8_a_soft_limit_of_open_files_is_raised() {
+fn soft_open_file_limit_is_raised() {
     let server = RedisServer::start(&[]);
     let text = scenario(&server.url(), "1s").replace("workers: 3", "workers: 60");
     let bench = Bench::new(&text.replace("keys: 2", "pick: own"));
@@ -205,23 +205,23 @@ fn d8_a_soft_limit_of_open_files_is_raised() {
 }
 
 #[test]
-fn d9_a_generator_that_is_too_late_is_called_saturated() {
+fn lagging_generator_is_reported_as_saturated() {
     let server = RedisServer::start(&[]);
     let gates = "load: [constant: { rate: 200/s }]\ngates: [\"response.p99 < 10m\"]";
     let bench = Bench::new(&scenario(&server.url(), "8s").replace("gates: []", gates));
     let running = bench.run(&[]);
     under_load(&server, &running);
-    // Whatever is due meanwhile begins late, and not because of the lock.
+    // Operations scheduled during the pause start late, through no fault of the lock.
     let agents = running.agents();
-    let tell_all = |signal: Signal| {
+    let signal_all = |signal: Signal| {
         for pid in &agents {
             kill(Pid::from_raw((*pid).try_into().unwrap()), signal).unwrap();
         }
     };
-    tell_all(Signal::SIGSTOP);
+    signal_all(Signal::SIGSTOP);
     let until = Instant::now() + Duration::from_secs(1);
     within(PATIENCE, "they have stood still for long enough", || Instant::now() > until);
-    tell_all(Signal::SIGCONT);
+    signal_all(Signal::SIGCONT);
     let ended = running.ends();
     assert_eq!(ended.code, Some(1), "{ended:?}");
     let run = bench.run_json();
@@ -231,7 +231,7 @@ fn d9_a_generator_that_is_too_late_is_called_saturated() {
     assert!(ended.stdout.contains("generator saturated: pacer-lag p99"), "{}", ended.stdout);
 }
 
-/// Spoils the server under load, and expects refusals that are errors and never successes.
+/// Applies `spoil` to the server under load, and asserts that its rejections count as errors, never as successes.
 fn refuses(spoil: impl FnOnce(&RedisServer)) {
     let server = RedisServer::start(&["--lua-time-limit", "50"]);
     let bench = Bench::new(&steady(&server.url(), "5s"));
@@ -248,23 +248,23 @@ fn refuses(spoil: impl FnOnce(&RedisServer)) {
 }
 
 #[test]
-fn d4_a_server_out_of_memory_refuses_and_nothing_is_called_a_success() {
+fn out_of_memory_rejections_count_as_errors() {
     refuses(|server| server.ask(&["CONFIG", "SET", "maxmemory", "1"]));
 }
 
 #[test]
-fn d4_a_server_that_became_a_replica_refuses() {
+fn a_server_that_became_a_replica_refuses() {
     let other = RedisServer::start(&[]);
     refuses(|server| server.ask(&["REPLICAOF", "127.0.0.1", &other.port().to_string()]));
 }
 
 #[test]
-fn d4_a_server_without_enough_replicas_refuses() {
+fn a_server_without_enough_replicas_refuses() {
     refuses(|server| server.ask(&["CONFIG", "SET", "min-replicas-to-write", "3"]));
 }
 
 #[test]
-fn d4_a_server_that_cannot_save_refuses() {
+fn a_server_that_cannot_save_refuses() {
     refuses(|server| {
         server.ask::<()>(&["CONFIG", "SET", "save", "1 1"]);
         fs::remove_dir_all(server.folder()).unwrap();
@@ -277,14 +277,14 @@ fn d4_a_server_that_cannot_save_refuses() {
 }
 
 #[test]
-fn d4_a_server_busy_with_a_script_refuses() {
+fn a_server_busy_with_a_script_refuses() {
     refuses(|server| {
         let url = server.url();
         let script =
             thread::spawn(move || try_ask::<()>(&url, &["EVAL", "while true do end", "0"]));
         let busy = || server.try_ask::<String>(&["GET", "any"]).is_err();
         within(PATIENCE, "the server is busy", busy);
-        // Every answer takes another look of the server at all its connections, those of the agents too.
+        // Each reply takes a pass of the server's event loop, which also answers the agents.
         assert!((0..20).all(|_| busy()), "nothing but SCRIPT KILL ends this script");
         server.ask::<()>(&["SCRIPT", "KILL"]);
         assert!(script.join().unwrap().is_err(), "it was killed");
@@ -292,7 +292,7 @@ fn d4_a_server_busy_with_a_script_refuses() {
 }
 
 #[test]
-fn d10_a_rate_that_cannot_be_reached_leaves_latency_gates_without_data() {
+fn unreachable_rate_leaves_latency_gates_without_data() {
     let text = "name: too fast
 strategies: [redis-lua]
 workloads: [lock-only]
@@ -311,7 +311,7 @@ gates: [\"response.p99 < 10s\"]
     assert_eq!(ended.code, Some(1), "{ended:?}");
     let run = bench.run_json();
     assert_eq!(run["gates"][0]["outcome"], "no-data", "{}", run["gates"]);
-    // Whether the generator or the lock was the limit depends on the machine; that most were never served does not.
+    // Whether the generator or the lock is the limit depends on the machine; either way, most requests go unserved.
     assert_eq!(run["cells"][0]["offered"], 200_000.0, "{}", run["cells"][0]);
     let measured = run["gates"][0]["details"][0]["measured"].as_str().unwrap();
     let why = ["the load generator was saturated", "unfinished when the trial ended"];
@@ -324,7 +324,7 @@ gates: [\"response.p99 < 10s\"]
 }
 
 #[test]
-fn d17_a_lockbench_that_stood_still_says_so() {
+fn controller_stall_is_reported() {
     let server = RedisServer::start(&[]);
     let bench = Bench::new(&scenario(&server.url(), "4s"));
     let running = bench.run(&[]);
@@ -339,13 +339,13 @@ fn d17_a_lockbench_that_stood_still_says_so() {
     assert!(warnings.contains("the controller stalled for"), "{warnings}");
 }
 
-/// What was noted of the first trial of the only cell.
+/// The path of trial.json for the first trial of the only cell.
 fn first_trial(bench: &Bench) -> PathBuf {
     let id = cell(bench)["id"].as_str().unwrap().to_owned();
     bench.latest().join("cells").join(id).join("1/trial.json")
 }
 
-/// When operations were due since the begin of the window, and which lock each asked for.
+/// The scheduled start of each operation, as an offset into the window, and its key.
 fn arrivals(bench: &Bench) -> Vec<(u64, u32)> {
     let begin = json(&first_trial(bench))["window_start"].as_u64().unwrap();
     let events = events(bench);
@@ -357,7 +357,7 @@ fn arrivals(bench: &Bench) -> Vec<(u64, u32)> {
 }
 
 #[test]
-fn t15_the_same_seed_brings_the_same_operations() {
+fn same_seed_gives_the_same_operations() {
     let server = RedisServer::start(&[]);
     let text = scenario(&server.url(), "500ms").replace("keys: 2", "keys: 50");
     let with = |seed: u32| {
@@ -373,7 +373,7 @@ fn t15_the_same_seed_brings_the_same_operations() {
 }
 
 #[test]
-fn t8_damaged_files_are_refused_in_a_second_and_never_called_valid() {
+fn damaged_files_are_rejected_quickly_and_never_valid() {
     let server = RedisServer::start(&[]);
     let bench = Bench::new(&scenario(&server.url(), "300ms"));
     assert_eq!(bench.run(&[]).ends().code, Some(0));
@@ -427,7 +427,7 @@ fn damage_history(bench: &Bench, run: &Path) {
 }
 
 #[test]
-fn t9_hostile_names_are_harmless_in_every_format() {
+fn hostile_names_are_harmless_in_every_format() {
     let name = "=cmd|' /C calc'!A0 <img src=x onerror=alert(1)> </script> `x` \\u2028 \\u202e \\u001b[2J | **b**";
     let server = RedisServer::start(&[]);
     let text =
@@ -457,7 +457,7 @@ fn t9_hostile_names_are_harmless_in_every_format() {
 }
 
 #[test]
-fn t11_a_password_is_in_no_report_and_in_no_plan() {
+fn a_password_is_in_no_report_and_in_no_plan() {
     let server = RedisServer::start(&["--requirepass", CANARY]);
     let bench = Bench::new(&scenario(&server.url_as(&format!(":{CANARY}")), "200ms"));
     assert_eq!(bench.run(&[]).ends().code, Some(0));
@@ -486,11 +486,11 @@ fn t11_a_password_is_in_no_report_and_in_no_plan() {
 }
 
 #[test]
-fn t16_books_that_do_not_balance_are_a_bug_of_ours() {
+fn inconsistent_operation_counts_are_an_internal_error() {
     let server = RedisServer::start(&[]);
     let bench = Bench::new(&scenario(&server.url(), "300ms"));
     assert_eq!(bench.run(&[]).ends().code, Some(0));
-    // As a judge saves it who finds operations that claim what they cannot have had.
+    // Imitates the result that the checker saves when outcomes contradict the recorded events.
     let saved = first_trial(&bench).with_file_name("result.json");
     let mut result = json(&saved);
     result["imbalance"] = "3 operations ended as granted and got no lock".into();
@@ -502,7 +502,7 @@ fn t16_books_that_do_not_balance_are_a_bug_of_ours() {
 }
 
 #[test]
-fn t17_few_samples_have_no_far_percentile() {
+fn tail_percentiles_need_enough_samples() {
     let text = "name: few
 strategies: [redis-lua]
 workloads: [lock-only]

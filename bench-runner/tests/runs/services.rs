@@ -1,4 +1,4 @@
-//! Locks in ZooKeeper, etcd and PostgreSQL alike: every workload runs on them, and what a killed run leaves there is deleted.
+//! ZooKeeper, etcd and PostgreSQL: every workload runs on them, and `clean` deletes what a killed run leaves.
 
 use std::fs;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use test_servers::{EtcdCluster, PostgresServer, ZooKeeperEnsemble, eventually};
 
 use crate::support::{Bench, alive};
 
-/// A workload in a shape in which it does something within a moment.
+/// `workload` with options that make it do its work within a short trial.
 fn brisk(workload: &str) -> String {
     match workload {
         "cache-rebuild" => {
@@ -21,7 +21,7 @@ fn brisk(workload: &str) -> String {
     }
 }
 
-/// What was found wrong in `cell`, but for what a busy machine does too.
+/// The kinds of violation found in `cell`, except those that a busy machine can cause.
 fn wrong(cell: &Value) -> Vec<&String> {
     let kinds = cell["violations"].as_object().unwrap().iter();
     let proved = kinds.filter(|(_, found)| found["count"].as_u64() > Some(0));
@@ -33,7 +33,7 @@ fn wrong(cell: &Value) -> Vec<&String> {
 
 #[test]
 fn every_workload_runs_on_them() {
-    // This one wants permits, which a mutex does not have.
+    // This workload needs permits, which a mutex does not have.
     let apart = "concurrency-limit";
     let names = workloads::catalog::WORKLOADS.iter().map(|entry| entry.name);
     let workloads: Vec<String> = names.filter(|name| *name != apart).map(brisk).collect();
@@ -63,34 +63,34 @@ backends: {{ zookeeper: {{ managed: {{ nodes: 1 }} }}, etcd: {{ managed: {{ node
     for cell in cells {
         let id = cell["id"].as_str().unwrap();
         assert!(cell["outcomes"]["granted"].as_u64() > Some(0), "{id}: {cell}");
-        // It gives the lock away with the first of two releases, as its original does.
+        // `etcd-mutex` unlocks on the first of two nested releases, as the upstream client does.
         if !id.starts_with("etcd-mutex.reentrant") {
             assert_eq!(wrong(cell), [""; 0], "{id}: {cell}");
         }
     }
 }
 
-/// Runs `text` until a lock `is_there`, and kills it together with its agents.
+/// Runs `text` until `is_there` sees a lock, then kills the controller and its agents.
 fn killed(text: &str, only: &str, is_there: &dyn Fn() -> bool) -> Bench {
     let bench = Bench::new(text);
     let running = bench.run(&["--only", only]);
     eventually("an agent holds a lock", || !running.agents().is_empty() && is_there());
     let agents = running.agents();
-    let tell = |signal| {
+    let signal_agents = |signal| {
         let agents = agents.iter().map(|pid| Pid::from_raw(i32::try_from(*pid).unwrap()));
         agents.for_each(|agent| kill(agent, signal).unwrap());
     };
-    // Agents that are left alone give back what they hold.
-    tell(Signal::SIGSTOP);
+    // Stop the agents first, or they would release their locks when the controller dies.
+    signal_agents(Signal::SIGSTOP);
     running.signal(Signal::SIGKILL);
-    tell(Signal::SIGKILL);
+    signal_agents(Signal::SIGKILL);
     running.ends();
     eventually("agents are gone", || !agents.iter().any(|pid| alive(*pid)));
     bench
 }
 
 #[test]
-fn what_a_killed_run_left_is_told_and_exactly_that_is_deleted() {
+fn leftovers_of_a_killed_run_are_reported_and_cleaned_exactly() {
     let (zookeeper, etcd) = (ZooKeeperEnsemble::single(), EtcdCluster::start(1));
     let postgres = PostgresServer::start();
     zookeeper.create("/lockbench:precious");
@@ -133,11 +133,14 @@ backends:
         let bench = killed(&text, only, is_there);
         fs::write(bench.folder.path().join("short.yaml"), &short).unwrap();
         let folder = bench.latest();
-        let told = bench.command(&["run", "short.yaml", "--only", only]).ends();
-        assert!(told.stderr.contains("was aborted") && told.stderr.contains("clean"), "{told:?}");
+        let next_run = bench.command(&["run", "short.yaml", "--only", only]).ends();
+        assert!(
+            next_run.stderr.contains("was aborted") && next_run.stderr.contains("clean"),
+            "{next_run:?}"
+        );
         let mut clean = vec!["clean", folder.to_str().unwrap()];
         if only.starts_with("postgres") {
-            // What a run keeps of its scenario has no users and passwords.
+            // The saved scenario has no credentials.
             let refused = bench.command(&clean).ends();
             assert_eq!(refused.code, Some(3), "{refused:?}");
             assert!(refused.stderr.contains("with --scenario"), "{refused:?}");
@@ -146,7 +149,7 @@ backends:
         let cleaned = bench.command(&clean).ends();
         assert_eq!(cleaned.code, Some(0), "{cleaned:?}");
         assert!(cleaned.stdout.contains("aborted: 1 trial;"), "{cleaned:?}");
-        // PostgreSQL frees a lock with the connection of its holder.
+        // PostgreSQL releases a lock when its holder disconnects.
         let none = cleaned.stdout.contains(": 0 locks");
         assert!(!none || only.starts_with("postgres"), "{cleaned:?}");
         assert_eq!(nodes(), ["lockbench:precious", "zookeeper"]);

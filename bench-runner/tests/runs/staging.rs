@@ -1,4 +1,4 @@
-//! Somebody's servers: the smallest rights suffice, nothing but our own keys is touched, and what is shared is said.
+//! External servers: the minimal ACL suffices, only the run's own keys are touched, and sharing is reported.
 
 use std::fs;
 use std::time::Duration;
@@ -7,7 +7,7 @@ use test_servers::{PATIENCE, RedisServer, within};
 
 use crate::support::Bench;
 
-/// A scenario on two servers of somebody, reached as `who`.
+/// A scenario on two external servers.
 fn scenario(redis: &str, witness: &str, strategies: &str, measure: &str) -> String {
     format!(
         "name: staging
@@ -28,7 +28,7 @@ backends:
     )
 }
 
-/// Gives the rights in a printed line, as the owner of `server` would.
+/// Applies a printed ACL line, as the owner of `server` would.
 fn grant(line: &str, server: &RedisServer) {
     let line = line.replace(">PASSWORD", ">secret");
     server.ask::<()>(&line.split(' ').collect::<Vec<_>>());
@@ -64,12 +64,12 @@ fn the_acl_that_the_plan_prints_is_enough_and_no_more() {
     let warnings = run["warnings"].to_string();
     assert!(warnings.contains("INFO is not allowed"), "{warnings}");
     assert!(warnings.contains("CLIENT LIST is not allowed"), "{warnings}");
-    // Every right is used: without any one of them the preflight says which is missing.
+    // Every permission is needed: without any one of them, the preflight names it.
     for (line, server) in lines.iter().zip([&redis, &witness]) {
         for right in line.split(' ').filter(|word| word.starts_with('+')) {
             let command = &right[1..];
             server.ask::<()>(&["ACL", "SETUSER", "bench", &format!("-{command}")]);
-            // Runs are called after the second in which they begin: each has a folder of its own.
+            // Run directories are named after their start second, so each run needs its own output folder.
             let out = tempfile::tempdir_in(bench.folder.path()).unwrap();
             let refused = bench.run(&["--out", out.path().to_str().unwrap()]).ends();
             assert_eq!(refused.code, Some(3), "without {command}: {refused:?}");
@@ -83,7 +83,7 @@ fn the_acl_that_the_plan_prints_is_enough_and_no_more() {
     }
 }
 
-/// Each by itself: what one of them needs must not be there for the sake of another.
+/// Tests each lock alone, so that the permissions of one cannot cover for another.
 #[test]
 fn the_acl_is_enough_for_locks_that_tell_by_messages() {
     for lock in ["redisson-lock", "redisson-fair-lock", "redisson-fenced-lock", "redis-pubsub-lock"]
@@ -114,10 +114,10 @@ fn is_enough(family: &str) {
     }
 }
 
-/// One workload, under every guard that it takes, on two servers of somebody.
+/// One workload, under every guard that it supports, on two external servers.
 fn guarded(redis: &str, witness: &str, workload: &str) -> String {
     let (strategies, guards) = match workload {
-        // What is done outside the register cannot be one step of it.
+        // Work outside the resource store cannot be one atomic step, so these have no `atomic` guard.
         "cache-rebuild" | "transfer" => {
             ("redis-lua, redis-lua-fenced, no-lock", "none, fence, cas")
         }
@@ -145,7 +145,7 @@ backends:
     )
 }
 
-/// It in a shape in which every path of it is walked within half a second.
+/// `workload` with options that exercise all its code paths within half a second.
 fn brisk(workload: &str) -> String {
     match workload {
         "seckill" => "seckill: { items: 1, stock: 20, work: 1ms, duplicates: 0.5 }".to_owned(),
@@ -153,7 +153,7 @@ fn brisk(workload: &str) -> String {
             "cache-rebuild: { keys: 1, expire-after: 20ms, rebuild: 2ms }".to_owned()
         }
         "read-mostly" => "read-mostly: { reads: 0.5, work: 1ms }".to_owned(),
-        // No native lock has permits: the lock is for another workload.
+        // `redis-lua` has no permits, so it needs a second workload to apply to.
         "concurrency-limit" => "concurrency-limit: { limit: 1, work: 2ms }, lock-only".to_owned(),
         "scheduled-job" => "scheduled-job: { every: 20ms, work: 1ms }".to_owned(),
         "rate-limit" => ["fixed", "sliding-log", "token-bucket"]
@@ -170,11 +170,11 @@ fn brisk(workload: &str) -> String {
 #[test]
 fn the_acl_is_enough_and_no_more_for_every_workload() {
     let mut wrong = Vec::new();
-    let registered = |name: &str| !["lock-only", "reentrant"].contains(&name);
-    for entry in workloads::catalog::WORKLOADS.iter().filter(|entry| registered(entry.name)) {
+    let uses_resource = |name: &str| !["lock-only", "reentrant"].contains(&name);
+    for entry in workloads::catalog::WORKLOADS.iter().filter(|entry| uses_resource(entry.name)) {
         let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
-        let [lock, register] = [&redis, &witness].map(|server| server.url_as("bench:secret"));
-        let bench = Bench::new(&guarded(&lock, &register, entry.name));
+        let [lock, resource] = [&redis, &witness].map(|server| server.url_as("bench:secret"));
+        let bench = Bench::new(&guarded(&lock, &resource, entry.name));
         let printed = bench.command(&["plan", "scenario.yaml", "--acl"]).ends();
         assert_eq!(printed.code, Some(0), "{printed:?}");
         for (line, server) in printed.stdout.lines().zip([&redis, &witness]) {
@@ -187,7 +187,7 @@ fn the_acl_is_enough_and_no_more_for_every_workload() {
             assert!(errors.is_empty(), "{}: {errors:?}", cell["id"]);
         }
         let rights = printed.stdout.lines().last().unwrap().split(' ');
-        // EVAL is for a witness that has forgotten its scripts.
+        // EVAL is only needed if the resource store has lost its script cache.
         let rights = rights.filter_map(|word| word.strip_prefix('+'));
         for right in rights.filter(|right| *right != "eval") {
             // The preflight tries each command once.
@@ -200,7 +200,7 @@ fn the_acl_is_enough_and_no_more_for_every_workload() {
 }
 
 #[test]
-fn a_managed_cloud_without_its_tools_is_measured_and_what_is_lost_is_named() {
+fn server_without_admin_commands_is_measured_with_warnings() {
     let mut without = Vec::new();
     for command in ["CONFIG", "MONITOR", "CLIENT", "INFO", "SLOWLOG", "DEBUG"] {
         without.extend(["--rename-command", command, ""]);
@@ -218,7 +218,7 @@ fn a_managed_cloud_without_its_tools_is_measured_and_what_is_lost_is_named() {
 }
 
 #[test]
-fn a_command_that_the_owner_took_away_is_named() {
+fn disabled_command_is_named() {
     let redis = RedisServer::start(&["--rename-command", "EVALSHA", ""]);
     let witness = RedisServer::start(&[]);
     let bench = Bench::new(&scenario(&redis.url(), &witness.url(), "[redis-lua]", "200ms"));
@@ -228,7 +228,7 @@ fn a_command_that_the_owner_took_away_is_named() {
 }
 
 #[test]
-fn two_runs_at_once_do_not_meet_and_both_say_that_they_share() {
+fn concurrent_runs_are_isolated_and_both_warn_about_sharing() {
     let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
     let text = scenario(&redis.url(), &witness.url(), "[redis-lua]", "1500ms");
     let (one, other) = (Bench::new(&text), Bench::new(&text));
@@ -249,7 +249,7 @@ fn two_runs_at_once_do_not_meet_and_both_say_that_they_share() {
 }
 
 #[test]
-fn a_run_alone_does_not_say_that_it_shares() {
+fn single_run_does_not_warn_about_sharing() {
     let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
     let bench = Bench::new(&scenario(&redis.url(), &witness.url(), "[redis-lua]", "200ms"));
     assert_eq!(bench.run(&[]).ends().code, Some(0));
@@ -258,7 +258,7 @@ fn a_run_alone_does_not_say_that_it_shares() {
 }
 
 #[test]
-fn what_a_killed_run_left_is_told_and_exactly_that_is_deleted() {
+fn leftovers_of_a_killed_run_are_reported_and_cleaned_exactly() {
     let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
     let text = scenario(&redis.url(), &witness.url(), "[redis-lua]", "5s")
         .replace("lease: 2s", "lease: 60s")
@@ -282,14 +282,17 @@ fn what_a_killed_run_left_is_told_and_exactly_that_is_deleted() {
 
     let folder = bench.latest();
     let folder = folder.to_str().unwrap();
-    // That it has a verdict now does not mean that its keys are gone.
+    // Checking the run gives it a verdict, but must not mark its keys as cleaned.
     let judged = bench.command(&["judge", folder]).ends();
     assert!(judged.stdout.contains("truncated"), "{judged:?}");
-    let told = bench.run(&["--only", "nothing"]).ends();
-    assert_eq!(told.code, Some(2), "{told:?}");
+    let next_run = bench.run(&["--only", "nothing"]).ends();
+    assert_eq!(next_run.code, Some(2), "{next_run:?}");
     fs::write(bench.folder.path().join("short.yaml"), text.replace("5s", "100ms")).unwrap();
-    let told = bench.command(&["run", "short.yaml", "--only", "*lock-only*"]).ends();
-    assert!(told.stderr.contains("was aborted") && told.stderr.contains("clean"), "{told:?}");
+    let next_run = bench.command(&["run", "short.yaml", "--only", "*lock-only*"]).ends();
+    assert!(
+        next_run.stderr.contains("was aborted") && next_run.stderr.contains("clean"),
+        "{next_run:?}"
+    );
 
     let cleaned = bench.command(&["clean", folder]).ends();
     assert_eq!(cleaned.code, Some(0), "{cleaned:?}");
@@ -302,7 +305,7 @@ fn what_a_killed_run_left_is_told_and_exactly_that_is_deleted() {
 }
 
 #[test]
-fn who_cleans_without_the_password_is_told_where_to_name_it() {
+fn clean_without_the_password_suggests_the_scenario_flag() {
     let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
     let address = redis.url_as("default:c4nary");
     let text = scenario(&address, &witness.url(), "[redis-lua]", "5s")
@@ -315,7 +318,7 @@ fn who_cleans_without_the_password_is_told_where_to_name_it() {
     });
     running.signal(nix::sys::signal::Signal::SIGKILL);
     running.ends();
-    // Until now its user needed none.
+    // Until now, the default user accepted any password.
     redis.ask::<()>(&["CONFIG", "SET", "requirepass", "c4nary"]);
     let folder = bench.latest();
     let folder = folder.to_str().unwrap();

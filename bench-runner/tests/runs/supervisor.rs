@@ -87,7 +87,7 @@ fn it_ends_servers_and_itself_when_its_controller_is_gone() {
 }
 
 #[test]
-fn it_hears_no_signal_and_cleans_up_when_its_controller_is_gone() {
+fn it_ignores_signals_and_cleans_up_when_its_controller_is_gone() {
     let mut supervisor = Supervisor::start();
     let redis = supervisor.redis();
     for signal in [Signal::SIGTERM, Signal::SIGINT, Signal::SIGHUP] {
@@ -100,7 +100,7 @@ fn it_hears_no_signal_and_cleans_up_when_its_controller_is_gone() {
 }
 
 #[test]
-fn its_servers_hear_signals() {
+fn its_servers_still_receive_signals() {
     let mut supervisor = Supervisor::start();
     let redis = supervisor.redis();
     eventually("redis ends when it is asked to", || {
@@ -139,7 +139,7 @@ fn it_lives_in_a_session_of_its_own() {
 }
 
 #[test]
-fn it_tells_how_a_server_ended() {
+fn it_reports_how_a_server_ended() {
     let mut supervisor = Supervisor::start();
     let redis = supervisor.redis();
     assert_eq!(supervisor.ask(&Request::Status(redis)), Reply::Status(None));
@@ -151,7 +151,7 @@ fn it_tells_how_a_server_ended() {
 }
 
 #[test]
-fn it_lets_go_on_whom_nobody_else_did() {
+fn it_resumes_stopped_processes_when_its_controller_is_gone() {
     let mut victim = std::process::Command::new("sleep").arg("60").spawn().unwrap();
     let mut supervisor = Supervisor::start();
     assert_eq!(supervisor.ask(&Request::Stopped(victim.id())), Reply::Done);
@@ -197,7 +197,7 @@ fn it_opens_links_counts_what_they_carry_and_closes_them() {
 }
 
 #[test]
-fn nonsense_is_answered_and_survived() {
+fn invalid_requests_get_an_error_reply() {
     let mut supervisor = Supervisor::start();
     supervisor.input.as_mut().unwrap().write_all(b"what?\n").unwrap();
     assert!(matches!(supervisor.reply(), Reply::Failed(_)));

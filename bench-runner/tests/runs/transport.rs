@@ -1,4 +1,4 @@
-//! Servers behind TLS, with a certificate made for the test, and servers that keep their data: the whole path.
+//! Servers behind TLS, with a certificate made for the test, and servers with persistence, end to end.
 
 use std::fs;
 use std::path::Path;
@@ -17,7 +17,7 @@ fn openssl(folder: &Path, arguments: &[&str]) {
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
 }
 
-/// A folder with an authority of its own (`ca.crt`) and a server at 127.0.0.1 that it vouches for (`server.crt`).
+/// A folder with a test CA (`ca.crt`) and a certificate that it signed for 127.0.0.1 (`server.crt`).
 pub(super) fn certificates() -> TempDir {
     let folder = tempfile::tempdir().unwrap();
     let here = folder.path();
@@ -34,7 +34,7 @@ pub(super) fn certificates() -> TempDir {
     folder
 }
 
-/// A server that speaks TLS at a port of its own; where that is.
+/// Starts a server with a TLS port, and returns it with the address of that port.
 fn behind_tls(certificates: &Path) -> (RedisServer, String) {
     let port = free_port().to_string();
     let file = |name: &str| certificates.join(name).to_str().unwrap().to_owned();
@@ -69,7 +69,7 @@ backends: {{ {backends} }}
     )
 }
 
-/// Runs it where the authority of the test is the only one that the system knows.
+/// Runs `scenario` with the test CA as the only trusted root.
 fn run(certificates: &Path, scenario: &str) -> (Bench, Ended) {
     let bench = Bench::new(scenario);
     let mut command = lockbench();
@@ -104,7 +104,7 @@ fn servers_behind_tls_are_measured_like_any_other() {
 }
 
 #[test]
-fn a_server_that_nobody_vouches_for_is_refused_unless_the_address_says_that_it_does_not_matter() {
+fn untrusted_certificate_is_rejected_unless_the_address_is_insecure() {
     let (own, others) = (certificates(), certificates());
     let (_server, address) = behind_tls(own.path());
     let (_bench, ended) = run(others.path(), &scenario(&format!("redis: rediss://{address}")));
@@ -113,7 +113,7 @@ fn a_server_that_nobody_vouches_for_is_refused_unless_the_address_says_that_it_d
     let insecure = format!("redis: \"rediss://{address}/#insecure\"");
     let (_bench, ended) = run(others.path(), &scenario(&insecure));
     assert_eq!(ended.code, Some(0), "{ended:?}");
-    // Who forgets the second s meets a server that hangs up.
+    // With `redis://` instead of `rediss://`, the server closes the connection.
     let (_bench, ended) = run(own.path(), &scenario(&format!("redis: redis://{address}")));
     assert_eq!(ended.code, Some(3), "{ended:?}");
     assert!(ended.stderr.contains("rediss://"), "{ended:?}");

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::support::Bench;
 
-/// Variants whose second one holds each lock so long; the rules allow it half the throughput.
+/// Two variants, of which the second holds each lock for `hold`.
 fn scenario(hold: &str, gates: &str) -> String {
     format!(
         "name: versus
@@ -46,7 +46,7 @@ fn change(run: &Path, change: impl Fn(&mut Value)) {
 }
 
 #[test]
-fn what_is_slower_is_measured_again_and_fails_and_offline_too() {
+fn regression_is_confirmed_by_a_rerun_and_also_fails_offline() {
     let bench = Bench::new(&scenario("30ms", AGAINST_BASE));
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(1), "{ended:?}");
@@ -84,7 +84,7 @@ fn what_is_slower_is_measured_again_and_fails_and_offline_too() {
 }
 
 #[test]
-fn the_same_twice_passes_and_needs_no_second_look() {
+fn equal_variants_pass_without_a_rerun() {
     let bench = Bench::new(&scenario("1ms", AGAINST_BASE));
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
@@ -99,7 +99,7 @@ fn a_saved_run_is_a_base_on_the_same_machine_only() {
     let base = base.to_str().unwrap();
     let rules = format!("[ {{ versus: {{ baseline: {base} }}, throughput: -50% }} ]");
     fs::write(bench.folder.path().join("scenario.yaml"), scenario("1ms", &rules)).unwrap();
-    // The base was measured with three trials: with five it is another scenario.
+    // The base ran three trials and this run five, so the scenarios differ.
     assert_eq!(bench.run(&[]).ends().code, Some(1));
     let words = bench.run_json()["gates"][0]["details"][0]["measured"].to_string();
     assert!(words.contains("scenario.trials: 3 in the base, 5"), "{words}");
@@ -135,7 +135,7 @@ fn a_saved_run_is_a_base_on_the_same_machine_only() {
 }
 
 #[test]
-fn one_violation_more_fails_and_too_little_is_no_data() {
+fn extra_violation_fails_and_too_few_samples_give_no_data() {
     let bench = Bench::new(&scenario("1ms", AGAINST_BASE));
     assert_eq!(bench.run(&[]).ends().code, Some(0));
     let run = bench.latest();
@@ -145,11 +145,11 @@ fn one_violation_more_fails_and_too_little_is_no_data() {
         change(&run, change_it);
         bench.command(&["gate", "runs/latest"]).ends()
     };
-    let breached = gate(&|run| {
+    let violated = gate(&|run| {
         run["cells"][1]["violations"]["mutual-exclusion"]["count"] = json!(1);
     });
-    assert_eq!(breached.code, Some(1), "{breached:?}");
-    assert!(breached.stdout.contains("mutual-exclusion 0 -> 1"), "{breached:?}");
+    assert_eq!(violated.code, Some(1), "{violated:?}");
+    assert!(violated.stdout.contains("mutual-exclusion 0 -> 1"), "{violated:?}");
 
     let one_trial = gate(&|run| run["cells"][1]["per_trial"]["throughput"] = json!([100.0]));
     let no_sample = gate(&|run| run["cells"][1]["per_trial"]["throughput"] = json!([]));
@@ -186,7 +186,7 @@ fn an_untrusted_run_and_a_damaged_plan_are_never_green() {
 }
 
 #[test]
-fn a_run_without_gates_passes_none() {
+fn gate_command_rejects_a_run_without_gates() {
     let bench = Bench::new(&scenario("1ms", "[]"));
     assert_eq!(bench.run(&[]).ends().code, Some(0));
     let ended = bench.command(&["gate", "runs/latest"]).ends();

@@ -1,4 +1,4 @@
-//! A real run that violates: its violations are listed, told and drawn, and what cannot be told is said with a remedy.
+//! The violations of a real run are listed, traced and drawn, and every error suggests a fix.
 
 use std::fs;
 use std::path::PathBuf;
@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 
 use crate::support::{Bench, Ended, json};
 
-/// Work that outlives its lease, on one key, under a lock whose release asks nobody.
+/// Work that outlives its lease, on one key, under a lock whose release does not check the owner.
 const SCENARIO: &str = "name: told
 strategies: [redis-set-nx]
 workloads: [{ seckill: { stock: 10, items: 1, work: 30ms } }]
@@ -21,11 +21,11 @@ gates: []
 
 const CELL: &str = "redis-set-nx.seckill.closed.naive.none.none";
 
-/// One run for all tests: it only has to be there.
+/// One run that all tests share.
 fn run() -> &'static (Bench, Ended) {
     static RUN: OnceLock<(Bench, Ended)> = OnceLock::new();
     RUN.get_or_init(|| {
-        // Nobody clears away what a whole program shares, so it lies with what is built.
+        // A static is never dropped, so keep its folder in the build directory.
         let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
         let bench = Bench::in_folder(folder, SCENARIO);
         let ended = bench.run(&[]).ends();
@@ -34,7 +34,7 @@ fn run() -> &'static (Bench, Ended) {
     })
 }
 
-/// A folder of its own, because each command writes its output into its folder.
+/// Runs `lockbench history` in a new folder, because each command writes its output into its folder.
 fn history(cell: &str, more: &[&str]) -> (Bench, Ended) {
     let latest = run().0.latest();
     let elsewhere = Bench::new("");
@@ -67,12 +67,12 @@ fn footnotes_and_run_json_name_the_first_violation() {
         found["places"].as_array().unwrap().len(),
         found["examples"].as_array().unwrap().len()
     );
-    let (_, told) = history(CELL, &["--violation", "1"]);
-    assert!(told.stdout.contains(found["examples"][0].as_str().unwrap()), "{}", told.stdout);
+    let (_, trace) = history(CELL, &["--violation", "1"]);
+    assert!(trace.stdout.contains(found["examples"][0].as_str().unwrap()), "{}", trace.stdout);
 }
 
 #[test]
-fn what_there_is_is_listed() {
+fn violations_are_listed() {
     let (_, listed) = history(CELL, &["--violation", "list"]);
     assert_eq!(listed.code, Some(0), "{listed:?}");
     assert!(listed.stdout.contains("--violation 1   mutual-exclusion: "), "{}", listed.stdout);
@@ -82,18 +82,18 @@ fn what_there_is_is_listed() {
 }
 
 #[test]
-fn every_violation_is_told_and_drawn() {
+fn every_violation_is_traced_and_drawn() {
     let (_, listed) = history(CELL, &["--violation", "list"]);
     let count = listed.stdout.matches("  --violation ").count();
     assert!(count >= 2, "{}", listed.stdout);
     for number in 1..=count {
         let number = number.to_string();
-        let (_, told) = history(CELL, &["--violation", &number]);
-        assert_eq!(told.code, Some(0), "{told:?}");
-        assert!(told.stdout.starts_with(&format!("violation {number}: ")), "{}", told.stdout);
-        let further = told.stdout.matches("(agent ").count().saturating_sub(2);
-        assert!(told.stdout.lines().count() <= 25 + 4 * further, "{}", told.stdout);
-        assert!(told.stdout.contains("\nwhy: "), "{}", told.stdout);
+        let (_, trace) = history(CELL, &["--violation", &number]);
+        assert_eq!(trace.code, Some(0), "{trace:?}");
+        assert!(trace.stdout.starts_with(&format!("violation {number}: ")), "{}", trace.stdout);
+        let further = trace.stdout.matches("(agent ").count().saturating_sub(2);
+        assert!(trace.stdout.lines().count() <= 25 + 4 * further, "{}", trace.stdout);
+        assert!(trace.stdout.contains("\nwhy: "), "{}", trace.stdout);
         let (folder, drawn) = history(CELL, &["--violation", &number, "--svg", "it.svg"]);
         assert_eq!(drawn.code, Some(0), "{drawn:?}");
         let picture = fs::read_to_string(folder.folder.path().join("it.svg")).unwrap();
@@ -105,21 +105,21 @@ fn every_violation_is_told_and_drawn() {
 }
 
 #[test]
-fn an_overlap_says_whose_lease_was_over() {
-    let (_, told) = history(CELL, &["--violation", "1"]);
-    let more = told.stdout.contains("which also held the lock");
+fn overlap_trace_shows_the_expired_lease() {
+    let (_, trace) = history(CELL, &["--violation", "1"]);
+    let more = trace.stdout.contains("which also held the lock");
     let mark = if more { "<-- too many holders" } else { "<-- two definite holders" };
-    assert!(told.stdout.contains(mark), "{}", told.stdout);
-    assert!(told.stdout.contains("lease expires"), "{}", told.stdout);
-    assert!(told.stdout.contains("write accepted"), "{}", told.stdout);
+    assert!(trace.stdout.contains(mark), "{}", trace.stdout);
+    assert!(trace.stdout.contains("lease expires"), "{}", trace.stdout);
+    assert!(trace.stdout.contains("write accepted"), "{}", trace.stdout);
 }
 
 #[test]
-fn the_last_line_of_a_story_repeats_its_trial() {
-    let (_, told) = history(CELL, &["--violation", "1"]);
-    let replay = told.stdout.lines().last().unwrap().strip_prefix("replay: lockbench ").unwrap();
+fn last_line_of_a_trace_replays_its_trial() {
+    let (_, trace) = history(CELL, &["--violation", "1"]);
+    let replay = trace.stdout.lines().last().unwrap().strip_prefix("replay: lockbench ").unwrap();
     let (arguments, seed) = replay.split_once("  # ").unwrap();
-    assert_eq!(seed, "seed 1", "{}", told.stdout);
+    assert_eq!(seed, "seed 1", "{}", trace.stdout);
     let words: Vec<&str> = arguments.split(' ').map(|word| word.trim_matches('\'')).collect();
     assert_eq!(words[2..], ["--only", CELL, "--trial", "1"], "{arguments}");
     let bench = Bench::new("");
@@ -132,18 +132,18 @@ fn the_last_line_of_a_story_repeats_its_trial() {
 }
 
 #[test]
-fn harm_to_the_register_says_who_wrote_in_between() {
+fn lost_update_trace_names_the_intervening_writer() {
     let (_, listed) = history(CELL, &["--violation", "list"]);
     let line = listed.stdout.lines().find(|line| line.contains(" lost-update: ")).unwrap();
     let number = line.split_whitespace().nth(1).unwrap();
-    let (_, told) = history(CELL, &["--violation", number]);
-    assert!(told.stdout.contains("<-- write based on a stale read"), "{}", told.stdout);
-    assert!(told.stdout.contains(" wrote in resource step "), "{}", told.stdout);
+    let (_, trace) = history(CELL, &["--violation", number]);
+    assert!(trace.stdout.contains("<-- write based on a stale read"), "{}", trace.stdout);
+    assert!(trace.stdout.contains(" wrote in resource step "), "{}", trace.stdout);
 }
 
 #[test]
-fn what_cannot_be_told_is_said_with_a_remedy() {
-    for (cell, arguments, said) in [
+fn invalid_selection_error_suggests_a_fix() {
+    for (cell, arguments, expected) in [
         (CELL, &["--violation", "999"][..], "has no violation 999: valid numbers are 1 to"),
         (CELL, &["--violation", "0"], "a number from 1, or `list`"),
         (CELL, &["--violation", "1", "--trial", "7"], "there is no trial 7"),
@@ -154,7 +154,7 @@ fn what_cannot_be_told_is_said_with_a_remedy() {
     ] {
         let (_, ended) = history(cell, arguments);
         assert_eq!(ended.code, Some(2), "{arguments:?}: {ended:?}");
-        assert!(ended.stderr.contains(said), "{arguments:?}: {}", ended.stderr);
+        assert!(ended.stderr.contains(expected), "{arguments:?}: {}", ended.stderr);
         assert!(ended.stdout.is_empty(), "{arguments:?}: {}", ended.stdout);
     }
 }
@@ -176,7 +176,7 @@ fn a_cell_without_a_violation_says_where_to_look() {
 }
 
 #[test]
-fn histories_that_are_gone_are_missed_with_a_remedy() {
+fn missing_history_error_suggests_a_fix() {
     let (id, folder) = control("control-none");
     for file in fs::read_dir(folder).unwrap() {
         let path = file.unwrap().path();

@@ -1,4 +1,4 @@
-//! The whole path on real servers: what a run leaves behind, and what survives when it is cut short.
+//! End-to-end runs on real servers: what a run leaves behind, and what survives when it is cut short.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -15,7 +15,7 @@ use test_servers::{PATIENCE, eventually, within};
 
 use crate::support::{Bench, Running, alive, files, folders, json, lockbench, promised, soon};
 
-/// Without gates: a standstill of a busy machine may look like a waiter that nobody woke.
+/// Has no gates, because a stall of a busy machine can look like a lost wake-up.
 fn scenario(trials: u32, measure: &str) -> String {
     format!(
         "name: whole path
@@ -59,7 +59,7 @@ fn pids(running: &Running) -> Vec<u32> {
     running.children().into_iter().map(|(pid, _)| pid).collect()
 }
 
-/// Waits until so many trials have their result, and the next one has its agents at work.
+/// Waits until `finished` trials have a result, and the agents of the next one are generating load.
 fn until_trial(bench: &Bench, running: &Running, finished: usize) {
     let runs = bench.folder.path().join("runs");
     eventually("a trial is under way", || {
@@ -75,18 +75,18 @@ fn until_trial(bench: &Bench, running: &Running, finished: usize) {
     });
 }
 
-/// Bytes of a history that is being written; its file is longer.
+/// The bytes written so far to a history, whose file is preallocated.
 fn recorded(history: &Path) -> usize {
     let bytes = fs::read(history).unwrap_or_default();
     bytes.iter().rposition(|byte| *byte != 0).unwrap_or_default()
 }
 
 #[test]
-fn a_run_measures_judges_saves_and_leaves_nothing_behind() {
+fn run_measures_checks_saves_and_leaves_nothing_behind() {
     let text = scenario(2, "1500ms")
         .replace("controls: false", "controls: true")
         .replace("gates: []\n", "")
-        // Nothing here is so short that a standstill looks like a breach.
+        // Long intervals, so that a stall cannot look like a violation.
         .replace("[redis-lua]", "[redis-lua: { retry: { fixed: 1s } }]")
         .replace("lease: 500ms", "lease: 5s")
         .replace("trials: 2", "trials: 2\nslo: { response: 1s }");
@@ -119,7 +119,7 @@ fn a_run_measures_judges_saves_and_leaves_nothing_behind() {
 }
 
 #[test]
-fn what_a_report_says_to_type_works_wherever_the_run_is() {
+fn printed_command_works_with_a_custom_output_directory() {
     let text = scenario(1, "300ms").replace("gates: []", "gates: [violations > 1000000]");
     let bench = Bench::new(&text);
     fs::create_dir(bench.folder.path().join("elsewhere")).unwrap();
@@ -136,7 +136,7 @@ fn what_a_report_says_to_type_works_wherever_the_run_is() {
 }
 
 #[test]
-fn gates_of_cells_that_nobody_asked_for_are_left_out_and_the_others_decide() {
+fn only_drops_the_gates_of_unselected_cells() {
     let no_data = "recovery.max < 1s where strategy == redis-lua";
     let text = scenario(1, "300ms")
         .replace("[redis-lua]", "[redis-lua, redis-set-nx]")
@@ -190,8 +190,8 @@ fn a_killed_run_leaves_nothing_running_and_is_resumed() {
 }
 
 #[test]
-fn t4_a_run_that_is_killed_in_its_first_trial_is_reported_and_judged_as_far_as_it_came() {
-    // Nothing here is so short that a standstill looks like a breach.
+fn run_killed_in_its_first_trial_is_reported_and_checked_as_partial() {
+    // Long intervals, so that a stall cannot look like a violation.
     let text = scenario(1, "1m")
         .replace("[redis-lua]", "[redis-lua: { retry: { fixed: 1s } }]")
         .replace("lease: 500ms", "lease: 5s");
@@ -247,7 +247,7 @@ fn a_stopped_agent_does_not_hold_up_the_end() {
     let seen = Instant::now();
     let agent = running.agents()[0];
     kill(Pid::from_raw(agent.try_into().unwrap()), Signal::SIGSTOP).unwrap();
-    // A window of three seconds, then drain and grace, then at most a lease and two seconds for what it left.
+    // A window of three seconds, then drain and grace, then at most a lease and two seconds for the locks that it left.
     let ended = running.ends_within(promised(12));
     assert_eq!(ended.code, Some(4), "{ended:?}");
     assert!(seen.elapsed() < promised(10), "{:?}", seen.elapsed());
@@ -255,7 +255,7 @@ fn a_stopped_agent_does_not_hold_up_the_end() {
 }
 
 #[test]
-fn one_interrupt_saves_and_judges_what_there_is() {
+fn one_interrupt_saves_and_checks_partial_results() {
     for (signal, code) in [(Signal::SIGINT, 130), (Signal::SIGTERM, 143)] {
         let bench = Bench::new(&scenario(3, "5s"));
         let running = bench.run(&[]);
@@ -275,13 +275,14 @@ fn one_interrupt_saves_and_judges_what_there_is() {
 }
 
 #[test]
-fn who_asks_all_processes_to_end_gets_what_there_is_and_leaves_nothing() {
+fn sigterm_to_all_processes_saves_partial_results_and_leaves_nothing() {
     let bench = Bench::new(&scenario(3, "60s"));
     let running = bench.run(&[]);
     until_trial(&bench, &running, 0);
     let everything = running.children();
-    let ours = everything.iter().filter(|(_, words)| words[0].ends_with("lockbench"));
-    for (pid, _) in ours {
+    let lockbench_processes =
+        everything.iter().filter(|(_, words)| words[0].ends_with("lockbench"));
+    for (pid, _) in lockbench_processes {
         kill(Pid::from_raw((*pid).try_into().unwrap()), Signal::SIGTERM).unwrap();
     }
     running.signal(Signal::SIGTERM);
@@ -298,15 +299,15 @@ fn two_interrupts_end_at_once_with_whole_files() {
     let running = bench.run(&[]);
     until_trial(&bench, &running, 1);
     let everything = pids(&running);
-    // An agent that does not answer holds up the first wish, so that the second one has something to cut short.
+    // A stopped agent delays the graceful shutdown, so that the second interrupt has something to abort.
     let agent = running.agents()[0];
     kill(Pid::from_raw(agent.try_into().unwrap()), Signal::SIGSTOP).unwrap();
     let asked = Instant::now();
     running.signal(Signal::SIGINT);
-    // Signals of one kind that come close together are one to a process: ask again, as people do, until it is gone.
+    // Signals of one kind that arrive close together are merged, so repeat it until the process exits.
     let pid = Pid::from_raw(running.child.id().try_into().unwrap());
     eventually("the run is gone", || {
-        // Fails only once there is nobody left to ask.
+        // Fails only once the process is gone.
         let _ = kill(pid, Signal::SIGINT);
         fs::read_to_string(format!("/proc/{pid}/stat")).is_ok_and(|stat| stat.contains(") Z "))
     });
@@ -319,7 +320,7 @@ fn two_interrupts_end_at_once_with_whole_files() {
 }
 
 #[test]
-fn a_server_that_dies_ends_the_run_in_part() {
+fn server_crash_gives_a_partial_run() {
     let bench = Bench::new(&scenario(3, "3s"));
     let running = bench.run(&[]);
     until_trial(&bench, &running, 1);
@@ -344,7 +345,7 @@ fn a_run_that_loses_its_supervisor_keeps_what_it_has_and_leaves_nothing() {
         let folder = format!("lockbench-{supervisor}-");
         kill(Pid::from_raw(supervisor.try_into().unwrap()), signal).unwrap();
         let ended = running.ends_within(patience);
-        // One that stands still is not needed before the end.
+        // A stopped supervisor is not needed until the end of the run.
         let expected = if signal == Signal::SIGKILL { 4 } else { 0 };
         assert_eq!(ended.code, Some(expected), "{ended:?}");
         assert!(ended.stdout.contains("report.html"), "{ended:?}");
@@ -356,7 +357,7 @@ fn a_run_that_loses_its_supervisor_keeps_what_it_has_and_leaves_nothing() {
 }
 
 #[test]
-fn a_run_is_not_judged_while_it_is_measured() {
+fn run_in_progress_cannot_be_checked() {
     let bench = Bench::new(&scenario(2, "3s"));
     let running = bench.run(&[]);
     until_trial(&bench, &running, 1);
@@ -368,7 +369,7 @@ fn a_run_is_not_judged_while_it_is_measured() {
 }
 
 #[test]
-fn trials_that_were_put_elsewhere_are_not_taken_for_those_of_another_cell() {
+fn moved_trial_folders_are_rejected() {
     let two = scenario(1, "300ms").replace("[redis-lua]", "[redis-lua, redis-set-nx]");
     let bench = Bench::new(&two);
     assert_eq!(bench.run(&[]).ends().code, Some(0));
@@ -387,8 +388,8 @@ fn trials_that_were_put_elsewhere_are_not_taken_for_those_of_another_cell() {
 fn a_full_disk_stops_the_run_and_what_was_finished_is_whole() {
     let bench = Bench::new(&scenario(60, "400ms").replace("hold: 1ms", "hold: 0ms"));
     fs::create_dir(bench.folder.path().join("runs")).unwrap();
-    // The small disk exists for this shell alone; what is on it is copied before it goes. It is full as soon as one
-    // trial is finished, however much load this machine carries.
+    // The small tmpfs exists only in this shell's mount namespace, so its contents are copied out at the end. It is
+    // filled as soon as one trial has finished, whatever the load on this machine.
     let script = format!(
         "mount -t tmpfs -o size=64m tmpfs runs || exit 99
         fill() {{
@@ -431,7 +432,7 @@ fn a_folder_that_cannot_take_runs_is_refused_before_anything_starts() {
 }
 
 #[test]
-fn a_machine_without_redis_is_told_what_to_install() {
+fn missing_redis_error_says_what_to_install() {
     let bench = Bench::new(&scenario(1, "500ms"));
     let ended = bench.start(lockbench().env("PATH", "/nowhere"), &[]).ends();
     assert_eq!(ended.code, Some(3), "{ended:?}");
@@ -453,7 +454,7 @@ fn too_many_connections_for_this_machine_are_refused_with_the_number() {
     assert!(ended.stderr.contains("500") && ended.stderr.contains("open files"), "{ended:?}");
 }
 
-/// The preflight, the driver and the judge take every lock that a single Redis can carry.
+/// The preflight, the load loop and the checkers support every exclusive lock that runs on a single Redis.
 #[test]
 fn every_lock_of_one_redis_runs() {
     let alone = STRATEGIES.iter().filter(|entry| entry.needs == [BackendKind::Redis]);
@@ -474,7 +475,7 @@ fn every_lock_of_one_redis_runs() {
 }
 
 #[test]
-fn who_interrupts_beside_silent_servers_waits_no_longer_than_else() {
+fn interrupt_is_not_delayed_by_unresponsive_servers() {
     let bench = Bench::new(&scenario(1, "30s"));
     let running = bench.run(&[]);
     until_trial(&bench, &running, 0);
@@ -490,7 +491,7 @@ fn who_interrupts_beside_silent_servers_waits_no_longer_than_else() {
 }
 
 #[test]
-fn a_lost_result_is_made_anew_from_the_trials() {
+fn lost_run_json_is_rebuilt_from_the_trials() {
     let bench = Bench::new(&scenario(1, "300ms"));
     assert_eq!(bench.run(&[]).ends().code, Some(0));
     let before = bench.run_json();

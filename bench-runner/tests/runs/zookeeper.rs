@@ -1,4 +1,4 @@
-//! Locks on a ZooKeeper ensemble: started, given by address, and refused where it cannot be used.
+//! Locks on ZooKeeper: managed and external ensembles, and unusable addresses.
 
 use std::io::{Read, Write, copy};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -42,11 +42,11 @@ fn three_servers_are_started_measured_and_gone_afterwards() {
     }
     let cell = cell(&bench);
     assert_eq!(exclusion(&cell), "valid", "{cell:#}");
-    // A queue: two requests to get the lock at least, one to give it back.
+    // A queue lock needs at least two requests to acquire and one to release.
     assert!(cell["cost"]["commands_per_grant"].as_f64().unwrap() >= 3.0, "{}", cell["cost"]);
-    // Most servers write each change to their disk, and whoever waits is told by a watch.
-    for figure in ["syncs_per_grant", "watches_per_grant"] {
-        assert!(cell["cost"][figure].as_f64().unwrap() > 0.0, "{figure}: {}", cell["cost"]);
+    // A majority syncs each change to disk, and waiters are notified by watches.
+    for metric in ["syncs_per_grant", "watches_per_grant"] {
+        assert!(cell["cost"][metric].as_f64().unwrap() > 0.0, "{metric}: {}", cell["cost"]);
     }
     assert!(cell["cost"]["sync_us_per_grant"].is_number(), "{}", cell["cost"]);
     let session = &cell["options"]["strategy"]["session-timeout"];
@@ -58,7 +58,7 @@ fn three_servers_are_started_measured_and_gone_afterwards() {
 }
 
 #[test]
-fn somebodys_ensemble_is_used_and_keeps_what_is_not_ours() {
+fn external_ensemble_is_used_and_keeps_other_nodes() {
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(200));
     ensemble.create("/somebody");
     let (bench, ended) =
@@ -74,7 +74,7 @@ fn somebodys_ensemble_is_used_and_keeps_what_is_not_ours() {
 
 #[test]
 fn the_session_that_an_ensemble_grants_is_told_and_judged_by() {
-    // As it comes, its shortest session lasts for two ticks of two seconds.
+    // By default, the shortest session is two ticks of two seconds.
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_secs(2));
     let backends =
         format!("backends: {{ zookeeper: \"zookeeper://{}\" }}", ensemble.connect_string());
@@ -96,7 +96,7 @@ fn the_session_that_an_ensemble_grants_is_told_and_judged_by() {
     assert!(checks.contains("{\"bound_ns\":6250000000}"), "{checks}");
 }
 
-/// Runs against `address` and expects to be refused with these words.
+/// Runs against `address`, and asserts exit code 3 with `words` in the error.
 fn refused(address: &str, words: &str) {
     let (bench, ended) = run(&format!("backends: {{ zookeeper: \"zookeeper://{address}\" }}"));
     assert_eq!(ended.code, Some(3), "{address}: {ended:?}");
@@ -108,14 +108,14 @@ fn refused(address: &str, words: &str) {
 }
 
 #[test]
-fn what_cannot_be_used_is_refused_before_any_load() {
+fn unusable_address_is_rejected_before_any_load() {
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(200));
     refused(&format!("{}/nowhere", ensemble.connect_string()), "does not exist; create it");
     refused(&format!("127.0.0.1:{}", free_port()), "connection refused");
-    // It waits for the end of a line that never comes.
+    // Redis waits for a line ending that never comes.
     let redis = RedisServer::start(&[]);
     refused(&format!("127.0.0.1:{}", redis.port()), "check that ZooKeeper is listening");
-    let chatty = doorway(|_, client| {
+    let chatty = mock_server(|_, client| {
         let _ = client.write_all(b"HTTP/1.1 400 Bad Request\r\n\r\n");
     });
     refused(&chatty, "not a ZooKeeper server");
@@ -130,7 +130,7 @@ fn an_ensemble_without_a_quorum_is_refused() {
 }
 
 #[test]
-fn what_the_plan_prints_is_enough_for_a_user_and_shuts_nobody_out() {
+fn printed_acl_suffices_and_does_not_affect_other_users() {
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(200));
     let at = ensemble.connect_string();
     let bench = Bench::new(&scenario(&format!("backends: {{ zookeeper: \"zookeeper://{at}\" }}")));
@@ -144,12 +144,12 @@ fn what_the_plan_prints_is_enough_for_a_user_and_shuts_nobody_out() {
     assert_eq!(ended.code, Some(0), "{ended:?}");
     assert_eq!(exclusion(&cell(&bench)), "valid");
     refused(&address.replace("PASSWORD", "canary"), "the user may not create nodes");
-    // The rest is as open as before.
+    // The rest of the tree is still open to other clients.
     ensemble.create("/somebody");
 }
 
-/// Somebody who answers at an address of his own: what he does with the first four bytes of a client, and with the client.
-fn doorway(answer: impl Fn([u8; 4], &mut TcpStream) + Clone + Send + 'static) -> String {
+/// Starts a mock server and returns its address. `answer` gets the first four bytes of each client, and its stream.
+fn mock_server(answer: impl Fn([u8; 4], &mut TcpStream) + Clone + Send + 'static) -> String {
     let door = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = door.local_addr().unwrap().to_string();
     std::thread::spawn(move || {
@@ -168,11 +168,11 @@ fn doorway(answer: impl Fn([u8; 4], &mut TcpStream) + Clone + Send + 'static) ->
 }
 
 #[test]
-fn an_ensemble_that_does_not_tell_what_it_is_is_used_and_what_is_lost_is_named() {
+fn ensemble_without_srvr_is_used_with_a_warning() {
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(200));
     let port = ensemble.first().port();
-    // Some versions, and relatives, let their owners forbid this word too.
-    let taciturn = doorway(move |word, client| {
+    // Some versions, and compatible servers, can also disable the `srvr` command.
+    let without_srvr = mock_server(move |word, client| {
         if &word == b"srvr" {
             let _ = client.write_all(b"srvr is not executed because it is not in the whitelist.\n");
             return;
@@ -187,7 +187,7 @@ fn an_ensemble_that_does_not_tell_what_it_is_is_used_and_what_is_lost_is_named()
         let _ = copy(client, &mut server);
         let _ = server.shutdown(Shutdown::Both);
     });
-    let (bench, ended) = run(&format!("backends: {{ zookeeper: \"zookeeper://{taciturn}\" }}"));
+    let (bench, ended) = run(&format!("backends: {{ zookeeper: \"zookeeper://{without_srvr}\" }}"));
     assert_eq!(ended.code, Some(0), "{ended:?}");
     assert_eq!(exclusion(&cell(&bench)), "valid");
     let run = bench.run_json();
@@ -197,7 +197,7 @@ fn an_ensemble_that_does_not_tell_what_it_is_is_used_and_what_is_lost_is_named()
 }
 
 #[test]
-fn addresses_and_numbers_that_make_no_sense_are_complained_of() {
+fn invalid_addresses_and_node_counts_are_rejected() {
     for (backend, words) in [
         ("{ managed: { nodes: 2 } }", "nodes"),
         ("\"redis://127.0.0.1:1\"", "must start with zookeeper://"),

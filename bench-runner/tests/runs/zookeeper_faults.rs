@@ -1,4 +1,4 @@
-//! What becomes of locks on a ZooKeeper ensemble when its servers die and its sessions end.
+//! Locks on a ZooKeeper ensemble when its servers fail and its sessions expire.
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
@@ -10,11 +10,11 @@ use crate::support::faulted::{count, harmless, injections, measured, overlapped,
 /// Two agents compete for one key under `fault`; `hold` is how long they keep it.
 fn scenario(hold: &str, fault: &str) -> String {
     let text = crate::support::faulted::scenario("zookeeper-mutex", hold, fault);
-    // Long enough that no session ends on a busy machine unless it is ended.
+    // Long enough that a session expires only by injection, even on a busy machine.
     text.replace("lease: 400ms", "lease: { renewed: 8s }").replace("measure: 2500ms", "measure: 4s")
 }
 
-/// What proves the first fault of the trial, which was undone.
+/// The proof of the first injection. Asserts that it was undone.
 fn proof(bench: &Bench, cell: &Value) -> String {
     let injection = &injections(bench, cell)[0];
     assert!(injection["ended"].as_u64().is_some(), "it was undone: {injection}");
@@ -22,7 +22,7 @@ fn proof(bench: &Bench, cell: &Value) -> String {
 }
 
 #[test]
-fn r16_a_grant_outlives_the_leader_that_is_killed_right_after_it() {
+fn a_grant_outlives_the_leader_that_is_killed_right_after_it() {
     let fault = "kill-leader: { point: after-grant, at: 500ms, for: 500ms }";
     let (bench, cell) = measured(&scenario("300ms", fault));
     assert_eq!(proved(&cell), (1, 1), "{cell}");
@@ -32,13 +32,13 @@ fn r16_a_grant_outlives_the_leader_that_is_killed_right_after_it() {
 }
 
 #[test]
-fn r17_without_a_quorum_nobody_is_granted_anything_and_nothing_is_lost() {
-    // Until the window ends: the first servers that come back grant something before it can be seen that all are there.
+fn lost_quorum_grants_nothing_and_loses_no_lock() {
+    // Last until the window ends: the first servers to return would grant locks before the recovery is confirmed.
     let fault = "lose-quorum: { point: after-grant, at: 1s, for: rest }";
     let grants = |cell: &Value, phase: &str| cell["availability"][phase]["grants"].as_u64();
     // On a busy machine the first grant may be the one that the fault waits for.
     let begun = |cell: &Value| proved(cell) == (1, 1) && grants(cell, "before") > Some(0);
-    // Whom it waits for works on until most servers are dead.
+    // The client that reaches the point keeps working until a majority of the servers is dead.
     let (bench, cell) = measured(&scenario("300ms", fault));
     assert!(begun(&cell), "{cell}");
     let proof = proof(&bench, &cell);
@@ -48,8 +48,8 @@ fn r17_without_a_quorum_nobody_is_granted_anything_and_nothing_is_lost() {
 }
 
 #[test]
-fn a_lock_goes_on_while_one_of_three_servers_is_gone_or_stands_still() {
-    // Who is connected to a server that stands still waits for it, and perhaps everybody for him.
+fn lock_survives_one_killed_or_paused_server_of_three() {
+    // A client of the paused server blocks, and may block all others, so check the phase after the pause.
     for (fault, phase) in [
         ("kill-server: { at: 300ms, for: 3s }", "during"),
         ("pause-server: { at: 300ms, for: 1s }", "after"),
@@ -66,7 +66,7 @@ fn a_lock_goes_on_while_one_of_three_servers_is_gone_or_stands_still() {
 }
 
 #[test]
-fn f1f_who_lost_its_session_works_on_beside_the_next_and_a_fence_refuses_its_writes() {
+fn f1f_expired_session_causes_an_overlap_and_fencing_rejects_its_writes() {
     let fault = "expire-session: { point: before-write, at: 300ms, every: 700ms }";
     let with = |guard: &str, seen: &dyn Fn(&Value) -> bool| {
         let text = scenario("5ms", fault)
@@ -77,8 +77,8 @@ fn f1f_who_lost_its_session_works_on_beside_the_next_and_a_fence_refuses_its_wri
         (bench, cell)
     };
     let (bench, open) = with("none", &|cell| {
-        let told = cell["loss_notice_us"]["count"].as_u64();
-        overlapped(cell) && told > Some(0)
+        let notices = cell["loss_notice_us"]["count"].as_u64();
+        overlapped(cell) && notices > Some(0)
     });
     assert!(proof(&bench, &open).contains("no longer exist on any server"));
     let (_bench, fenced) = with("fence", &|cell| {
@@ -89,7 +89,7 @@ fn f1f_who_lost_its_session_works_on_beside_the_next_and_a_fence_refuses_its_wri
 }
 
 #[test]
-fn d21_when_lockbench_is_killed_while_a_quorum_is_lost_nothing_is_left() {
+fn when_lockbench_is_killed_while_a_quorum_is_lost_nothing_is_left() {
     let text = scenario("5ms", "lose-quorum: { at: 200ms, for: 15s }");
     let bench = Bench::new(&text.replace("measure: 4s", "measure: 20s"));
     let running = bench.run(&[]);

@@ -1,4 +1,4 @@
-//! Trials with faults, and what came of them.
+//! Runs trials with faults and reads their results.
 
 use serde_json::Value;
 
@@ -24,12 +24,12 @@ gates: []
     )
 }
 
-/// The same under a lease that outlives every standstill of a busy machine: what breaks is the doing of the fault.
+/// Like `scenario`, with a lease that outlasts any stall of a busy machine, so that violations come from the fault.
 pub(crate) fn steady(strategy: &str, hold: &str, fault: &str) -> String {
     scenario(strategy, hold, fault).replace("lease: 400ms", "lease: 5s")
 }
 
-/// Runs it to its regular end; the cell.
+/// Runs the scenario, asserts exit code 0, and returns its first cell.
 pub(crate) fn measured(scenario: &str) -> (Bench, Value) {
     let bench = Bench::new(scenario);
     let ended = bench.run(&[]).ends();
@@ -38,19 +38,19 @@ pub(crate) fn measured(scenario: &str) -> (Bench, Value) {
     (bench, cell)
 }
 
-/// Whether a fault hit a holder, and somebody else was let in beside it.
+/// Whether a fault affected a holder, and mutual exclusion was violated.
 pub(crate) fn overlapped(cell: &Value) -> bool {
     proved(cell).1 >= 1 && count(cell, "mutual-exclusion") > 0
 }
 
-/// What was injected, as the trial tells it.
+/// The injections recorded in the first trial of `cell`.
 pub(crate) fn injections(bench: &Bench, cell: &Value) -> Vec<Value> {
     let id = cell["id"].as_str().unwrap();
     let trial = json(&bench.latest().join("cells").join(id).join("1/trial.json"));
     trial["injections"].as_array().unwrap().clone()
 }
 
-/// Grants in the last three seconds of the first trial: in a single one a busy machine may do nothing.
+/// Acquisitions in the last three seconds of the first trial. A busy machine may make none in a single second.
 pub(crate) fn in_the_end(cell: &Value) -> u64 {
     let seconds = cell["series"][0]["granted"].as_array().unwrap().iter();
     seconds.rev().take(3).filter_map(Value::as_u64).sum()
@@ -61,20 +61,20 @@ pub(crate) fn count(cell: &Value, kind: &str) -> u64 {
     cell["violations"][kind]["count"].as_u64().unwrap_or_else(|| panic!("{kind}: {cell}"))
 }
 
-/// Overlaps while both leases were good, for which no holder is to blame, however long the machine held it up.
+/// Overlaps while both leases were valid. A stalled holder cannot cause these, so they are the lock's fault.
 pub(crate) fn by_the_lock(cell: &Value) -> u64 {
     let finding = &cell["violations"]["mutual-exclusion"];
     finding["within_lease"].as_u64().unwrap_or_else(|| panic!("{cell}"))
 }
 
-/// How many injections had their effect, and how many of these hit somebody who held a lock.
+/// The number of injections with a confirmed effect, and how many of those affected a lock holder.
 pub(crate) fn proved(cell: &Value) -> (u64, u64) {
     let of = |name: &str| cell["injections"][name].as_u64().unwrap();
     (of("proved"), of("hit"))
 }
 
-/// Nobody was beside somebody else, deleted a stranger's lock, or left one behind. Other kinds, such as a waiter that was woken
-/// late, may be the doing of a busy machine.
+/// Asserts that there was no overlap, non-owner release or leak. Other kinds, such as a late wake-up, may come from a
+/// busy machine.
 pub(crate) fn harmless(cell: &Value) {
     for kind in ["mutual-exclusion", "non-owner-release", "leak"] {
         assert_eq!(count(cell, kind), 0, "{kind}: {cell}");

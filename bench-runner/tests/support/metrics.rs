@@ -1,4 +1,4 @@
-//! The page of a run under way.
+//! Reads the `/metrics` page of a running benchmark.
 
 use std::fs;
 use std::io::{Read, Write};
@@ -8,7 +8,7 @@ use test_servers::{PATIENCE, within};
 
 use crate::support::Bench;
 
-/// Where the page is, as it is told on standard error.
+/// Waits for the metrics address that lockbench prints on standard error.
 pub(crate) fn announced(bench: &Bench) -> SocketAddr {
     let mut address = None;
     within(PATIENCE, "lockbench says where its metrics are", || {
@@ -21,7 +21,7 @@ pub(crate) fn announced(bench: &Bench) -> SocketAddr {
     address.unwrap()
 }
 
-/// Head and body of an answer.
+/// The head and body of the HTTP response.
 pub(crate) fn get(address: SocketAddr, path: &str) -> (String, String) {
     let mut stream = TcpStream::connect(address).unwrap();
     stream.set_read_timeout(Some(PATIENCE)).unwrap();
@@ -32,7 +32,7 @@ pub(crate) fn get(address: SocketAddr, path: &str) -> (String, String) {
     (head.to_owned(), body.to_owned())
 }
 
-/// The figure `name` on the page.
+/// The value of the metric `name` on the page.
 pub(crate) fn value(page: &str, name: &str) -> Option<f64> {
     let line = page.lines().find(|line| line.split([' ', '{']).next() == Some(name))?;
     line.rsplit(' ').next()?.parse().ok()

@@ -1,4 +1,4 @@
-//! What the tests of the whole program share: real servers, scenarios, and a lockbench to run them with.
+//! Shared support for the end-to-end tests: scenarios, and a way to run lockbench on them.
 #![allow(dead_code, reason = "each test program uses its own part")]
 #![allow(clippy::disallowed_methods, reason = "waiting for a condition, with a deadline")]
 
@@ -18,7 +18,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 use test_servers::within;
 
-/// A short run of locks that live on the service `name`, under renewed leases; with `more` lines.
+/// A short scenario of `locks` on the service `name`, with renewed leases and `more` lines.
 pub(crate) fn on_a_service(name: &str, locks: &str, more: &str) -> String {
     format!(
         "name: {name}
@@ -43,12 +43,12 @@ pub(crate) struct Bench {
 }
 
 impl Bench {
-    /// With this scenario.
+    /// Writes `scenario` into a new temporary folder.
     pub(crate) fn new(scenario: &str) -> Self {
         Self::in_folder(tempfile::tempdir().unwrap(), scenario)
     }
 
-    /// The same in this folder.
+    /// Writes `scenario` into `folder`.
     pub(crate) fn in_folder(folder: TempDir, scenario: &str) -> Self {
         if scenario.contains("zookeeper") {
             test_servers::reserve_jvm_slot();
@@ -62,7 +62,7 @@ impl Bench {
         self.start(&mut lockbench(), arguments)
     }
 
-    /// The same with a command that ends in `lockbench`.
+    /// Like `run`, with a `command` whose last word is `lockbench`.
     pub(crate) fn start(&self, command: &mut Command, arguments: &[&str]) -> Running {
         self.spawn(command.args(["run", "scenario.yaml", "--details"]).args(arguments))
     }
@@ -116,44 +116,44 @@ pub(crate) fn json(path: &Path) -> Value {
     serde_json::from_str(&text).unwrap_or_else(|e| panic!("{}: {e}", path.display()))
 }
 
-/// Set where the machine has nothing else to do, as for `make soak`: then what is promised in seconds is held against them.
+/// Set on an otherwise idle machine, as by `make soak`, to enforce the documented time limits without slack.
 const IN_TIME: &str = "LOCKBENCH_IN_TIME";
 
-/// How long what is promised within so many seconds may take here.
+/// The time allowed in this test for a documented limit of `seconds`.
 pub(crate) fn promised(seconds: u64) -> Duration {
     // Concurrent tests share the cores.
     let factor = if std::env::var_os(IN_TIME).is_some() { 1 } else { 4 };
     Duration::from_secs(seconds * factor)
 }
 
-/// Nothing of a run may live longer than this after its end.
+/// How long the processes of a run may outlive it.
 pub(crate) fn soon() -> Duration {
     promised(2)
 }
 
-/// A lockbench that runs; killed when dropped.
+/// A running lockbench process; killed when dropped.
 pub(crate) struct Running {
     /// The process.
     pub(crate) child: Child,
     folder: PathBuf,
 }
 
-/// A lockbench that has ended.
+/// The result of a lockbench process.
 #[derive(Debug)]
 pub(crate) struct Ended {
     /// Its exit code; `None` after a signal.
     pub(crate) code: Option<i32>,
-    /// What it printed.
+    /// Its standard output.
     pub(crate) stdout: String,
-    /// What it complained about.
+    /// Its standard error.
     pub(crate) stderr: String,
 }
 
 impl Running {
     /// Waits until it ends, at most this long.
-    pub(crate) fn ends_within(mut self, patience: Duration) -> Ended {
+    pub(crate) fn ends_within(mut self, timeout: Duration) -> Ended {
         let mut status: Option<ExitStatus> = None;
-        within(patience, "lockbench ends", || {
+        within(timeout, "lockbench ends", || {
             status = self.child.try_wait().unwrap();
             status.is_some()
         });
@@ -177,7 +177,7 @@ impl Running {
         nix::sys::signal::kill(pid, signal).unwrap();
     }
 
-    /// Processes below it now, by id, with the words of their command line.
+    /// Its current descendants: their ids and command lines.
     pub(crate) fn children(&self) -> Vec<(u32, Vec<String>)> {
         descendants(self.child.id())
     }
@@ -235,7 +235,7 @@ pub(crate) fn alive(pid: u32) -> bool {
     })
 }
 
-/// Folders for temporary files that one of these processes made.
+/// The number of temporary folders that these processes created.
 pub(crate) fn folders(processes: &[(u32, Vec<String>)]) -> usize {
     let names = fs::read_dir(std::env::temp_dir()).unwrap().flatten();
     let names = names.filter_map(|entry| entry.file_name().into_string().ok());

@@ -1,4 +1,4 @@
-//! The catalogues: names, files and pages agree, and the two sides do not know each other.
+//! Catalogue names, files and pages agree, and strategies and workloads do not name each other.
 
 use bench_runner::faults::FAULTS;
 use workloads::catalog::WORKLOADS;
@@ -41,7 +41,7 @@ fn is_kebab(name: &str) -> bool {
 }
 
 /// What is wrong with `entries`, given the files of their folder that define one (snake case, without `.rs`).
-fn complaints(folder: &str, entries: &[Listed], defining: &[String]) -> Vec<String> {
+fn problems(folder: &str, entries: &[Listed], defining: &[String]) -> Vec<String> {
     let mut all = Vec::new();
     for (number, entry) in entries.iter().enumerate() {
         let Listed { name, summary, page } = entry;
@@ -88,21 +88,21 @@ fn defining(folder: &str) -> Vec<String> {
 }
 
 #[test]
-fn strategies_are_what_their_files_say() {
+fn strategy_entries_match_their_files() {
     let folder = "strategies/src/catalog";
-    expect_none(&complaints(folder, &strategy_entries(), &defining(folder)));
+    expect_none(&problems(folder, &strategy_entries(), &defining(folder)));
 }
 
 #[test]
-fn workloads_are_what_their_files_say() {
+fn workload_entries_match_their_files() {
     let folder = "workloads/src/catalog";
-    expect_none(&complaints(folder, &workload_entries(), &defining(folder)));
+    expect_none(&problems(folder, &workload_entries(), &defining(folder)));
 }
 
 #[test]
-fn faults_are_what_their_files_say() {
+fn fault_entries_match_their_files() {
     let folder = "bench-runner/src/faults";
-    expect_none(&complaints(folder, &fault_entries(), &defining(folder)));
+    expect_none(&problems(folder, &fault_entries(), &defining(folder)));
 }
 
 #[test]
@@ -133,7 +133,7 @@ fn wrong_entries_are_named() {
     let entry = |name| Listed { name, summary: "one line", page: "a page" };
     let files = ["redis_lua".to_owned(), "forgotten".to_owned()];
     let found =
-        complaints("folder", &[entry("redis-lua"), entry("Bad-"), entry("redis-lua")], &files);
+        problems("folder", &[entry("redis-lua"), entry("Bad-"), entry("redis-lua")], &files);
     assert_eq!(found.len(), 4, "{found:#?}");
     for (found, expected) in
         found.iter().zip(["not kebab", "must be defined", "twice", "forgotten"])
@@ -145,5 +145,5 @@ fn wrong_entries_are_named() {
 #[test]
 fn right_entries_pass() {
     let entries = [Listed { name: "no-lock", summary: "one line", page: "a page" }];
-    assert_eq!(complaints("folder", &entries, &["no_lock".to_owned()]), Vec::<String>::new());
+    assert_eq!(problems("folder", &entries, &["no_lock".to_owned()]), Vec::<String>::new());
 }

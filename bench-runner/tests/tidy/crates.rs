@@ -26,8 +26,8 @@ const ASYNC_OR_NETWORK: [&str; 20] = [
     "zookeeper",
 ];
 
-/// What a crate must not depend on among our own.
-const FORBIDDEN_ARROWS: [(&str, &[&str]); 7] = [
+/// The workspace crates that each crate must not depend on.
+const FORBIDDEN_DEPENDENCIES: [(&str, &[&str]); 7] = [
     ("server-setup", &["results", "strategies", "workloads", "bench-runner", "test-servers"]),
     ("results", &["strategies", "workloads", "bench-runner", "clock-shim", "test-servers"]),
     ("strategies", &["results", "workloads", "bench-runner", "clock-shim", "test-servers"]),
@@ -64,9 +64,9 @@ fn is_async_or_network(name: &str) -> bool {
 }
 
 #[test]
-fn arrows_point_as_drawn() {
+fn crate_dependencies_follow_the_architecture() {
     let mut all = Vec::new();
-    for (package, forbidden) in FORBIDDEN_ARROWS {
+    for (package, forbidden) in FORBIDDEN_DEPENDENCIES {
         let names = dependencies(&read(&format!("{package}/Cargo.toml")));
         all.extend(names.iter().filter(|name| forbidden.contains(&name.as_str())).map(|name| {
             format!(

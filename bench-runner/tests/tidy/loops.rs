@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::tree::{CRATES, code, expect_none, sources};
 
-/// Who imports whom, by module path (`planning::cells`).
+/// The imports of each module, by module path (`planning::cells`).
 type Graph = BTreeMap<String, BTreeSet<String>>;
 
 /// The module path of a file below `src`; empty for the crate root.
@@ -119,7 +119,7 @@ pub(super) fn graph(files: &[(&str, &str)]) -> Graph {
     graph
 }
 
-/// One loop, as the modules on it; the first stands at its end again.
+/// The modules of one import cycle, with the first repeated at the end.
 fn find_loop(graph: &Graph) -> Option<Vec<String>> {
     let mut done = BTreeSet::new();
     graph.keys().find_map(|module| walk(graph, module, &mut Vec::new(), &mut done))

@@ -1,4 +1,4 @@
-//! Keeps the house as `ARCHITECTURE.md` draws it. Every complaint names a file and what to do about it.
+//! Enforces the structure in `ARCHITECTURE.md`. Every failure names a file and a fix.
 
 mod catalogues;
 mod crates;

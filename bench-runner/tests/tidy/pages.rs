@@ -1,4 +1,4 @@
-//! The documents: links lead somewhere, the two READMEs agree, and every claim and kind has its row.
+//! The documents: links resolve, the two READMEs agree, and every claim and violation kind has its row.
 
 use std::path::Path;
 
@@ -41,7 +41,7 @@ fn outline(page: &str) -> Outline {
                 outline.blocks.push(String::new());
             }
         } else if let Some(block) = outline.blocks.last_mut() {
-            // Remarks are translated, commands are not.
+            // Comments are translated; commands are not.
             block.push_str(line.split(" #").next().unwrap_or_default().trim_end());
             block.push('\n');
         }
@@ -74,7 +74,7 @@ fn row_names(page: &str) -> Vec<&str> {
 }
 
 #[test]
-fn links_lead_somewhere() {
+fn local_links_resolve() {
     let mut all = Vec::new();
     for page in files().iter().filter(|file| file.has_extension(&["md"])) {
         let folder = root().join(Path::new(&page.path).parent().unwrap_or(Path::new("")));

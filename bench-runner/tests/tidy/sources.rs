@@ -1,4 +1,4 @@
-//! What no source file may be called, contain or grow to.
+//! Limits on the names, contents and length of source files.
 
 use super::tree::{File, expect_none, files, lines_with_word, without_tests};
 
@@ -8,7 +8,7 @@ const LINES_MAX: usize = 400;
 /// Names that say nothing about what is inside.
 const EMPTY_NAMES: [&str; 6] = ["util", "utils", "helper", "helpers", "common", "misc"];
 
-/// What is written in code that is not finished.
+/// Markers of unfinished code, each with its remedy.
 const UNFINISHED: [(&str, &str); 5] = [
     (concat!("FIX", "ME"), "do it, or open an issue and say what is missing in the docs"),
     (concat!("X", "XX"), "do it, or open an issue and say what is missing in the docs"),
@@ -42,7 +42,7 @@ fn badly_named(path: &str) -> Option<String> {
 fn unfinished(file: &File) -> Vec<String> {
     let mut all = Vec::new();
     for (mark, remedy) in UNFINISHED {
-        // The borders of a word keep `XXXXXX` of mktemp out.
+        // Matching whole words excludes the `XXXXXX` of mktemp.
         all.extend(
             lines_with_word(&file.text, mark)
                 .into_iter()
@@ -86,14 +86,14 @@ fn file_names_say_what_is_inside() {
 }
 
 #[test]
-fn nothing_is_left_open() {
+fn no_marker_of_unfinished_code() {
     let files = files();
     let sources = files.iter().filter(|f| f.has_extension(&["rs", "sh", "py", "toml", "yaml"]));
     expect_none(&sources.flat_map(unfinished).collect::<Vec<_>>());
 }
 
 #[test]
-fn no_path_of_one_machine() {
+fn no_machine_specific_path() {
     expect_none(&files().iter().flat_map(machine_paths).collect::<Vec<_>>());
 }
 
@@ -119,7 +119,7 @@ fn empty_names_are_found_in_folders_too() {
 }
 
 #[test]
-fn open_ends_and_machine_paths_are_found_by_line() {
+fn unfinished_markers_and_machine_paths_are_found_by_line() {
     let text = format!("a\n// {}: later\n#[{}]\n", UNFINISHED[0].0, &UNFINISHED[4].0[2..]);
     let found = unfinished(&file("a.rs", text));
     assert_eq!(found.len(), 2, "{found:?}");

@@ -1,19 +1,19 @@
-//! The files of the workspace, and how complaints about them are put.
+//! Reads the files of the workspace, and reports problems with them.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The crates that the product is made of, from the leaves to the roof.
+/// The crates of the product, dependencies first.
 pub(crate) const CRATES: [&str; 4] = ["results", "strategies", "workloads", "bench-runner"];
 
-/// Folders that hold nothing of ours.
+/// Folders that hold no sources of this project.
 const FOREIGN: [&str; 5] = ["target", ".git", "runs", "node_modules", "vendor"];
 
 /// A text file of the workspace.
 pub(crate) struct File {
     /// Relative to the workspace, with slashes.
     pub(crate) path: String,
-    /// All of it.
+    /// Its contents.
     pub(crate) text: String,
 }
 
@@ -64,9 +64,9 @@ pub(crate) fn read(path: &str) -> String {
         .unwrap_or_else(|error| panic!("{path}: {error}; the workspace must have this file"))
 }
 
-/// Fails the test with all complaints at once.
-pub(crate) fn expect_none(complaints: &[String]) {
-    assert!(complaints.is_empty(), "\n\n{}\n", complaints.join("\n"));
+/// Fails the test with all problems at once.
+pub(crate) fn expect_none(problems: &[String]) {
+    assert!(problems.is_empty(), "\n\n{}\n", problems.join("\n"));
 }
 
 fn collect(root: &Path, folder: &Path, found: &mut Vec<File>) {
@@ -108,13 +108,13 @@ pub(crate) fn code(text: &str) -> String {
         if trimmed.starts_with("//") {
             return String::new();
         }
-        // A comment behind code; the space keeps URLs in strings.
+        // Strips a trailing comment. Requiring the spaces keeps URLs in strings.
         line.find(" // ").map_or_else(|| line.to_owned(), |at| line[..at].to_owned())
     };
     without_tests(text).lines().map(strip).collect::<Vec<_>>().join("\n")
 }
 
-/// Numbers, from 1, of the lines of `text` in which `word` stands as a word of its own.
+/// The 1-based numbers of the lines of `text` that contain `word` as a whole word.
 pub(crate) fn lines_with_word(text: &str, word: &str) -> Vec<usize> {
     let holds = |line: &str| {
         line.match_indices(word).any(|(at, _)| {
@@ -140,7 +140,7 @@ fn comments_are_not_code() {
 }
 
 #[test]
-fn words_have_borders() {
+fn only_whole_words_match() {
     let text = "a seckill-like\n`seckill`\nsecking seckill_x\nseckill";
     assert_eq!(lines_with_word(text, "seckill"), [2, 4]);
 }
