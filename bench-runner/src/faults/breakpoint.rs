@@ -1,4 +1,4 @@
-//! An agent that stands still at a named point, for just as long as it takes to do something to its servers.
+//! Pauses an agent at a named injection point, only for as long as it takes to inject a fault.
 
 use anyhow::Result;
 use nix::sys::signal::Signal;
@@ -8,20 +8,21 @@ use crate::faults::fault::{Hit, Scene};
 use crate::os::process::Process;
 use crate::plan;
 
-/// Waits for the first client that reaches the point of its fault. Without a point, it chooses an agent at once.
+/// A breakpoint: waits for the first client to reach the fault's injection point. Without a point,
+/// it picks an agent immediately.
 #[derive(Debug)]
 pub struct Ambush {
     point: Option<String>,
     victim: Option<(usize, Process)>,
-    /// Whether the agent is stopped even without a point.
+    /// Whether the agent is paused even without a point.
     always_stops: bool,
-    /// Whether all agents race to the point.
+    /// Whether the breakpoint is set in all agents, and the first to reach it is the target.
     racing: bool,
     hit: Option<Hit>,
 }
 
 impl Ambush {
-    /// As `fault` says; nobody is waited for yet.
+    /// Creates an unarmed breakpoint at the injection point of `fault`.
     pub fn of(fault: &plan::Fault) -> Self {
         Self {
             point: fault.point.clone(),
@@ -32,7 +33,7 @@ impl Ambush {
         }
     }
 
-    /// The same, but without a point the agent is stopped wherever it is.
+    /// Like [`Ambush::of`], but without a point the agent is paused wherever it is.
     pub(crate) fn stopping(fault: &plan::Fault) -> Self {
         Self { always_stops: true, ..Self::of(fault) }
     }
@@ -41,7 +42,7 @@ impl Ambush {
         self.always_stops || self.point.is_some()
     }
 
-    /// Starts to wait, and returns whom it has hit so far.
+    /// Arms the breakpoint. Returns the target, which is empty until a client reaches the point.
     pub(crate) async fn arm(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
         self.hit = None;
         let Some(point) = &self.point else {
@@ -53,7 +54,7 @@ impl Ambush {
         Ok(Hit::nobody())
     }
 
-    /// The number and process of the agent, once the moment has come.
+    /// The number and process of the target agent, once the fault can be injected.
     pub(crate) fn caught(&mut self, scene: &mut Scene<'_>) -> Option<(usize, Process)> {
         if self.racing && self.victim.is_none() {
             self.victim = scene.agents.winner();
@@ -71,11 +72,8 @@ impl Ambush {
         self.racing
     }
 
-    /// Chooses one agent at random and sets the trap for it alone; its number and its process.
-    ///
-    /// # Errors
-    ///
-    /// When no agent is left.
+    /// Picks a random agent and sets the breakpoint in that agent only. Returns its number and
+    /// process, or fails if no agent is left.
     pub async fn lay(&mut self, scene: &mut Scene<'_>) -> Result<(usize, Process)> {
         let victim = scene.agents.one_of_them(scene.random)?;
         self.victim = Some(victim);
@@ -87,13 +85,13 @@ impl Ambush {
         Ok(victim)
     }
 
-    /// Whether the moment has come.
+    /// Whether the target agent is paused, or does not need to be.
     pub fn has_come(&self) -> bool {
         let still = |(_, process): (_, Process)| process.complete_stop();
         !self.stops() || self.victim.is_some_and(still)
     }
 
-    /// Lets the agent go on, and waits for nobody any more. Harmless when there is nobody.
+    /// Removes the breakpoint and resumes the agent. Does nothing if it is not armed.
     pub async fn lift(&mut self, scene: &mut Scene<'_>) {
         let victim = self.victim.take();
         if std::mem::take(&mut self.racing) {
@@ -101,9 +99,9 @@ impl Ambush {
         }
         let Some((number, process)) = victim else { return };
         if self.stops() {
-            // It reads this once it goes on, or at once if nobody came to the point.
+            // A paused agent reads this command when it resumes.
             scene.agents.remove_trap(number).await;
-            // One that is gone meanwhile needs nothing.
+            // The agent may have exited in the meantime.
             let _ = process.signal(Signal::SIGCONT);
         }
     }

@@ -1,4 +1,4 @@
-//! `clock-jump`: the wall clock of one process shows another time from one moment to the next.
+//! `clock-jump`: steps the wall clock of a server or an agent.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ pub(super) const ENTRY: Entry = Entry {
     build: |fault| Box::new(ClockJump::of(fault)),
 };
 
-/// Whose clock.
+/// The option that selects the clock: a server's or an agent's.
 pub const OF: FaultOption = FaultOption {
     name: "of",
     takes: Takes::Word(&["server", CLIENT]),
@@ -31,7 +31,7 @@ pub const OF: FaultOption = FaultOption {
     meaning: "which clock: the lock server's, or one random agent's",
 };
 
-/// The clock of one agent.
+/// The value of [`OF`] that selects the clock of one agent.
 pub const CLIENT: &str = "client";
 
 const BY: FaultOption = FaultOption {
@@ -65,8 +65,8 @@ acquires a lock that is still in use. A backward jump extends every lease by the
 measure time with the wall clock, such as `redlock-wall-clock`.
 ";
 
-/// How much the step may differ from what was asked, for what time itself does meanwhile.
-const TOLERANCE: f64 = 0.1;
+/// The allowed relative error of the measured step, since time passes between the readings.
+const STEP_TOLERANCE: f64 = 0.1;
 
 struct ClockJump {
     fault: plan::Fault,
@@ -74,11 +74,12 @@ struct ClockJump {
     by: Duration,
     way: Way,
     victim: Option<Victim>,
-    /// Just before the clock of a server jumped: later holders are not affected.
+    /// The time just before a server's clock jumped. Later holders are not affected.
     began: Option<Moment>,
 }
 
-/// Whose clock was chosen, and what it was ahead of the monotonic clock before, nanoseconds, once that is known.
+/// The target. `before` is the offset of its wall clock from the monotonic clock before the jump,
+/// in nanoseconds.
 enum Victim {
     Servers { before: Vec<(String, i64)> },
     Agent { number: usize, asked: usize, before: Option<i64> },
@@ -97,14 +98,14 @@ impl ClockJump {
         }
     }
 
-    /// What a step from `before` to `after` proves.
+    /// Checks that the offset changed by the requested amount, and returns the proof.
     fn step(&self, before: i64, after: i64) -> Result<Option<String>> {
         let step = after.saturating_sub(before) as f64 / 1e9;
         let wanted = match self.way {
             Way::Forward => self.by.as_secs_f64(),
             Way::Backward => -self.by.as_secs_f64(),
         };
-        if (step - wanted).abs() > wanted.abs() * TOLERANCE {
+        if (step - wanted).abs() > wanted.abs() * STEP_TOLERANCE {
             bail!("the clock jumped by {step:.3} s instead of {wanted:.3} s");
         }
         Ok(Some(format!("the clock jumped by {step:.3} s")))
@@ -141,7 +142,8 @@ impl Fault for ClockJump {
         self.began
     }
 
-    /// The last clock speaks for all: an error of any one ends it.
+    /// Checks every target clock and returns the proof for the last one. Fails if any step is
+    /// wrong.
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         match &mut self.victim {
             None => Ok(None),
@@ -173,7 +175,7 @@ impl Fault for ClockJump {
         }
     }
 
-    /// Nobody sets a clock back that was set: the next trial begins with the right time.
+    /// Leaves the offset in place. The next trial starts with the correct time.
     async fn heal(&mut self, _: &mut Scene<'_>) -> Result<()> {
         self.victim = None;
         Ok(())

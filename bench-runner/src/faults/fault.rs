@@ -1,4 +1,4 @@
-//! What a fault is: something bad that is done to clients or servers of ours, proved, and undone.
+//! The fault interface. A fault is injected into clients or servers, proved effective, and healed.
 
 use std::time::Duration;
 
@@ -17,64 +17,64 @@ use crate::plan;
 use crate::supervisor::client::SupervisorLink;
 use crate::testbed::Testbed;
 
-/// What stands behind `for` if a fault lasts until the measured window ends.
+/// The value of `for` that makes a fault last until the measured window ends.
 pub const REST: &str = "rest";
 
 /// A default that the planner resolves for each cell.
 pub(crate) const AUTO: &str = "auto";
 
-/// Whom a fault hits.
+/// What a fault is injected into.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Target {
-    /// One agent by chance: a process, with all its instances and workers.
+    /// One random agent: a process, with all its instances and workers.
     Client,
-    /// The server under test, whose process must be ours.
+    /// The process of the server under test, which must be managed.
     Process,
-    /// The data of the server under test, which must be ours or disposable.
+    /// The data of the server under test, which must be managed or disposable.
     Data,
-    /// The scripts that the server under test keeps for its callers; it must be ours or disposable.
+    /// The script cache of the server under test, which must be managed or disposable.
     Scripts,
-    /// Links of the callers to a server, which are ours whosever the server is.
+    /// The proxied links from clients to a server, which may be managed or external.
     Link,
-    /// The wall clock of one process: of the server under test, which must be ours, or of an agent.
+    /// The wall clock of an agent, or of the server under test if it is managed.
     Clock,
-    /// Servers that elect a leader among themselves, whose processes must be ours.
+    /// Managed servers that elect a leader.
     Ensemble,
     /// The leader or master of managed servers, or a minority of independent ones.
     Leader,
-    /// The sessions that the callers of one agent have with servers of ours.
+    /// The sessions of one agent on managed servers.
     Session,
-    /// A master and its replicas, which are ours: a replicated Redis, or a part of a Cluster.
+    /// A managed master and its replicas: a replicated Redis, or one shard of a Cluster.
     Replicas,
-    /// The same, where sentinels watch over them.
+    /// A managed master and its replicas, monitored by sentinels.
     Sentinels,
-    /// The slots of a Redis Cluster, which is ours.
+    /// The slots of a managed Redis Cluster.
     Slots,
 }
 
-/// An option of a fault besides its times.
+/// An option of a fault, other than its schedule.
 #[derive(Debug, Clone, Copy)]
 pub struct FaultOption {
     /// The name used in scenarios and results.
     pub name: &'static str,
-    /// What can stand behind it.
+    /// The accepted values.
     pub takes: Takes,
-    /// What it is if the scenario does not say.
+    /// The default value.
     pub default: &'static str,
-    /// An option and its word without which this one means nothing.
+    /// If set, this option only applies when the named option has the given value.
     pub goes_with: Option<(&'static str, &'static str)>,
-    /// What it means.
+    /// The description for the docs.
     pub meaning: &'static str,
 }
 
-/// What can stand behind an option.
+/// The values that an option accepts.
 #[derive(Debug, Clone, Copy)]
 pub enum Takes {
     /// One of these words.
     Word(&'static [&'static str]),
-    /// A length of time, at least a millisecond.
+    /// A duration of at least one millisecond.
     Length,
-    /// Any one word.
+    /// Any single word.
     Text,
 }
 
@@ -83,26 +83,26 @@ pub enum Takes {
 pub struct Entry {
     /// The name used in scenarios and results.
     pub name: &'static str,
-    /// One line.
+    /// A one-line description.
     pub summary: &'static str,
     /// Prose for the docs (Markdown).
     pub page: &'static str,
-    /// Whom it hits.
+    /// What the fault is injected into.
     pub target: Target,
-    /// How long an injection lasts if the scenario does not say; `None` for a fault that does not last.
+    /// The default duration of an injection; `None` for an instantaneous fault.
     pub lasts: Option<&'static str>,
-    /// Whether it can strike at a named point of a caller.
+    /// Whether it can be injected when a client reaches a named injection point.
     pub points: bool,
-    /// What else can be said about it.
+    /// The options specific to this fault.
     pub options: &'static [FaultOption],
-    /// What the controller sends to the server under test for it.
+    /// The commands that the controller sends to the server under test for this fault.
     pub commands: &'static [&'static str],
-    /// Makes one of what the plan says.
+    /// Builds the fault from its planned settings.
     pub build: fn(&plan::Fault) -> Box<dyn Fault>,
 }
 
 impl Entry {
-    /// What the backend under test must be capable of, if the fault is aimed at it.
+    /// The capabilities that a backend needs to be the target of this fault.
     pub(crate) fn needs(&self) -> &'static [Capability] {
         use Capability as Can;
         // A fault without the option `nodes` cannot choose among servers.
@@ -123,29 +123,29 @@ impl Entry {
     }
 }
 
-/// What faults may lay their hands on.
+/// The context in which a fault runs: everything that it can act on.
 pub struct Scene<'a> {
     /// The agents of the trial.
     pub agents: &'a mut Agents,
     /// The servers of the run.
     pub testbed: &'a mut Testbed,
-    /// Chooses victims.
+    /// The generator for choosing targets.
     pub random: &'a mut Xoshiro256PlusPlus,
-    /// What the plan says of the fault.
+    /// The planned settings of the fault.
     pub plan: &'a plan::Fault,
 }
 
-/// Who was hit.
+/// The target of one injection.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hit {
-    /// In words, such as `agent 1`.
+    /// A description, such as `agent 1`.
     pub target: String,
-    /// First and last worker of each of its instances; `None` if it is a server.
+    /// The first and last worker of each affected instance; `None` if the target is a server.
     pub workers: Option<Vec<(u32, u32)>>,
 }
 
 impl Hit {
-    /// Agent `number` was hit.
+    /// The target is agent `number`.
     pub fn agent(agents: &Agents, number: usize) -> Self {
         Self {
             target: format!("agent {}", agents.id(number)),
@@ -158,19 +158,19 @@ impl Hit {
         Self { target: String::new(), workers: Some(Vec::new()) }
     }
 
-    /// The server under test was hit.
+    /// The target is the Redis server under test.
     pub fn redis() -> Self {
         Self { target: "redis".to_owned(), workers: None }
     }
 
-    /// These servers were hit.
+    /// The targets are the named servers.
     pub fn servers(names: &[String]) -> Self {
         Self { target: names.join(", "), workers: None }
     }
 }
 
 impl Scene<'_> {
-    /// Those of the servers under test that `fault` hits this time, in their order.
+    /// Chooses the target servers for one injection of `fault`, and returns them in order.
     pub fn choose_servers(&mut self, fault: &plan::Fault) -> Vec<String> {
         let all = fault.servers.iter();
         match fault.word(WHICH.name) {
@@ -188,11 +188,8 @@ impl Scene<'_> {
         self.plan.is_on(BackendKind::RedisCluster)
     }
 
-    /// The master that the fault hits, with its replicas, and who starts and stops them.
-    ///
-    /// # Errors
-    ///
-    /// When the server under test has none.
+    /// The target master with its replicas, and the supervisor that starts and stops them. Fails if
+    /// the backend is not replicated.
     pub fn replicated(&mut self) -> Result<(&mut RedisReplicated, &mut SupervisorLink)> {
         if !self.is_cluster() {
             return self.testbed.replicated();
@@ -201,18 +198,17 @@ impl Scene<'_> {
         Ok((cluster.struck(), supervisor))
     }
 
-    /// Chooses the master of a lock that is held now, where there are several masters; whether there is one. Asked again and
-    /// again, and waits for nothing.
+    /// In a Cluster, selects the master of a currently held lock as the target. Returns whether
+    /// there is a target.
     ///
-    /// # Errors
-    ///
-    /// When a master does not answer.
+    /// Meant to be polled: it does not wait for a lock to be held. Fails if a master does not
+    /// respond.
     pub async fn aim(&mut self) -> Result<bool> {
         if self.is_cluster() { self.testbed.cluster()?.0.aim().await } else { Ok(true) }
     }
 }
 
-/// The option that says how many servers are hit where the lock has several.
+/// The option that sets how many servers are affected, if the lock uses several.
 pub const NODES: FaultOption = FaultOption {
     name: "nodes",
     takes: Takes::Word(&["one", MINORITY, MAJORITY, ALL]),
@@ -221,7 +217,7 @@ pub const NODES: FaultOption = FaultOption {
     meaning: "how many servers to affect, if the lock uses several",
 };
 
-/// The option that says which of them these are.
+/// The option that selects which servers are affected.
 pub const WHICH: FaultOption = FaultOption {
     name: "which",
     takes: Takes::Word(&["any", FIRST, LAST]),
@@ -237,7 +233,7 @@ const MINORITY: &str = "minority";
 const MAJORITY: &str = "majority";
 const ALL: &str = "all";
 
-/// How many of so many servers a word behind [`NODES`] means; 0 for a minority of one or two.
+/// Converts a value of [`NODES`] to a count out of `of` servers. A minority of one or two is 0.
 pub fn nodes_meant(word: &str, of: usize) -> usize {
     match word {
         MINORITY => of.saturating_sub(1) / 2,
@@ -247,42 +243,39 @@ pub fn nodes_meant(word: &str, of: usize) -> usize {
     }
 }
 
-/// One fault of a trial, used for one injection after the other.
+/// One fault of a trial. The same value is reused for each injection.
 #[async_trait(?Send)]
 pub trait Fault {
-    /// Begins it, or prepares it for the moment when a caller comes to its point.
-    ///
-    /// # Errors
-    ///
-    /// In words, when it cannot be begun.
+    /// Injects the fault, or arms it to be injected when a client reaches its injection point.
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit>;
 
-    /// Whom it hit, if that was not known at [`Fault::inject`] because it waited for a point.
+    /// The target, if [`Fault::inject`] could not know it because the fault waited for a point.
     fn hit(&self) -> Option<Hit> {
         None
     }
 
-    /// How long its effect may take to be seen, unless it waits for a caller to come to a point.
+    /// The timeout for observing the effect. Time spent waiting for a point does not count.
     fn patience(&self) -> Duration {
         Duration::from_secs(2)
     }
 
-    /// Whether its victims serve nobody until it is over: a holder who is done by then met nobody.
+    /// Whether the targets are unavailable while the fault lasts. If so, a holder that finishes
+    /// during the fault cannot overlap with another.
     fn takes_away(&self) -> bool {
         false
     }
 
-    /// When another served in place of whom it took away, if that has happened.
+    /// When a replacement for the target started serving, if one has.
     fn back(&self) -> Option<Moment> {
         None
     }
 
-    /// When its effect began, if that was before there was a proof.
+    /// When the effect began, if that was before the proof.
     fn began(&self) -> Option<Moment> {
         None
     }
 
-    /// Whether it is still waiting for its moment, and has certainly changed nothing.
+    /// Whether the fault is still waiting for its precondition, and has definitely changed nothing.
     fn is_waiting(&self) -> bool {
         false
     }
@@ -301,36 +294,28 @@ pub trait Fault {
     /// Adds what only this fault knows to the record of a proved `injection`, just before it is healed.
     fn annotate(&self, _injection: &mut Injection) {}
 
-    /// What proves that it has had its effect; `None` as long as nothing does. Asked again and again after
-    /// [`Fault::inject`], so it must not wait.
+    /// Returns evidence that the fault took effect, or `None` if there is none yet.
     ///
-    /// # Errors
-    ///
-    /// In words, when there will never be a proof.
+    /// Polled after [`Fault::inject`], so it must not wait. An error means that there will never be
+    /// a proof.
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>>;
 
-    /// Asked right before it is undone: what proves that its effect lasted until then, if there is more to say.
+    /// Checks, just before healing, that the effect lasted. May return further evidence.
     ///
-    /// # Errors
-    ///
-    /// In words, when the effect was over too early: then nothing is proved any more.
+    /// An error means that the effect ended too early, and invalidates the proof.
     async fn lasted(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
         Ok(None)
     }
 
-    /// Undoes it, as far as it can be undone. Harmless when there is nothing to undo; called on every way out.
+    /// Undoes the fault as far as possible. Called on every exit path, so it must be harmless if
+    /// there is nothing to undo.
     ///
-    /// # Errors
-    ///
-    /// In words, when it could not be undone: then the servers cannot be used any more.
+    /// After an error, the servers can no longer be used.
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()>;
 
-    /// Whether everything is as before, where that takes a while after [`Fault::heal`]. Asked again and again, so it must
-    /// not wait.
+    /// Whether the target has recovered, for faults where that takes time after [`Fault::heal`].
     ///
-    /// # Errors
-    ///
-    /// In words, when it will never be as before.
+    /// Polled, so it must not wait. An error means that the target will never recover.
     async fn is_healed(&mut self, _: &mut Scene<'_>) -> Result<bool> {
         Ok(true)
     }
@@ -341,7 +326,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_minority_leaves_a_majority_and_the_other_way_round() {
+    fn minority_and_majority_counts_are_complementary() {
         for (of, minority, majority) in [(1, 0, 1), (2, 0, 2), (3, 1, 2), (4, 1, 3), (5, 2, 3)] {
             assert_eq!(
                 (nodes_meant(MINORITY, of), nodes_meant(MAJORITY, of)),

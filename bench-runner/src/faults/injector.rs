@@ -1,4 +1,4 @@
-//! One fault of a trial: injected whenever it is due, proved, and undone.
+//! Runs one fault of a trial: injects it on schedule, proves its effect, and heals it.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -18,61 +18,61 @@ use crate::faults::rounds;
 use crate::plan;
 use crate::testbed::Testbed;
 
-/// How often an effect is looked for.
-const LOOK_AGAIN: Duration = Duration::from_millis(2);
+/// How often to poll for the proof.
+const PROOF_POLL_INTERVAL: Duration = Duration::from_millis(2);
 
-/// How long everything may take to be as before.
-const HEALED_WITHIN: Duration = Duration::from_secs(30);
+/// The timeout for the target to recover.
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// How often that is looked at.
-const BACK_AGAIN: Duration = Duration::from_millis(5);
+/// How often to poll for recovery.
+const RECOVERY_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// A fault that hangs over a trial.
+/// The injector of one fault: its schedule and the state of its current injection.
 pub struct Threat {
     plan: plan::Fault,
     fault: Box<dyn Fault>,
     random: Xoshiro256PlusPlus,
-    /// When the next ones are due.
+    /// The scheduled starts of the remaining injections.
     due: VecDeque<Moment>,
-    /// When the measured window ends: nothing begins after that.
+    /// The end of the measured window. No injection starts after it.
     end: Moment,
-    /// Nothing begins before then, because another host is making the previous injection.
+    /// No injection starts before this time, because another host is running the previous one.
     busy_until: Moment,
-    under_way: Option<UnderWay>,
+    active: Option<Active>,
     account: Account,
 }
 
-/// What there is to tell of the faults of a trial in the end.
+/// The record of the faults of a trial.
 #[derive(Debug, Clone, Default)]
 pub struct Account {
-    /// Everything that was due, in the order in which it was due.
+    /// Every scheduled injection, in schedule order.
     pub injections: Vec<Injection>,
-    /// What could not be undone, if anything: then nothing more can be measured.
+    /// Why a fault could not be healed, if so. No further measurement is possible then.
     pub broken: Option<String>,
 }
 
-/// An injection that has begun.
-struct UnderWay {
+/// An injection in progress.
+struct Active {
     injection: Injection,
     phase: Phase,
     /// Whether it still waits for a client to reach its point.
-    aiming: bool,
-    /// When contenders ask once more before it is undone.
+    awaiting_point: bool,
+    /// When the contenders make their last round of acquires before healing.
     last_round: Option<Moment>,
 }
 
 #[derive(Debug, Clone, Copy)]
 enum Phase {
-    /// Its effect is looked for until then.
-    Striking(Moment),
-    /// It had its effect and is undone then.
+    /// Polling for the proof, until this deadline.
+    Proving(Moment),
+    /// In effect, and to be healed at this time.
     Lasting(Moment),
-    /// It is undone, and everything is to be as before until then.
+    /// Undone, and waiting until this deadline for the target to recover.
     Healing(Moment),
 }
 
 impl Threat {
-    /// The fault that `plan` names, in the window from `begin` to `end`; `seed` chooses the victims.
+    /// Schedules the fault of `plan` between `begin` and `end`. `seed` determines the targets.
     pub fn new(plan: &plan::Fault, (begin, end): (Moment, Moment), seed: u64) -> Option<Self> {
         let entry = faults::find(&plan.name)?;
         let due = plan.due(end.since(begin)).into_iter().map(|after| begin + after).collect();
@@ -83,63 +83,68 @@ impl Threat {
             due,
             end,
             busy_until: begin,
-            under_way: None,
+            active: None,
             account: Account::default(),
         })
     }
 
-    /// Replaces the times at which it is due.
+    /// Replaces the schedule.
     pub(super) fn reschedule(&mut self, due: impl Iterator<Item = Moment>) {
         self.due = due.collect();
     }
 
-    /// When it wants to act next; after [`Threat::stop`] only as long as not everything is as before.
+    /// When to call [`Threat::act`] next. After [`Threat::stop`], `None` once the target has
+    /// recovered.
     pub fn next(&self) -> Option<Moment> {
-        match &self.under_way {
-            Some(UnderWay { phase: Phase::Striking(_), .. }) => Some(Moment::now() + LOOK_AGAIN),
-            Some(UnderWay { phase: Phase::Lasting(until), last_round, .. }) => {
+        match &self.active {
+            Some(Active { phase: Phase::Proving(_), .. }) => {
+                Some(Moment::now() + PROOF_POLL_INTERVAL)
+            }
+            Some(Active { phase: Phase::Lasting(until), last_round, .. }) => {
                 Some(last_round.unwrap_or(*until))
             }
-            Some(UnderWay { phase: Phase::Healing(_), .. }) => Some(Moment::now() + BACK_AGAIN),
+            Some(Active { phase: Phase::Healing(_), .. }) => {
+                Some(Moment::now() + RECOVERY_POLL_INTERVAL)
+            }
             None => self.due.front().map(|due| self.busy_until.min(self.end).max(*due)),
         }
     }
 
-    /// What is being done right now, for the eye.
+    /// Describes the current injection, for the progress display.
     pub fn doing(&self) -> Option<String> {
-        let injection = &self.under_way.as_ref()?.injection;
+        let injection = &self.active.as_ref()?.injection;
         Some(format!("{} {}", injection.fault, injection.target))
     }
 
-    /// Does what is due.
+    /// Performs the next step, if it is due.
     pub async fn act(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
         let now = Moment::now();
-        if let Some(UnderWay { injection, last_round, .. }) = &mut self.under_way
+        if let Some(Active { injection, last_round, .. }) = &mut self.active
             && last_round.take_if(|at| *at <= now).is_some()
         {
             rounds::during(injection, agents).await;
         }
-        match self.under_way.as_ref().map(|under_way| under_way.phase) {
-            None if self.end <= now => self.miss_the_rest(),
+        match self.active.as_ref().map(|active| active.phase) {
+            None if self.end <= now => self.mark_remaining_missed(),
             None if self.next().is_some_and(|due| due <= now) => {
                 self.inject(agents, testbed).await;
-                self.look(agents, testbed).await;
+                self.poll_proof(agents, testbed).await;
             }
-            Some(Phase::Striking(_)) => self.look(agents, testbed).await,
+            Some(Phase::Proving(_)) => self.poll_proof(agents, testbed).await,
             Some(Phase::Lasting(until)) if until <= now => self.heal(agents, testbed).await,
-            Some(Phase::Healing(_)) => self.look_after(now, agents, testbed).await,
+            Some(Phase::Healing(_)) => self.poll_recovery(now, agents, testbed).await,
             None | Some(Phase::Lasting(_)) => {}
         }
     }
 
-    /// Undoes what is under way, and begins nothing more. Waits for nothing.
+    /// Heals the current injection and cancels the remaining ones. Does not wait for recovery.
     pub async fn stop(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
         self.heal(agents, testbed).await;
-        self.miss_the_rest();
+        self.mark_remaining_missed();
     }
 
-    /// What was due and has not begun will not begin any more.
-    fn miss_the_rest(&mut self) {
+    /// Records all remaining injections as missed.
+    fn mark_remaining_missed(&mut self) {
         while let Some(planned) = self.due.pop_front() {
             let why = "the measured window ended before the injection".to_owned();
             let injection = Injection { missed: Some(why), ..self.blank(planned) };
@@ -147,9 +152,9 @@ impl Threat {
         }
     }
 
-    /// What there is to tell, once it has stopped.
+    /// Returns the record of all injections. Call it after [`Threat::stop`].
     pub fn account(mut self) -> Account {
-        // Undone, and nobody waited until everything was as before.
+        // The last injection may have been undone without waiting for recovery.
         self.close(Ok(Moment::now()));
         self.account
     }
@@ -157,15 +162,15 @@ impl Threat {
     /// Begins the next injection.
     async fn inject(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
         let Some(planned) = self.due.pop_front() else { return };
-        let (mut injection, aiming) = (self.blank(planned), self.plan.point.is_some());
-        if aiming {
+        let (mut injection, awaiting_point) = (self.blank(planned), self.plan.point.is_some());
+        if awaiting_point {
             agents.next_turn();
         }
         let mut scene = Scene { agents, testbed, random: &mut self.random, plan: &self.plan };
         let phase = match self.fault.inject(&mut scene).await {
             Ok(Hit { target, workers }) => {
                 (injection.target, injection.workers) = (target, workers);
-                Phase::Striking(if aiming {
+                Phase::Proving(if awaiting_point {
                     self.end
                 } else {
                     Moment::now() + self.fault.patience()
@@ -173,22 +178,22 @@ impl Threat {
             }
             Err(error) => {
                 injection.unproved = Some(format!("{error:#}"));
-                // What it did until then is undone.
+                // Heal whatever the failed injection has already changed.
                 Phase::Lasting(Moment::now())
             }
         };
-        self.under_way = Some(UnderWay { injection, phase, aiming, last_round: None });
+        self.active = Some(Active { injection, phase, awaiting_point, last_round: None });
     }
 
-    /// Looks for the effect of what has begun.
-    async fn look(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
-        let Some(UnderWay { injection, phase: Phase::Striking(deadline), aiming, .. }) =
-            &mut self.under_way
+    /// Polls for the proof of the current injection.
+    async fn poll_proof(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
+        let Some(Active { injection, phase: Phase::Proving(deadline), awaiting_point, .. }) =
+            &mut self.active
         else {
             return;
         };
         let (asked, connecting) = (Moment::now(), self.fault.is_connecting());
-        if *aiming
+        if *awaiting_point
             && agents.race_is_lost()
             && self.plan.word(AGENTS.name).is_none_or(|it| it == ONE)
         {
@@ -199,9 +204,9 @@ impl Threat {
         let mut scene = Scene { agents, testbed, random: &mut self.random, plan: &self.plan };
         let proof = self.fault.proof(&mut scene).await;
         let seen = Moment::now();
-        let reached = *aiming && agents.race_is_decided();
-        *aiming &= !reached;
-        if let Some(Hit { target, workers }) = self.fault.hit().filter(|_| !*aiming) {
+        let reached = *awaiting_point && agents.race_is_decided();
+        *awaiting_point &= !reached;
+        if let Some(Hit { target, workers }) = self.fault.hit().filter(|_| !*awaiting_point) {
             (injection.target, injection.workers) = (target, workers);
             if reached && matches!(proof, Ok(None)) {
                 // The proof may come only with the holder's release.
@@ -209,7 +214,7 @@ impl Threat {
             }
         }
         let lasts = match proof {
-            Ok(None) if connecting && !*aiming || reached => {
+            Ok(None) if connecting && !*awaiting_point || reached => {
                 *deadline = (seen + self.fault.patience()).max(*deadline);
                 return;
             }
@@ -222,7 +227,7 @@ impl Threat {
                     if self.fault.lasts_from_start() { seen.since(begun) } else { Duration::ZERO };
                 self.plan.lasts.saturating_sub(elapsed)
             }
-            Ok(None) if *aiming => return self.heal(agents, testbed).await,
+            Ok(None) if *awaiting_point => return self.heal(agents, testbed).await,
             Ok(None) => {
                 let limit = self.fault.patience().as_secs();
                 injection.unproved = Some(format!("no effect was seen within {limit} s"));
@@ -233,18 +238,18 @@ impl Threat {
                 Duration::ZERO
             }
         };
-        let Some(under_way) = &mut self.under_way else { return };
-        under_way.phase = Phase::Lasting(seen + lasts);
+        let Some(active) = &mut self.active else { return };
+        active.phase = Phase::Lasting(seen + lasts);
         if lasts.is_zero() {
             return self.heal(agents, testbed).await;
         }
-        under_way.last_round = rounds::last(&under_way.injection, lasts).map(|after| seen + after);
-        rounds::during(&under_way.injection, agents).await;
+        active.last_round = rounds::last(&active.injection, lasts).map(|after| seen + after);
+        rounds::during(&active.injection, agents).await;
     }
 
-    /// Undoes what is under way, if anything is and that has not been done.
+    /// Heals the current injection, unless there is none or it is already healing.
     async fn heal(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
-        let Some(UnderWay { injection, phase, aiming, last_round }) = &mut self.under_way else {
+        let Some(Active { injection, phase, awaiting_point, last_round }) = &mut self.active else {
             return;
         };
         *last_round = None;
@@ -252,13 +257,13 @@ impl Threat {
             return;
         }
         let untouched = self.fault.is_waiting() || self.fault.is_connecting();
-        if matches!(phase, Phase::Striking(_)) && (untouched || *aiming) {
+        if matches!(phase, Phase::Proving(_)) && (untouched || *awaiting_point) {
             injection.missed.get_or_insert_with(|| match &self.plan.point {
-                Some(point) if *aiming => format!("no client reached {point}"),
+                Some(point) if *awaiting_point => format!("no client reached {point}"),
                 _ => "the trial ended before the servers were ready for it".to_owned(),
             });
         }
-        *phase = Phase::Healing(Moment::now() + HEALED_WITHIN);
+        *phase = Phase::Healing(Moment::now() + RECOVERY_TIMEOUT);
         let mut scene = Scene { agents, testbed, random: &mut self.random, plan: &self.plan };
         if let Some(proof) = injection.proof.take() {
             match self.fault.lasted(&mut scene).await {
@@ -268,27 +273,27 @@ impl Threat {
             }
             self.fault.annotate(injection);
         }
-        // What happens while it is undone happens after it.
+        // Events during healing count as after the fault.
         let undone = Moment::now();
         match self.fault.heal(&mut scene).await {
-            Ok(()) => self.look_after(undone, agents, testbed).await,
+            Ok(()) => self.poll_recovery(undone, agents, testbed).await,
             Err(error) => self.close(Err(error)),
         }
     }
 
-    /// Looks whether everything is as before; if so, it was over at `over`.
-    async fn look_after(&mut self, over: Moment, agents: &mut Agents, testbed: &mut Testbed) {
-        let Some(UnderWay { phase: Phase::Healing(deadline), .. }) = self.under_way else { return };
+    /// Polls for recovery. If the target has recovered, records `over` as the end of the injection.
+    async fn poll_recovery(&mut self, over: Moment, agents: &mut Agents, testbed: &mut Testbed) {
+        let Some(Active { phase: Phase::Healing(deadline), .. }) = self.active else { return };
         let mut scene = Scene { agents, testbed, random: &mut self.random, plan: &self.plan };
         match self.fault.is_healed(&mut scene).await {
             Ok(false) if Moment::now() < deadline => {}
             Ok(false) => {
-                let limit = HEALED_WITHIN.as_secs();
+                let limit = RECOVERY_TIMEOUT.as_secs();
                 self.close(Err(anyhow!("the target did not recover within {limit} s")));
             }
             Ok(true) => {
-                if let Some(under_way) = &self.under_way {
-                    rounds::after(&under_way.injection, self.plan.lasts, agents).await;
+                if let Some(active) = &self.active {
+                    rounds::after(&active.injection, self.plan.lasts, agents).await;
                 }
                 self.close(Ok(over));
             }
@@ -296,9 +301,9 @@ impl Threat {
         }
     }
 
-    /// What was under way is over, undone at some moment or not at all.
+    /// Records the current injection with its end time, or with the error that prevented healing.
     fn close(&mut self, undone: Result<Moment>) {
-        let Some(UnderWay { mut injection, .. }) = self.under_way.take() else { return };
+        let Some(Active { mut injection, .. }) = self.active.take() else { return };
         match undone {
             Ok(over) => injection.ended = Some(over.0),
             Err(error) => {
@@ -313,7 +318,7 @@ impl Threat {
         self.account.injections.push(injection);
     }
 
-    /// An injection that has not begun.
+    /// The record of an injection that has not started.
     fn blank(&self, planned: Moment) -> Injection {
         Injection {
             fault: self.plan.name.clone(),

@@ -1,4 +1,5 @@
-//! Who leads the servers under test: an elected leader, a Redis master, or a minority of independent servers.
+//! Finds the leader of the servers under test: an elected leader, a Redis master, or a minority of
+//! independent servers.
 
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use tokio::time::timeout;
 use crate::faults::fault::Scene;
 use crate::plan;
 
-/// A server that takes longer to commit is asked again later.
+/// A commit that takes longer is retried on a later poll.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) fn is_leaderless(fault: &plan::Fault) -> bool {
@@ -21,7 +22,7 @@ fn has_master(fault: &plan::Fault) -> bool {
     fault.is_on(BackendKind::RedisReplicated)
 }
 
-/// The servers to aim at; `None` during an election or a failover.
+/// The servers to target; `None` during an election or a failover.
 pub(super) async fn leaders(scene: &mut Scene<'_>) -> Result<Option<Vec<String>>> {
     let fault = scene.plan;
     if is_leaderless(fault) {

@@ -16,7 +16,7 @@ use crate::faults::fault::Entry;
 
 pub use clock_jump::{CLIENT, OF};
 
-/// Every fault, in the order of lists.
+/// Every fault, in display order.
 pub const FAULTS: [&Entry; 23] = [
     &client::pause_client::ENTRY,
     &client::slow_client::ENTRY,

@@ -1,4 +1,4 @@
-//! Injects the faults of a trial when they are due, side by side if there are several, and undoes what it did.
+//! Injects and heals the faults of a trial on schedule. Several faults can be active at once.
 
 use strategies::clock::Moment;
 
@@ -13,13 +13,13 @@ pub struct Nemesis {
 }
 
 impl Nemesis {
-    /// Faults as `plan` says, in the window from its begin to its end; `seed` chooses the victims.
+    /// Schedules the faults of `plan` within `window` (start, end). `seed` determines the targets.
     pub fn new(plan: &[Fault], window: (Moment, Moment), seed: u64) -> Self {
         let threat = |(fault, number)| Threat::new(fault, window, seed.wrapping_add(number));
         Self { threats: plan.iter().zip(0..).filter_map(threat).collect() }
     }
 
-    /// The same with only these `injections`: the index of a fault, and when it is due.
+    /// Replaces the schedule with `injections`, each the index of a fault and a start time.
     pub(crate) fn only(mut self, injections: &[(usize, Moment)]) -> Self {
         for (index, threat) in self.threats.iter_mut().enumerate() {
             threat.reschedule(injections.iter().filter(|it| it.0 == index).map(|it| it.1));
@@ -27,18 +27,19 @@ impl Nemesis {
         self
     }
 
-    /// When it wants to act next; after [`Nemesis::stop`] only as long as not everything is as before.
+    /// When to call [`Nemesis::act`] next. After [`Nemesis::stop`], `None` once all targets have
+    /// recovered.
     pub fn next(&self) -> Option<Moment> {
         self.threats.iter().filter_map(Threat::next).min()
     }
 
-    /// What is being done right now, for the eye.
+    /// Describes the current injections, for the progress display.
     pub fn doing(&self) -> Option<String> {
         let doing: Vec<String> = self.threats.iter().filter_map(Threat::doing).collect();
         (!doing.is_empty()).then(|| doing.join(", "))
     }
 
-    /// Does what is due.
+    /// Performs the steps that are due.
     pub async fn act(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
         agents.relay_rounds().await;
         for threat in &mut self.threats {
@@ -46,14 +47,14 @@ impl Nemesis {
         }
     }
 
-    /// Undoes what is under way, and begins nothing more. Waits for nothing.
+    /// Heals the current injections and cancels the remaining ones. Does not wait for recovery.
     pub async fn stop(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
         for threat in &mut self.threats {
             threat.stop(agents, testbed).await;
         }
     }
 
-    /// What there is to tell, once it has stopped.
+    /// Returns the record of all injections. Call it after [`Nemesis::stop`].
     pub fn account(self) -> Account {
         let mut whole = Account::default();
         for account in self.threats.into_iter().map(Threat::account) {

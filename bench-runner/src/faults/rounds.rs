@@ -1,4 +1,5 @@
-//! When the contenders ask for locks: whenever an injection may have freed one that is still in use.
+//! Schedules the contenders' rounds of acquires: whenever an injection may have freed a lock that
+//! is still in use.
 
 use std::time::Duration;
 
@@ -13,15 +14,15 @@ use crate::faults::{clock_jump, find};
 /// The last round starts this long before a fault is undone, by when a lease may have expired.
 const LEAD: Duration = Duration::from_millis(50);
 
-/// How long into a fault that `lasts` so long its last round starts, if it has one.
+/// The offset of the last round into a fault of duration `lasts`, if it has such a round.
 pub(super) fn last(injection: &Injection, lasts: Duration) -> Option<Duration> {
     lasts.checked_sub(LEAD).filter(|after| !injection.away && *after >= LEAD)
 }
 
-/// A round while `injection` is in effect.
+/// Starts a round while `injection` is in effect.
 pub(super) async fn during(injection: &Injection, agents: &mut Agents) {
     if !injection.away || injection.fault == partition::ENTRY.name {
-        // After a loss of data, an awaited key may be free, and belongs to its waiters.
+        // After data loss, an awaited key may be free, and should be left to its waiters.
         let of_process = find(&injection.fault).is_some_and(|it| it.target == Target::Process);
         round(injection, if of_process { Keys::Held } else { Keys::Awaited }, agents).await;
     } else if injection.back.is_some() {
@@ -29,7 +30,7 @@ pub(super) async fn during(injection: &Injection, agents: &mut Agents) {
     }
 }
 
-/// A round when `injection` is over, which lasted so long.
+/// Starts a round after `injection`, whose duration was `lasted`.
 pub(super) async fn after(injection: &Injection, lasted: Duration, agents: &mut Agents) {
     if injection.workers.is_none() {
         round(injection, Keys::Held, agents).await;
@@ -45,7 +46,7 @@ async fn round(injection: &Injection, keys: Keys, agents: &mut Agents) {
     }
 }
 
-/// A round of the agents that `injection` does not hinder. A wrong clock hinders nobody.
+/// Starts a round in the agents that `injection` does not block. A clock jump blocks no agent.
 pub(super) async fn ask(injection: &Injection, keys: Keys, agents: &mut Agents) {
     let hindered =
         injection.workers.as_deref().filter(|_| injection.fault != clock_jump::ENTRY.name);

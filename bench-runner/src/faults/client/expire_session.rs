@@ -1,4 +1,4 @@
-//! `expire-session`: the servers end the sessions of one agent, while it lives and can reach them.
+//! `expire-session`: the servers expire the sessions of a running, connected agent.
 
 use anyhow::{Result, ensure};
 use async_trait::async_trait;
@@ -67,7 +67,7 @@ impl Fault for ExpireSession {
         )))
     }
 
-    /// Nothing brings a session back.
+    /// Only resumes the agent: an expired session cannot be restored.
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         self.ambush.lift(scene).await;
         Ok(())

@@ -1,4 +1,4 @@
-//! `kill-client`: one process of the clients is gone from one moment to the next.
+//! `kill-client`: kills one agent with SIGKILL.
 
 use anyhow::{Result, ensure};
 use async_trait::async_trait;
@@ -29,7 +29,7 @@ another agent, so there must be more agents than injections.
 lease, or whose holder died before setting one (`point: after-setnx`), is never freed.
 ";
 
-/// How the end of a process is told that was killed so.
+/// The suffix of the exit description of a process that this fault killed.
 const KILLED: &str = "SIGKILL";
 
 struct KillClient {
@@ -62,7 +62,7 @@ impl Fault for KillClient {
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         self.ambush.lift(scene).await;
         let Some(number) = self.victim.take() else { return Ok(()) };
-        // An agent that died of something else is lost.
+        // An agent that exited for another reason must be reported as lost.
         if scene.agents.obituary(number)?.is_some_and(|how| !how.ends_with(KILLED)) {
             scene.agents.pardon(number);
         }

@@ -1,4 +1,4 @@
-//! `slow-client`: one process of the clients gets little of its processor.
+//! `slow-client`: starves one agent of CPU by pausing it repeatedly.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -54,7 +54,7 @@ at least a quarter of the intended time.
 shorter than the lease, but a holder that computes for most of its lease will overrun it.
 ";
 
-/// Stops that are seen before it counts as begun.
+/// The number of confirmed pauses that prove the fault.
 const SEEN: u64 = 3;
 
 struct SlowClient {
@@ -67,13 +67,13 @@ struct Victim {
     number: usize,
     process: Process,
     since: Moment,
-    stops: Arc<Stops>,
-    brakes: JoinSet<()>,
+    pauses: Arc<Pauses>,
+    throttler: JoinSet<()>,
 }
 
-/// What was seen of the stops, as far as the system confirmed them.
+/// The count and total duration of the pauses that the OS confirmed.
 #[derive(Default)]
-struct Stops {
+struct Pauses {
     count: AtomicU64,
     micros: AtomicU64,
 }
@@ -89,23 +89,23 @@ impl SlowClient {
 impl Fault for SlowClient {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
         let (number, process) = scene.agents.one_of_them(scene.random)?;
-        let stops = Arc::new(Stops::default());
-        let mut brakes = JoinSet::new();
-        brakes.spawn(brake(process, (self.still, self.runs), Arc::clone(&stops)));
-        self.victim = Some(Victim { number, process, since: Moment::now(), stops, brakes });
+        let pauses = Arc::new(Pauses::default());
+        let mut throttler = JoinSet::new();
+        throttler.spawn(throttle(process, (self.still, self.runs), Arc::clone(&pauses)));
+        self.victim = Some(Victim { number, process, since: Moment::now(), pauses, throttler });
         Ok(Hit::agent(scene.agents, number))
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let Some(victim) = &self.victim else { return Ok(None) };
-        let enough = victim.stops.count.load(Ordering::Relaxed) >= SEEN;
+        let enough = victim.pauses.count.load(Ordering::Relaxed) >= SEEN;
         Ok(enough
             .then(|| format!("agent {} was paused {SEEN} times", scene.agents.id(victim.number))))
     }
 
     async fn lasted(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
         let Some(victim) = &self.victim else { return Ok(None) };
-        let stood = Duration::from_micros(victim.stops.micros.load(Ordering::Relaxed));
+        let stood = Duration::from_micros(victim.pauses.micros.load(Ordering::Relaxed));
         let all = Moment::now().since(victim.since);
         let meant = all.mul_f64(self.still.as_secs_f64() / (self.still + self.runs).as_secs_f64());
         if stood < meant / 4 {
@@ -116,23 +116,23 @@ impl Fault for SlowClient {
 
     async fn heal(&mut self, _: &mut Scene<'_>) -> Result<()> {
         let Some(mut victim) = self.victim.take() else { return Ok(()) };
-        // First nobody stops it any more, then it goes on.
-        victim.brakes.shutdown().await;
-        // One that is gone meanwhile needs nothing.
+        // Stop the throttling task first, so that it cannot pause the agent again.
+        victim.throttler.shutdown().await;
+        // The agent may have exited in the meantime.
         let _ = victim.process.signal(Signal::SIGCONT);
         Ok(())
     }
 }
 
-/// Stops `process` again and again, until it is gone.
-async fn brake(process: Process, (still, runs): (Duration, Duration), stops: Arc<Stops>) {
+/// Pauses and resumes `process` repeatedly until it exits.
+async fn throttle(process: Process, (still, runs): (Duration, Duration), pauses: Arc<Pauses>) {
     while process.signal(Signal::SIGSTOP).is_ok() {
         let since = Moment::now();
         sleep(still).await;
         if process.stands_still() {
-            stops.count.fetch_add(1, Ordering::Relaxed);
+            pauses.count.fetch_add(1, Ordering::Relaxed);
             let stood = u64::try_from(Moment::now().since(since).as_micros()).unwrap_or(u64::MAX);
-            stops.micros.fetch_add(stood, Ordering::Relaxed);
+            pauses.micros.fetch_add(stood, Ordering::Relaxed);
         }
         if process.signal(Signal::SIGCONT).is_err() {
             return;

@@ -18,7 +18,7 @@ pub(super) struct CutLinks {
 }
 
 impl CutLinks {
-    /// The links between these `servers` and `agents`, and all others of the backend.
+    /// The links that connect `servers` and `agents` to the remaining servers and agents.
     pub(super) fn around(
         scene: &mut Scene<'_>,
         servers: &[String],
@@ -71,7 +71,7 @@ impl CutLinks {
         Ok(())
     }
 
-    /// How many of the links accept connections, and the bytes that all have forwarded.
+    /// Returns how many links accept connections, and the total bytes forwarded.
     pub(super) async fn state(&self, scene: &mut Scene<'_>) -> Result<(usize, u64)> {
         let (mut listening, mut bytes) = (0, 0);
         for (name, _) in self.all() {

@@ -1,4 +1,4 @@
-//! `delay`: what goes through a link arrives later.
+//! `delay`: adds latency to the links between clients and servers.
 
 use std::time::Duration;
 
@@ -103,7 +103,7 @@ impl Fault for Delay {
         }
         let mut bytes = 0;
         for (link, since) in self.links.look(scene).await? {
-            let waiting = under_way(since.to_server) + under_way(since.to_client);
+            let waiting = buffered(since.to_server) + buffered(since.to_client);
             let late = matches!(link.echo.outcome().1, Some(Answer::Heard(after)) if after >= by);
             if waiting == 0 && !late {
                 return Ok(None);
@@ -137,7 +137,7 @@ impl Fault for Delay {
     }
 }
 
-/// Bytes that have arrived and were not passed on; those of connections that broke are among them.
-const fn under_way(traffic: Traffic) -> u64 {
+/// Bytes received but not yet forwarded, including those of broken connections.
+const fn buffered(traffic: Traffic) -> u64 {
     traffic.received.saturating_sub(traffic.forwarded).saturating_sub(traffic.dropped)
 }

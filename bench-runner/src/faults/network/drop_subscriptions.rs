@@ -1,4 +1,5 @@
-//! `drop-subscriptions`: the message gets lost, its connection breaks, and nobody can listen again for a while.
+//! `drop-subscriptions`: drops a Pub/Sub message, resets its connection, and blocks new
+//! subscriptions for a while.
 
 use anyhow::Result;
 use async_trait::async_trait;
@@ -31,7 +32,7 @@ rely on notifications (Redisson) miss the release and sleep until the lease they
 `hand-over`.
 ";
 
-/// The word by which requests to listen are known.
+/// The substring that identifies subscribe requests.
 const SUBSCRIBE: &str = "SUBSCRIBE";
 
 struct DropSubscriptions {
@@ -39,7 +40,7 @@ struct DropSubscriptions {
 }
 
 impl DropSubscriptions {
-    /// Bytes of messages, and of requests for them, that were thrown away so far.
+    /// The bytes dropped so far: of messages, and of subscribe requests.
     async fn lost(&mut self, scene: &mut Scene<'_>) -> Result<(u64, u64)> {
         let seen = self.links.look(scene).await?;
         Ok(seen.iter().fold((0, 0), |(messages, requests), (_, since)| {

@@ -1,4 +1,4 @@
-//! A PING of the controller through a link that is about to be broken, and what comes of it.
+//! A PING that the controller sends through a link to observe the effect of a network fault.
 
 use std::time::Duration;
 
@@ -11,45 +11,41 @@ use tokio::time::timeout;
 use crate::network::ping::Pinger;
 use crate::network::redis_connection::PATIENCE;
 
-/// One connection through a link; nothing here waits but what is asked to. It is gone when dropped.
+/// One probe connection through a link. Its methods never block, and dropping it closes it.
 #[derive(Debug)]
 pub struct Echo {
-    connecting: JoinSet<Result<Line>>,
-    line: Option<Line>,
+    connecting: JoinSet<Result<ProbeConnection>>,
+    line: Option<ProbeConnection>,
     sent: Option<Moment>,
     asking: JoinSet<Answer>,
     answer: Option<Answer>,
 }
 
 #[derive(Debug)]
-struct Line {
+struct ProbeConnection {
     pinger: Option<Pinger>,
     usual: Duration,
 }
 
-/// What came of a PING.
+/// The outcome of a PING.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Answer {
-    /// A reply, after this long.
+    /// A reply arrived after this long.
     Heard(Duration),
-    /// The connection broke, or was given up.
+    /// The connection failed or was abandoned.
     Broken,
 }
 
 impl Echo {
-    /// Begins to connect to `address`.
+    /// Starts connecting to `address` in the background.
     pub fn begin(address: &ServerAddress) -> Self {
         let address = address.clone();
         let mut connecting = JoinSet::new();
-        connecting.spawn(async move { Line::open(&address).await });
+        connecting.spawn(async move { ProbeConnection::open(&address).await });
         Self { connecting, line: None, sent: None, asking: JoinSet::new(), answer: None }
     }
 
-    /// Whether the link has answered, and a PING can be sent.
-    ///
-    /// # Errors
-    ///
-    /// In words, when it will never answer.
+    /// Whether the connection is open, so that a PING can be sent. Fails if it could not be opened.
     pub fn ready(&mut self) -> Result<bool> {
         if let Some(opened) = self.connecting.try_join_next() {
             self.line = Some(opened.context("the controller's own connection")??);
@@ -57,12 +53,12 @@ impl Echo {
         Ok(self.line.is_some())
     }
 
-    /// What a round trip took before; nothing as long as it is not ready.
+    /// The round-trip time before the fault; `None` until the connection is ready.
     pub fn usual(&self) -> Option<Duration> {
         self.line.as_ref().map(|line| line.usual)
     }
 
-    /// Sends a PING on the connection that is there.
+    /// Sends a PING on the open connection.
     pub fn send(&mut self) {
         let Some(mut pinger) = self.line.as_mut().and_then(|line| line.pinger.take()) else {
             return;
@@ -72,17 +68,17 @@ impl Echo {
         self.asking.spawn(async move { ping(&mut pinger, sent).await });
     }
 
-    /// How long ago the PING was sent, and what came of it; `None` for the latter as long as nothing did.
+    /// The time since the PING was sent, and its outcome (`None` while it is pending).
     pub fn outcome(&mut self) -> (Duration, Option<Answer>) {
         if let Some(answer) = self.asking.try_join_next() {
-            // A task that panicked has heard nothing either.
+            // A task that panicked counts as a broken connection.
             self.answer = Some(answer.unwrap_or(Answer::Broken));
         }
         (self.sent.map_or(Duration::ZERO, |sent| Moment::now().since(sent)), self.answer)
     }
 }
 
-impl Line {
+impl ProbeConnection {
     async fn open(address: &ServerAddress) -> Result<Self> {
         let mut pinger = Pinger::open(address).await?;
         match timeout(PATIENCE, ping(&mut pinger, Moment::now())).await {

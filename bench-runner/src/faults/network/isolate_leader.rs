@@ -69,7 +69,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 struct IsolateLeader {
     ambush: Ambush,
-    /// Whether the servers were ready, and it waits for a client.
+    /// Whether the servers were ready and the breakpoint is armed.
     armed: bool,
     /// The agents of the minority side.
     agents: Vec<usize>,
@@ -82,7 +82,7 @@ struct Isolation {
     workers: Vec<(u32, u32)>,
     links: CutLinks,
     began: Moment,
-    /// When client connections are to be reset, until they have been.
+    /// When to reset the client connections; `None` once that is done.
     reset: Option<Moment>,
     /// The bytes that the links had forwarded once all were blocked.
     forwarded: Option<u64>,
@@ -141,7 +141,7 @@ impl IsolateLeader {
 }
 
 impl Isolation {
-    /// Does what is due, and returns whether the isolation is complete.
+    /// Performs the steps that are due, and returns whether the isolation is complete.
     async fn advance(&mut self, scene: &mut Scene<'_>) -> Result<bool> {
         if self.forwarded.is_none() {
             let (0, bytes) = self.links.state(scene).await? else { return Ok(false) };

@@ -1,4 +1,5 @@
-//! What faults of links have in common: whose links they break, a PING through each of them, and the way back.
+//! Shared steps of network faults: choosing the links, probing each with a PING, and restoring
+//! them.
 
 use std::time::Duration;
 
@@ -16,7 +17,7 @@ use crate::plan;
 use crate::proxy::condition::Condition;
 use crate::proxy::counts::Counts;
 
-/// The option that says where the links lead.
+/// The option that selects the destination of the affected links.
 pub const LINK: FaultOption = FaultOption {
     name: "link",
     takes: Takes::Word(&["redis", "lock", REGISTER]),
@@ -25,10 +26,10 @@ pub const LINK: FaultOption = FaultOption {
     meaning: "link to affect: to the lock servers of any backend (redis or lock), or to the resource store (witness)",
 };
 
-/// The link to the witness.
+/// The value of [`LINK`] that selects the link to the resource store.
 pub const REGISTER: &str = "register";
 
-/// The option that says whose links are broken.
+/// The option that selects the agents whose links are affected.
 pub const AGENTS: FaultOption = FaultOption {
     name: "agents",
     takes: Takes::Word(&[ONE, "all"]),
@@ -45,13 +46,13 @@ pub(crate) const SERVERS: FaultOption = FaultOption {
     ..NODES
 };
 
-/// The links of one agent.
+/// The value of [`AGENTS`] that selects a single agent.
 pub const ONE: &str = "one";
 
-/// Within this a server that runs takes a connection of the controller.
-const SERVER_ANSWERS: Duration = Duration::from_millis(500);
+/// A running server accepts a connection from the controller within this time.
+const SERVER_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// The links that a fault has in hand.
+/// The links that a network fault affects.
 #[derive(Debug)]
 pub struct LinkFault {
     fault: plan::Fault,
@@ -60,23 +61,23 @@ pub struct LinkFault {
     links: Vec<Link>,
     broken: bool,
     ambush: Ambush,
-    /// The servers of the links, in words.
+    /// The names of the target servers, for messages.
     servers: String,
-    /// When the links broke and whose they are, if that happened at a point.
+    /// The time and target of the injection, if it happened at an injection point.
     aimed: Option<(Moment, Hit)>,
 }
 
-/// One of them.
+/// One affected link.
 #[derive(Debug)]
 pub struct Link {
     id: LinkId,
     before: Counts,
-    /// A PING that is sent when the link has just been broken.
+    /// The PING that is sent right after the injection.
     pub echo: Echo,
 }
 
 impl LinkFault {
-    /// Of the links that `fault` means; none is chosen yet. A PING goes through each when it breaks.
+    /// Prepares `fault`, with no links chosen yet. Each link is probed with a PING on injection.
     pub fn of(fault: &plan::Fault) -> Self {
         Self {
             fault: fault.clone(),
@@ -90,16 +91,15 @@ impl LinkFault {
         }
     }
 
-    /// The same without a PING, whose loss would be taken for that of a caller.
+    /// Like [`LinkFault::of`], but without the PING, whose loss would be counted as client traffic.
     pub fn without_ping(fault: &plan::Fault) -> Self {
         Self { pings: false, ..Self::of(fault) }
     }
 
-    /// Chooses the links and begins to connect through them. With a point, any agent may turn out to be the one.
+    /// Chooses the links and starts connecting through them. With an injection point, it chooses
+    /// those of all agents, because any of them may reach the point first.
     ///
-    /// # Errors
-    ///
-    /// When no agent is left, or there is no such link.
+    /// Fails if no agent is left or a link does not exist.
     pub fn choose(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
         let random = self.one && self.fault.point.is_none();
         let chosen = if random { Some(scene.agents.one_of_them(scene.random)?.0) } else { None };
@@ -133,12 +133,12 @@ impl LinkFault {
         }
     }
 
-    /// Whose links broke at a point.
+    /// The target, if the fault was injected at a point.
     pub(super) fn hit(&self) -> Option<Hit> {
         Some(self.aimed.as_ref()?.1.clone())
     }
 
-    /// When links broke at a point.
+    /// The time of the injection, if it happened at a point.
     pub(super) fn began(&self) -> Option<Moment> {
         Some(self.aimed.as_ref()?.0)
     }
@@ -148,7 +148,8 @@ impl LinkFault {
         !self.links.is_empty() && !self.broken && !self.ambush.is_racing()
     }
 
-    /// Whom it hits, once a client has reached the point. The links of other agents are dropped.
+    /// Returns the target once a client has reached the point. Forgets the links of unaffected
+    /// agents.
     async fn aim(&mut self, scene: &mut Scene<'_>) -> Result<Option<Hit>> {
         if !self.ambush.is_racing() {
             self.ambush.arm(scene).await?;
@@ -161,17 +162,15 @@ impl LinkFault {
         Ok(caught.map(|_| self.hit_of(scene, caught)))
     }
 
-    /// Whether nobody can be granted anything while it lasts, if nothing gets through.
+    /// Whether blocking these links prevents every client from acquiring a lock.
     pub fn cuts_all_off(&self) -> bool {
         !self.one && self.fault.hits_most() && self.fault.word(LINK.name) != Some(REGISTER)
     }
 
-    /// Gives the links a new condition, made of their usual one, as soon as all have answered and a client is at the point, and sends a PING through each;
-    /// whether that was done before this call.
+    /// Applies `change` to the normal condition of each link and sends a PING through it, once all
+    /// links have responded and a client has reached the point.
     ///
-    /// # Errors
-    ///
-    /// When a link does not work to begin with.
+    /// Returns whether an earlier call already did so. Fails if a link was down before the fault.
     pub async fn strike(
         &mut self,
         scene: &mut Scene<'_>,
@@ -206,11 +205,7 @@ impl LinkFault {
         Ok(false)
     }
 
-    /// The links, each with what has come through since it was broken.
-    ///
-    /// # Errors
-    ///
-    /// When the supervisor does not tell.
+    /// Returns each link with its traffic counts since the injection.
     pub async fn look(&mut self, scene: &mut Scene<'_>) -> Result<Vec<(&mut Link, Counts)>> {
         let (links, supervisor) = scene.testbed.links();
         let mut seen = Vec::new();
@@ -222,11 +217,8 @@ impl LinkFault {
         Ok(seen)
     }
 
-    /// Lets the links do again what they do without a fault, and sees to it that they do.
-    ///
-    /// # Errors
-    ///
-    /// When one does not answer although its server does.
+    /// Restores the normal condition of the links and verifies that they work. Fails if a link does
+    /// not respond although its server does.
     pub async fn restore(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         self.ambush.lift(scene).await;
         let broken = std::mem::take(&mut self.broken);
@@ -244,8 +236,8 @@ impl LinkFault {
             let answers = async |address, within| {
                 matches!(timeout(within, Pinger::open(address)).await, Ok(Ok(_)))
             };
-            // Another fault may have stopped the server itself: then nothing can be said about the link.
-            if answers(through.server(), SERVER_ANSWERS).await
+            // Another fault may have stopped the server, in which case the link cannot be checked.
+            if answers(through.server(), SERVER_TIMEOUT).await
                 && !answers(through.address(), PATIENCE).await
             {
                 bail!("{} no longer responds, although its server does", link.id);

@@ -1,4 +1,4 @@
-//! `lost-reply`: the server does what it was asked, and whoever asked never hears of it.
+//! `lost-reply`: the server executes a request, but the client never receives the reply.
 
 use anyhow::Result;
 use async_trait::async_trait;
@@ -56,7 +56,7 @@ impl LostReply {
         Self { links: LinkFault::without_ping(fault), word }
     }
 
-    /// Bytes of replies that were thrown away so far, and connections that broke for it.
+    /// The reply bytes dropped so far, and the number of connections reset as a result.
     async fn lost(&mut self, scene: &mut Scene<'_>) -> Result<(u64, u64)> {
         let seen = self.links.look(scene).await?;
         Ok(seen.iter().fold((0, 0), |(bytes, connections), (_, since)| {

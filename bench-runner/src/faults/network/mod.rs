@@ -1,4 +1,4 @@
-//! Faults of the links between clients and servers.
+//! Network faults between clients and servers.
 
 mod cut;
 pub(crate) mod delay;

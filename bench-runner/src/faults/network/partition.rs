@@ -1,4 +1,4 @@
-//! `partition`: nothing gets through between callers and a server for a while, in silence or with an error.
+//! `partition`: blocks traffic between clients and a server, silently or with connection resets.
 
 use anyhow::{Result, bail};
 use async_trait::async_trait;

@@ -1,4 +1,4 @@
-//! `evict`: the server under test runs short of memory and throws locks out.
+//! `evict`: the server under test evicts keys, including locks, as under memory pressure.
 
 use anyhow::Result;
 use async_trait::async_trait;

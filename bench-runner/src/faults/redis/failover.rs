@@ -1,4 +1,4 @@
-//! `failover`: the master of a replicated Redis dies, and a replica takes its place.
+//! `failover`: kills the master of a replicated Redis, and a replica is promoted.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ pub(crate) const ENTRY: Entry = Entry {
     build: |fault| Box::new(Failover::of(fault)),
 };
 
-/// Replicas hear of everything until the end.
+/// Replication continues until the master is killed.
 const HEALTHY: &str = "healthy";
 
 const REPLICATION: FaultOption = FaultOption {
@@ -64,17 +64,17 @@ is unavailable while replication is cut, and is never lost. With `healthy`, the 
 A holder that finishes before the promotion cannot overlap with another: make the work outlast the failover, or the verdict is `unknown`.
 ";
 
-/// Nobody writes for so long: somebody works under a lock, and others wait.
-const CALM: Duration = Duration::from_millis(15);
+/// This long without a write suggests that a client is working under a lock while others wait.
+const QUIET_PERIOD: Duration = Duration::from_millis(15);
 
-/// How long such a moment is waited for.
-const CALM_WITHIN: Duration = Duration::from_secs(2);
+/// The timeout for such a quiet period to occur.
+const QUIET_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// How long a replica may take to be master.
+/// The timeout for a replica to be promoted.
 const PROMOTED_WITHIN: Duration = Duration::from_secs(15);
 
 pub(crate) struct Failover {
-    /// Only with a `point`.
+    /// Set only if the fault has a `point`.
     ambush: Option<Ambush>,
     /// When replication was cut.
     degraded: Option<Moment>,
@@ -83,24 +83,24 @@ pub(crate) struct Failover {
     links: ReplicationLinks,
     stage: Stage,
     died: Option<Moment>,
-    /// When another was master.
-    followed: Option<Moment>,
+    /// When the new master was first seen.
+    promoted_at: Option<Moment>,
 }
 
 #[derive(Clone, Copy)]
 enum Stage {
-    /// Nothing has happened, or it is undone.
-    Quiet,
-    /// The last one may have left a replica that is not up to date yet.
+    /// Not injected yet, or healed.
+    Idle,
+    /// Waiting for the replicas to catch up after the previous injection.
     Settling,
-    /// Replicas are about to be cut off, if they are to be.
-    Parting,
-    /// The master lives, and this is what it wrote last, and when.
+    /// Cutting replication, unless it is to stay healthy.
+    Cutting,
+    /// Waiting to kill the master. Holds its last replication offset and when that changed.
     Waiting { since: Moment, offset: u64, wrote: Option<Moment> },
-    /// The master has died with so many bytes that no replica has.
-    Orphaned { lost: u64 },
-    /// It comes back as a replica.
-    Returning,
+    /// The master was killed with `lost` unreplicated bytes.
+    Killed { lost: u64 },
+    /// The old master is rejoining as a replica.
+    Rejoining,
 }
 
 impl Failover {
@@ -113,9 +113,9 @@ impl Failover {
             degraded: None,
             replication,
             links: ReplicationLinks::default(),
-            stage: Stage::Quiet,
+            stage: Stage::Idle,
             died: None,
-            followed: None,
+            promoted_at: None,
         }
     }
 
@@ -134,15 +134,15 @@ impl Failover {
         self.replication == HEALTHY
     }
 
-    /// One step towards the moment from which the master may die, if it is time for one.
+    /// Advances towards [`Stage::Waiting`] by at most one stage.
     async fn prepare(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         match self.stage {
             Stage::Settling
                 if scene.aim().await? && scene.replicated()?.0.unsettled().await?.is_none() =>
             {
-                self.stage = Stage::Parting;
+                self.stage = Stage::Cutting;
             }
-            Stage::Parting
+            Stage::Cutting
                 if self.is_healthy() || self.links.cut(scene, &self.replication).await? =>
             {
                 let offset = scene.replicated()?.0.master().replication().await?.offset;
@@ -157,7 +157,7 @@ impl Failover {
         Ok(())
     }
 
-    /// Whether now is the moment for the master to die: it has just granted something.
+    /// Whether to kill the master now, because it has just granted a lock.
     async fn is_due(&mut self, scene: &mut Scene<'_>) -> Result<bool> {
         let Stage::Waiting { since, offset, wrote } = &mut self.stage else { return Ok(false) };
         if let Some(ambush) = &mut self.ambush {
@@ -170,24 +170,24 @@ impl Failover {
         let written = scene.replicated()?.0.master().replication().await?.offset;
         if written != std::mem::replace(offset, written) {
             *wrote = Some(now);
-            // A race is won or lost right after a write.
+            // With healthy replication, a write can only be lost right after it is made.
             return Ok(
-                self.replication == HEALTHY || now.since(*since) > self.cut_for + CALM_WITHIN
+                self.replication == HEALTHY || now.since(*since) > self.cut_for + QUIET_TIMEOUT
             );
         }
-        let calm = wrote.is_some_and(|wrote| now.since(wrote) >= CALM);
-        Ok(calm || now.since(*since) > self.cut_for + CALM_WITHIN)
+        let calm = wrote.is_some_and(|wrote| now.since(wrote) >= QUIET_PERIOD);
+        Ok(calm || now.since(*since) > self.cut_for + QUIET_TIMEOUT)
     }
 
-    /// Kills the master; without sentinels somebody has to put a replica in its place.
-    async fn strike(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+    /// Kills the master, and promotes a replica if the backend does not do so itself.
+    async fn kill_master(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         let Stage::Waiting { offset: written, .. } = self.stage else { return Ok(()) };
         let (replicated, supervisor) = scene.replicated()?;
-        self.stage = Stage::Orphaned { lost: 0 };
+        self.stage = Stage::Killed { lost: 0 };
         self.died = Some(Moment::now());
         supervisor.stop_server(replicated.master().process.pid()).await?;
         let lost = written.saturating_sub(replicated.heard().await?);
-        self.stage = Stage::Orphaned { lost };
+        self.stage = Stage::Killed { lost };
         if lost == 0 && !self.is_healthy() {
             bail!("the replicas were fully caught up when the master died");
         }
@@ -201,13 +201,13 @@ impl Failover {
 #[async_trait(?Send)]
 impl Fault for Failover {
     async fn inject(&mut self, _: &mut Scene<'_>) -> Result<Hit> {
-        (self.died, self.followed) = (None, None);
+        (self.died, self.promoted_at) = (None, None);
         self.stage = Stage::Settling;
         Ok(Hit { target: "the master".to_owned(), workers: None })
     }
 
     fn patience(&self) -> Duration {
-        SETTLED_WITHIN + LED_WITHIN + self.cut_for + CALM_WITHIN + PROMOTED_WITHIN
+        SETTLED_WITHIN + LED_WITHIN + self.cut_for + QUIET_TIMEOUT + PROMOTED_WITHIN
     }
 
     fn takes_away(&self) -> bool {
@@ -215,7 +215,7 @@ impl Fault for Failover {
     }
 
     fn back(&self) -> Option<Moment> {
-        self.followed
+        self.promoted_at
     }
 
     fn began(&self) -> Option<Moment> {
@@ -225,18 +225,18 @@ impl Fault for Failover {
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         self.prepare(scene).await?;
         if self.is_due(scene).await? {
-            self.strike(scene).await?;
+            self.kill_master(scene).await?;
             self.lift(scene).await;
         }
-        let (Stage::Orphaned { lost }, Some(died)) = (self.stage, self.died) else {
+        let (Stage::Killed { lost }, Some(died)) = (self.stage, self.died) else {
             return Ok(None);
         };
         let (replicated, _) = scene.replicated()?;
         if !replicated.has_successor().await? {
             return Ok(None);
         }
-        let followed = *self.followed.insert(Moment::now());
-        let after = followed.since(died).as_millis();
+        let promoted_at = *self.promoted_at.insert(Moment::now());
+        let after = promoted_at.since(died).as_millis();
         let heir = &replicated.master().server.name;
         Ok(Some(format!(
             "the master exited with {lost} unreplicated bytes, and {heir} was master after {after} ms"
@@ -254,19 +254,19 @@ impl Fault for Failover {
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         self.lift(scene).await;
         self.stage = match self.stage {
-            Stage::Orphaned { .. } | Stage::Returning => Stage::Returning,
-            _ => Stage::Quiet,
+            Stage::Killed { .. } | Stage::Rejoining => Stage::Rejoining,
+            _ => Stage::Idle,
         };
         Ok(())
     }
 
     async fn is_healed(&mut self, scene: &mut Scene<'_>) -> Result<bool> {
-        if matches!(self.stage, Stage::Returning) {
+        if matches!(self.stage, Stage::Rejoining) {
             let (replicated, supervisor) = scene.replicated()?;
             if !replicated.raise_former(supervisor).await? {
                 return Ok(false);
             }
-            self.stage = Stage::Quiet;
+            self.stage = Stage::Idle;
         }
         self.links.mend(scene).await?;
         Ok(true)

@@ -1,4 +1,4 @@
-//! `flush-scripts`: the server under test forgets every script.
+//! `flush-scripts`: flushes the script cache of the server under test.
 
 use anyhow::Result;
 use async_trait::async_trait;

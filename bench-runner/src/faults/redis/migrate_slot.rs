@@ -33,20 +33,20 @@ The slot is not moved back; the next injection moves it on.
 Redisson's release script, fails with `TRYAGAIN` until the migration completes.
 ";
 
-/// How long a lock may take to be held at the right moment.
+/// The timeout for migrating a slot while its lock is held.
 const HELD_WITHIN: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
 struct MigrateSlot {
-    under_way: Option<SlotMigration>,
+    in_progress: Option<SlotMigration>,
     began: Option<Moment>,
 }
 
 impl MigrateSlot {
     async fn finish(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        if let Some(migration) = self.under_way {
+        if let Some(migration) = self.in_progress {
             migration.finish(scene.testbed.cluster()?.0).await?;
-            self.under_way = None;
+            self.in_progress = None;
         }
         Ok(())
     }
@@ -67,13 +67,13 @@ impl Fault for MigrateSlot {
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        // The last try came too late, and its slot has to arrive first.
+        // If the previous attempt missed the lock, finish that migration first.
         self.finish(scene).await?;
         let (cluster, _) = scene.testbed.cluster()?;
         let Some((from, key)) = cluster.some_key().await? else { return Ok(None) };
         let to = (from + 1) % cluster.parts().len();
         let migration = SlotMigration { slot: slot_of(&key), from, to };
-        self.under_way = Some(migration);
+        self.in_progress = Some(migration);
         self.began = Some(Moment::now());
         migration.begin(cluster).await?;
         if !migration.carry(cluster, &key).await? {

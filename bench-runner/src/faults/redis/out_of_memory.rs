@@ -1,4 +1,4 @@
-//! `out-of-memory`: the server under test refuses whatever needs memory.
+//! `out-of-memory`: the server under test rejects every command that needs memory.
 
 use anyhow::{Result, bail};
 use async_trait::async_trait;
@@ -31,7 +31,7 @@ lease expires.
 ";
 
 struct OutOfMemory {
-    /// What the server had before, and how often it had refused a command by then.
+    /// The server's memory settings and its count of OOM rejections before the fault.
     before: Option<(Memory, u64)>,
 }
 

@@ -1,4 +1,4 @@
-//! `partition-servers`: replicas hear nothing from their master for a while.
+//! `partition-servers`: cuts replication between a master and its replicas for a while.
 
 use std::time::Duration;
 
@@ -34,7 +34,7 @@ occurs. The replicas catch up when the partition heals. Links between Redis Clus
 is unavailable.
 ";
 
-/// How long nobody may write anything that replicas could lack.
+/// The timeout for a client to make a write that the replicas then lack.
 const WRITES_WITHIN: Duration = Duration::from_secs(2);
 
 struct PartitionServers {
@@ -61,7 +61,7 @@ impl Fault for PartitionServers {
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        // Once they are cut, no other master must be chosen.
+        // Once the links are cut, the target master must not change.
         let cut = self.links.are_cut()
             || (scene.aim().await? && self.links.cut(scene, &self.how).await?);
         if !cut {

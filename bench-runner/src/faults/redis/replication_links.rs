@@ -1,6 +1,8 @@
-//! Links between a master and its replicas that can be cut. They are there only while a fault wants them: else replicas
-//! follow their master directly, as sentinels expect. The nodes of a Cluster find each other by themselves and accept no
-//! link in between: there the master turns its replicas away.
+//! Cuts replication by routing it through proxies.
+//!
+//! The proxies are used only during a fault. Otherwise replicas connect directly to their master,
+//! as sentinels expect. Cluster nodes discover each other and cannot be proxied, so there the
+//! master rejects its replicas instead.
 
 use std::time::Duration;
 
@@ -10,16 +12,16 @@ use crate::faults::fault::{FaultOption, Scene, Takes};
 use crate::proxy::condition::{Condition, Door, Flow};
 use crate::supervisor::protocol::LinkOrder;
 
-/// How long replicas may take to follow their master on another way.
+/// The timeout for replicas to reconnect to their master through a new route.
 pub const LED_WITHIN: Duration = Duration::from_secs(5);
 
-/// In silence: connections stay and nothing arrives.
+/// Connections stay open but deliver nothing.
 pub const SILENT: &str = "silent";
 
-/// With an error: connections break, and so does each new one.
+/// Existing and new connections are reset.
 pub const RESET: &str = "reset";
 
-/// The option that says how replicas are cut off.
+/// The option that selects how replication is cut.
 pub const HOW: FaultOption = FaultOption {
     name: "how",
     takes: Takes::Word(&[SILENT, RESET]),
@@ -28,7 +30,7 @@ pub const HOW: FaultOption = FaultOption {
     meaning: "silent: the master still considers its replicas connected; reset: it sees them disconnect",
 };
 
-/// The links that are there to be cut.
+/// The proxied links between a master and its replicas.
 #[derive(Debug, Default)]
 pub struct ReplicationLinks {
     names: Vec<String>,
@@ -41,12 +43,10 @@ impl ReplicationLinks {
         self.cut
     }
 
-    /// Leads all replicas to their master through links, and cuts these as soon as all follow it that way; whether they are
-    /// cut. `how` says in which way. Asked again and again, and waits for nothing.
+    /// Routes all replicas through proxies, and cuts the links as `how` specifies once all have
+    /// reconnected. Returns whether the links are cut.
     ///
-    /// # Errors
-    ///
-    /// When one does not answer.
+    /// Meant to be polled: it does not wait for the replicas. Fails if a server does not respond.
     pub async fn cut(&mut self, scene: &mut Scene<'_>, how: &str) -> Result<bool> {
         if self.cut {
             return Ok(true);
@@ -57,7 +57,7 @@ impl ReplicationLinks {
             return Ok(true);
         }
         if self.names.is_empty() {
-            self.lead(scene).await?;
+            self.route_through_proxies(scene).await?;
         }
         let (replicated, supervisor) = scene.replicated()?;
         for replica in replicated.replicas() {
@@ -79,8 +79,8 @@ impl ReplicationLinks {
         Ok(true)
     }
 
-    /// Leads all replicas to their master through links from now on.
-    async fn lead(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+    /// Makes each replica connect to its master through a proxy.
+    async fn route_through_proxies(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         let (replicated, supervisor) = scene.replicated()?;
         let server = format!("127.0.0.1:{}", replicated.master().port()?);
         for replica in replicated.replicas() {
@@ -98,11 +98,7 @@ impl ReplicationLinks {
         Ok(())
     }
 
-    /// Has all replicas follow the master directly again; harmless when they do.
-    ///
-    /// # Errors
-    ///
-    /// When one does not answer.
+    /// Reconnects all replicas directly to the master. Harmless if they already are.
     pub async fn mend(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         if std::mem::take(&mut self.cut) && scene.is_cluster() {
             for member in scene.replicated()?.0.members() {
@@ -114,7 +110,7 @@ impl ReplicationLinks {
         }
         let (replicated, supervisor) = scene.replicated()?;
         let port = replicated.master().port()?;
-        // First another way: what waits in a link must not arrive any more.
+        // Reroute before unblocking, so that data buffered in a proxy is never delivered.
         for replica in replicated.replicas() {
             replica.follow(Some(port)).await?;
         }

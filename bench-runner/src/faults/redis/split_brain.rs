@@ -1,4 +1,4 @@
-//! `split-brain`: a master that stood still goes on after it was replaced, and does not know.
+//! `split-brain`: a paused master resumes after it was replaced, and still acts as master.
 
 use std::time::Duration;
 
@@ -34,12 +34,12 @@ the old master is reconfigured as a replica; the sentinels would do this themsel
 **What to expect.** The same lock can be acquired on both. A lock that waits for replicas cannot be acquired on the old master, which has none left.
 ";
 
-/// How long a replica may take to be master, and sentinels to say so.
+/// The timeout for a replica to be promoted and announced by the sentinels.
 const PROMOTED_WITHIN: Duration = Duration::from_secs(15);
 
 #[derive(Default)]
 struct SplitBrain {
-    /// When the master was stopped. Before that, the last one may have left a replica that is not up to date yet.
+    /// When the master was paused. `None` while replicas catch up after the previous injection.
     began: Option<Moment>,
     stopped: Option<Process>,
     /// Since when clients can reach both masters.
@@ -56,11 +56,11 @@ impl SplitBrain {
         Ok(())
     }
 
-    /// Lets the process go on that was stopped, if one was.
-    async fn go_on(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+    /// Resumes the old master if it is paused.
+    async fn resume_master(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         if let Some(process) = self.stopped.take() {
-            let went_on = scene.testbed.let_go_on(process).await;
-            went_on.context("could not resume the master")?;
+            let resumed = scene.testbed.let_go_on(process).await;
+            resumed.context("could not resume the master")?;
         }
         Ok(())
     }
@@ -94,12 +94,12 @@ impl Fault for SplitBrain {
         }
         if self.stopped.is_some() {
             if scene.replicated()?.0.has_successor().await? {
-                self.go_on(scene).await?;
+                self.resume_master(scene).await?;
             }
             return Ok(None);
         }
         let (replicated, _) = scene.replicated()?;
-        // Whoever looks for the master now must find the new one.
+        // Clients that look up the master from now on must find the new one.
         if !replicated.is_announced().await? {
             return Ok(None);
         }
@@ -122,7 +122,7 @@ impl Fault for SplitBrain {
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        self.go_on(scene).await?;
+        self.resume_master(scene).await?;
         let (replicated, _) = scene.replicated()?;
         let port = replicated.master().port()?;
         match replicated.former() {

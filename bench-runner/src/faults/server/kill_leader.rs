@@ -46,7 +46,7 @@ another server reports itself as leader, or none has been elected yet.
 lock has two holders. Redis loses what it had not replicated yet.
 ";
 
-/// How long an election may take that is under way when the fault is due.
+/// The timeout for an election that is in progress when the fault is due.
 const ELECTED_WITHIN: Duration = Duration::from_secs(10);
 
 struct KillLeader {

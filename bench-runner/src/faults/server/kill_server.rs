@@ -1,4 +1,5 @@
-//! `kill-server`: the server under test is gone, for a while or until the trial is over.
+//! `kill-server`: kills the server under test and keeps it down, for a while or until the trial
+//! ends.
 
 use crate::faults::fault::{Entry, NODES, REST, Target, WHICH};
 use crate::faults::server::restart_server::RestartServer;

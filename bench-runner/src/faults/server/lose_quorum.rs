@@ -1,4 +1,4 @@
-//! `lose-quorum`: so many servers of an ensemble are killed that those who are left may decide nothing.
+//! `lose-quorum`: kills a majority of an ensemble, so that the remaining servers cannot commit.
 
 use anyhow::{Result, bail};
 use async_trait::async_trait;
@@ -46,7 +46,7 @@ impl LoseQuorum {
         Self { fault: plan::Fault { strikes, ..fault.clone() }, ambush, outage: Outage::default() }
     }
 
-    /// The others that still serve, or serve again.
+    /// The running servers that currently serve requests.
     async fn serving(&self, scene: &Scene<'_>) -> Vec<&str> {
         let mut serving = Vec::new();
         for name in self.fault.servers.iter().filter(|name| !self.outage.down().contains(name)) {

@@ -1,23 +1,20 @@
-//! Servers of ours that a fault killed, until they serve again.
+//! Tracks the managed servers that a fault killed, until they serve requests again.
 
 use anyhow::{Result, bail};
 
 use crate::os::process::Process;
 use crate::testbed::Testbed;
 
-/// Servers that were killed together and come back together.
+/// Servers that are killed together and restarted together.
 #[derive(Debug, Default)]
 pub struct Outage {
     down: Vec<String>,
-    coming: Vec<String>,
+    restarting: Vec<String>,
 }
 
 impl Outage {
-    /// Kills the server `name` and waits for its end.
-    ///
-    /// # Errors
-    ///
-    /// When it is not ours, or is gone already.
+    /// Kills the server `name` and waits for it to exit. Fails if it is external or has already
+    /// exited.
     pub async fn kill(&mut self, testbed: &mut Testbed, name: &str) -> Result<()> {
         let (server, link) = testbed.own(name)?;
         server.save_config().await?;
@@ -26,16 +23,12 @@ impl Outage {
         testbed.set_down(name, true).await
     }
 
-    /// Those that are down.
+    /// The names of the servers that are down.
     pub fn down(&self) -> &[String] {
         &self.down
     }
 
-    /// Makes sure that they are still gone.
-    ///
-    /// # Errors
-    ///
-    /// When one is not.
+    /// Fails if a killed server is running again.
     pub fn lasts(&self, testbed: &mut Testbed) -> Result<()> {
         for name in &self.down {
             if testbed.pid_of(name).ok().and_then(Process::now).is_some() {
@@ -45,27 +38,20 @@ impl Outage {
         Ok(())
     }
 
-    /// Starts them all again and does not wait for them: of some kinds one serves only when others do.
-    ///
-    /// # Errors
-    ///
-    /// When one cannot be started.
+    /// Restarts all killed servers without waiting for them, because a member of an ensemble serves
+    /// only once others are up.
     pub async fn end(&mut self, testbed: &mut Testbed) -> Result<()> {
         while let Some(name) = self.down.pop() {
             testbed.launch(&name).await?;
             testbed.set_down(&name, false).await?;
-            self.coming.push(name);
+            self.restarting.push(name);
         }
         Ok(())
     }
 
-    /// Whether all of them serve again.
-    ///
-    /// # Errors
-    ///
-    /// When one has ended instead.
+    /// Whether all restarted servers serve requests again. Fails if one has exited.
     pub async fn is_over(&mut self, testbed: &mut Testbed) -> Result<bool> {
-        while let Some(name) = self.coming.last() {
+        while let Some(name) = self.restarting.last() {
             let (server, link) = testbed.own(name)?;
             if let Some(how) = link.status(server.pid()).await? {
                 bail!("{name} {how} on restart");
@@ -73,7 +59,7 @@ impl Outage {
             if !server.serves().await {
                 return Ok(false);
             }
-            self.coming.pop();
+            self.restarting.pop();
         }
         Ok(true)
     }

@@ -1,4 +1,4 @@
-//! `pause-server`: the server under test stands still while its clocks, and so its leases, run on.
+//! `pause-server`: pauses the server under test. Its clocks keep running, so leases still expire.
 
 use anyhow::{Context, Result, ensure};
 use async_trait::async_trait;
@@ -67,8 +67,8 @@ impl Fault for PauseServer {
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         while let Some((name, process)) = self.stopped.pop() {
-            let went_on = scene.testbed.let_go_on(process).await;
-            went_on.with_context(|| format!("could not resume {name}"))?;
+            let resumed = scene.testbed.let_go_on(process).await;
+            resumed.with_context(|| format!("could not resume {name}"))?;
         }
         Ok(())
     }

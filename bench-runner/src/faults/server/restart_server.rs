@@ -1,4 +1,4 @@
-//! `restart-server`: the server under test is killed and comes back with what it had kept.
+//! `restart-server`: kills the server under test and restarts it with its persisted data.
 
 use anyhow::Result;
 use async_trait::async_trait;
@@ -31,7 +31,7 @@ still in use. Startup adds about 20 ms to `for`: make the work last at least 100
 Writes already passed to the OS survive, so this does not simulate a power failure.
 ";
 
-/// Killed by [`Fault::inject`], back with [`Fault::heal`].
+/// [`Fault::inject`] kills the servers, and [`Fault::heal`] restarts them.
 pub(crate) struct RestartServer {
     fault: plan::Fault,
     outage: Outage,
