@@ -7,10 +7,10 @@ use nix::sys::resource::{UsageWho, getrusage};
 use strategies::clock::Moment;
 use tokio::time::{Instant, sleep_until};
 
-/// CPU time of this process at the begin of each second of the window, and at its end.
+/// Samples the CPU time of this process at the start of each second of the window, and at its end.
 #[derive(Debug, Default)]
 pub(super) struct CpuWindow {
-    /// Moments at which to look, the next one last.
+    /// The remaining sample times, latest first.
     left: Vec<Moment>,
     samples: Vec<u64>,
 }
@@ -24,7 +24,7 @@ impl CpuWindow {
         Self { left, samples: Vec::new() }
     }
 
-    /// Waits for the next look; for ever if there is none.
+    /// Waits until the next sample is due, or forever if none is left.
     pub(super) async fn due(&self) {
         match self.left.last() {
             Some(moment) => sleep_until(Instant::now() + moment.since(Moment::now())).await,
@@ -38,7 +38,7 @@ impl CpuWindow {
         Ok(())
     }
 
-    /// A window that was cut short ends now.
+    /// Takes a final sample if the window was cut short.
     pub(super) fn finish(&mut self) -> Result<()> {
         if !self.samples.is_empty() && !self.left.is_empty() {
             self.sample()?;
@@ -46,7 +46,7 @@ impl CpuWindow {
         Ok(())
     }
 
-    /// What was used from each look to the next.
+    /// The CPU time between consecutive samples, in microseconds.
     pub(super) fn per_second(&self) -> Vec<u64> {
         self.samples.windows(2).map(|pair| pair[1].saturating_sub(pair[0])).collect()
     }

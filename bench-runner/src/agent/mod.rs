@@ -1,5 +1,6 @@
-//! `lockbench agent`: one process that carries load. Reads its assignment and orders as JSON lines on standard
-//! input and reports on standard output; `docs/agent-protocol.md` describes both for agents in other languages.
+//! `lockbench agent`: a process that generates load. It reads its assignment and commands as JSON
+//! lines on standard input, and reports on standard output. `docs/agent-protocol.md` describes both
+//! for agents in other languages.
 
 mod cpu;
 pub mod driver;
@@ -38,31 +39,32 @@ use crate::agent::protocol::{
 use crate::exit::Exit;
 use crate::os::terminal;
 
-/// How long operations under way may still take after an order to stop.
+/// How long operations in flight may continue after a stop command.
 const STOP_WITHIN: Duration = Duration::from_secs(1);
 
-/// How often progress is told.
+/// How often progress is reported.
 const PROGRESS_EVERY: Duration = Duration::from_millis(250);
 
-/// After so many turns of workers the pacer has its own; by default they have 61 in a row.
-const TURNS: u32 = 8;
+/// Poll timers and I/O after this many task polls, so that the pacer runs promptly. Tokio's default
+/// is 61.
+const EVENT_INTERVAL: u32 = 8;
 
 /// The version of the protocol that this agent speaks.
 const FORMAT: u32 = 1;
 
-/// Carries out the assignment on standard input, to the end.
+/// Reads an assignment from standard input and runs it to completion.
 pub fn run() -> Exit {
     let outcome = prepare().and_then(|(runtime, Briefing { assignment, contender })| {
-        let done = runtime.block_on(carry(Arc::new(assignment), contender));
+        let done = runtime.block_on(run_assignment(Arc::new(assignment), contender));
         // The thread that reads standard input may wait for a line that never comes.
         runtime.shutdown_background();
-        say(&Report::Done(done?))
+        send_report(&Report::Done(done?))
     });
     match outcome {
         Ok(()) => Exit::Pass,
         Err(error) => {
-            // Whoever is gone cannot be told.
-            let _ = say(&Report::Failed(format!("{error:#}")));
+            // The controller may already have exited.
+            let _ = send_report(&Report::Failed(format!("{error:#}")));
             terminal::error(&error);
             Exit::Environment
         }
@@ -92,7 +94,7 @@ fn prepare() -> Result<(Runtime, Briefing)> {
     Ok((runtime, briefing))
 }
 
-/// Nobody would stop an agent whose controller is dead.
+/// Kills this process when the controller dies, since nothing else would stop it.
 #[cfg(target_os = "linux")]
 fn die_with_parent() -> Result<()> {
     use nix::sys::{prctl::set_pdeathsig, signal::Signal};
@@ -104,14 +106,14 @@ fn die_with_parent() -> Result<()> {
     Ok(())
 }
 
-/// What an instance's thread says to the agent.
-enum News {
+/// A message from an instance's thread to the agent's main thread.
+enum InstanceEvent {
     Ready(Arc<Gauge>, Option<SessionTimeout>),
     Ended(Box<Ended>),
     Failed(anyhow::Error),
 }
 
-/// The agent while it works.
+/// The state of a running agent.
 struct Agent {
     assignment: Arc<Assignment>,
     wish: watch::Sender<Wish>,
@@ -123,20 +125,21 @@ struct Agent {
     cpu: CpuWindow,
 }
 
-async fn carry(assignment: Arc<Assignment>, contender: bool) -> Result<Done> {
-    // Whoever asks all processes to end asks us too, but stopping is the controller's business. The handlers stay for good.
+async fn run_assignment(assignment: Arc<Assignment>, contender: bool) -> Result<Done> {
+    // Ignore SIGINT and SIGTERM, which may be sent to all processes: the controller stops its
+    // agents. The handlers stay installed after the drop.
     for kind in [SignalKind::interrupt(), SignalKind::terminate()] {
         drop(signal(kind)?);
     }
     let mut orders = read_orders()?;
-    let (sender, mut news) = unbounded_channel();
+    let (sender, mut events) = unbounded_channel();
     let wish = watch::Sender::new(Wish::default());
     let trap = Arc::<Trap>::default();
     let rounds = watch::Sender::new(Keys::Held);
     let cues =
         contender.then(|| Cues { interests: Interests::default(), rounds: rounds.subscribe() });
     for &number in &assignment.instances {
-        let instance = Placed { number, trap: Arc::clone(&trap), cues: cues.clone() };
+        let instance = InstanceArgs { number, trap: Arc::clone(&trap), cues: cues.clone() };
         start_instance(&assignment, instance, (sender.clone(), wish.subscribe()))?;
     }
     let mut agent = Agent {
@@ -153,11 +156,11 @@ async fn carry(assignment: Arc<Assignment>, contender: bool) -> Result<Done> {
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     while agent.ended.len() < agent.assignment.instances.len() {
         tokio::select! {
-            order = orders.recv() => agent.obey(order)?,
-            Some(news) = news.recv() => agent.note(news)?,
+            order = orders.recv() => agent.handle_command(order)?,
+            Some(event) = events.recv() => agent.handle_event(event)?,
             () = agent.cpu.due() => agent.cpu.sample()?,
             _ = ticks.tick(), if agent.wish.borrow().start.is_some() => {
-                say(&Report::Progress(agent.progress()?))?;
+                send_report(&Report::Progress(agent.progress()?))?;
             }
         }
     }
@@ -166,8 +169,9 @@ async fn carry(assignment: Arc<Assignment>, contender: bool) -> Result<Done> {
 }
 
 impl Agent {
-    /// Obeys an order; `None` stands for the end of standard input, which stops everything at once.
-    fn obey(&mut self, order: Option<Result<Line>>) -> Result<()> {
+    /// Handles a command. `None` means that standard input closed, which stops everything
+    /// immediately.
+    fn handle_command(&mut self, order: Option<Result<Line>>) -> Result<()> {
         match order.transpose()? {
             Some(Line::Order(Order::Start(at))) => {
                 let window = Moment(at) + Duration::from_nanos(self.assignment.warmup_ns);
@@ -180,7 +184,7 @@ impl Agent {
                 self.trap.set(point_named(&point)?, snap);
             }
             Some(Line::Order(Order::RemoveTrap)) => self.trap.remove(),
-            Some(Line::Order(Order::TellTime)) => say(&Report::Time(wall_clock_ahead()?))?,
+            Some(Line::Order(Order::TellTime)) => send_report(&Report::Time(wall_clock_ahead()?))?,
             Some(Line::Order(Order::Stop)) => self.halt(Moment::now() + STOP_WITHIN),
             Some(Line::Cue(Cue::Race { point, token })) => {
                 self.trap.race(point_named(&point)?, &token, self.assignment.agent);
@@ -201,17 +205,17 @@ impl Agent {
         });
     }
 
-    fn note(&mut self, news: News) -> Result<()> {
-        match news {
-            News::Ready(gauge, session_timeout) => {
+    fn handle_event(&mut self, event: InstanceEvent) -> Result<()> {
+        match event {
+            InstanceEvent::Ready(gauge, session_timeout) => {
                 self.gauges.push(gauge);
                 self.session_timeout = self.session_timeout.max(session_timeout);
                 if self.gauges.len() == self.assignment.instances.len() {
-                    say(&Report::Ready)?;
+                    send_report(&Report::Ready)?;
                 }
             }
-            News::Ended(ended) => self.ended.push(*ended),
-            News::Failed(error) => return Err(error),
+            InstanceEvent::Ended(ended) => self.ended.push(*ended),
+            InstanceEvent::Failed(error) => return Err(error),
         }
         Ok(())
     }
@@ -270,14 +274,15 @@ const fn name(outcome: Outcome) -> &'static str {
     }
 }
 
-fn say(report: &Report) -> Result<()> {
+fn send_report(report: &Report) -> Result<()> {
     let mut line = serde_json::to_vec(report)?;
     line.push(b'\n');
     let mut output = std::io::stdout().lock();
     output.write_all(&line).and_then(|()| output.flush()).context("could not report")
 }
 
-/// Reads orders on a thread of their own, which may wait for ever; the channel ends with standard input.
+/// Reads commands on a separate thread, which may block forever. The channel closes with standard
+/// input.
 fn read_orders() -> Result<UnboundedReceiver<Result<Line>>> {
     let (sender, orders) = unbounded_channel();
     std::thread::Builder::new().name("orders".into()).spawn(move || {
@@ -300,55 +305,55 @@ fn point_named(name: &str) -> Result<Point> {
     known.ok_or_else(|| anyhow!("unknown injection point `{name}`"))
 }
 
-/// An instance in this process.
-struct Placed {
+/// The arguments for starting one instance in this process.
+struct InstanceArgs {
     number: u32,
     trap: Arc<Trap>,
     /// Set if the agent has a contender.
     cues: Option<Cues>,
 }
 
-/// Gives an instance a thread of its own.
+/// Starts an instance on its own thread.
 fn start_instance(
     assignment: &Arc<Assignment>,
-    instance: Placed,
-    (news, wish): (UnboundedSender<News>, watch::Receiver<Wish>),
+    instance: InstanceArgs,
+    (events, wish): (UnboundedSender<InstanceEvent>, watch::Receiver<Wish>),
 ) -> Result<()> {
     let assignment = Arc::clone(assignment);
     let number = instance.number;
     std::thread::Builder::new().name(format!("instance-{number}")).spawn(move || {
-        let life = || live(&assignment, instance, (&news, wish));
-        let last = match catch_unwind(AssertUnwindSafe(life)) {
-            Ok(Ok(ended)) => News::Ended(Box::new(ended)),
-            Ok(Err(error)) => News::Failed(error.context(format!("instance {number}"))),
-            Err(_) => News::Failed(anyhow!("instance {number} panicked")),
+        let body = || run_instance(&assignment, instance, (&events, wish));
+        let last = match catch_unwind(AssertUnwindSafe(body)) {
+            Ok(Ok(ended)) => InstanceEvent::Ended(Box::new(ended)),
+            Ok(Err(error)) => InstanceEvent::Failed(error.context(format!("instance {number}"))),
+            Err(_) => InstanceEvent::Failed(anyhow!("instance {number} panicked")),
         };
-        // The agent itself is gone only when the process ends.
-        let _ = news.send(last);
+        // The receiver is dropped only when the process exits.
+        let _ = events.send(last);
     })?;
     Ok(())
 }
 
-fn live(
+fn run_instance(
     assignment: &Assignment,
-    instance: Placed,
-    (news, wish): (&UnboundedSender<News>, watch::Receiver<Wish>),
+    instance: InstanceArgs,
+    (events, wish): (&UnboundedSender<InstanceEvent>, watch::Receiver<Wish>),
 ) -> Result<Ended> {
     let mut builder = Builder::new_current_thread();
     if assignment.load.arrivals().is_some() {
-        builder.event_interval(TURNS);
+        builder.event_interval(EVENT_INTERVAL);
     }
     let runtime = builder.enable_all().build_local(LocalOptions::default())?;
     runtime.block_on(async {
-        let Placed { number, trap, cues } = instance;
+        let InstanceArgs { number, trap, cues } = instance;
         let instance = Box::pin(Instance::open_with(assignment, number, trap, cues)).await?;
-        // The agent itself is gone only when the process ends.
-        let _ = news.send(News::Ready(instance.gauge(), instance.session_timeout()));
+        // The receiver is dropped only when the process exits.
+        let _ = events.send(InstanceEvent::Ready(instance.gauge(), instance.session_timeout()));
         Box::pin(instance.run(assignment, wish)).await
     })
 }
 
-/// What the wall clock of this process is ahead of its monotonic one, nanoseconds.
+/// The offset of this process's wall clock from its monotonic clock, in nanoseconds.
 fn wall_clock_ahead() -> Result<i64> {
     let wall = clock_gettime(ClockId::CLOCK_REALTIME).context("the wall clock cannot be read")?;
     let wall = wall.tv_sec() * 1_000_000_000 + wall.tv_nsec();

@@ -1,4 +1,4 @@
-//! The agent processes of one trial: started, kept in step, stopped, and asked how it went.
+//! Starts, synchronises and stops the agent processes of one trial, and collects their results.
 
 mod cues;
 
@@ -35,7 +35,7 @@ pub struct Agents {
     _readers: JoinSet<()>,
     race: Race,
     relay: Option<Relay>,
-    /// The rounds of other processes that were passed on.
+    /// How many contender rounds from other processes have been forwarded, by kind of keys.
     relayed: [u64; 2],
 }
 
@@ -49,23 +49,23 @@ struct Race {
     won: bool,
 }
 
-/// Something that an agent said or did.
+/// An event from an agent: a report, invalid output, or the end of its output.
 #[derive(Debug)]
 pub struct News {
     agent: usize,
-    what: What,
+    message: Output,
 }
 
 #[derive(Debug)]
-enum What {
-    Said(Report),
-    Nonsense(String),
-    HungUp,
+enum Output {
+    Parsed(Report),
+    Invalid(String),
+    Closed,
 }
 
 impl Agents {
-    /// Starts one process per assignment: `program` is the binary `lockbench`; logs go to `directory`. With `shim` each has a
-    /// wall clock of its own.
+    /// Starts one agent per assignment. `program` is the `lockbench` binary, and logs go to
+    /// `directory`. With `shim`, each agent has an adjustable wall clock.
     pub async fn spawn(
         program: &Path,
         assignments: &[Assignment],
@@ -75,7 +75,8 @@ impl Agents {
         Self::spawn_in(program, assignments, directory, shim, (&[], false)).await
     }
 
-    /// The same, with each agent in the process group of its driver, and with a `contender` if there are faults.
+    /// Like [`Agents::spawn`], but each agent joins the process group of its driver, and runs a
+    /// contender if `contender` is set.
     pub(crate) async fn spawn_in(
         program: &Path,
         assignments: &[Assignment],
@@ -98,7 +99,7 @@ impl Agents {
                 groups.get(number).copied(),
             )?;
             readers.spawn(read(number, output, sender.clone()));
-            // An agent that is gone already is noticed at the barrier.
+            // An agent that has already exited is detected at the start barrier.
             let _ = agent.tell(&Briefing { assignment: assignment.clone(), contender }).await;
             all.push(agent);
         }
@@ -110,19 +111,20 @@ impl Agents {
         Self { all, news, _readers: readers, race, relay: None, relayed: [0; 2] }
     }
 
-    /// No agents, for a controller whose load runs on other hosts. Waiting for news lasts until the deadline.
+    /// An empty pool, for a controller whose load runs on other hosts. [`Agents::news_until`] then
+    /// waits until its deadline.
     pub(crate) fn none() -> Self {
         let ((sender, news), mut readers) = (unbounded_channel(), JoinSet::new());
         readers.spawn(async move { sender.closed().await });
         Self::of(Vec::new(), news, readers)
     }
 
-    /// What the trial calls the agent that has this `number` on its host.
+    /// The trial-wide id of the agent with the local index `number`.
     pub(crate) fn id(&self, number: usize) -> u32 {
         self.all[number].assignment.agent
     }
 
-    /// Process ids of those that run.
+    /// The process ids of the running agents.
     pub fn pids(&self) -> Vec<u32> {
         self.all.iter().filter_map(|agent| agent.child.id()).collect()
     }
@@ -131,7 +133,7 @@ impl Agents {
         self.all.iter().filter_map(AgentProcess::process)
     }
 
-    /// Waits until all are ready; the error says in words who is not.
+    /// Waits until all agents are ready. The error names the one that is not.
     pub async fn ready(&mut self, within: Duration) -> Result<()> {
         let give_up = Moment::now() + within;
         while let Some(late) = self.all.iter().position(|agent| !agent.ready) {
@@ -151,26 +153,27 @@ impl Agents {
         Ok(())
     }
 
-    /// Tells all to begin at `at`.
+    /// Tells all agents to start at `at`.
     pub async fn start(&mut self, at: Moment) {
-        self.tell_all(Order::Start(at.0)).await;
+        self.broadcast(Order::Start(at.0)).await;
     }
 
-    /// Tells all to come to an end.
+    /// Tells all agents to stop.
     pub async fn stop(&mut self) {
-        self.tell_all(Order::Stop).await;
+        self.broadcast(Order::Stop).await;
     }
 
-    async fn tell_all(&mut self, order: Order) {
+    async fn broadcast(&mut self, order: Order) {
         for agent in &mut self.all {
-            // One that is gone cannot be told, and is reported as lost.
+            // An agent that has exited is reported as lost elsewhere.
             let _ = agent.tell(&order).await;
         }
     }
 
-    /// The next thing that an agent says, or `None` at `deadline` or when there is a round to relay. Nothing is lost when this is cancelled.
+    /// Waits for the next event from an agent. Returns `None` at `deadline`, or when there is a
+    /// round to relay. Cancel-safe.
     pub async fn news_until(&mut self, deadline: Moment) -> Option<News> {
-        // All readers are gone only when all agents have hung up.
+        // The channel closes only when every agent has closed its output.
         let news = timeout(deadline.since(Moment::now()), self.news.recv());
         let Some(relay) = &self.relay else { return news.await.ok().flatten() };
         tokio::select! {
@@ -179,36 +182,33 @@ impl Agents {
         }
     }
 
-    /// Takes note of what an agent said.
+    /// Updates the state of the agent that sent `news`.
     pub async fn note(&mut self, news: News) {
         let agent = &mut self.all[news.agent];
-        match news.what {
-            What::Said(Report::Ready) => agent.ready = true,
-            What::Said(Report::Progress(progress)) => agent.progress = progress,
-            What::Said(Report::Time(ahead)) => agent.times.push(ahead),
-            What::Said(Report::Done(done)) => agent.done = Some(done),
-            What::Said(Report::Failed(reason)) => agent.failed = Some(reason),
-            What::Nonsense(line) => agent.failed = Some(format!("unexpected output `{line}`")),
-            What::HungUp => agent.wait().await,
+        match news.message {
+            Output::Parsed(Report::Ready) => agent.ready = true,
+            Output::Parsed(Report::Progress(progress)) => agent.progress = progress,
+            Output::Parsed(Report::Time(ahead)) => agent.times.push(ahead),
+            Output::Parsed(Report::Done(done)) => agent.done = Some(done),
+            Output::Parsed(Report::Failed(reason)) => agent.failed = Some(reason),
+            Output::Invalid(line) => agent.failed = Some(format!("unexpected output `{line}`")),
+            Output::Closed => agent.wait().await,
         }
     }
 
-    /// How many there are, those that have ended included.
+    /// The number of agents, including those that have exited.
     pub const fn count(&self) -> usize {
         self.all.len()
     }
 
-    /// The number and process of each one that lives and is not to be killed.
+    /// The number and process of each running agent that is not scheduled to be killed.
     pub(crate) fn living(&self) -> impl Iterator<Item = (usize, Process)> {
         let living = self.all.iter().enumerate().filter(|(_, agent)| !agent.doomed);
         living.filter_map(|(number, agent)| Some((number, agent.process()?)))
     }
 
-    /// One of those that live and are not to be killed, by chance: its number and its process.
-    ///
-    /// # Errors
-    ///
-    /// When none is left.
+    /// Picks a random running agent that is not scheduled to be killed, and returns its number and
+    /// process. Fails if there is none.
     pub fn one_of_them(&self, random: &mut impl Rng) -> Result<(usize, Process)> {
         self.living().choose(random).context("no agent is left")
     }
@@ -218,69 +218,51 @@ impl Agents {
         self.all[number].workers.clone()
     }
 
-    /// Sets a trap for the callers of agent `number` at `point`.
-    ///
-    /// # Errors
-    ///
-    /// When it cannot be told.
+    /// Sets a breakpoint at `point` for the clients of agent `number`.
     pub async fn set_trap(&mut self, number: usize, point: &str, snap: Snap) -> Result<()> {
         let order = Order::SetTrap { point: point.to_owned(), snap };
         self.all[number].tell(&order).await
     }
 
-    /// Takes the trap away again.
+    /// Removes the breakpoint from agent `number`.
     pub async fn remove_trap(&mut self, number: usize) {
-        // One that is gone has no trap.
+        // The agent may have exited.
         let _ = self.all[number].tell(&Order::RemoveTrap).await;
     }
 
-    /// The wall clock of agent `number`.
-    ///
-    /// # Errors
-    ///
-    /// When it has the host's.
+    /// The adjustable wall clock of agent `number`. Fails if the agent uses the host clock.
     pub fn clock(&mut self, number: usize) -> Result<&mut WallClock> {
         self.all[number].clock.as_mut().context("the agent uses the host clock")
     }
 
-    /// Asks agent `number` for its time; the answers come in with its news.
-    ///
-    /// # Errors
-    ///
-    /// When it cannot be told.
+    /// Asks agent `number` for its wall clock offset. The reply appears in [`Agents::times`].
     pub async fn ask_for_time(&mut self, number: usize) -> Result<()> {
         self.all[number].tell(&Order::TellTime).await
     }
 
-    /// What the wall clock of agent `number` was ahead of `CLOCK_MONOTONIC`, nanoseconds, each time it was asked.
+    /// The offsets of the wall clock from `CLOCK_MONOTONIC` that agent `number` has reported, in
+    /// nanoseconds.
     pub fn times(&self, number: usize) -> &[i64] {
         &self.all[number].times
     }
 
-    /// Agent `number` is to be killed: its death will not be a loss.
+    /// Marks agent `number` as scheduled to be killed, so that its exit is not reported as a loss.
     pub fn doom(&mut self, number: usize) {
         self.all[number].doomed = true;
     }
 
-    /// It is not to be killed after all.
+    /// Undoes [`Agents::doom`].
     pub fn pardon(&mut self, number: usize) {
         self.all[number].doomed = false;
     }
 
-    /// Kills agent `number`; [`Agents::obituary`] tells when it is gone.
-    ///
-    /// # Errors
-    ///
-    /// When it is gone already.
+    /// Kills agent `number` without waiting; poll [`Agents::obituary`] for its exit. Fails if it
+    /// has already exited.
     pub fn kill(&mut self, number: usize) -> Result<()> {
         Ok(self.all[number].child.start_kill()?)
     }
 
-    /// How agent `number` ended, in words; `None` while it lives.
-    ///
-    /// # Errors
-    ///
-    /// When the system does not tell.
+    /// Describes how agent `number` exited; `None` while it is running.
     pub fn obituary(&mut self, number: usize) -> Result<Option<String>> {
         let agent = &mut self.all[number];
         let status = agent.child.try_wait()?;
@@ -291,12 +273,12 @@ impl Agents {
         Ok(status.map(in_words))
     }
 
-    /// Whether all have ended.
+    /// Whether all agents have exited.
     pub fn ended(&self) -> bool {
         self.all.iter().all(|agent| agent.ended.is_some())
     }
 
-    /// Sums over all agents so far.
+    /// The totals over all agents so far.
     pub fn progress(&self) -> Progress {
         self.all.iter().fold(Progress::default(), |sum, agent| Progress {
             granted: sum.granted + agent.progress.granted,
@@ -306,14 +288,14 @@ impl Agents {
         })
     }
 
-    /// Kills those that still run and tells how each ended.
+    /// Kills the agents that are still running, and returns the result of each agent.
     pub async fn finish(mut self) -> Vec<AgentEnd> {
         for agent in &mut self.all {
             if agent.ended.is_none() {
                 agent.kill().await;
             }
         }
-        // What they said before they ended may still be on its way.
+        // Their last reports may still be in the pipes.
         while let Ok(Some(news)) = timeout(Duration::from_millis(200), self.news.recv()).await {
             self.note(news).await;
         }
@@ -324,10 +306,10 @@ impl Agents {
 async fn read(agent: usize, output: ChildStdout, news: UnboundedSender<News>) {
     let mut lines = BufReader::new(output).lines();
     while let Ok(Some(line)) = lines.next_line().await {
-        let what = serde_json::from_str(&line)
-            .map_or_else(|_| What::Nonsense(line.chars().take(80).collect()), What::Said);
-        // Nobody listens any more only when the trial is over.
-        let _ = news.send(News { agent, what });
+        let message = serde_json::from_str(&line)
+            .map_or_else(|_| Output::Invalid(line.chars().take(80).collect()), Output::Parsed);
+        // The receiver is dropped only when the trial is over.
+        let _ = news.send(News { agent, message });
     }
-    let _ = news.send(News { agent, what: What::HungUp });
+    let _ = news.send(News { agent, message: Output::Closed });
 }

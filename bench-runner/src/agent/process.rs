@@ -1,4 +1,4 @@
-//! One agent process: started, told, waited for, and how it ended.
+//! One agent process: starting it, sending commands, and collecting its result.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -20,19 +20,18 @@ use crate::os::process::Process;
 use crate::os::wall_clock::WallClock;
 use crate::supervisor::in_words;
 
-/// How long a process may take to be gone after it said its last word, or after SIGKILL.
-const GONE_WITHIN: Duration = Duration::from_secs(2);
+/// How long a process may take to exit after closing its output, or after SIGKILL.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// One agent process: what it was given, what it has said, and how it ended.
+/// One agent process, with its assignment and everything that it has reported.
 #[derive(Debug)]
 pub(crate) struct AgentProcess {
-    /// What it was told to do.
     pub(crate) assignment: Assignment,
-    /// Histories that it was to write.
+    /// The history files that it is expected to write.
     pub(crate) histories: Vec<String>,
     /// First and last worker of each of its instances, and its contender.
     pub(crate) workers: Vec<(u32, u32)>,
-    /// It is to be killed on purpose.
+    /// Whether a fault is scheduled to kill it.
     pub(crate) doomed: bool,
     pub(crate) child: Child,
     /// The process group of its driver, which it has joined.
@@ -42,21 +41,22 @@ pub(crate) struct AgentProcess {
     pub(crate) progress: Progress,
     /// Its wall clock, if a fault may set it.
     pub(crate) clock: Option<WallClock>,
-    /// What its wall clock is ahead of `CLOCK_MONOTONIC`, each time it was asked.
+    /// The offsets of its wall clock from `CLOCK_MONOTONIC` that it has reported.
     pub(crate) times: Vec<i64>,
     pub(crate) done: Option<Done>,
     pub(crate) failed: Option<String>,
-    /// How it ended, once it has.
+    /// A description of its exit, once it has exited.
     pub(crate) ended: Option<String>,
 }
 
-/// How one agent ended.
+/// The result of one agent.
 #[derive(Debug, Clone, PartialEq, serde::Serialize, serde::Deserialize)]
 #[non_exhaustive]
 pub struct AgentEnd {
-    /// What the judge needs to know about it.
+    /// What the checkers need to know about it.
     pub facts: AgentFacts,
-    /// Operations of the schedule that fell to it, or would have if it had lived; `None` for a closed load.
+    /// The number of operations scheduled for it, including those after an early exit; `None` for
+    /// closed-loop load.
     pub scheduled: Option<u64>,
     /// Why it stopped recording, if it did.
     pub recording_stopped: Option<String>,
@@ -100,14 +100,14 @@ impl AgentProcess {
     pub(crate) async fn tell<T: serde::Serialize>(&mut self, line: &T) -> Result<()> {
         let mut line = serde_json::to_vec(line)?;
         line.push(b'\n');
-        // A stopped agent does not read; its pipe holds every line we send but a huge assignment.
-        timeout(GONE_WITHIN, self.input.write_all(&line)).await??;
+        // A paused agent does not read, but the pipe buffers everything except a huge assignment.
+        timeout(EXIT_TIMEOUT, self.input.write_all(&line)).await??;
         Ok(())
     }
 
-    /// It closed its standard output: it is about to end, or it never will.
+    /// Waits for an agent that has closed its output to exit, and kills it on timeout.
     pub(crate) async fn wait(&mut self) {
-        match timeout(GONE_WITHIN, self.child.wait()).await {
+        match timeout(EXIT_TIMEOUT, self.child.wait()).await {
             Ok(Ok(status)) => self.ended = Some(in_words(status)),
             Ok(Err(error)) => self.ended = Some(format!("cannot be waited for: {error}")),
             Err(_) => self.kill().await,
@@ -115,9 +115,9 @@ impl AgentProcess {
     }
 
     pub(crate) async fn kill(&mut self) {
-        // Fails only for one that has ended by itself; the wait below tells.
+        // Fails only if it has already exited, which the wait below detects.
         let _ = self.child.start_kill();
-        let words = match timeout(GONE_WITHIN, self.child.wait()).await {
+        let words = match timeout(EXIT_TIMEOUT, self.child.wait()).await {
             Ok(Ok(_)) if self.done.is_some() => "had to be killed after its report".to_owned(),
             Ok(Ok(_)) => "did not exit in time and was killed".to_owned(),
             Ok(Err(error)) => format!("cannot be waited for: {error}"),

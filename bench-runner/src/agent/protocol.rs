@@ -1,4 +1,5 @@
-//! The agent protocol: what the controller and an agent say to each other, as JSON lines on the agent's standard input and output.
+//! The messages between the controller and an agent: JSON lines on the agent's standard input and
+//! output.
 //!
 //! `docs/agent-protocol.md` describes it for agents written in other languages.
 
@@ -15,7 +16,8 @@ use workloads::session::trap::Snap;
 
 use crate::plan::{Clients, Load, Lock};
 
-/// The first line to an agent: what it has to do. May carry credentials, so it never goes into a file or a command line.
+/// The first line sent to an agent: the work to run. It may contain credentials, so it is never put
+/// in a file or on a command line.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Assignment {
     /// Version of the protocol: 1.
@@ -28,9 +30,10 @@ pub struct Assignment {
     pub trial: u32,
     /// Number of this agent, from 0.
     pub agent: u32,
-    /// Who asks, over all agents.
+    /// The numbers of instances and workers, over all agents.
     pub clients: Clients,
-    /// Numbers of the instances that this agent carries. Worker `w` of instance `i` is worker `i * clients.workers + w` of the trial.
+    /// The instances that this agent runs. Worker `w` of instance `i` is worker `i *
+    /// clients.workers + w` of the trial.
     pub instances: Vec<u32>,
     /// Name of the strategy.
     pub strategy: String,
@@ -40,13 +43,13 @@ pub struct Assignment {
     pub workload: String,
     /// Its option block.
     pub workload_options: Value,
-    /// When operations are due.
+    /// The load model.
     pub load: Load,
-    /// Name of the caller.
+    /// Name of the client behaviour.
     pub caller: String,
-    /// Name of the guard.
+    /// Name of the resource-side protection.
     pub guard: String,
-    /// How the lock is asked for.
+    /// The lock settings, such as the lease and the acquire timeout.
     pub lock: Lock,
     /// URL of the Redis under test, with credentials.
     pub redis: Option<String>,
@@ -56,23 +59,24 @@ pub struct Assignment {
     /// URLs of servers of other kinds under test, with credentials.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub services: BTreeMap<BackendKind, String>,
-    /// URL of the witness, with credentials.
+    /// URL of the resource store, with credentials.
     pub witness: Option<String>,
     /// A private folder for locks on this host, empty at the start and shared by the agents of the trial.
     pub folder: PathBuf,
     /// Prefix of every lock key of this trial; key `k` is `<lock_prefix>:<k>`.
     pub lock_prefix: String,
-    /// Prefix of every register key of this trial.
+    /// Prefix of every key of this trial in the resource store.
     pub register_prefix: String,
     /// Seed of every random choice, the same for all agents of a cell's trial.
     pub seed: u64,
     /// Where histories go: `history-<instance>.lbh`.
     pub directory: PathBuf,
-    /// From the start to the measured window, nanoseconds.
+    /// Length of the warm-up before the measured window, nanoseconds.
     pub warmup_ns: u64,
     /// Length of the measured window, nanoseconds.
     pub measure_ns: u64,
-    /// How long after the window operations under way may still end, nanoseconds; then they are cancelled.
+    /// How long operations in flight may continue after the window before they are cancelled,
+    /// nanoseconds.
     pub drain_ns: u64,
 }
 
@@ -124,11 +128,12 @@ pub(crate) struct Briefing {
 pub(crate) enum Keys {
     /// Those that workers of its agent hold.
     Held,
-    /// Also those that they wait for, because the holder's own agent may be unable to ask.
+    /// Also those that they wait for, because the holder's own agent may be unable to send
+    /// requests.
     Awaited,
 }
 
-/// The orders that were added after the release of [`Order`].
+/// The commands that were added after the release of [`Order`].
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Cue {
@@ -138,7 +143,7 @@ pub(crate) enum Cue {
     Contend(Keys),
 }
 
-/// Any later line to an agent.
+/// Any line sent to an agent after the first.
 #[derive(Deserialize)]
 #[serde(untagged)]
 pub(crate) enum Line {
@@ -146,24 +151,25 @@ pub(crate) enum Line {
     Cue(Cue),
 }
 
-/// A later line to an agent.
+/// A command to an agent, sent after its assignment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Order {
-    /// Begin at this point of `CLOCK_MONOTONIC`, nanoseconds.
+    /// Start at this time of `CLOCK_MONOTONIC`, nanoseconds.
     Start(u64),
-    /// The next caller that comes to this point stops or kills the whole process, once.
+    /// Set a one-shot breakpoint: the next client to reach `point` pauses or kills the whole
+    /// process.
     SetTrap {
         /// Name of the point.
         point: String,
-        /// What happens there.
+        /// Whether to pause or kill the process.
         snap: Snap,
     },
-    /// No trap stands anywhere any more.
+    /// Remove the breakpoint.
     RemoveTrap,
-    /// Say what the wall clock shows.
+    /// Report the wall clock offset.
     TellTime,
-    /// Stop: finish what is under way for at most one second, then report.
+    /// Give operations in flight up to one second to finish, then report and exit.
     Stop,
 }
 
@@ -173,32 +179,32 @@ pub enum Order {
 pub enum Report {
     /// Connected, scripts loaded, history files open.
     Ready,
-    /// Sums since the start, four times a second.
+    /// Totals since the start, sent four times a second.
     Progress(Progress),
-    /// What its wall clock is ahead of `CLOCK_MONOTONIC`, nanoseconds; each time it is asked.
+    /// The offset of its wall clock from `CLOCK_MONOTONIC`, nanoseconds. Sent on request.
     Time(i64),
-    /// Everything has ended and is on disk.
+    /// The agent has finished, and its histories are on disk.
     Done(Done),
-    /// It cannot go on; the reason in words, without secrets.
+    /// The agent cannot continue. The reason contains no secrets.
     Failed(String),
 }
 
-/// Sums since the start of the trial.
+/// Totals since the start of the trial.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Progress {
-    /// Grants.
+    /// Successful acquisitions.
     pub granted: u64,
     /// Operations that ended, whatever their outcome.
     pub finished: u64,
     /// CPU time of the agent process so far, microseconds.
     pub cpu_us: u64,
-    /// The longest timeout of its sessions, for a lock that lives by them. It is told here and not at the end because it
-    /// matters most where an agent does not live to tell its end.
+    /// The longest session timeout, for a session-based lock. It is not left to the final report,
+    /// because it matters most when the agent is killed before sending that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub session_timeout: Option<SessionTimeout>,
 }
 
-/// What an agent says last.
+/// The final report of an agent.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Done {
     /// Files written, relative to the directory.
@@ -210,21 +216,22 @@ pub struct Done {
     /// The same for each second of the window; the last may be shorter.
     #[serde(default)]
     pub cpu_per_second_us: Option<Vec<u64>>,
-    /// Errors of locks and registers by class.
+    /// Errors of the lock and of the resource store, by class.
     pub errors: BTreeMap<String, u64>,
     /// Failed requests with their reasons, including background and per-node requests.
     #[serde(default)]
     pub request_errors: RequestErrors,
-    /// Scripts loaded again.
+    /// How often a script had to be reloaded.
     pub scripts_reloaded: u64,
     /// Requests of its locks to Redis or PostgreSQL, in the whole trial.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requests: Option<u64>,
-    /// What woke callers before they were granted a lock.
+    /// What woke waiters before they acquired a lock.
     #[serde(default)]
     pub wake_ups: WakeUps,
     /// Why recording stopped early, if it did (disk full).
     pub recording_stopped: Option<String>,
-    /// Operations of the schedule within the window that fell to this agent; `None` for a closed load.
+    /// The number of operations scheduled for this agent within the window; `None` for closed-loop
+    /// load.
     pub scheduled: Option<u64>,
 }

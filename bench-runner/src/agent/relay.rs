@@ -1,4 +1,5 @@
-//! What the nemeses of a distributed trial tell each other: when contenders should ask, and whose client reached a point first.
+//! Messages between the nemeses of a distributed trial: when to run contender rounds, and whose
+//! client reached an injection point first.
 //!
 //! The controller polls each host. All numbers only grow during a trial, so a repeated or lost message does no harm.
 
@@ -9,7 +10,8 @@ use tokio::sync::watch;
 
 use crate::agent::protocol::Keys;
 
-/// What one process has to say. A *turn* is the number of an injection that waits for a point, from 1.
+/// The outgoing state of one process. A *turn* is the number of an injection that waits for a
+/// point, from 1.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Outbox {
     /// The contender rounds that it asked for, by [`Keys`].
@@ -40,7 +42,7 @@ impl Relay {
         self.0.1.send_replace(Outbox::default());
     }
 
-    /// Delivers `inbox`, and returns what there is to say.
+    /// Delivers `inbox`, and returns the current outbox.
     pub(crate) fn exchange(&self, inbox: Inbox) -> Outbox {
         self.0.0.send_if_modified(|known| std::mem::replace(known, inbox) != inbox);
         self.outbox()

@@ -1,4 +1,4 @@
-//! Callers who did not get what they wanted, went away, and will come back.
+//! The retries of denied clients, waiting for their back-off to end.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -9,33 +9,33 @@ use workloads::timer::Timer;
 
 use crate::agent::driver::queue::Due;
 
-/// Those of one instance, on its thread.
+/// The pending retries of one instance. Used only on its thread.
 #[derive(Debug, Default)]
 pub struct Comebacks {
-    /// By the moment and the arrival, which no two share.
-    away: RefCell<BTreeMap<(u64, u64), Due>>,
-    left: Notify,
+    /// Keyed by scheduled start and arrival number, which together are unique.
+    pending: RefCell<BTreeMap<(u64, u64), Due>>,
+    added: Notify,
 }
 
 impl Comebacks {
-    /// Lets a caller go until `due` is due.
+    /// Schedules a retry at `due.intended`.
     pub fn add(&self, due: Due) {
-        self.away.borrow_mut().insert((due.intended, due.arrival), due);
-        self.left.notify_one();
+        self.pending.borrow_mut().insert((due.intended, due.arrival), due);
+        self.added.notify_one();
     }
 
-    /// Waits for whoever comes back first.
+    /// Waits until the earliest retry is due, and returns it.
     pub async fn next(&self, timer: &Timer) -> Due {
         loop {
-            let first = self.away.borrow().first_key_value().map(|(_, due)| *due);
+            let first = self.pending.borrow().first_key_value().map(|(_, due)| *due);
             match first {
-                None => self.left.notified().await,
+                None => self.added.notified().await,
                 Some(due) if Moment::now() < Moment(due.intended) => tokio::select! {
                     () = timer.sleep_until(Moment(due.intended)) => {}
-                    () = self.left.notified() => {}
+                    () = self.added.notified() => {}
                 },
                 Some(due) => {
-                    self.away.borrow_mut().pop_first();
+                    self.pending.borrow_mut().pop_first();
                     return due;
                 }
             }
@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(flavor = "current_thread")]
-    async fn they_come_back_when_they_said_and_not_in_the_order_of_leaving() {
+    async fn retries_are_ordered_by_scheduled_start() {
         let (comebacks, timer) = (Comebacks::default(), Timer::new().expect("a timer"));
         let now = Moment::now();
         let leave = |arrival, millis| {

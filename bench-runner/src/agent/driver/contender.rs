@@ -1,7 +1,8 @@
 //! An extra client that tries the locks in use when a fault may have freed them.
 //!
-//! Waiters often sleep until they are notified, so without it nobody would notice that a lock was lost. It runs the workload's
-//! own operation with an acquire timeout of zero, and is recorded and checked like a worker.
+//! Waiters often sleep until they are notified, so without it a lost lock would go undetected. It
+//! runs the workload's own operation with an acquire timeout of zero, and is recorded and checked
+//! like a worker.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -27,9 +28,9 @@ use crate::agent::protocol::{Assignment, Keys};
 
 /// The pauses before the attempts of a round, in milliseconds. A client may need a while to reconnect.
 const PAUSES_MS: [u64; 9] = [0, 5, 20, 50, 100, 200, 400, 800, 1_600];
-/// After so many attempts without an error, only holds that predate the round are tried.
+/// After this many attempts without an error, only holds that predate the round are tried.
 const ATTEMPTS: usize = 3;
-/// The most held keys of an attempt, and the most awaited ones.
+/// The limit on held keys per attempt, and separately on awaited keys.
 const KEYS_MAX: usize = 4;
 
 /// What connects a contender to the rest of its agent.
@@ -51,14 +52,15 @@ pub(super) struct Contender {
 }
 
 impl Contender {
-    /// Connects as an application instance of its own: a lock may reject a client of the holder's instance without a request.
+    /// Connects as a separate application instance, because a lock may reject a client of the
+    /// holder's instance locally, without a request.
     pub(super) async fn open(
         assignment: &Assignment,
         strategy: &dyn Strategy,
         around: &Surroundings,
         cues: Cues,
     ) -> Result<(Self, Box<dyn LockInstance>)> {
-        // No fault is aimed at its points.
+        // Faults are never injected at the contender's injection points.
         let probe = Rc::new(Listener::new(Rc::clone(&around.recorder), Arc::default()));
         let setup = setup(assignment, assignment.clients.instances + assignment.agent);
         let lock = strategy.open(&InstanceSetup { workers: 1, ..setup }, probe.clone()).await?;
@@ -68,7 +70,8 @@ impl Contender {
         Ok((Self { number, slot, session, cues, begun: 0 }, lock))
     }
 
-    /// Runs the rounds that are asked for, until the shift closes. A new round replaces the rest of the current one.
+    /// Runs the requested rounds until the instance stops. A new round replaces the rest of the
+    /// current one.
     pub(super) async fn run(mut self, shift: Rc<Shift>) {
         let mut round = None::<Round>;
         loop {
@@ -89,7 +92,7 @@ impl Contender {
         }
     }
 
-    /// Tries each key once. An acquisition ends the round, so that it takes little from the workers.
+    /// Tries each key once. An acquisition ends the round, to limit interference with the workers.
     async fn attempt(&mut self, mut round: Round, shift: &Shift) -> Option<Round> {
         let mut failed = false;
         for key in round.choose(self.cues.interests.current()) {

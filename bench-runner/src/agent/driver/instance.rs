@@ -1,4 +1,4 @@
-//! One application instance: its connections, its workers, its history, on one thread.
+//! One application instance: its connections, workers and history, all on one thread.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -39,27 +39,27 @@ use crate::plan::load::Load;
 use crate::plan::session_length::granted;
 
 /// How long an instance may take to close its connections.
-const CLOSE: Duration = Duration::from_millis(500);
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// What the agent's controller wants; only ever grows.
+/// The start and stop times that the controller has requested. Once set, they are never cleared.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Wish {
-    /// When to begin, once known.
+    /// When to start, once known.
     pub start: Option<Moment>,
-    /// When operations under way are cancelled, once it is to stop; nothing new begins from then on.
+    /// When to cancel operations in flight. No new operation starts once this is set.
     pub halt: Option<Moment>,
 }
 
-/// What an instance says when all has ended.
+/// The final report of an instance.
 #[derive(Debug, Clone, Default)]
 pub struct Ended {
-    /// Name of its history, within the directory.
+    /// The name of its history file, relative to the trial directory.
     pub history: String,
-    /// Its sums.
+    /// Its totals.
     pub tally: Tally,
     /// Why recording stopped early, if it did.
     pub recording_stopped: Option<String>,
-    /// Operations of the schedule within the window; `None` for a closed load.
+    /// The number of operations scheduled within the window; `None` for closed-loop load.
     pub scheduled: Option<u64>,
 }
 
@@ -67,7 +67,7 @@ pub struct Ended {
 pub struct Instance {
     number: u32,
     history: String,
-    /// Its own, and that of the contender.
+    /// The lock connections of the instance and of its contender, if any.
     locks: Vec<Box<dyn LockInstance>>,
     sessions: Vec<Session>,
     contender: Option<Contender>,
@@ -79,16 +79,14 @@ pub struct Instance {
 }
 
 impl Instance {
-    /// Opens its history and connects it and all its workers.
-    ///
-    /// # Errors
-    ///
-    /// In words, without secrets: who cannot be reached, what cannot be written.
+    /// Opens the history file and connects the instance and all its workers. Errors contain no
+    /// secrets.
     pub async fn open(assignment: &Assignment, number: u32, trap: Arc<Trap>) -> Result<Self> {
         Self::open_with(assignment, number, trap, None).await
     }
 
-    /// The same in an agent that may have a contender, which then runs in its first instance.
+    /// Like [`Instance::open`], for an agent that may have a contender. That runs in the agent's
+    /// first instance.
     pub(crate) async fn open_with(
         assignment: &Assignment,
         number: u32,
@@ -127,8 +125,8 @@ impl Instance {
                 locks.push(lock);
             }
         }
-        // A driver has its own limits.
-        let close_timeout = strategy.driver().map_or(CLOSE, |_| Duration::MAX);
+        // A driver has its own timeouts.
+        let close_timeout = strategy.driver().map_or(CLOSE_TIMEOUT, |_| Duration::MAX);
         Ok(Self {
             number,
             history,
@@ -143,21 +141,21 @@ impl Instance {
         })
     }
 
-    /// The timeout of its sessions, for a lock that lives by them.
+    /// The session timeout, for a session-based lock.
     pub const fn session_timeout(&self) -> Option<SessionTimeout> {
         self.session_timeout
     }
 
-    /// Its sums, for other threads.
+    /// Its running totals, readable from other threads.
     pub fn gauge(&self) -> Arc<Gauge> {
         self.recorder.gauge()
     }
 
-    /// Carries its part of the load and ends. Must run where tasks stay on their thread.
+    /// Generates this instance's share of the load, then closes it. Must run on a runtime that
+    /// supports `spawn_local`.
     ///
-    /// # Errors
-    ///
-    /// When a timer cannot be made; a worker that panics is counted as an error of class `panic`.
+    /// Fails if a timer cannot be created. A worker that panics is counted as an error of class
+    /// `panic`.
     pub async fn run(
         self,
         assignment: &Assignment,
@@ -167,7 +165,7 @@ impl Instance {
             self;
         let connecting = strategies::requests::sent();
         let mut scheduled = assignment.load.arrivals().map(|_| 0);
-        if let Some(start) = begun(&mut wish).await {
+        if let Some(start) = wait_for_start(&mut wish).await {
             let plan = Timetable::of(assignment, start);
             let workers = assignment.clients.workers;
             let shift = Rc::new(Shift {
@@ -185,13 +183,13 @@ impl Instance {
                 comebacks: Comebacks::default(),
                 unasked: Cell::new(0),
             });
-            let crew = Crew { assignment, number, shift, recorder: Rc::clone(&recorder) };
-            let counted = crew.work((sessions, contender), plan, wish).await?;
-            // What callers did on top of the schedule was to be carried out just as well.
-            let counted = counted + crew.shift.unasked.get();
+            let pool = WorkerPool { assignment, number, shift, recorder: Rc::clone(&recorder) };
+            let counted = pool.work((sessions, contender), plan, wish).await?;
+            // Retries and duplicate submissions also count as offered load.
+            let counted = counted + pool.shift.unasked.get();
             scheduled = scheduled.map(|_: u64| counted);
         }
-        // The lock's own leases end what a hung connection leaves behind.
+        // If closing hangs, any remaining locks expire with their leases.
         let closing = locks.into_iter().map(|lock| timeout(self.close_timeout, lock.close()));
         for error in join_all(closing).await.into_iter().flatten().filter_map(Result::err) {
             recorder.error(error.class());
@@ -204,22 +202,22 @@ impl Instance {
     }
 }
 
-/// Waits for the start; `None` if it is told to stop first.
-async fn begun(wish: &mut watch::Receiver<Wish>) -> Option<Moment> {
-    // The sender goes away only together with the agent.
+/// Waits for the start time; `None` if a stop is requested first.
+async fn wait_for_start(wish: &mut watch::Receiver<Wish>) -> Option<Moment> {
+    // The sender lives as long as the agent.
     let wish = wish.wait_for(|wish| wish.start.is_some() || wish.halt.is_some()).await.ok()?;
     if wish.halt.is_some() { None } else { wish.start }
 }
 
-/// The moments of a trial.
+/// The phase boundaries of a trial.
 #[derive(Debug, Clone, Copy)]
 struct Timetable {
     start: Moment,
-    /// The measured window begins.
+    /// The start of the measured window.
     window: Moment,
-    /// The measured window ends.
+    /// The end of the measured window.
     end: Moment,
-    /// What is still under way is cancelled.
+    /// When operations still in flight are cancelled.
     drained: Moment,
 }
 
@@ -232,16 +230,16 @@ impl Timetable {
     }
 }
 
-/// The workers of an instance while they work.
-struct Crew<'a> {
+/// Runs the workers of an instance.
+struct WorkerPool<'a> {
     assignment: &'a Assignment,
     number: u32,
     shift: Rc<Shift>,
     recorder: Rc<Recorder>,
 }
 
-impl Crew<'_> {
-    /// Works until everything has ended; how many operations were due within the window.
+impl WorkerPool<'_> {
+    /// Runs the load to completion. Returns the number of operations scheduled within the window.
     async fn work(
         &self,
         (sessions, contender): (Vec<Session>, Option<Contender>),
@@ -249,26 +247,26 @@ impl Crew<'_> {
         wish: watch::Receiver<Wish>,
     ) -> Result<u64> {
         let queue = Rc::new(Queue::new(CAPACITY));
-        let workers = self.hire(sessions, &queue);
-        let (mut aside, mut contending) = (JoinSet::new(), JoinSet::new());
+        let workers = self.spawn_workers(sessions, &queue);
+        let (mut background, mut contending) = (JoinSet::new(), JoinSet::new());
         if let Some(contender) = contender {
             contending.spawn_local(contender.run(Rc::clone(&self.shift)));
         }
-        aside.spawn_local(tick(Rc::clone(&self.shift), Rc::clone(&self.recorder)));
-        aside.spawn_local(control(Rc::clone(&self.shift), plan.drained, wish));
-        let mut turned_away = self.turned_away();
+        background.spawn_local(tick(Rc::clone(&self.shift), Rc::clone(&self.recorder)));
+        background.spawn_local(control(Rc::clone(&self.shift), plan.drained, wish));
+        let mut record_rejected = self.record_rejected();
         let mut counted = 0;
         if let Some(mut schedule) = Schedule::of(self.assignment, self.number) {
             let mut count = |due| counted += u64::from(plan.start.0 + due >= plan.window.0);
             let counting = schedule.by_ref().inspect(|arrival| count(arrival.due));
             let alarm = Alarm::new()?;
-            aside.spawn_local(worker::readmit(Rc::clone(&self.shift), Rc::clone(&queue)));
+            background.spawn_local(worker::readmit(Rc::clone(&self.shift), Rc::clone(&queue)));
             let span = (plan.start, plan.end);
             tokio::select! {
-                paced = pace(counting, span, &alarm, &queue, &mut turned_away) => paced?,
+                paced = pace(counting, span, &alarm, &queue, &mut record_rejected) => paced?,
                 () = self.shift.closing.wait(self.assignment.clients.workers) => queue.close(),
             }
-            // A pacer that fell behind is cut off with arrivals left. They were offered all the same.
+            // A pacer that fell behind is stopped with arrivals left. They still count as offered.
             let elapsed = Moment::now().0.saturating_sub(plan.start.0);
             // The limit keeps an absurd rate from delaying the end of the agent.
             let left = schedule.take(20_000_000).map(|arrival| arrival.due);
@@ -278,9 +276,9 @@ impl Crew<'_> {
         self.shift.closing.raise();
         self.join(contending).await;
         while let Some(due) = queue.pop().or_else(|| self.shift.doubles.pop()) {
-            turned_away(due);
+            record_rejected(due);
         }
-        drop(aside);
+        drop(background);
         Ok(counted)
     }
 
@@ -292,7 +290,7 @@ impl Crew<'_> {
         }
     }
 
-    fn hire(&self, sessions: Vec<Session>, queue: &Rc<Queue>) -> JoinSet<()> {
+    fn spawn_workers(&self, sessions: Vec<Session>, queue: &Rc<Queue>) -> JoinSet<()> {
         let mut workers = JoinSet::new();
         let first = first(self.assignment, self.number);
         for (slot, session) in (0..).zip(sessions) {
@@ -310,17 +308,18 @@ impl Crew<'_> {
         workers
     }
 
-    /// Records operations that no worker takes. They stand under a number of the instance's own after those of all
-    /// workers, because a worker's own number may be busy with another operation.
-    fn turned_away(&self) -> impl FnMut(Due) + '_ {
-        let nobody = self.assignment.clients.total() + self.number;
+    /// Returns a function that records an operation that no worker took as cancelled. It uses an
+    /// extra worker number per instance, after those of all real workers, because a real worker's
+    /// number may be in use by another operation.
+    fn record_rejected(&self) -> impl FnMut(Due) + '_ {
+        let extra_worker = self.assignment.clients.total() + self.number;
         let mut sequence = 0;
         move |due| {
             let op = Op {
-                id: OpId::new(nobody, sequence),
+                id: OpId::new(extra_worker, sequence),
                 arrival: due.arrival,
                 attempt: due.attempt,
-                key: self.shift.keys.pick(due.arrival, nobody),
+                key: self.shift.keys.pick(due.arrival, extra_worker),
                 intended: due.intended,
                 released: due.released,
                 taken: Moment::now().0,
@@ -331,7 +330,7 @@ impl Crew<'_> {
     }
 }
 
-/// Drives the timer. Without it nobody would wake any more, so everything ends if it fails.
+/// Drives the timer. If that fails, no sleeping worker would wake, so the instance stops.
 async fn tick(shift: Rc<Shift>, recorder: Rc<Recorder>) {
     if Rc::clone(&shift.timer).drive().await.is_err() {
         recorder.error("timer");
@@ -340,7 +339,7 @@ async fn tick(shift: Rc<Shift>, recorder: Rc<Recorder>) {
     }
 }
 
-/// Cancels what is under way when the time is up, or earlier when the controller says so.
+/// Cancels operations in flight at the drain deadline, or earlier at the controller's request.
 async fn control(shift: Rc<Shift>, drained: Moment, mut wish: watch::Receiver<Wish>) {
     let halted = tokio::select! {
         () = shift.timer.sleep_until(drained) => None,
@@ -348,7 +347,7 @@ async fn control(shift: Rc<Shift>, drained: Moment, mut wish: watch::Receiver<Wi
     };
     shift.closing.raise();
     let mut deadline = halted.unwrap_or(drained);
-    // A later wish may be more impatient.
+    // A later stop request may bring the deadline forward.
     while Moment::now() < deadline {
         tokio::select! {
             () = shift.timer.sleep_until(deadline) => {}

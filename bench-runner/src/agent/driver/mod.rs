@@ -1,5 +1,4 @@
-//! Carries the load of an agent: when operations are due, who takes them, and one instance from its connections to
-//! its last recorded event.
+//! The load loop of an agent: the arrival schedule, the workers, and the life cycle of an instance.
 
 pub mod comebacks;
 pub(crate) mod contender;

@@ -1,4 +1,5 @@
-//! Lets operations go when they are due: never early, never left out, however late.
+//! Dispatches operations at their scheduled start. None is early, and none is skipped, however
+//! late.
 
 use std::io;
 
@@ -9,21 +10,20 @@ use workloads::timer::Alarm;
 use crate::agent::driver::queue::{Due, Queue};
 use crate::agent::driver::schedule::Arrival;
 
-/// After so many overdue operations in a row the workers get their turn.
+/// Yield to the workers after this many consecutive overdue operations.
 const BURST: u32 = 64;
 
-/// Lets each arrival of `schedule` go into `queue` when it is due, counted from `start`; hands what finds no room to
-/// `turned_away`. Closes the queue at `end`: until then callers may come back.
+/// Pushes each arrival of `schedule` onto `queue` at its offset from `start`, or passes it to
+/// `rejected` if the queue is full.
 ///
-/// # Errors
-///
-/// When the kernel refuses a timer.
+/// Keeps the queue open until `end`, because retries may still arrive. Fails if the kernel timer
+/// does.
 pub async fn pace(
     schedule: impl Iterator<Item = Arrival>,
     (start, end): (Moment, Moment),
     alarm: &Alarm,
     queue: &Queue,
-    mut turned_away: impl FnMut(Due),
+    mut rejected: impl FnMut(Due),
 ) -> io::Result<()> {
     let mut burst = 0;
     for arrival in schedule {
@@ -45,7 +45,7 @@ pub async fn pace(
             released: now.0,
         };
         if let Err(due) = queue.push(due) {
-            turned_away(due);
+            rejected(due);
         }
     }
     alarm.until(end).await?;

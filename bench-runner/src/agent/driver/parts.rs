@@ -1,4 +1,4 @@
-//! The parts of an instance, from its assignment.
+//! Builds the parts of an instance from its assignment.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 

@@ -1,4 +1,4 @@
-//! The operations of an instance that are due and not yet taken: one queue, first in, first out.
+//! The FIFO queue of an instance's operations that are due and waiting for a worker.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -6,58 +6,55 @@ use std::collections::VecDeque;
 use tokio::sync::Notify;
 use workloads::op::Attempt;
 
-/// An operation that the pacer has let go.
+/// An operation that the pacer has dispatched.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Due {
     /// Number of its arrival.
     pub arrival: u64,
-    /// Which of the tries of its caller it is.
+    /// Whether it is a first attempt, a retry or a duplicate submission.
     pub attempt: Attempt,
-    /// When it was due, nanoseconds of the run clock.
+    /// Its scheduled start, in nanoseconds of the run clock.
     pub intended: u64,
-    /// When the pacer let it go, nanoseconds of the run clock.
+    /// When the pacer dispatched it, in nanoseconds of the run clock.
     pub released: u64,
 }
 
 /// How many operations may wait at an instance: 32 MiB.
 pub const CAPACITY: usize = 1 << 20;
 
-/// One per instance, on its thread.
+/// The operation queue of one instance. Used only on its thread.
 #[derive(Debug)]
 pub struct Queue {
     waiting: RefCell<VecDeque<Due>>,
     capacity: usize,
     closed: Cell<bool>,
-    come: Notify,
+    changed: Notify,
 }
 
 impl Queue {
-    /// A queue for so many operations.
+    /// Creates a queue that holds up to `capacity` operations.
     pub fn new(capacity: usize) -> Self {
         Self {
             waiting: RefCell::default(),
             capacity,
             closed: Cell::new(false),
-            come: Notify::new(),
+            changed: Notify::new(),
         }
     }
 
-    /// Appends `due` and wakes the worker that has been idle longest.
-    ///
-    /// # Errors
-    ///
-    /// Hands `due` back when the queue is full.
+    /// Appends `due` and wakes the worker that has been idle longest. Returns `due` as the error if
+    /// the queue is full.
     pub fn push(&self, due: Due) -> Result<(), Due> {
         let mut waiting = self.waiting.borrow_mut();
         if waiting.len() >= self.capacity {
             return Err(due);
         }
         waiting.push_back(due);
-        self.come.notify_one();
+        self.changed.notify_one();
         Ok(())
     }
 
-    /// The operation that has waited longest; waits for one, and is `None` when the queue is closed and empty.
+    /// Waits for an operation and removes the oldest; `None` once the queue is closed and empty.
     pub async fn take(&self) -> Option<Due> {
         loop {
             if let Some(due) = self.pop() {
@@ -66,19 +63,19 @@ impl Queue {
             if self.closed.get() {
                 return None;
             }
-            self.come.notified().await;
+            self.changed.notified().await;
         }
     }
 
-    /// The operation that has waited longest, if any.
+    /// Removes the oldest operation, if any.
     pub fn pop(&self) -> Option<Due> {
         self.waiting.borrow_mut().pop_front()
     }
 
-    /// Nothing more will come.
+    /// Closes the queue and wakes all idle workers.
     pub fn close(&self) {
         self.closed.set(true);
-        self.come.notify_waiters();
+        self.changed.notify_waiters();
     }
 }
 
@@ -104,14 +101,14 @@ mod tests {
     }
 
     #[test]
-    fn a_full_queue_hands_back() {
+    fn full_queue_rejects_a_push() {
         let queue = Queue::new(1);
         assert_eq!(queue.push(due(0)), Ok(()));
         assert_eq!(queue.push(due(1)), Err(due(1)));
     }
 
     #[tokio::test(flavor = "current_thread")]
-    async fn every_idle_worker_gets_one_or_learns_of_the_end() {
+    async fn every_idle_worker_gets_an_operation_or_sees_the_close() {
         let queue = Rc::new(Queue::new(8));
         let set = tokio::task::LocalSet::new();
         let mut workers = tokio::task::JoinSet::new();

@@ -1,4 +1,4 @@
-//! One worker: takes one operation after the other and carries each out.
+//! A worker: a sequential client that runs one operation at a time.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -18,36 +18,37 @@ use crate::agent::driver::comebacks::Comebacks;
 use crate::agent::driver::queue::{Due, Queue};
 use crate::agent::driver::schedule::thinking::Thinking;
 
-/// What all workers of an instance share.
+/// The state shared by all workers of an instance.
 pub struct Shift {
-    /// What they do.
+    /// The workload that they run.
     pub workload: Box<dyn Workload>,
-    /// Which keys they ask for.
+    /// Chooses the lock key of each operation.
     pub keys: KeyPicker,
-    /// No operation begins any more.
+    /// Raised when no new operation may start.
     pub closing: Stop,
-    /// Operations under way are cancelled.
+    /// Raised to cancel operations in flight.
     pub cancel: Stop,
-    /// What they sleep on.
+    /// The timer for all sleeps.
     pub timer: Rc<Timer>,
-    /// When they begin.
+    /// When the workers start.
     pub start: Moment,
-    /// The measured window begins.
+    /// The start of the measured window.
     pub window: Moment,
-    /// Operations that are due then or later are not begun.
+    /// The end of the measured window. Operations scheduled at or after it do not start.
     pub end: Moment,
     /// Seed of the trial.
     pub seed: u64,
-    /// Orders that are submitted a second time, until somebody takes them.
+    /// Duplicate submissions that are waiting for a worker.
     pub doubles: Queue,
-    /// Callers under a schedule who were denied and will come back.
+    /// The pending retries of denied clients, under open-loop load.
     pub comebacks: Comebacks,
-    /// Operations within the window that no load asked for: those of callers who came back or submitted twice.
+    /// The number of retries and duplicate submissions within the window, which are not part of the
+    /// schedule.
     pub unasked: Cell<u64>,
 }
 
 impl Shift {
-    /// Counts an operation that is due at `due` though no load asked for it.
+    /// Counts a retry or duplicate submission if `due` is within the window.
     fn unasked(&self, due: Moment) {
         if due >= self.window && due < self.end {
             self.unasked.set(self.unasked.get() + 1);
@@ -61,13 +62,13 @@ pub struct Worker {
     pub number: u32,
     /// Its number in its instance.
     pub slot: u32,
-    /// Its caller.
+    /// The session through which it uses the lock.
     pub session: Session,
     /// How many operations it has begun.
     pub begun: u64,
 }
 
-/// Begins the next operation when the last has ended and the worker has thought.
+/// Runs closed-loop load: each operation starts after the previous one and the think time.
 pub async fn closed(mut worker: Worker, shift: Rc<Shift>, mut thinking: Thinking) {
     let mut due = shift.start;
     loop {
@@ -75,31 +76,35 @@ pub async fn closed(mut worker: Worker, shift: Rc<Shift>, mut thinking: Thinking
             return;
         }
         let Some(Moment(taken)) = wait(&shift, worker.slot, due).await else { return };
-        // Without a pause there is nobody whose lateness could be told from the worker's own.
+        // Without think time, there is no scheduled start that the worker could be late for.
         let intended = if thinking.is_none() { taken } else { due.0 };
         let arrival = OpId::new(worker.number, worker.begun).0;
         let first = Due { arrival, attempt: Attempt::First, intended, released: taken };
-        insist(&mut worker, &shift, first).await;
+        run_with_retries(&mut worker, &shift, first).await;
         if shift.workload.doubles(arrival, shift.seed) && !shift.closing.raised() {
             let Moment(taken) = Moment::now();
             let attempt = Attempt::Double;
-            insist(&mut worker, &shift, Due { arrival, attempt, intended: taken, released: taken })
-                .await;
+            run_with_retries(
+                &mut worker,
+                &shift,
+                Due { arrival, attempt, intended: taken, released: taken },
+            )
+            .await;
         }
         due = Moment::now() + thinking.time();
     }
 }
 
-/// Carries out an operation, and those that follow it because the caller does not give up.
-async fn insist(worker: &mut Worker, shift: &Shift, mut due: Due) {
-    while let Some(again) = carry_out(worker, shift, due, due.released).await {
+/// Runs an operation and its retries.
+async fn run_with_retries(worker: &mut Worker, shift: &Shift, mut due: Due) {
+    while let Some(again) = run_once(worker, shift, due, due.released).await {
         let comes = Moment(again.intended);
         let Some(Moment(released)) = wait(shift, worker.slot, comes).await else { return };
         due = Due { released, ..again };
     }
 }
 
-/// Waits until `due`, and tells what time it is then; `None` if the worker has to stop.
+/// Sleeps until `due` and returns the current time; `None` if the worker has to stop.
 async fn wait(shift: &Shift, slot: u32, due: Moment) -> Option<Moment> {
     let mut now = Moment::now();
     if now < due {
@@ -113,7 +118,7 @@ async fn wait(shift: &Shift, slot: u32, due: Moment) -> Option<Moment> {
     (!shift.closing.raised()).then_some(now)
 }
 
-/// Takes operations from `queue` until it is closed and empty.
+/// Runs open-loop load: takes operations from `queue` until it is closed and empty.
 pub async fn open(mut worker: Worker, shift: Rc<Shift>, queue: Rc<Queue>) {
     loop {
         let due = tokio::select! {
@@ -127,30 +132,30 @@ pub async fn open(mut worker: Worker, shift: Rc<Shift>, queue: Rc<Queue>) {
         if due.attempt == Attempt::First && shift.workload.doubles(due.arrival, shift.seed) {
             let attempt = Attempt::Double;
             let again = Due { attempt, intended: taken.0, released: taken.0, ..due };
-            // A crowd that finds no room has clicked once only.
+            // If the queue is full, the duplicate is dropped.
             if shift.doubles.push(again).is_ok() {
                 shift.unasked(taken);
             }
         }
-        if let Some(again) = carry_out(&mut worker, &shift, due, taken.0).await {
+        if let Some(again) = run_once(&mut worker, &shift, due, taken.0).await {
             shift.comebacks.add(again);
         }
     }
 }
 
-/// Lets callers who come back into `queue`, each when its pause is over.
+/// Moves each retry into `queue` when its back-off ends.
 pub async fn readmit(shift: Rc<Shift>, queue: Rc<Queue>) {
     loop {
         let due = shift.comebacks.next(&shift.timer).await;
-        // Who finds no room goes away for good.
+        // If the queue is full, the retry is dropped.
         if queue.push(Due { released: Moment::now().0, ..due }).is_ok() {
             shift.unasked(Moment(due.intended));
         }
     }
 }
 
-/// Carries out the operation `due`; the next one of its caller, if that comes back.
-async fn carry_out(worker: &mut Worker, shift: &Shift, due: Due, taken: u64) -> Option<Due> {
+/// Runs the operation `due`, and returns its retry, if any.
+async fn run_once(worker: &mut Worker, shift: &Shift, due: Due, taken: u64) -> Option<Due> {
     let op = Op {
         id: OpId::new(worker.number, worker.begun),
         arrival: due.arrival,
@@ -163,12 +168,12 @@ async fn carry_out(worker: &mut Worker, shift: &Shift, due: Due, taken: u64) -> 
     worker.begun += 1;
     let cancel = Cancel { stop: &shift.cancel, slot: worker.slot };
     let outcome = perform(&*shift.workload, &op, &mut worker.session, cancel).await;
-    // Others get their turn now and then, should the lock itself never wait.
+    // Yield occasionally, in case the lock itself never does.
     consume_budget().await;
     again(shift, &op, outcome)
 }
 
-/// What the caller of `op` does next; `None` if it goes away for good, or there is no time left.
+/// The retry of `op`; `None` if the client gives up or the window would end first.
 fn again(shift: &Shift, op: &Op, outcome: Outcome) -> Option<Due> {
     let pause = shift.workload.again(op, outcome)?;
     let due = Moment::now() + pause;

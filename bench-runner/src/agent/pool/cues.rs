@@ -1,4 +1,5 @@
-//! Orders that time a fault and its contenders across all agents: the race to a point, and rounds of acquires.
+//! Commands that time a fault across all agents: the race to an injection point, and the
+//! contenders' rounds of acquires.
 
 use std::fs;
 use std::time::Duration;
@@ -18,12 +19,12 @@ use crate::os::process::Process;
 const STOPS_WITHIN: Duration = Duration::from_secs(2);
 
 impl Agents {
-    /// Connects them to the other processes of a distributed trial.
+    /// Connects the pool to the other processes of a distributed trial.
     pub(crate) fn with_relay(self, relay: Relay) -> Self {
         Self { relay: Some(relay), ..self }
     }
 
-    /// Makes every contender ask for `keys`, except those of the `spared` workers.
+    /// Makes every contender try to acquire `keys`, except in the agent of the `spared` workers.
     pub(crate) async fn contend(&mut self, keys: Keys, spared: &[(u32, u32)]) {
         if let Some(relay) = &self.relay {
             relay.ask_for_round(keys);
@@ -91,7 +92,7 @@ impl Agents {
         self.race.won || self.race_is_lost()
     }
 
-    /// Removes the trap, and resumes the agent that stopped in it.
+    /// Removes the breakpoint, and resumes the agent that paused at it.
     pub(crate) async fn end_race(&mut self) {
         let Some(token) = self.race.token.clone() else { return };
         // From here on, no client can claim the point.

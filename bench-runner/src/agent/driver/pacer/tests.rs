@@ -11,13 +11,13 @@ use crate::plan::Arrivals;
 
 async fn paced(schedule: Vec<Arrival>, start: Moment, capacity: usize) -> (Vec<Due>, Vec<Due>) {
     let queue = Queue::new(capacity);
-    let mut turned_away = Vec::new();
+    let mut rejected = Vec::new();
     let alarm = Alarm::new().expect("a timer");
-    pace(schedule.into_iter(), (start, start), &alarm, &queue, |due| turned_away.push(due))
+    pace(schedule.into_iter(), (start, start), &alarm, &queue, |due| rejected.push(due))
         .await
         .expect("the timer works");
     let released = std::iter::from_fn(|| queue.pop()).collect();
-    (released, turned_away)
+    (released, rejected)
 }
 
 fn every_200_us(length: Duration) -> Vec<Arrival> {
@@ -34,8 +34,8 @@ fn every_200_us(length: Duration) -> Vec<Arrival> {
 async fn nothing_is_released_early_or_left_out() {
     let start = Moment::now() + Duration::from_millis(5);
     let schedule = every_200_us(Duration::from_millis(200));
-    let (released, turned_away) = paced(schedule.clone(), start, 2000).await;
-    assert_eq!((released.len(), turned_away.len()), (1000, 0));
+    let (released, rejected) = paced(schedule.clone(), start, 2000).await;
+    assert_eq!((released.len(), rejected.len()), (1000, 0));
     for (due, arrival) in released.iter().zip(&schedule) {
         assert_eq!((due.arrival, due.intended), (arrival.number, start.0 + arrival.due));
         assert!(due.released >= due.intended, "{due:?}");
@@ -43,7 +43,7 @@ async fn nothing_is_released_early_or_left_out() {
 }
 
 #[tokio::test(flavor = "current_thread")]
-async fn what_is_late_is_released_at_once_and_keeps_its_intended_start() {
+async fn late_arrivals_are_dispatched_at_once_and_keep_their_scheduled_start() {
     let start = Moment(Moment::now().0 - 1_000_000_000);
     let began = Moment::now();
     let (released, _) = paced(every_200_us(Duration::from_millis(200)), start, 2000).await;
@@ -52,9 +52,9 @@ async fn what_is_late_is_released_at_once_and_keeps_its_intended_start() {
 }
 
 #[tokio::test(flavor = "current_thread")]
-async fn what_finds_no_room_is_handed_back() {
+async fn arrivals_are_rejected_when_the_queue_is_full() {
     let start = Moment(Moment::now().0 - 1_000_000_000);
-    let (released, turned_away) = paced(every_200_us(Duration::from_millis(2)), start, 4).await;
-    assert_eq!((released.len(), turned_away.len()), (4, 6));
-    assert_eq!(turned_away[0].arrival, 4);
+    let (released, rejected) = paced(every_200_us(Duration::from_millis(2)), start, 4).await;
+    assert_eq!((released.len(), rejected.len()), (4, 6));
+    assert_eq!(rejected[0].arrival, 4);
 }

@@ -1,4 +1,4 @@
-//! When the operations of a cell are due: one seeded schedule, dealt out to the instances.
+//! The arrival schedule of a cell: one seeded sequence, distributed round-robin to the instances.
 
 pub mod profile;
 pub mod thinking;
@@ -13,29 +13,29 @@ use crate::agent::protocol::Assignment;
 use crate::plan::load::Arrivals;
 use profile::Profile;
 
-/// One operation that will be due.
+/// One scheduled operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Arrival {
-    /// Its number among all arrivals of the cell, from 0; its lock key is bound to it.
+    /// Its index among all arrivals of the cell, from 0. This determines its lock key.
     pub number: u64,
-    /// When it is due, nanoseconds after the start of the trial.
+    /// Its scheduled start, in nanoseconds after the start of the trial.
     pub due: u64,
 }
 
-/// How often operations are due, over all instances.
+/// The parameters of the arrival process, for all instances together.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Rhythm {
-    /// Operations per second at each moment.
+    /// The rate over time, in operations per second.
     pub profile: Profile,
-    /// How they are spread.
+    /// The distribution of the gaps between arrivals.
     pub arrivals: Arrivals,
     /// The same seed gives the same schedule.
     pub seed: u64,
-    /// Where the schedule ends, nanoseconds after the start; no arrival is due then or later.
+    /// The exclusive end of the schedule, in nanoseconds after the start.
     pub length: u64,
 }
 
-/// Which part of the schedule falls to an instance: the arrivals whose number leaves this rest.
+/// An instance's share of the schedule: the arrivals with `number % of == instance`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Share {
     /// Number of the instance, below `of`.
@@ -44,11 +44,12 @@ pub struct Share {
     pub of: u32,
 }
 
-/// The arrivals of one instance, in order. Every instance walks through the schedule of the whole cell and leaves
-/// out what falls to others, so that they agree without talking to each other.
+/// The arrivals of one instance, in order. Every instance generates the schedule of the whole cell
+/// and skips the arrivals of the others, so no coordination is needed.
 ///
-/// Arrivals are laid out on a scale on which one is due per unit: at 0, 1, 2 and so on, or with exponential gaps. The
-/// profile then says when so many units have passed, which keeps both exact under whatever rate.
+/// Arrivals are first generated at a rate of one per unit: at 0, 1, 2 and so on, or with
+/// exponential gaps. The profile then maps units to time, which keeps both distributions exact when
+/// the rate varies.
 #[derive(Debug, Clone)]
 pub struct Schedule {
     rhythm: Rhythm,
@@ -69,7 +70,8 @@ enum Spread {
 
 const SECOND: f64 = 1e9;
 
-/// How many operations `assignment` has due within the window; `None` for a closed load.
+/// The number of operations that `assignment` schedules within the window; `None` for closed-loop
+/// load.
 pub fn due_in_window(assignment: &Assignment) -> Option<u64> {
     let due = |instance| {
         let schedule = Schedule::of(assignment, instance)?;
@@ -79,7 +81,7 @@ pub fn due_in_window(assignment: &Assignment) -> Option<u64> {
 }
 
 impl Schedule {
-    /// What falls to `instance` by `assignment`; `None` for a closed load.
+    /// The schedule of `instance` under `assignment`; `None` for closed-loop load.
     pub fn of(assignment: &Assignment, instance: u32) -> Option<Self> {
         let Assignment { load, seed, warmup_ns, measure_ns, .. } = assignment;
         let legs = load.legs(Duration::from_nanos(*warmup_ns), Duration::from_nanos(*measure_ns));
@@ -104,11 +106,11 @@ impl Schedule {
         Self { rhythm, share, spread, next: 0 }
     }
 
-    /// When the `number`-th arrival of the cell is due, in nanoseconds; 53 bits hold over a hundred days. Must be asked
-    /// in order.
+    /// The scheduled start of arrival `number`, in nanoseconds. An `f64` holds over 100 days of
+    /// them exactly. Must be called in order.
     fn due(&mut self, number: u64) -> f64 {
         let units = match &mut self.spread {
-            // From the number and not from the last one, so that no error adds up.
+            // Computed from the index, so that rounding errors do not accumulate.
             Spread::Uniform => number as f64,
             Spread::Poisson { random, passed } => {
                 let gap: f64 = Exp1.sample(random);

@@ -1,69 +1,72 @@
-//! The rate of a schedule over time, and when so many operations have become due.
+//! The rate of a schedule over time, and the inverse of its cumulative operation count.
 
 use crate::plan::load::Leg;
 
-/// A rate that goes evenly along each of a row of legs, and stays as it is after the last.
+/// A piecewise linear rate that stays constant after the last segment.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Profile {
-    /// Those that take time; at least one.
-    stretches: Vec<Stretch>,
+    /// The segments of non-zero duration. Never empty.
+    segments: Vec<Segment>,
 }
 
-/// One leg and where it begins.
+/// One linear segment of the profile.
 #[derive(Debug, Clone, Copy, PartialEq)]
-struct Stretch {
-    /// Seconds after the start.
+struct Segment {
+    /// Its start, in seconds after the start of the schedule.
     begin: f64,
-    /// Operations that are due before it.
+    /// The number of operations scheduled before it.
     passed: f64,
-    /// Operations per second at its begin.
+    /// Its initial rate, in operations per second.
     rate: f64,
-    /// By how much that grows, per second.
+    /// The change in rate per second.
     growth: f64,
 }
 
 impl Profile {
-    /// Always the same rate, in operations per second.
+    /// A constant rate, in operations per second.
     pub fn even(rate: f64) -> Self {
-        Self { stretches: vec![Stretch { begin: 0.0, passed: 0.0, rate, growth: 0.0 }] }
+        Self { segments: vec![Segment { begin: 0.0, passed: 0.0, rate, growth: 0.0 }] }
     }
 
-    /// One leg after the other; without any, nothing is ever due.
+    /// Joins `legs` in order. Without any, no operation is ever scheduled.
     pub fn of(legs: &[Leg]) -> Self {
-        let mut stretches = Vec::with_capacity(legs.len() + 1);
+        let mut segments = Vec::with_capacity(legs.len() + 1);
         let (mut begin, mut passed, mut last) = (0.0, 0.0, 0.0);
         for leg in legs.iter().filter(|leg| !leg.length.is_zero()) {
             let length = leg.length.as_secs_f64();
             let growth = (leg.to - leg.from) / length;
-            stretches.push(Stretch { begin, passed, rate: leg.from, growth });
+            segments.push(Segment { begin, passed, rate: leg.from, growth });
             begin += length;
             passed += leg.operations();
             last = leg.to;
         }
-        // Rounding must not leave an operation at the very end without a moment.
-        stretches.push(Stretch { begin, passed, rate: last, growth: 0.0 });
-        Self { stretches }
+        // An open-ended last segment, so that rounding cannot leave a final operation without a
+        // time.
+        segments.push(Segment { begin, passed, rate: last, growth: 0.0 });
+        Self { segments }
     }
 
-    /// Seconds after the start until `operations` are due; infinite if that never happens.
+    /// The time in seconds at which the cumulative count reaches `operations`; infinite if it never
+    /// does.
     pub fn when(&self, operations: f64) -> f64 {
-        let after = self.stretches.partition_point(|stretch| stretch.passed <= operations);
-        let stretch = &self.stretches[after.saturating_sub(1)];
-        let end = self.stretches.get(after).map_or(f64::INFINITY, |next| next.begin);
-        (stretch.begin + stretch.reaches(operations - stretch.passed)).min(end)
+        let after = self.segments.partition_point(|segment| segment.passed <= operations);
+        let segment = &self.segments[after.saturating_sub(1)];
+        let end = self.segments.get(after).map_or(f64::INFINITY, |next| next.begin);
+        (segment.begin + segment.reaches(operations - segment.passed)).min(end)
     }
 }
 
-impl Stretch {
-    /// Seconds from its begin until `operations` are due on it.
+impl Segment {
+    /// The time in seconds from the start of this segment until it has scheduled `operations`.
     ///
-    /// Solves `rate x + growth x² / 2 = operations` in the form that divides by no small difference.
+    /// Solves `rate x + growth x² / 2 = operations` in the form that avoids catastrophic
+    /// cancellation.
     fn reaches(&self, operations: f64) -> f64 {
         if operations <= 0.0 {
             return 0.0;
         }
-        let under_root = (self.rate * self.rate + 2.0 * self.growth * operations).max(0.0);
-        2.0 * operations / (self.rate + under_root.sqrt())
+        let discriminant = (self.rate * self.rate + 2.0 * self.growth * operations).max(0.0);
+        2.0 * operations / (self.rate + discriminant.sqrt())
     }
 }
 
@@ -77,7 +80,7 @@ mod tests {
     const SECOND: Duration = Duration::from_secs(1);
 
     #[test]
-    fn an_even_rate_divides() {
+    fn constant_rate_spaces_operations_evenly() {
         let profile = Profile::even(800.0);
         for number in [0.0, 1.0, 2.0, 799.0, 1e9] {
             assert_eq!(profile.when(number).to_bits(), (number / 800.0).to_bits(), "{number}");
@@ -85,15 +88,15 @@ mod tests {
     }
 
     #[test]
-    fn a_rising_rate_is_reached_where_its_area_says() {
-        // Half of the area of a ramp from 0 lies beyond the root of a half.
+    fn ramp_times_follow_the_integral_of_the_rate() {
+        // A ramp from 0 reaches half of its area at sqrt(1/2) of its length.
         let ramp = Profile::of(&[Leg { length: SECOND, from: 0.0, to: 200.0 }]);
         assert!((ramp.when(50.0) - 0.5_f64.sqrt()).abs() < 1e-12);
         assert!((ramp.when(100.0) - 1.0).abs() < 1e-12);
     }
 
     #[test]
-    fn legs_follow_each_other_and_the_last_rate_stays() {
+    fn segments_run_in_order_and_the_last_rate_continues() {
         let legs =
             [Leg::even(SECOND, 10.0), Leg::even(Duration::ZERO, 99.0), Leg::even(SECOND, 100.0)];
         let profile = Profile::of(&legs);
@@ -104,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_leg_nothing_is_ever_due() {
+    fn empty_profile_schedules_nothing() {
         assert!(Profile::of(&[]).when(1.0).is_infinite());
     }
 }

@@ -17,7 +17,7 @@ fn whole(rhythm: Rhythm) -> Vec<Arrival> {
 }
 
 #[test]
-fn uniform_arrivals_stand_at_equal_distances() {
+fn uniform_arrivals_are_evenly_spaced() {
     let due: Vec<u64> = whole(Rhythm { length: SECOND, ..rhythm(4.0, Arrivals::Uniform, 1) })
         .iter()
         .map(|a| a.due)
@@ -42,7 +42,7 @@ fn an_ended_schedule_stays_ended() {
 }
 
 #[test]
-fn poisson_gaps_spread_as_much_as_they_are_long() {
+fn poisson_gap_deviation_equals_the_mean() {
     let due: Vec<u64> =
         whole(Rhythm { length: 20 * SECOND, ..rhythm(5000.0, Arrivals::Poisson, 7) })
             .iter()
@@ -51,7 +51,7 @@ fn poisson_gaps_spread_as_much_as_they_are_long() {
     let gaps: Vec<f64> = due.windows(2).map(|pair| (pair[1] - pair[0]) as f64).collect();
     let mean = gaps.iter().sum::<f64>() / gaps.len() as f64;
     let variance = gaps.iter().map(|gap| (gap - mean).powi(2)).sum::<f64>() / gaps.len() as f64;
-    // The deviation of an exponential distribution is its mean.
+    // The standard deviation of an exponential distribution equals its mean.
     assert!((variance.sqrt() / mean - 1.0).abs() < 0.02, "{} / {mean}", variance.sqrt());
 }
 
@@ -92,7 +92,7 @@ fn shaped(load: &Load, seed: u64) -> Rhythm {
     }
 }
 
-/// Operations due before `end` seconds, by adding up the legs.
+/// The expected number of operations before `end` seconds: the integral of the rate.
 fn area(load: &Load, end: f64) -> f64 {
     let mut begin = 0.0;
     let mut sum = 0.0;
@@ -109,7 +109,7 @@ fn area(load: &Load, end: f64) -> f64 {
 
 proptest! {
     #[test]
-    fn every_shape_is_dealt_out_whole_in_order_and_the_same_each_time(
+    fn every_shape_is_ordered_deterministic_and_fully_distributed(
         load in shape(), seed: u64, of in 1_u32..9,
     ) {
         let all = whole(shaped(&load, seed));
@@ -125,14 +125,14 @@ proptest! {
     }
 
     #[test]
-    fn every_shape_has_as_many_arrivals_as_its_area_at_each_moment(
+    fn arrival_count_matches_the_integral_of_the_rate(
         load in shape(), seed: u64, millis in 100_u32..5_000,
     ) {
         let all = whole(shaped(&load, seed));
         let (moment, end) = (f64::from(millis) / 1e3, u64::from(millis) * 1_000_000);
         let count = all.partition_point(|arrival| arrival.due < end) as f64;
         let expected = area(&load, moment);
-        // The arrival at 0 is one more than the area; six standard deviations of a Poisson count.
+        // Allow one extra for the arrival at 0, plus six standard deviations for a Poisson count.
         let slack = match load.arrivals() {
             Some(Arrivals::Poisson) => 6.0 * expected.sqrt() + 1.0,
             _ => 1.0 + 1e-6,

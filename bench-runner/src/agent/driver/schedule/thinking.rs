@@ -1,4 +1,4 @@
-//! How long a worker of a closed load thinks between two operations.
+//! The think time between two operations of a closed-loop worker.
 
 use std::time::Duration;
 
@@ -8,10 +8,11 @@ use rand_xoshiro::Xoshiro256PlusPlus;
 
 use crate::plan::load::Spread;
 
-/// The longest time in units of the average; an exponential draw beyond it is one in five hundred million.
+/// The cap on think time, as a multiple of the mean. One exponential draw in 500 million exceeds
+/// it.
 const LONGEST: f64 = 20.0;
 
-/// The times of one worker, one after the other.
+/// Generates the think times of one worker.
 #[derive(Debug, Clone)]
 pub struct Thinking {
     average: Duration,
@@ -20,14 +21,14 @@ pub struct Thinking {
 }
 
 impl Thinking {
-    /// Those of the worker with this number; the same seed and worker give the same times.
+    /// Creates the generator for `worker`. The same seed and worker give the same sequence.
     pub fn new(average: Duration, spread: Spread, (seed, worker): (u64, u32)) -> Self {
         let seed = seed ^ (u64::from(worker) + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         let random = Box::new(Xoshiro256PlusPlus::seed_from_u64(seed));
         Self { average, spread, random }
     }
 
-    /// The next time.
+    /// Draws the next think time.
     pub fn time(&mut self) -> Duration {
         let factor = match self.spread {
             Spread::None => return self.average,
@@ -40,7 +41,7 @@ impl Thinking {
         self.average.mul_f64(factor)
     }
 
-    /// Whether it ever takes time.
+    /// Whether the think time is always zero.
     pub fn is_none(&self) -> bool {
         self.average.is_zero()
     }
@@ -82,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn exponential_times_spread_as_much_as_they_are_long() {
+    fn exponential_deviation_equals_the_mean() {
         let draws = draws(Spread::Exponential, 0);
         let mean = mean(&draws);
         let squares: Vec<f64> = draws.iter().map(|draw| (draw - mean).powi(2)).collect();
@@ -90,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn each_worker_has_its_own_times_and_always_the_same() {
+    fn think_times_are_deterministic_and_differ_by_worker() {
         assert_eq!(draws(Spread::Exponential, 7), draws(Spread::Exponential, 7));
         assert_ne!(draws(Spread::Exponential, 7), draws(Spread::Exponential, 8));
     }
