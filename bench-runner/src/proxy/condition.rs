@@ -1,10 +1,10 @@
-//! What a link does to the bytes and connections that come along.
+//! How a link treats traffic and connections.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// What a link does now. The default passes everything on at once.
+/// The current behaviour of a link. The default forwards everything without delay.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", default)]
 pub struct Condition {
@@ -12,19 +12,19 @@ pub struct Condition {
     pub to_server: Way,
     /// From the server to clients.
     pub to_client: Way,
-    /// What becomes of connections as such.
+    /// Whether connections are accepted, refused or reset.
     pub door: Door,
 }
 
-/// What happens in one direction.
+/// The behaviour of a link in one direction.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", default)]
 pub struct Way {
-    /// How much later bytes arrive than without us.
+    /// The added latency.
     pub delay: Duration,
-    /// How much more or less than `delay` it may be, each time anew; order is kept.
+    /// The maximum random deviation from `delay`, drawn for each read. Order is preserved.
     pub jitter: Duration,
-    /// What happens to bytes.
+    /// Whether bytes are forwarded, held or dropped.
     pub flow: Flow,
 }
 
@@ -32,33 +32,34 @@ pub struct Way {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Flow {
-    /// They are passed on.
+    /// They are forwarded.
     #[default]
     Pass,
-    /// Nothing comes through and nothing is lost: what arrives waits until the link heals, as what TCP sends again does.
-    /// The end of a connection waits too, and a new one is not led to the server.
+    /// They are held until the link heals, as with TCP retransmission, so none are lost. Closing a
+    /// connection is held too, and a new one is not connected to the server.
     BlackHole,
-    /// They are thrown away, and the connection breaks at that moment.
+    /// They are dropped, and the connection is reset.
     ///
-    /// With a word, only those of commands that contain it (in whatever case), and in the direction of clients only replies
-    /// to such commands: the server has carried the command out, and the client never learns it. A command
-    /// is taken to arrive in one piece and to be alone on its connection, as those of locks are.
+    /// With a word, only commands that contain it (ignoring case) are dropped. Towards clients,
+    /// only the replies to such commands are: the server has executed the command, but the client
+    /// never finds out. This assumes that a command arrives in one read and is not pipelined, as is
+    /// true of lock commands.
     Drop(Option<String>),
-    /// Messages that the server sends to those who listen for them are thrown away, and the connection breaks at that
-    /// moment; all else is passed on. Of meaning in the direction of clients.
+    /// Pub/Sub messages are dropped, and their connection is reset. Everything else is forwarded.
+    /// Only meaningful towards clients.
     DropMessages,
 }
 
-/// What becomes of connections.
+/// How a link treats connections.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Door {
-    /// New ones are taken.
+    /// New connections are accepted.
     #[default]
     Open,
-    /// Those that are open stay; new ones are refused as by a host where nobody listens.
+    /// Existing connections stay open. New ones are refused, as on a closed port.
     Refuse,
-    /// Those that are open are reset, and so is each new one.
+    /// Existing and new connections are reset.
     Reset,
 }
 
@@ -72,7 +73,7 @@ pub enum Direction {
 }
 
 impl Condition {
-    /// A link that takes `rtt` for a round trip, give or take `jitter`: half of each in each direction.
+    /// A link that adds `rtt` ± `jitter` to a round trip, half in each direction.
     pub fn of_round_trip(rtt: Duration, jitter: Duration) -> Self {
         let way = Way { delay: rtt / 2, jitter: jitter / 2, flow: Flow::Pass };
         Self { to_server: way.clone(), to_client: way, door: Door::Open }
@@ -85,7 +86,7 @@ impl Condition {
         self
     }
 
-    /// What happens in `direction`.
+    /// The behaviour in `direction`.
     pub const fn way(&self, direction: Direction) -> &Way {
         match direction {
             Direction::ToServer => &self.to_server,

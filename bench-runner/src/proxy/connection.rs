@@ -1,4 +1,4 @@
-//! One connection of a client, led on to the server.
+//! Proxies one client connection to the server.
 
 use std::cell::Cell;
 use std::io;
@@ -12,7 +12,7 @@ use crate::proxy::condition::{Condition, Direction, Door};
 use crate::proxy::link::Link;
 use crate::proxy::pump::{Broken, Pipe, Pump};
 
-/// Carries the connection of `client` until it ends, in whatever way.
+/// Proxies the connection of `client` until it closes or fails.
 pub(crate) async fn carry(
     link: Rc<Link>,
     client: TcpStream,
@@ -21,13 +21,13 @@ pub(crate) async fn carry(
     link.meters.accepted.add(1);
     let ended = tokio::select! {
         biased;
-        () = ordered_reset(conditions.clone()) => {
+        () = reset_requested(conditions.clone()) => {
             link.meters.reset.add(1);
-            // Fails only for a connection that is gone already.
+            // Fails only if the connection is already closed.
             let _ = client.set_zero_linger();
             None
         }
-        pipe = lead_on(&link, &client, conditions.clone()) => pipe,
+        pipe = connect_upstream(&link, &client, conditions.clone()) => pipe,
     };
     if let Some(server) = ended {
         let ports =
@@ -35,7 +35,7 @@ pub(crate) async fn carry(
         link.meters.source_ports().extend(ports);
         let pipe = Pipe { client, server, marked: Cell::new(false) };
         if let Err(broken) = both_ways(&link, &pipe, &conditions).await {
-            break_off(&link, &pipe, broken, conditions).await;
+            reset_both_ends(&link, &pipe, broken, conditions).await;
         }
         if let Some((client, _)) = ports {
             link.meters.source_ports().remove(&client);
@@ -44,8 +44,9 @@ pub(crate) async fn carry(
     link.meters.ended.add(1);
 }
 
-/// A connection to the server, after the round trip that shaking hands takes; the client's is reset if there is none.
-async fn lead_on(
+/// Connects to the server, after one simulated round trip for the handshake. Resets the client's
+/// connection if that fails.
+async fn connect_upstream(
     link: &Link,
     client: &TcpStream,
     mut conditions: watch::Receiver<Condition>,
@@ -58,11 +59,11 @@ async fn lead_on(
     link.timer.sleep(handshake).await;
     let Ok(server) = connect(link).await else {
         link.meters.unreachable.add(1);
-        // Fails only for a connection that is gone already.
+        // Fails only if the connection is already closed.
         let _ = client.set_zero_linger();
         return None;
     };
-    // A link that waits to fill its packets would add some 40 ms of its own.
+    // Nagle's algorithm would add about 40 ms of latency.
     server.set_nodelay(true).ok()?;
     // Fails for a Unix socket, which has no such delay.
     let _ = client.set_nodelay(true);
@@ -90,25 +91,26 @@ async fn both_ways(
     let both = async { tokio::try_join!(there.run(), back.run()).map(|_| ()) };
     tokio::select! {
         biased;
-        () = ordered_reset(conditions.clone()) => Err(Broken::Dropped),
+        () = reset_requested(conditions.clone()) => Err(Broken::Dropped),
         outcome = both => outcome,
     }
 }
 
-/// Ready when the door resets connections, or the proxy ends.
-async fn ordered_reset(mut conditions: watch::Receiver<Condition>) {
-    // An error means that the proxy ends.
+/// Completes when the condition becomes [`Door::Reset`], or the proxy shuts down.
+async fn reset_requested(mut conditions: watch::Receiver<Condition>) {
+    // An error means that the proxy is shutting down.
     let _ = conditions.wait_for(|now| now.door == Door::Reset).await;
 }
 
-/// Resets both ends; the news of an end that failed by itself travels only where bytes do.
-async fn break_off(
+/// Resets both ends. If one end failed by itself, the reset waits until the direction to the other
+/// end is unblocked.
+async fn reset_both_ends(
     link: &Link,
     pipe: &Pipe,
     broken: Broken,
     mut conditions: watch::Receiver<Condition>,
 ) {
-    let news = match broken {
+    let reset_direction = match broken {
         Broken::Client => Some(Direction::ToServer),
         Broken::Server => Some(Direction::ToClient),
         Broken::Dropped => {
@@ -116,13 +118,13 @@ async fn break_off(
             None
         }
     };
-    if let Some(direction) = news {
+    if let Some(direction) = reset_direction {
         let free = |now: &Condition| !now.holds(direction) || now.door == Door::Reset;
-        // An error means that the proxy ends.
+        // An error means that the proxy is shutting down.
         let _ = conditions.wait_for(free).await;
     }
     for end in [&pipe.client, &pipe.server] {
-        // Fails only for a connection that is gone already.
+        // Fails only if the connection is already closed.
         let _ = end.set_zero_linger();
     }
 }

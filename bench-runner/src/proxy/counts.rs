@@ -1,12 +1,12 @@
-//! What has come through a link, and what has not: the proof that a fault had an effect.
+//! The traffic counts of a link, which prove that a fault had an effect.
 
 use serde::{Deserialize, Serialize};
 
-/// Sums of a link since its start.
+/// The totals of a link since it was opened.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Counts {
-    /// Whether it takes connections at this moment; those that a closed door refuses cannot be counted.
+    /// Whether it currently accepts connections. Refused connections cannot be counted.
     pub listening: bool,
     /// Connections of clients.
     pub connections: Connections,
@@ -17,7 +17,7 @@ pub struct Counts {
 }
 
 impl Counts {
-    /// What was added since `before`.
+    /// The increase since `before`.
     #[must_use]
     pub const fn since(self, before: Self) -> Self {
         Self {
@@ -55,13 +55,14 @@ impl Traffic {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Connections {
-    /// Taken.
+    /// All accepted connections.
     pub accepted: u64,
-    /// Of these: broken off because the door said so, or because bytes were thrown away.
+    /// Those reset because of [`Door::Reset`](crate::proxy::condition::Door::Reset) or dropped
+    /// bytes.
     pub reset: u64,
-    /// Of these: not led on, because the server could not be reached.
+    /// Those for which the server could not be reached.
     pub unreachable: u64,
-    /// Of these: ended, in whatever way.
+    /// Those that have ended, for any reason.
     pub ended: u64,
 }
 
@@ -69,12 +70,12 @@ pub struct Connections {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Traffic {
-    /// Arrived here.
+    /// Received by the proxy.
     pub received: u64,
-    /// Passed on.
+    /// Forwarded to the other end.
     pub forwarded: u64,
-    /// Arrived while the direction was a black hole; passed on later if it healed in time.
+    /// Received while the direction was blocked. Forwarded later if the link healed in time.
     pub held: u64,
-    /// Thrown away.
+    /// Dropped by a fault.
     pub dropped: u64,
 }

@@ -1,4 +1,4 @@
-//! How much later each piece arrives: seeded, so that the same traffic meets the same delays.
+//! The delay of each chunk of data. Seeded, so that the same traffic gets the same delays.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ impl Delays {
         Self(Xoshiro256PlusPlus::seed_from_u64(seed))
     }
 
-    /// The next one: `delay`, give or take `jitter`, evenly spread and never negative.
+    /// Draws a delay uniformly from `delay` ± `jitter`, clamped at zero.
     pub(crate) fn next(&mut self, way: &Way) -> Duration {
         if way.jitter.is_zero() {
             return way.delay;

@@ -1,4 +1,5 @@
-//! The port that clients connect to: opened, closed and opened again without losing it to somebody else.
+//! The proxy's listening socket, which can be closed and reopened without losing its port to
+//! another process.
 
 use std::fs::{self, File};
 use std::io;
@@ -18,11 +19,11 @@ use crate::proxy::condition::{Condition, Door};
 use crate::proxy::connection::carry;
 use crate::proxy::link::Link;
 
-/// Connections that may wait to be taken.
+/// The length of the accept queue.
 const BACKLOG: u32 = 1024;
 
-/// How long we wait when a connection cannot be taken, for want of descriptors for instance.
-const BREATH: Duration = Duration::from_millis(10);
+/// The pause after a failed accept, for example when file descriptors run out.
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(10);
 
 /// An address that stays reserved while connections are refused.
 #[derive(Debug)]
@@ -78,7 +79,8 @@ impl Doorway {
         }
     }
 
-    /// Takes connections as `conditions` say until their sender is gone; tells once whether it can.
+    /// Accepts connections according to `conditions` until their sender is dropped. Reports on
+    /// `tell` whether it could start listening.
     pub(crate) async fn serve(
         self,
         link: Rc<Link>,
@@ -88,12 +90,12 @@ impl Doorway {
         let mut connections = JoinSet::new();
         connections.spawn_local({
             let timer = Rc::clone(&link.timer);
-            // Fails only for moments that the clock cannot reach.
+            // Fails only for a deadline outside the clock's range.
             async move { drop(timer.drive().await) }
         });
         let mut listener = match self.open() {
             Ok(listener) => Some(listener),
-            // Whoever started us waits for this line, or is gone itself.
+            // The send fails only if the starting thread is no longer waiting.
             Err(error) => return drop(tell.send(Err(error))),
         };
         link.meters.listening.store(true, Ordering::Relaxed);
@@ -107,7 +109,7 @@ impl Doorway {
                     }
                     let refuses = conditions.borrow_and_update().door == Door::Refuse
                         || link.meters.refusing.load(Ordering::Relaxed);
-                    self.turn(&mut listener, refuses);
+                    self.update_listener(&mut listener, refuses);
                     link.meters.listening.store(listener.is_some(), Ordering::Relaxed);
                 }
                 Some(_) = connections.join_next() => {}
@@ -116,14 +118,14 @@ impl Doorway {
                         let carried = carry(Rc::clone(&link), client, conditions.clone());
                         connections.spawn_local(carried);
                     }
-                    Err(_) => link.timer.sleep(BREATH).await,
+                    Err(_) => link.timer.sleep(ACCEPT_BACKOFF).await,
                 },
             }
         }
     }
 
-    /// Opens or closes; a door that cannot be opened again is seen in the counts.
-    fn turn(&self, listener: &mut Option<Listener>, refuses: bool) {
+    /// Opens or closes the listener. A failure to reopen shows as `listening: false` in the counts.
+    fn update_listener(&self, listener: &mut Option<Listener>, refuses: bool) {
         if refuses {
             *listener = None;
         } else if listener.is_none() {

@@ -1,4 +1,4 @@
-//! What all connections of a proxy share, on its one thread.
+//! The state shared by all connections of a proxy, on its single thread.
 
 use std::cell::{Cell, RefCell};
 use std::io;
@@ -10,20 +10,20 @@ use workloads::timer::Timer;
 use crate::proxy::adapter::Adapter;
 use crate::proxy::meters::Meters;
 
-/// Bytes read at once.
-const PIECE: usize = 64 << 10;
+/// The size of the read buffer.
+const READ_SIZE: usize = 64 << 10;
 
-/// The way to one server.
+/// The shared state of the proxy for one server.
 #[derive(Debug)]
 pub(crate) struct Link {
     /// Host and port of the server.
     pub(crate) server: String,
     pub(crate) adapter: Adapter,
-    /// What has come through.
+    /// The traffic counters.
     pub(crate) meters: Arc<Meters>,
-    /// When delayed bytes are due.
+    /// Wakes connections when delayed bytes are due.
     pub(crate) timer: Rc<Timer>,
-    /// Where bytes are read into, by one after the other.
+    /// The read buffer, shared by all connections.
     pub(crate) scratch: RefCell<Vec<u8>>,
     seeds: Cell<u64>,
 }
@@ -41,12 +41,12 @@ impl Link {
             adapter,
             meters,
             timer: Timer::new()?,
-            scratch: RefCell::new(vec![0; PIECE]),
+            scratch: RefCell::new(vec![0; READ_SIZE]),
             seeds: Cell::new(seed),
         }))
     }
 
-    /// A seed that no other direction of a connection has.
+    /// A new seed, unique to one direction of one connection.
     pub(crate) fn seed(&self) -> u64 {
         let seed = self.seeds.get();
         self.seeds.set(seed.wrapping_add(1));

@@ -7,12 +7,11 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use crate::proxy::condition::Direction;
 use crate::proxy::counts::{Connections, Counts, Traffic};
 
-/// One sum.
+/// A counter.
 #[derive(Debug, Default)]
 pub(crate) struct Meter(AtomicU64);
 
 impl Meter {
-    /// Adds `amount`.
     pub(crate) fn add(&self, amount: u64) {
         self.0.fetch_add(amount, Ordering::Relaxed);
     }
@@ -22,7 +21,7 @@ impl Meter {
     }
 }
 
-/// All sums of a link.
+/// All counters of a link.
 #[derive(Debug, Default)]
 pub(crate) struct Meters {
     pub(crate) listening: AtomicBool,
@@ -38,7 +37,7 @@ pub(crate) struct Meters {
     to_client: TrafficMeters,
 }
 
-/// The sums of one direction.
+/// The counters of one direction.
 #[derive(Debug, Default)]
 pub(crate) struct TrafficMeters {
     pub(crate) received: Meter,
@@ -52,7 +51,7 @@ impl Meters {
         self.source_ports.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Those of `direction`.
+    /// The counters of `direction`.
     pub(crate) const fn of(&self, direction: Direction) -> &TrafficMeters {
         match direction {
             Direction::ToServer => &self.to_server,
@@ -60,7 +59,7 @@ impl Meters {
         }
     }
 
-    /// All sums as they are now.
+    /// A snapshot of all counters.
     pub(crate) fn counts(&self) -> Counts {
         Counts {
             listening: self.listening.load(Ordering::Relaxed),

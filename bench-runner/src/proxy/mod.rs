@@ -1,6 +1,7 @@
-//! The TCP proxy of lockbench: the link between clients and one server, which can be slowed down, cut and reset while it carries traffic.
+//! A TCP proxy between clients and one server, whose traffic can be delayed, blocked or reset at
+//! run time.
 //!
-//! A proxy has a thread and a runtime of its own and forwards bytes, later or not at all. It changes only advertised addresses.
+//! Each proxy has its own thread and runtime. It modifies no data except advertised addresses.
 
 pub(crate) mod adapter;
 pub mod condition;
@@ -32,29 +33,29 @@ use meters::Meters;
 
 use crate::proxy::adapter::Adapter;
 
-/// Where a proxy leads, and how it begins.
+/// The settings for starting a proxy.
 #[derive(Debug, Clone)]
 pub struct Order {
     /// Host and port of the server, as in `127.0.0.1:6379` or `[::1]:6379`.
     pub server: String,
     /// Seed of the jitter.
     pub seed: u64,
-    /// What the link does at first.
+    /// The initial condition.
     pub condition: Condition,
 }
 
-/// A running proxy; it ends, and everything that it carries with it, when it is dropped.
+/// A running proxy. Dropping it stops it and closes all its connections.
 #[derive(Debug)]
 pub struct Proxy {
     port: u16,
-    /// Taken when the proxy ends: without it the thread ends too.
+    /// Dropping this sender stops the thread.
     condition: Option<watch::Sender<Condition>>,
     meters: Arc<Meters>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl Proxy {
-    /// Begins to listen on a free port of loopback.
+    /// Starts listening on a free loopback port.
     pub fn start(order: Order) -> io::Result<Self> {
         Self::adapted(order, Adapter::default())
     }
@@ -79,7 +80,7 @@ impl Proxy {
         self.port
     }
 
-    /// What the link does from now on; open connections are told as well.
+    /// Changes the condition, for both existing and new connections.
     pub fn set(&self, condition: Condition) {
         if let Some(sender) = &self.condition {
             sender.send_replace(condition);
@@ -99,7 +100,7 @@ impl Proxy {
         self.meters.source_ports().clone().into_iter().collect()
     }
 
-    /// What has come through, and what has not, since the start.
+    /// The traffic counts since the start.
     pub fn counts(&self) -> Counts {
         self.meters.counts()
     }
@@ -124,7 +125,7 @@ fn serve(
 ) {
     let runtime = match Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
-        // Whoever started us waits for this line, or is gone itself.
+        // The send fails only if the starting thread is no longer waiting.
         Err(error) => return drop(tell.send(Err(error))),
     };
     LocalSet::new().block_on(&runtime, async move {

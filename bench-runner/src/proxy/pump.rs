@@ -1,4 +1,4 @@
-//! One direction of one connection: reads, holds back until due, passes on.
+//! One direction of one connection: reads bytes, delays them, and forwards them.
 
 use std::cell::Cell;
 use std::io;
@@ -16,26 +16,26 @@ use crate::proxy::meters::TrafficMeters;
 use crate::proxy::queue::Queue;
 use crate::proxy::rewrite::Rewriter;
 
-/// The first word of a message of a channel, as Redis sends it to whoever listens, in both versions of its protocol.
+/// Identifies a Redis Pub/Sub message, in both RESP2 and RESP3.
 const MESSAGE: &str = "\r\n$7\r\nmessage\r\n";
 
-/// Why a connection cannot go on.
+/// Why a connection cannot continue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Broken {
     /// The client's side of it failed.
     Client,
     /// The server's side of it failed.
     Server,
-    /// Bytes were thrown away, so that what comes later makes no sense.
+    /// Bytes were dropped, so the rest of the stream would be corrupt.
     Dropped,
 }
 
-/// Two ends of a connection and what both directions of it know.
+/// Both sockets of a connection, and the state shared by its two directions.
 #[derive(Debug)]
 pub(crate) struct Pipe {
     pub(crate) client: TcpStream,
     pub(crate) server: TcpStream,
-    /// Whether a command is under way whose reply is to be thrown away.
+    /// Whether the reply to the command in flight is to be dropped.
     pub(crate) marked: Cell<bool>,
 }
 
@@ -50,9 +50,9 @@ pub(crate) struct Pump<'a> {
     delays: Delays,
     queue: Queue,
     rewriter: Option<Rewriter<'a>>,
-    /// Whether the source has said everything.
+    /// Whether the source has reached end of stream.
     ended: bool,
-    /// Whether the sink takes nothing more at the moment.
+    /// Whether the sink's send buffer is full.
     congested: bool,
 }
 
@@ -79,12 +79,13 @@ impl<'a> Pump<'a> {
         }
     }
 
-    /// Carries everything until the source has ended and the sink was told, or the connection breaks.
+    /// Forwards data until the end of the stream has been passed to the sink, or the connection
+    /// breaks.
     pub(crate) async fn run(mut self) -> Result<(), Broken> {
         loop {
-            self.pass_on()?;
+            self.forward()?;
             if self.ended && self.queue.is_empty() {
-                // Fails only for a connection that is gone already.
+                // Fails only if the connection is already closed.
                 let _ = shutdown(self.sink().as_raw_fd(), Shutdown::Write);
                 return Ok(());
             }
@@ -92,7 +93,7 @@ impl<'a> Pump<'a> {
         }
     }
 
-    /// Waits for whatever comes first, and takes in what has arrived.
+    /// Waits for the next event, and reads any data that has arrived.
     async fn step(&mut self) -> Result<(), Broken> {
         let (source, sink) = (self.source(), self.sink());
         let reads = !self.ended && !self.queue.is_full();
@@ -101,30 +102,30 @@ impl<'a> Pump<'a> {
         tokio::select! {
             biased;
             changed = self.conditions.changed() => match changed {
-                Ok(()) => self.follow(),
-                // The proxy ends, and this connection with it.
+                Ok(()) => self.update_condition(),
+                // The proxy is shutting down.
                 Err(_) => return Err(Broken::Dropped),
             },
-            _ = source.readable(), if reads => self.take_in()?,
+            _ = source.readable(), if reads => self.receive()?,
             _ = sink.writable(), if self.congested && !holds => self.congested = false,
             () = self.link.timer.sleep_until(due.unwrap_or(Moment(0))), if due.is_some() => {}
         }
         Ok(())
     }
 
-    fn follow(&mut self) {
+    fn update_condition(&mut self) {
         self.condition = self.conditions.borrow_and_update().clone();
         if self.direction == Direction::ToServer {
             self.pipe.marked.set(false);
         }
     }
 
-    fn take_in(&mut self) -> Result<(), Broken> {
+    fn receive(&mut self) -> Result<(), Broken> {
         let link = self.link;
         let mut scratch = link.scratch.borrow_mut();
         let count = match self.source().try_read(&mut scratch) {
             Ok(count) => count,
-            Err(error) if passing(&error) => return Ok(()),
+            Err(error) if is_transient(&error) => return Ok(()),
             Err(_) => return Err(self.source_broke()),
         };
         let now = Moment::now();
@@ -139,7 +140,7 @@ impl<'a> Pump<'a> {
         Ok(())
     }
 
-    /// Counts what has arrived and decides whether it goes on.
+    /// Counts the received bytes. Fails if the condition drops them.
     fn meter(&self, piece: &[u8]) -> Result<(), Broken> {
         let meters = self.meters();
         let count = piece.len() as u64;
@@ -168,8 +169,8 @@ impl<'a> Pump<'a> {
         Ok(())
     }
 
-    /// Writes whatever is due and finds room.
-    fn pass_on(&mut self) -> Result<(), Broken> {
+    /// Writes the bytes that are due, until the sink would block.
+    fn forward(&mut self) -> Result<(), Broken> {
         if self.congested || self.condition.holds(self.direction) {
             return Ok(());
         }
@@ -183,7 +184,7 @@ impl<'a> Pump<'a> {
                 [] => 0,
                 piece => match self.sink().try_write(piece) {
                     Ok(count) => count,
-                    Err(error) if passing(&error) => {
+                    Err(error) if is_transient(&error) => {
                         self.congested = true;
                         break;
                     }
@@ -229,12 +230,12 @@ impl<'a> Pump<'a> {
     }
 }
 
-/// Nothing there yet, or no room yet.
-fn passing(error: &io::Error) -> bool {
+/// Whether the I/O call should simply be retried later.
+fn is_transient(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::Interrupted)
 }
 
-/// Whether `word` stands in `piece`, in whatever case.
+/// Whether `piece` contains `word`, ignoring ASCII case.
 fn contains(piece: &[u8], word: &str) -> bool {
     let word = word.as_bytes();
     !word.is_empty() && piece.windows(word.len()).any(|part| part.eq_ignore_ascii_case(word))

@@ -1,19 +1,21 @@
-//! Bytes under way in one direction of one connection, each with the moment at which it is due.
+//! The buffered bytes of one direction of one connection, with their delivery times.
 
 use std::collections::VecDeque;
 
 use strategies::clock::Moment;
 
-/// Bytes that may be under way per direction and connection; then we stop reading, as a full network does.
+/// The buffer limit per direction and connection. Reading stops when it is reached, which applies
+/// backpressure.
 ///
-/// Enough for 160 MB/s under a delay of 100 ms, so that a delay limits no throughput that a lock has.
+/// Enough for 160 MB/s with a delay of 100 ms, so that a delay never limits the throughput of a
+/// lock.
 const LIMIT: usize = 16 << 20;
 
-/// A first-in-first-out queue. Dues never fall, so that a short delay overtakes nothing.
+/// A FIFO queue. Delivery times never decrease, so jitter cannot reorder data.
 #[derive(Debug)]
 pub(crate) struct Queue {
     bytes: VecDeque<u8>,
-    /// Due moment and length of each piece.
+    /// The delivery time and length of each piece.
     pieces: VecDeque<(Moment, usize)>,
     last: Moment,
 }
@@ -25,7 +27,8 @@ impl Default for Queue {
 }
 
 impl Queue {
-    /// Adds a piece that is due at `due`, or with the one before it if that is later. An empty piece marks the end.
+    /// Appends a piece for delivery at `due`, or with the previous piece if that is later. An empty
+    /// piece marks the end of the stream.
     pub(crate) fn push(&mut self, due: Moment, piece: &[u8]) {
         self.last = self.last.max(due);
         self.bytes.extend(piece);
@@ -37,17 +40,16 @@ impl Queue {
         self.pieces.front().map(|(due, _)| *due)
     }
 
-    /// Whether no more should be put in.
+    /// Whether the buffer limit is reached.
     pub(crate) fn is_full(&self) -> bool {
         self.bytes.len() >= LIMIT
     }
 
-    /// Whether nothing is under way.
     pub(crate) fn is_empty(&self) -> bool {
         self.pieces.is_empty()
     }
 
-    /// Bytes that are due now; perhaps not all of them.
+    /// The bytes that are due at `now`, or a contiguous prefix of them.
     pub(crate) fn due(&self, now: Moment) -> &[u8] {
         let due = self.pieces.iter().take_while(|(due, _)| *due <= now);
         let length: usize = due.map(|(_, length)| length).sum();
@@ -55,7 +57,7 @@ impl Queue {
         &first[..length.min(first.len())]
     }
 
-    /// Forgets the first `count` bytes, which were passed on, and every end that comes up.
+    /// Removes the first `count` bytes, which were forwarded, and any end marker that is then due.
     pub(crate) fn advance(&mut self, now: Moment, mut count: usize) {
         self.bytes.drain(..count);
         while let Some((due, length)) = self.pieces.front_mut() {

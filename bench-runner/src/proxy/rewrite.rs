@@ -19,7 +19,7 @@ const BEFORE_PORT: [&[u8]; 8] = [
     b",port=",
     b"\nmaster_port:",
 ];
-/// At least the longest of those.
+/// At least the length of the longest entry of [`BEFORE_PORT`].
 const CONTEXT: usize = 16;
 
 #[derive(Debug)]

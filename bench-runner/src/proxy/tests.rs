@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 use super::condition::{Condition, Door, Flow, Way};
 use super::{Order, Proxy};
 
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A server that gives back what it gets, until the test ends.
+/// Starts an echo server that runs until the test ends.
 fn echo() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();
@@ -35,11 +35,11 @@ fn proxy(condition: Condition) -> Proxy {
 fn client(proxy: &Proxy) -> TcpStream {
     let client = TcpStream::connect(("127.0.0.1", proxy.port())).unwrap();
     client.set_nodelay(true).unwrap();
-    client.set_read_timeout(Some(PATIENCE)).unwrap();
+    client.set_read_timeout(Some(TIMEOUT)).unwrap();
     client
 }
 
-fn say(client: &mut TcpStream, words: &[u8]) -> Vec<u8> {
+fn round_trip(client: &mut TcpStream, words: &[u8]) -> Vec<u8> {
     client.write_all(words).unwrap();
     let mut answer = vec![0; words.len()];
     client.read_exact(&mut answer).unwrap();
@@ -47,7 +47,7 @@ fn say(client: &mut TcpStream, words: &[u8]) -> Vec<u8> {
 }
 
 fn until(what: &str, mut condition: impl FnMut() -> bool) {
-    let give_up = Instant::now() + PATIENCE;
+    let give_up = Instant::now() + TIMEOUT;
     while !condition() {
         assert!(Instant::now() < give_up, "waited in vain until {what}");
         std::thread::yield_now();
@@ -55,7 +55,7 @@ fn until(what: &str, mut condition: impl FnMut() -> bool) {
 }
 
 fn broken(client: &mut TcpStream) -> bool {
-    // An end in good order would be `Ok(0)`.
+    // An orderly close would be `Ok(0)`.
     matches!(client.read(&mut [0; 8]), Err(error) if error.kind() == std::io::ErrorKind::ConnectionReset)
 }
 
@@ -64,7 +64,7 @@ fn bytes_come_through_unchanged_and_are_counted() {
     let proxy = proxy(Condition::default());
     let mut client = client(&proxy);
     let words: Vec<u8> = (0..=u8::MAX).cycle().take(100_000).collect();
-    assert_eq!(say(&mut client, &words), words);
+    assert_eq!(round_trip(&mut client, &words), words);
     client.shutdown(Shutdown::Write).unwrap();
     assert_eq!(client.read(&mut [0; 8]).unwrap(), 0, "the end comes through in both directions");
     until("the connection has ended", || proxy.counts().connections.ended == 1);
@@ -81,16 +81,16 @@ fn a_delay_is_as_long_as_asked() {
     let rtt = Duration::from_millis(20);
     let proxy = proxy(Condition::of_round_trip(rtt, Duration::ZERO));
     let mut client = client(&proxy);
-    say(&mut client, b"first");
+    round_trip(&mut client, b"first");
     let mut took: Vec<Duration> = (0..21)
         .map(|_| {
             let before = Instant::now();
-            say(&mut client, b"ping");
+            round_trip(&mut client, b"ping");
             before.elapsed()
         })
         .collect();
     took.sort_unstable();
-    // The quickest of many is the one that a busy machine disturbs least.
+    // The fastest sample is the one least affected by a busy machine.
     assert!((rtt..rtt * 2).contains(&took[0]), "{took:?}");
 }
 
@@ -108,7 +108,7 @@ fn a_delay_limits_no_throughput() {
         client.write_all(&[7; 1_000]).unwrap();
     }
     reading.join().unwrap();
-    // One after the other they would take 100 s.
+    // If the delays added up, the writes would take 100 s.
     assert!(before.elapsed() < Duration::from_secs(5), "{:?}", before.elapsed());
 }
 
@@ -116,7 +116,7 @@ fn a_delay_limits_no_throughput() {
 fn a_black_hole_holds_everything_until_it_heals() {
     let proxy = proxy(Condition::default());
     let mut client = client(&proxy);
-    say(&mut client, b"before");
+    round_trip(&mut client, b"before");
     let hole = Way { flow: Flow::BlackHole, ..Way::default() };
     proxy.set(Condition { to_client: hole.clone(), ..Condition::default() });
     client.write_all(b"lost?").unwrap();
@@ -142,27 +142,27 @@ fn the_reply_to_one_command_is_lost_after_the_server_saw_it() {
     let drop = Way { flow: Flow::Drop(Some("evalsha".into())), ..Way::default() };
     proxy.set(Condition { to_client: drop, ..Condition::default() });
     let mut other = self::client(&proxy);
-    assert_eq!(say(&mut client, b"SET"), b"SET");
+    assert_eq!(round_trip(&mut client, b"SET"), b"SET");
     client.write_all(b"EVALSHA").unwrap();
     assert!(broken(&mut client));
-    assert_eq!(say(&mut other, b"GET"), b"GET");
+    assert_eq!(round_trip(&mut other, b"GET"), b"GET");
     let counts = proxy.counts();
     assert_eq!((counts.to_server.forwarded, counts.to_client.dropped), (13, 7));
     assert_eq!(counts.connections.reset, 1);
 }
 
 #[test]
-fn messages_of_channels_are_lost_and_other_answers_are_not() {
+fn pubsub_messages_are_dropped_but_other_replies_are_not() {
     let proxy = proxy(Condition::default());
     let [mut listener, mut other] = [client(&proxy), client(&proxy)];
     let drop = Way { flow: Flow::DropMessages, ..Way::default() };
     proxy.set(Condition { to_client: drop, ..Condition::default() });
     let reply = b"*3\r\n$9\r\nsubscribe\r\n$7\r\nchannel\r\n:1\r\n";
-    assert_eq!(say(&mut other, reply), reply);
+    assert_eq!(round_trip(&mut other, reply), reply);
     listener.write_all(b">3\r\n$7\r\nmessage\r\n$7\r\nchannel\r\n$1\r\n0\r\n").unwrap();
     assert!(broken(&mut listener));
     assert_eq!(
-        say(&mut other, b"$7\r\nmessage\r\n"),
+        round_trip(&mut other, b"$7\r\nmessage\r\n"),
         b"$7\r\nmessage\r\n",
         "a value, not a message"
     );
@@ -181,47 +181,47 @@ fn a_request_can_be_lost_before_the_server_sees_it() {
 }
 
 #[test]
-fn a_closed_door_refuses_and_keeps_its_port() {
+fn refusing_proxy_keeps_its_port_and_open_connections() {
     let proxy = proxy(Condition::default());
     let mut old = client(&proxy);
-    say(&mut old, b"old");
+    round_trip(&mut old, b"old");
     proxy.set(Condition { door: Door::Refuse, ..Condition::default() });
     until("nobody listens", || !proxy.counts().listening);
     let refused = TcpStream::connect(("127.0.0.1", proxy.port())).unwrap_err();
     assert_eq!(refused.kind(), std::io::ErrorKind::ConnectionRefused);
-    say(&mut old, b"still");
+    round_trip(&mut old, b"still");
     proxy.set(Condition::default());
     until("somebody listens", || proxy.counts().listening);
-    say(&mut client(&proxy), b"new");
+    round_trip(&mut client(&proxy), b"new");
 }
 
 #[test]
-fn a_reset_breaks_what_is_open_and_what_is_new() {
+fn reset_breaks_existing_and_new_connections() {
     let proxy = proxy(Condition::default());
     let mut old = client(&proxy);
-    say(&mut old, b"old");
+    round_trip(&mut old, b"old");
     proxy.set(Condition { door: Door::Reset, ..Condition::default() });
     assert!(broken(&mut old));
     assert!(broken(&mut client(&proxy)));
     until("both are counted", || proxy.counts().connections.reset == 2);
     proxy.set(Condition::default());
-    say(&mut client(&proxy), b"new");
+    round_trip(&mut client(&proxy), b"new");
 }
 
 #[test]
-fn a_server_that_is_not_there_breaks_the_connection() {
-    let nobody = format!("127.0.0.1:{}", test_servers::free_port());
-    let order = Order { server: nobody, seed: 1, condition: Condition::default() };
+fn unreachable_server_resets_the_connection() {
+    let closed_port = format!("127.0.0.1:{}", test_servers::free_port());
+    let order = Order { server: closed_port, seed: 1, condition: Condition::default() };
     let proxy = Proxy::start(order).unwrap();
     assert!(broken(&mut client(&proxy)));
     until("it is counted", || proxy.counts().connections.unreachable == 1);
 }
 
 #[test]
-fn nothing_is_left_when_it_ends() {
+fn drop_closes_connections_and_the_port() {
     let proxy = proxy(Condition::default());
     let mut client = client(&proxy);
-    say(&mut client, b"hello");
+    round_trip(&mut client, b"hello");
     let port = proxy.port();
     drop(proxy);
     assert!(matches!(client.read(&mut [0; 8]), Ok(0) | Err(_)));
