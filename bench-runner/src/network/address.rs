@@ -1,4 +1,4 @@
-//! Addresses with their hosts replaced.
+//! Reads and replaces the hosts of a server address.
 
 use anyhow::{Context as _, Result, ensure};
 use strategies::strategy::ServerAddress;
@@ -18,7 +18,7 @@ fn split(address: &ServerAddress) -> (&str, &str, &str) {
     (before, hosts, after)
 }
 
-/// Where a proxy finds the one server of `address`.
+/// The `host:port` that a proxy connects to for the single server of `address`.
 pub(crate) fn host_and_port(address: &ServerAddress) -> Result<String> {
     let (_, host, _) = split(address);
     ensure!(

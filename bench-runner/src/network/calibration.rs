@@ -1,4 +1,4 @@
-//! Finds the delay with which a link has the round-trip time that a scenario asks for.
+//! Finds the proxy delay that gives a link the round-trip time requested by the scenario.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,34 +17,36 @@ use crate::plan::Network;
 use crate::proxy::condition::Condition;
 use crate::supervisor::client::SupervisorLink;
 
-/// Round trips of which a median is taken, at most and at least.
+/// The maximum and minimum number of round trips per measurement.
 const SAMPLES: (usize, usize) = (201, 5);
 
-/// How long they may take together, unless even the fewest take longer.
+/// The time budget of a measurement. The minimum number of samples is taken regardless.
 const SAMPLING: Duration = Duration::from_millis(300);
 
-/// More than this is not the cost of a proxy and its timers but of a busy machine, and is not made up for.
-const MOST_OWN: Duration = Duration::from_micros(250);
+/// The most overhead to compensate for. Any more is due to a busy machine, not to the proxy and its
+/// timers.
+const MAX_OVERHEAD: Duration = Duration::from_micros(250);
 
-/// What links do so that callers are as far away as a network says.
+/// The link condition that produces the latency of one [`Network`], with its measurements.
 #[derive(Debug, Clone)]
 pub(super) struct Calibrated {
     pub(super) condition: Condition,
     pub(super) facts: LinkFacts,
 }
 
-/// One proxy, measured with PING on one connection before the run; where several lead to the same host, the first of them.
+/// The latency of one proxy, measured with PING on one connection before the run. Of several
+/// proxies to the same host, only the first is measured.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]
 pub struct LinkFacts {
     /// Median round trip without the proxy, microseconds.
     pub direct_us: f64,
-    /// What a proxy without delay adds to that, microseconds: its own cost.
+    /// The overhead of the proxy with no delay configured, microseconds.
     pub own_cost_us: f64,
-    /// Median round trip through the proxy with its delay and without jitter, microseconds, all of the above included.
+    /// Median total round trip through the proxy, with its delay but without jitter, microseconds.
     pub round_trip_us: f64,
 }
 
-/// What `link` has to do for each of `networks`.
+/// Finds the condition of `link` for each of `networks`.
 pub(super) async fn calibrate(
     supervisor: &mut SupervisorLink,
     link: &Through,
@@ -69,35 +71,36 @@ pub(super) async fn calibrate(
     Ok(calibrated)
 }
 
-/// The delay of `link` with which a round trip takes as long as `network` says, with all that it takes anyway, and what round
-/// trips took with it.
+/// Finds the delay that brings the total round trip of `link`, including its baseline latency, to
+/// that of `network`. Returns the condition and the round trips measured with it.
 async fn delayed(
     supervisor: &mut SupervisorLink,
     link: &Through,
     (direct, idle): (RoundTrips, RoundTrips),
     network: Network,
 ) -> Result<(Condition, RoundTrips)> {
-    let anyway =
-        |seen: RoundTrips, delay| seen.median.saturating_sub(delay).min(direct.quick + MOST_OWN);
-    let guess = network.rtt.saturating_sub(anyway(idle, Duration::ZERO));
+    let baseline = |seen: RoundTrips, delay| {
+        seen.median.saturating_sub(delay).min(direct.quick + MAX_OVERHEAD)
+    };
+    let guess = network.rtt.saturating_sub(baseline(idle, Duration::ZERO));
     supervisor.set_link(&link.name, Condition::of_round_trip(guess, Duration::ZERO)).await?;
-    // Timers are late by a little, which shows only with a delay.
+    // Timers fire slightly late, which is only measurable with a delay configured.
     let tried = round_trips(&link.address).await?;
-    let delay = network.rtt.saturating_sub(anyway(tried, guess));
+    let delay = network.rtt.saturating_sub(baseline(tried, guess));
     supervisor.set_link(&link.name, Condition::of_round_trip(delay, Duration::ZERO)).await?;
     let seen = round_trips(&link.address).await?;
     Ok((Condition::of_round_trip(delay, network.jitter), seen))
 }
 
-/// What many round trips took.
+/// A summary of measured round trips.
 #[derive(Debug, Clone, Copy)]
 struct RoundTrips {
-    /// The quickest quarter took no longer: what others do on the machine disturbs that least.
+    /// The 25th percentile, which other load on the machine affects least.
     quick: Duration,
     median: Duration,
 }
 
-/// PINGs on a connection of their own. A server that forbids PING answers just as fast.
+/// Measures PINGs on a new connection. A server that forbids PING replies just as fast.
 async fn round_trips(address: &ServerAddress) -> Result<RoundTrips> {
     let mut pinger = Pinger::open(address).await?;
     let (most, fewest) = SAMPLES;

@@ -1,6 +1,7 @@
-//! The links between callers and servers when a scenario says how far away the servers are, or breaks them: proxies, calibrated before anything is measured.
+//! The proxied links between clients and servers, used when a scenario adds latency or has network
+//! faults. They are calibrated before any measurement.
 //!
-//! The controller itself reaches every server directly: its own link is part of no measurement.
+//! The controller connects to every server directly, because its traffic is not measured.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -23,22 +24,22 @@ use crate::supervisor::client::SupervisorLink;
 pub use crate::network::calibration::LinkFacts;
 pub use crate::network::through::Through;
 
-/// A round trip that is off by a larger share than this is worth a warning.
+/// A round trip with a larger relative error than this causes a warning.
 const TOLERANCE: f64 = 0.1;
 
 /// How servers are reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reach {
-    /// Without anything of ours in between.
+    /// Without a proxy.
     Direct,
-    /// As the callers of agent so-and-so do: through proxies, if the plan has any in the way.
+    /// As the clients of this agent do: through proxies, if the plan has any.
     ThroughLinks(usize),
 }
 
 /// The links of a run.
 #[derive(Debug, Default)]
 pub struct Links {
-    /// By name of their server.
+    /// Keyed by server name.
     all: BTreeMap<String, ServerLinks>,
     /// The names of the servers of each backend.
     backends: Vec<Vec<String>>,
@@ -48,16 +49,16 @@ pub struct Links {
 /// The links to one server.
 #[derive(Debug)]
 struct ServerLinks {
-    /// One for each agent, or one for all.
+    /// One link per agent, or a single shared one.
     each: Vec<Through>,
-    /// What each network of the run is made of.
+    /// The calibration for each network setting of the run.
     calibrated: BTreeMap<Network, Calibrated>,
 }
 
-/// The link that the callers of one agent have to one server.
+/// Identifies the link from one agent to one server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LinkId {
-    /// `redis`, `redis-quorum-1`, `witness`.
+    /// The server's name, such as `redis`, `redis-quorum-1` or `witness`.
     pub server: String,
     /// Number of the agent.
     pub agent: usize,
@@ -69,19 +70,19 @@ impl fmt::Display for LinkId {
     }
 }
 
-/// What is known about the links of a run under one of its networks.
+/// The requested and measured latency of a run's links under one network setting.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct NetworkFacts {
-    /// How long a round trip was asked to take, microseconds; 0 if nothing was asked.
+    /// The requested round-trip time, microseconds; 0 if none was requested.
     pub rtt_us: f64,
-    /// How much more or less than that was asked for, microseconds.
+    /// The requested jitter in either direction around it, microseconds.
     pub jitter_us: f64,
     /// The proxies, by name of their server.
     pub links: BTreeMap<String, LinkFacts>,
 }
 
 impl NetworkFacts {
-    /// What a reader should know of links that are not as long as they were asked to be.
+    /// Warnings about links whose measured round trip differs from the requested one.
     pub fn warnings(&self) -> impl Iterator<Item = String> {
         let asked = self.rtt_us;
         let off = move |link: &LinkFacts| (link.round_trip_us / asked - 1.0).abs() > TOLERANCE;
@@ -94,7 +95,7 @@ impl NetworkFacts {
 }
 
 impl Links {
-    /// Opens and calibrates the links that `plan` wants to each of `servers`, if it wants any.
+    /// Opens and calibrates the links to each of `servers`, if `plan` needs any.
     pub async fn open(
         supervisor: &mut SupervisorLink,
         plan: &Plan,
@@ -126,7 +127,8 @@ impl Links {
             for ((server, address), adapter) in servers.iter().zip(adapters) {
                 let name = if apart { format!("{server}-{number}") } else { server.clone() };
                 let link = Through::open(supervisor, name, address.clone(), seed, adapter).await?;
-                // Links are alike, and servers of one host are equally far: the first is measured for all.
+                // All proxies behave alike, and servers on one host have the same latency, so only
+                // the first is measured.
                 let calibrated =
                     match self.all.values().find(|known| host(&known.each[0]) == host(&link)) {
                         Some(known) => known.calibrated.clone(),
@@ -189,7 +191,7 @@ impl Links {
         Ok(connections)
     }
 
-    /// Puts all callers as far from the servers as `network` says. Without one they do not come through links.
+    /// Applies the latency of `network` to all links. With `None`, clients do not use the links.
     pub async fn set(
         &mut self,
         supervisor: &mut SupervisorLink,
@@ -207,16 +209,12 @@ impl Links {
         Ok(())
     }
 
-    /// The links of the callers of one agent.
+    /// The links of one agent.
     pub const fn of_agent(&self, agent: usize) -> AgentLinks<'_> {
         AgentLinks { links: self, agent }
     }
 
-    /// The link of an agent to a server.
-    ///
-    /// # Errors
-    ///
-    /// When callers reach that server directly.
+    /// The link from an agent to a server. Fails if clients connect to that server directly.
     pub fn through(&self, id: &LinkId) -> Result<&Through> {
         self.find(&id.server, id.agent).with_context(|| format!("there is no {id}"))
     }
@@ -226,9 +224,9 @@ impl Links {
         each.get(agent).or_else(|| each.first())
     }
 
-    /// What is known about the links under each network, the nearest first; nothing without any.
+    /// The measurements for each network setting, lowest latency first; empty without links.
     pub fn facts(&self) -> Vec<NetworkFacts> {
-        // Every server is calibrated for all of them.
+        // Every server is calibrated for every network setting.
         let networks =
             self.all.values().next().into_iter().flat_map(|links| links.calibrated.keys());
         networks.map(|network| self.facts_of(network)).collect()
@@ -245,7 +243,7 @@ impl Links {
         }
     }
 
-    /// What callers say about servers, with the servers' own addresses instead of those of links.
+    /// Replaces the proxy addresses in a client's message with the real server addresses.
     pub fn in_real_names(&self, words: &str) -> String {
         self.all.values().flat_map(|links| &links.each).fold(words.to_owned(), |words, through| {
             words.replace(&through.address.hosts().join(","), &through.server.hosts().join(","))
@@ -253,7 +251,7 @@ impl Links {
     }
 }
 
-/// The links of the callers of one agent.
+/// The links of one agent.
 #[derive(Debug, Clone, Copy)]
 pub struct AgentLinks<'l> {
     links: &'l Links,
@@ -261,7 +259,7 @@ pub struct AgentLinks<'l> {
 }
 
 impl AgentLinks<'_> {
-    /// Where they find the server `name`, which really is at `real`.
+    /// The address that the agent uses for the server `name`, whose own address is `real`.
     pub fn address(&self, name: &str, real: &ServerAddress) -> ServerAddress {
         self.links.find(name, self.agent).map_or(real, Through::address).clone()
     }
@@ -281,7 +279,7 @@ impl AgentLinks<'_> {
     }
 }
 
-/// What a plan says about its links.
+/// The parts of a plan that determine its links.
 #[derive(Debug, Clone, PartialEq, Serialize, serde::Deserialize)]
 pub(crate) struct LinkPlan {
     networks: BTreeSet<Network>,

@@ -13,7 +13,7 @@ use crate::supervisor::protocol::LinkOrder;
 #[derive(Debug, Default)]
 pub struct PeerLinks {
     pub(crate) all: Vec<PeerLink>,
-    /// What they do without a fault.
+    /// Their condition without a fault.
     pub(crate) usual: Condition,
 }
 

@@ -1,4 +1,4 @@
-//! The cheapest round trip of each protocol, which one server answers alone.
+//! The cheapest round trip of each protocol that a server can answer without its peers.
 
 use std::time::Duration;
 

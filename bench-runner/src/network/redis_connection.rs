@@ -1,4 +1,4 @@
-//! One connection of the controller to a Redis server, for everything but load.
+//! The controller's connections to Redis servers, used for everything except load.
 
 use std::fmt;
 use std::time::Duration;
@@ -8,20 +8,20 @@ use redis::{Cmd, FromRedisValue, RedisError, RedisResult};
 use strategies::redis::client::dial;
 use strategies::strategy::ServerAddress;
 
-/// The longest time to wait for a connection, and for each answer on it.
+/// The timeout for connecting, and for each reply.
 pub const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Why there is no connection.
+/// Why connecting failed.
 #[derive(Debug)]
 pub enum ConnectError {
-    /// The server, or the way to it, said so.
+    /// The server or the network returned an error.
     Refused(RedisError),
-    /// Nothing came back in [`PATIENCE`].
+    /// There was no response within [`PATIENCE`].
     Silent,
 }
 
 impl fmt::Display for ConnectError {
-    /// Without the words of the server, which may hold what was sent to it.
+    /// Omits the server's message, which may echo what was sent to it.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Refused(error) => write!(f, "cannot connect: {:?}", error.kind()),
@@ -30,7 +30,7 @@ impl fmt::Display for ConnectError {
     }
 }
 
-/// Connects, signs in, and gives up after [`PATIENCE`].
+/// Connects and authenticates, with a timeout of [`PATIENCE`].
 pub async fn connect(address: &ServerAddress) -> Result<MultiplexedConnection, ConnectError> {
     dial::connect(address, PATIENCE).await.map_err(|error| {
         if error.is_timeout() { ConnectError::Silent } else { ConnectError::Refused(error) }

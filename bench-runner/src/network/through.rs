@@ -9,7 +9,7 @@ use crate::proxy::condition::Condition;
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::LinkOrder;
 
-/// One link.
+/// A proxied link to one server.
 #[derive(Debug)]
 pub struct Through {
     pub(super) name: String,
@@ -19,27 +19,27 @@ pub struct Through {
 }
 
 impl Through {
-    /// What the supervisor calls it.
+    /// Its name in the supervisor.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Where its server really is.
+    /// The real address of its server.
     pub const fn server(&self) -> &ServerAddress {
         &self.server
     }
 
-    /// Where callers find the server through it.
+    /// The address of the proxy, which clients connect to.
     pub const fn address(&self) -> &ServerAddress {
         &self.address
     }
 
-    /// What it does as long as no fault befalls it.
+    /// Its condition without a fault.
     pub const fn usual(&self) -> &Condition {
         &self.usual
     }
 
-    /// One that forwards everything at once.
+    /// Opens a link that forwards everything without delay.
     pub(super) async fn open(
         supervisor: &mut SupervisorLink,
         name: String,
