@@ -1,4 +1,4 @@
-//! The controller's side of its supervisor.
+//! The controller's client for its supervisor process.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -14,8 +14,8 @@ use crate::proxy::condition::Condition;
 use crate::proxy::counts::Counts;
 use crate::supervisor::protocol::{LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand};
 
-/// A supervisor that has not answered for this long is taken for dead.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// A supervisor that does not reply within this time is considered dead.
+const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A running supervisor. When dropped, its standard input closes and it cleans up by itself.
 #[derive(Debug)]
@@ -61,7 +61,7 @@ impl SupervisorLink {
         self.started(&Request::Start(command), &name).await
     }
 
-    /// The same for a server with manners of its own.
+    /// Like [`SupervisorLink::start_server`], with a specific user or shutdown signal.
     pub async fn start_with(&mut self, command: ServerCommand, manners: Manners) -> Result<u32> {
         let name = command.program.display().to_string();
         self.started(&Request::StartWith(command, manners), &name).await
@@ -74,7 +74,7 @@ impl SupervisorLink {
         }
     }
 
-    /// `None` while a server runs; otherwise how it ended, in words.
+    /// Describes how a server exited; `None` while it is running.
     pub async fn status(&mut self, pid: u32) -> Result<Option<String>> {
         match self.ask(&Request::Status(pid)).await? {
             Reply::Status(status) => Ok(status),
@@ -82,7 +82,7 @@ impl SupervisorLink {
         }
     }
 
-    /// Kills a server and waits for its end.
+    /// Kills a server and waits for it to exit.
     pub async fn stop_server(&mut self, pid: u32) -> Result<()> {
         self.done(&Request::Stop(pid)).await
     }
@@ -100,7 +100,7 @@ impl SupervisorLink {
         }
     }
 
-    /// Changes what a link does.
+    /// Changes the condition of a link.
     pub async fn set_link(&mut self, name: &str, condition: Condition) -> Result<()> {
         self.done(&Request::Set(LinkSetting { name: name.to_owned(), condition })).await
     }
@@ -118,7 +118,7 @@ impl SupervisorLink {
         }
     }
 
-    /// What has come through a link.
+    /// The traffic counts of a link.
     pub async fn counts(&mut self, name: &str) -> Result<Counts> {
         match self.ask(&Request::Counts(name.to_owned())).await? {
             Reply::Counts(counts) => Ok(counts),
@@ -126,21 +126,21 @@ impl SupervisorLink {
         }
     }
 
-    /// Notes, before it is stopped, that a process has to go on when all ends.
+    /// Registers a process to be resumed at shutdown. Call it before pausing the process.
     pub async fn note_stopped(&mut self, pid: u32) -> Result<()> {
         self.done(&Request::Stopped(pid)).await
     }
 
-    /// Notes that a stopped process goes on.
+    /// Records that a paused process was resumed.
     pub async fn note_going_on(&mut self, pid: u32) -> Result<()> {
         self.done(&Request::GoesOn(pid)).await
     }
 
-    /// Has everything undone, ended and removed, and waits for it. A supervisor that cannot do so is killed: its servers end
-    /// with it, and its folder is removed from here.
+    /// Shuts the supervisor down and waits for its clean-up. If that fails, kills it, which also
+    /// kills its servers, and removes its folder.
     pub async fn end(mut self) {
         if self.clean_up().await.is_err() {
-            // It may be gone already, and its folder with it.
+            // The process and its folder may already be gone.
             let _ = self.child.kill().await;
             let _ = std::fs::remove_dir_all(&self.folder);
         }
@@ -148,7 +148,9 @@ impl SupervisorLink {
 
     async fn clean_up(&mut self) -> Result<()> {
         self.done(&Request::End).await?;
-        timeout(PATIENCE, self.child.wait()).await.context("the supervisor did not exit")??;
+        timeout(REPLY_TIMEOUT, self.child.wait())
+            .await
+            .context("the supervisor did not exit")??;
         Ok(())
     }
 
@@ -167,8 +169,8 @@ impl SupervisorLink {
     }
 
     async fn reply(&mut self) -> Result<Reply> {
-        let Ok(line) = timeout(PATIENCE, self.output.next_line()).await else {
-            // Nobody has to wait for it once more.
+        let Ok(line) = timeout(REPLY_TIMEOUT, self.output.next_line()).await else {
+            // Kill it, so that later requests do not wait for the timeout again.
             self.child.start_kill()?;
             bail!("the supervisor does not answer");
         };

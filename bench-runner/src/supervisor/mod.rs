@@ -1,7 +1,9 @@
-//! The process that owns managed servers and links, knows which processes stand still, and cleans up when the controller dies in whatever way.
+//! The process that owns managed servers and proxies, tracks paused processes, and cleans up
+//! however the controller exits.
 //!
-//! It lives in a session of its own, so that Ctrl-C does not reach it, hears no signal that asks it to end, and ends as soon as it
-//! is told to or its standard input ends. Its servers are tied to it: even if it is killed, the kernel kills them.
+//! It runs in its own session, so that Ctrl-C does not reach it, and ignores termination signals.
+//! It exits on request or when its standard input closes. If it is killed, the kernel kills its
+//! servers.
 
 pub mod client;
 pub mod protocol;
@@ -30,27 +32,28 @@ use crate::supervisor::protocol::{
 };
 
 /// How long a server may take to quit before it is killed.
-const QUIT: Duration = Duration::from_secs(3);
+const QUIT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The manners of almost every server.
+/// The default: run as the current user, and stop with SIGKILL.
 const PLAIN: Manners = Manners { account: None, farewell: Farewell::None };
 
 /// The hidden command `lockbench supervisor`: serves standard input until it ends.
 pub fn run() -> Exit {
-    // Fails only for a process that leads its group already: one started by hand from a shell.
+    // Fails only for a process group leader, as when started by hand from a shell.
     let _ = setsid();
-    let begun = outlive_signals().and_then(|()| private_folder());
+    let begun = ignore_termination_signals().and_then(|()| private_folder());
     let served = match begun {
         Ok(folder) => serve(&mut Supervisor::new(folder)),
         Err(error) => send(&mut io::stdout(), &Reply::Failed(error.to_string())).and(Err(error)),
     };
-    // A controller that is gone cannot be told.
+    // The error cannot be reported, because the controller may have exited.
     if served.is_ok() { Exit::Pass } else { Exit::Environment }
 }
 
-/// Whoever asks all processes to end, as `killall` does, asks the controller too: it still needs us to clean up. The handlers stay for
-/// good, and servers do not inherit them.
-fn outlive_signals() -> io::Result<()> {
+/// Ignores termination signals. A command such as `killall` also signals the controller, which
+/// still needs the supervisor to clean up. The handlers stay installed, and servers do not inherit
+/// them.
+fn ignore_termination_signals() -> io::Result<()> {
     let runtime = Builder::new_current_thread().enable_io().build()?;
     let _within = runtime.enter();
     for kind in [SignalKind::terminate(), SignalKind::interrupt(), SignalKind::hangup()] {
@@ -100,14 +103,14 @@ fn private_folder() -> io::Result<PathBuf> {
     Ok(folder)
 }
 
-/// Ends everything when dropped: also when a reply cannot be sent, or after a panic.
+/// Cleans up when dropped, including after a failed reply or a panic.
 struct Supervisor {
     folder: PathBuf,
     servers: BTreeMap<u32, Child>,
-    /// Those of them that are told to quit before they are killed.
-    polite: Vec<u32>,
+    /// The servers that get SIGQUIT before they are killed.
+    graceful: Vec<u32>,
     links: BTreeMap<String, Proxy>,
-    /// Whom a fault has stopped: our servers, or agents of the controller.
+    /// The processes that a fault has paused: managed servers or agents.
     stopped: BTreeSet<u32>,
 }
 
@@ -116,7 +119,7 @@ impl Supervisor {
         Self {
             folder,
             servers: BTreeMap::new(),
-            polite: Vec::new(),
+            graceful: Vec::new(),
             links: BTreeMap::new(),
             stopped: BTreeSet::new(),
         }
@@ -168,7 +171,7 @@ impl Supervisor {
 
     fn start(&mut self, server: &ServerCommand, manners: Manners) -> io::Result<u32> {
         let folder = self.folder.join(&server.folder);
-        // A server that is started again finds its folder.
+        // A restarted server reuses its folder.
         DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
         let log = File::options().create(true).append(true).open(&server.log)?;
         let mut command = Command::new(&server.program);
@@ -191,7 +194,7 @@ impl Supervisor {
         command.args(&server.arguments).current_dir(&folder).stdin(Stdio::null());
         command.stdout(log.try_clone()?).stderr(log).envs(&server.environment);
         if let Some(Account { user, group }) = manners.account {
-            // It must get to its own folder, and cannot look around on the way.
+            // Let that user reach the server's folder without being able to list the parent.
             set_permissions(&self.folder, Permissions::from_mode(0o711))?;
             chown(&folder, Some(user), Some(group))?;
             command.uid(user).gid(group);
@@ -203,7 +206,7 @@ impl Supervisor {
         let child = command.spawn()?;
         let pid = child.id();
         self.servers.insert(pid, child);
-        self.polite.extend((manners.farewell == Farewell::Quit).then_some(pid));
+        self.graceful.extend((manners.farewell == Farewell::Quit).then_some(pid));
         Ok(pid)
     }
 
@@ -241,13 +244,13 @@ impl Supervisor {
             send_signal(pid, Signal::SIGCONT);
         }
         self.links.clear();
-        self.say_farewell();
+        self.quit_gracefully();
         for server in self.servers.values_mut() {
-            // Fails only for a server that has ended by itself.
+            // Fails only if the server has already exited.
             let _ = server.kill();
         }
         for (_, mut server) in std::mem::take(&mut self.servers) {
-            // Killed above: there is nobody left to hear of an error.
+            // This only reaps the process, and an error could not be reported.
             let _ = server.wait();
         }
         remove(&self.folder);
@@ -255,14 +258,15 @@ impl Supervisor {
 }
 
 impl Supervisor {
-    /// Lets those quit who would leave something behind if they were killed, as long as they take no longer than [`QUIT`].
+    /// Sends SIGQUIT to the servers that would leak resources if killed, and waits up to
+    /// [`QUIT_TIMEOUT`] for them to exit.
     #[allow(clippy::disallowed_methods, reason = "waits for an end, with a deadline")]
-    fn say_farewell(&mut self) {
-        let told = std::mem::take(&mut self.polite);
+    fn quit_gracefully(&mut self) {
+        let told = std::mem::take(&mut self.graceful);
         for pid in &told {
             send_signal(*pid, Signal::SIGQUIT);
         }
-        let give_up = Moment::now() + QUIT;
+        let give_up = Moment::now() + QUIT_TIMEOUT;
         let lives = |server: &mut Child| matches!(server.try_wait(), Ok(None));
         while told.iter().any(|pid| self.servers.get_mut(pid).is_some_and(lives)) {
             if Moment::now() > give_up {
@@ -281,13 +285,13 @@ impl Drop for Supervisor {
 
 fn send_signal(pid: u32, signal: Signal) {
     if let Ok(pid) = i32::try_from(pid) {
-        // Fails only for a process that is gone: then there is nothing to undo or to end.
+        // Fails only if the process has already exited.
         let _ = kill(Pid::from_raw(pid), signal);
     }
 }
 
 fn remove(folder: &Path) {
-    // Removed already, or not ours to remove any more: no one is left to be told.
+    // The folder may already be gone, and an error could not be reported.
     let _ = std::fs::remove_dir_all(folder);
 }
 
@@ -299,7 +303,7 @@ fn unknown(pid: u32) -> io::Error {
     io::Error::new(io::ErrorKind::NotFound, format!("no managed server has process id {pid}"))
 }
 
-/// How a process ended, in words.
+/// Describes how a process exited.
 pub(crate) fn in_words(status: ExitStatus) -> String {
     match (status.code(), status.signal().and_then(|signal| Signal::try_from(signal).ok())) {
         (Some(code), _) => format!("ended with exit code {code}"),

@@ -1,4 +1,5 @@
-//! What the controller and its supervisor say to each other, as JSON lines: one reply to each request.
+//! The messages between the controller and its supervisor: JSON lines, with one reply to each
+//! request.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -15,11 +16,11 @@ use crate::proxy::counts::Counts;
 pub enum Request {
     /// Start a server.
     Start(ServerCommand),
-    /// Start a server with manners of its own.
+    /// Start a server with a specific user or shutdown signal.
     StartWith(ServerCommand, Manners),
-    /// Is this server still there?
+    /// Report whether this server is running.
     Status(u32),
-    /// Kill this server and wait for its end.
+    /// Kill this server and wait for it to exit.
     Stop(u32),
     /// Open a link to a server.
     Open(LinkOrder),
@@ -29,15 +30,15 @@ pub enum Request {
     Refuse(String, bool),
     /// List the connections of this link.
     SourcePorts(String),
-    /// Change what a link does.
+    /// Change the condition of a link.
     Set(LinkSetting),
-    /// What has come through this link?
+    /// Report the traffic counts of this link.
     Counts(String),
-    /// This process is about to be stopped (SIGSTOP): let it go on when all ends, unless it has gone on before.
+    /// This process is about to be paused (SIGSTOP). Resume it at shutdown if it is still paused.
     Stopped(u32),
-    /// This process goes on.
+    /// This process was resumed.
     GoesOn(u32),
-    /// Let stopped processes go on, end all links and servers, remove their folders, and exit.
+    /// Resume paused processes, stop all links and servers, remove their folders, and exit.
     End,
 }
 
@@ -56,53 +57,53 @@ pub struct ServerCommand {
     pub log: PathBuf,
 }
 
-/// What is different about a server that is not simply started and killed.
+/// How to run and stop a server that needs special handling.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manners {
-    /// Who runs it, if not whoever runs us; only root can choose.
+    /// The user to run it as, if not the current one. Requires root.
     pub account: Option<Account>,
-    /// What it is told before it is killed.
+    /// The signal that it gets before it is killed.
     pub farewell: Farewell,
 }
 
 /// A user of this host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Account {
-    /// Number of the user.
+    /// The user id.
     pub user: u32,
-    /// Number of the user's group.
+    /// The group id.
     pub group: u32,
 }
 
-/// What a server is told before it is killed.
+/// The signal that a server gets before it is killed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Farewell {
-    /// Nothing: it leaves nothing behind.
+    /// No signal: killing it leaks nothing.
     None,
-    /// To quit at once (SIGQUIT), because it has children or memory that outlive a killed one.
+    /// SIGQUIT, because SIGKILL would leak its child processes or shared memory.
     Quit,
 }
 
 /// A link to open.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkOrder {
-    /// Its name; each names one link.
+    /// Its unique name.
     pub name: String,
-    /// Host and port of the server that it leads to.
+    /// Host and port of the upstream server.
     pub server: String,
     /// Seed of its jitter.
     pub seed: u64,
-    /// What it does at first.
+    /// Its initial condition.
     pub condition: Condition,
 }
 
-/// What a link is to do from now on.
+/// A new condition for a link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkSetting {
-    /// Its name.
+    /// The name of the link.
     pub name: String,
-    /// What it does.
+    /// The new condition.
     pub condition: Condition,
 }
 
@@ -110,20 +111,20 @@ pub struct LinkSetting {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Reply {
-    /// The first line, unasked: it is there, and this is its private folder.
+    /// The greeting, sent on start-up, with the supervisor's private folder.
     Hello(PathBuf),
     /// The server was started and has this process id.
     Started(u32),
-    /// The link is open and takes connections at this port of 127.0.0.1.
+    /// The link accepts connections on this port of 127.0.0.1.
     Opened(u16),
-    /// What has come through the link.
+    /// The traffic counts of the link.
     Counts(Counts),
     /// The source port of each client, with the source port that the server sees for it.
     SourcePorts(Vec<(u16, u16)>),
-    /// `None` while the server runs; otherwise how it ended, in words.
+    /// A description of how the server exited; `None` while it is running.
     Status(Option<String>),
-    /// Done.
+    /// The request succeeded.
     Done,
-    /// Not done, and why.
+    /// The request failed for this reason.
     Failed(String),
 }
