@@ -1,4 +1,4 @@
-//! From which ports of this host a process talks to others: how a server's list of connections is read.
+//! The local TCP ports of a process, used to identify its connections in a server's client list.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -7,11 +7,8 @@ use procfs::process::FDTarget;
 
 use crate::os::process::Process;
 
-/// The local ports of all TCP connections  that `process` has open to servers at `port`.
-///
-/// # Errors
-///
-/// When the system does not tell: the process is gone, or is not ours.
+/// The local ports of all TCP connections that `process` has open to servers at `port`. Fails if
+/// the process has exited or belongs to another user.
 pub fn to(port: u16, process: Process) -> io::Result<BTreeSet<u16>> {
     Ok(select(port, &connections(process)?))
 }
@@ -28,7 +25,7 @@ pub(crate) fn connections(process: Process) -> io::Result<BTreeSet<(u16, u16)>> 
         .into_iter()
         .filter_map(|pid| procfs::process::Process::new(pid).ok()?.fd().ok());
     let process = procfs::process::Process::new(process.pid()).map_err(io::Error::other)?;
-    // A file that was closed meanwhile is no connection.
+    // Skip descriptors that were closed in the meantime.
     let files = members.flatten().flatten();
     let sockets: BTreeSet<u64> = files
         .filter_map(

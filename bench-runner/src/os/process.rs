@@ -1,4 +1,4 @@
-//! A process of ours, told from a later one with the same number.
+//! Process handles that are safe against the reuse of process ids.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -10,7 +10,7 @@ use nix::time::clock_getcpuclockid;
 use nix::unistd::Pid;
 use procfs::process::{Stat, all_processes};
 
-/// A process by its id and the moment it was started at: ids are used again.
+/// A process, identified by its id and start time because ids are reused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Process {
     pid: i32,
@@ -26,12 +26,12 @@ impl Process {
         Some(Self { pid, started: stat(pid)?.starttime, group: None })
     }
 
-    /// The same, standing for its whole process `group`.
+    /// Makes this handle represent the whole process `group`.
     pub(crate) const fn with_group(self, group: Option<i32>) -> Self {
         Self { group, ..self }
     }
 
-    /// The ids of the live processes that it stands for.
+    /// The ids of the live processes that this handle represents.
     pub(crate) fn members(self) -> Vec<i32> {
         let Some(group) = self.group else { return vec![self.pid] };
         let all =
@@ -46,16 +46,12 @@ impl Process {
             && self.stands_still()
     }
 
-    /// Its id, as long as it lives.
+    /// Its id, which is valid only while it runs.
     pub const fn pid(self) -> i32 {
         self.pid
     }
 
-    /// Sends `signal` to it.
-    ///
-    /// # Errors
-    ///
-    /// When it is gone, or is not ours.
+    /// Sends `signal` to it. Fails if it has exited or belongs to another user.
     pub fn signal(self, signal: Signal) -> io::Result<()> {
         if stat(self.pid).is_none_or(|stat| stat.starttime != self.started) {
             return Err(Errno::ESRCH.into());
@@ -63,7 +59,7 @@ impl Process {
         Ok(kill(Pid::from_raw(self.group.map_or(self.pid, |group| -group)), signal)?)
     }
 
-    /// Whether it stands still, as after SIGSTOP.
+    /// Whether it is paused, as by SIGSTOP.
     pub fn stands_still(self) -> bool {
         stat(self.pid).is_some_and(|stat| stat.state == 'T' && stat.starttime == self.started)
             && (self.group.is_none() || self.members().into_iter().all(every_thread_stopped))
@@ -72,43 +68,45 @@ impl Process {
 
 /// CPU time of all threads of the process with this id since it was started, in microseconds; `None` if there is none.
 pub fn cpu_us(pid: u32) -> Option<u64> {
-    // Its own clock counts nanoseconds; `/proc/PID/stat` would tell steps of 10 ms.
+    // The CPU clock has nanosecond resolution, while `/proc/PID/stat` has steps of 10 ms.
     let clock = clock_getcpuclockid(Pid::from_raw(i32::try_from(pid).ok()?)).ok()?;
     u64::try_from(clock.now().ok()?.num_microseconds()).ok()
 }
 
-/// A process that works through its children, and what they have worked so far.
+/// Tracks the CPU time of a process together with that of its children.
 #[derive(Debug, Clone)]
 pub struct Family {
     parent: u32,
     /// CPU time of each child when it was last seen, microseconds.
     alive: BTreeMap<Process, u64>,
-    /// CPU time of those that are gone, microseconds.
-    gone: u64,
+    /// CPU time of the children that have exited, microseconds.
+    exited: u64,
 }
 
 impl Family {
-    /// The process with this id and all children it has or had.
+    /// Tracks the process `parent` and all its past and present children.
     pub const fn of(parent: u32) -> Self {
-        Self { parent, alive: BTreeMap::new(), gone: 0 }
+        Self { parent, alive: BTreeMap::new(), exited: 0 }
     }
 
-    /// Their CPU time so far in microseconds, never less than before; `None` if the parent is gone.
+    /// Their total CPU time in microseconds, which never decreases; `None` if the parent has
+    /// exited.
     ///
-    /// The kernel counts the children that are gone in steps of 10 ms, which loses what a short one did; what was seen of
-    /// it while it lived does not get lost.
+    /// The kernel reports the time of exited children in steps of 10 ms, which misses short-lived
+    /// ones. The time sampled while they ran is therefore kept as a lower bound.
     pub fn cpu_us(&mut self) -> Option<u64> {
-        // Before its children: one that ends meanwhile must not be counted twice.
-        let told = cpu_us_of_gone_children(self.parent)?;
+        // Read this before listing the children, so that one that exits in between is not counted
+        // twice.
+        let reported = cpu_us_of_exited_children(self.parent)?;
         let own = cpu_us(self.parent)?;
         let before = std::mem::replace(&mut self.alive, children(self.parent)?);
         let ended = before.iter().filter(|(child, _)| !self.alive.contains_key(child));
-        self.gone = told.max(self.gone + ended.map(|(_, cpu_us)| cpu_us).sum::<u64>());
-        Some(own + self.gone + self.alive.values().sum::<u64>())
+        self.exited = reported.max(self.exited + ended.map(|(_, cpu_us)| cpu_us).sum::<u64>());
+        Some(own + self.exited + self.alive.values().sum::<u64>())
     }
 }
 
-fn cpu_us_of_gone_children(pid: u32) -> Option<u64> {
+fn cpu_us_of_exited_children(pid: u32) -> Option<u64> {
     let stat = stat(pid.cast_signed())?;
     Some((stat.cutime + stat.cstime).unsigned_abs() * 1_000_000 / procfs::ticks_per_second())
 }
@@ -159,15 +157,15 @@ mod tests {
     }
 
     #[test]
-    fn what_a_child_did_is_still_counted_when_it_is_gone() {
+    fn cpu_time_of_an_exited_child_is_still_counted() {
         let script = "sleep 100 & echo $!; wait; read line";
         let (input, output) = (Stdio::piped(), Stdio::piped());
         let mut parent =
             Command::new("sh").args(["-c", script]).stdin(input).stdout(output).spawn();
         let parent = parent.as_mut().expect("there is a shell");
         let mut child = String::new();
-        let told = parent.stdout.take().expect("it is piped");
-        BufReader::new(told).read_line(&mut child).expect("it tells its child");
+        let reported = parent.stdout.take().expect("it is piped");
+        BufReader::new(reported).read_line(&mut child).expect("it tells its child");
         let child = Process::now(child.trim().parse().expect("a number")).expect("it runs");
         let mut family = Family::of(parent.id());
         let own = || cpu_us(parent.id()).expect("it runs");
@@ -182,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_is_stopped_goes_on_and_is_known_to_be_gone() {
+    fn pause_resume_and_exit_are_detected() {
         let mut child = Command::new("sleep").arg("100").spawn().expect("sleep is there");
         let process = Process::now(child.id()).expect("it runs");
         assert!(!process.stands_still());

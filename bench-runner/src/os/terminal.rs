@@ -1,11 +1,12 @@
-//! What people see: results on standard output, everything else on standard error, colour only where it is wanted.
+//! Terminal output: results on standard output, everything else on standard error, and colour only
+//! if enabled.
 
 use std::io::{Error, ErrorKind, Write as _};
 
 use results::text::escape::for_terminal;
 
-/// Writes a result to standard output, with control characters and direction marks as escapes. JSON must use its own escapes
-/// for those. A reader that went away (`| head`) is no error.
+/// Writes a result to standard output, escaping control characters and bidirectional marks. JSON
+/// must use its own escapes for those. A broken pipe (`| head`) is not an error.
 pub fn print(text: &str) -> std::io::Result<()> {
     let text = for_terminal(text);
     let mut output = anstream::stdout().lock();
@@ -18,7 +19,7 @@ pub fn print(text: &str) -> std::io::Result<()> {
     }
 }
 
-/// Writes a note to standard error. Nobody can be told if that fails.
+/// Writes a note to standard error, ignoring write errors.
 pub fn note(text: &str) {
     styled_note(&for_terminal(text));
 }
@@ -32,6 +33,6 @@ fn styled_note(text: &str) {
 /// Writes an error and its causes to standard error.
 pub fn error(error: &anyhow::Error) {
     let message = for_terminal(&format!("{error:#}"));
-    // Removed again where no terminal wants colour.
+    // `anstream` strips the colour codes if colour is disabled.
     styled_note(&format!("\u{1b}[1;31merror\u{1b}[0m: {message}\n"));
 }

@@ -1,4 +1,4 @@
-//! The wall clock of one process of ours, which a fault can set; where it does not, it shows the true time.
+//! The adjustable wall clock of a child process. It shows the true time until a fault changes it.
 
 use std::ffi::OsString;
 use std::io;
@@ -10,39 +10,31 @@ use clock_shim::{Clock, Shim};
 #[derive(Debug)]
 pub struct WallClock {
     clock: Clock,
-    /// What it is ahead of the true time, nanoseconds.
+    /// Its offset from the true time, nanoseconds.
     ahead: i64,
 }
 
-/// Which way a clock jumps.
+/// The direction of a clock jump.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Way {
-    /// It shows a later time.
+    /// To a later time.
     Forward,
-    /// It shows an earlier one.
+    /// To an earlier time.
     Backward,
 }
 
 impl WallClock {
-    /// A new one for the process `name`, which shows the true time.
-    ///
-    /// # Errors
-    ///
-    /// What the file system says.
+    /// Creates a clock for the process `name`, with no offset.
     pub fn new(shim: &Shim, name: &str) -> io::Result<Self> {
         Ok(Self { clock: shim.clock(name)?, ahead: 0 })
     }
 
-    /// What the process is started with.
+    /// The environment variables to start the process with.
     pub fn environment(&self) -> [(&'static str, OsString); 2] {
         self.clock.environment()
     }
 
-    /// It jumps by so much, from wherever it stands.
-    ///
-    /// # Errors
-    ///
-    /// What the file system says.
+    /// Steps the clock by `by`, relative to its current offset.
     pub fn jump(&mut self, by: Duration, way: Way) -> io::Result<()> {
         let by = i64::try_from(by.as_nanos()).unwrap_or(i64::MAX);
         let ahead = match way {
@@ -54,11 +46,7 @@ impl WallClock {
         Ok(())
     }
 
-    /// It shows the true time again.
-    ///
-    /// # Errors
-    ///
-    /// What the file system says.
+    /// Resets the clock to the true time.
     pub fn set_right(&mut self) -> io::Result<()> {
         self.clock.set(0)?;
         self.ahead = 0;
