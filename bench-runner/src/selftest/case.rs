@@ -1,4 +1,4 @@
-//! One lock under the selftest: what is run, and what must be found.
+//! One lock case of the selftest: what to run, and the expected result.
 
 use std::time::Duration;
 
@@ -13,57 +13,57 @@ use crate::plan::load::{Load, Spread};
 use crate::plan::{Cell, Chosen, Clients, Fault, Lock};
 use crate::planning::matrix::cells::{Point, cell};
 
-/// What must come out.
+/// The expected result of a case.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Answer {
-    /// This kind of violation is proved.
+    /// A violation of this kind is detected.
     Caught(ViolationKind),
-    /// Nothing that counts is violated, and exclusion is `valid`.
+    /// No counted violation, and mutual exclusion is `valid`.
     Cleared,
-    /// Nothing that counts is violated, although an agent was killed and the history is not whole.
+    /// No counted violation, although the history may be incomplete, as when an agent is killed.
     Unharmed,
-    /// The trial is called partial, because a worker panicked; the others went on.
+    /// The trial is marked partial because a worker panicked, and the other workers continued.
     Partial,
-    /// Exclusion is `unknown`: nobody competed, or no fault struck, so nothing was shown.
+    /// Mutual exclusion is `unknown`, because there was no contention or no fault was injected.
     Undecided,
-    /// Nothing that counts is violated, and the register refused whoever came too late.
+    /// No counted violation, and the protected resource rejected stale writes.
     Fenced,
 }
 
-/// What happens to the agents meanwhile.
+/// How the agents are disturbed during the trial.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Trouble {
-    /// Nothing.
+    /// Not at all.
     None,
-    /// One after the other is stopped for a moment, and goes on.
+    /// Random agents are paused briefly, one at a time.
     Stops,
-    /// One is killed.
+    /// One agent is killed.
     Kill,
 }
 
-/// How a lock is asked for, by whom, for how long.
+/// The lock settings, clients and duration of a case.
 #[derive(Debug, Clone, Copy)]
 pub struct Shape {
     /// Length of the lease.
     pub lease: Duration,
-    /// Whether the client keeps it alive.
+    /// Whether the client renews the lease.
     pub renewed: bool,
-    /// How long a caller waits.
+    /// The acquire timeout.
     pub patience: Duration,
     /// How long the work under the lock takes.
     pub work: Duration,
-    /// Time between two operations of a worker.
+    /// The think time between two operations of a worker.
     pub think: Duration,
     /// Agents, with one instance each.
     pub agents: u32,
     /// Workers per agent.
     pub workers: u32,
-    /// How long it is run.
+    /// Length of the measured window.
     pub measure: Duration,
 }
 
 impl Shape {
-    /// Eight workers of one agent around one lock, with a lease that no work outlives.
+    /// Eight workers of one agent contend for one lock, with a lease much longer than the work.
     pub const CONTENDED: Self = Self {
         lease: Duration::from_secs(5),
         renewed: false,
@@ -76,10 +76,10 @@ impl Shape {
     };
 }
 
-/// A lock that is run, and the answer that must come out.
+/// A lock to run, with its expected result.
 #[derive(Debug, Clone)]
 pub struct LockCase {
-    /// Name of the case, unique: what the table calls it.
+    /// The unique name of the case in the result table.
     pub name: String,
     /// Name of the strategy.
     pub strategy: &'static str,
@@ -87,20 +87,20 @@ pub struct LockCase {
     pub options: Value,
     /// The workload and its options.
     pub workload: Chosen,
-    /// How it is run.
+    /// The lock settings, clients and duration.
     pub shape: Shape,
-    /// What happens to the agents.
+    /// How the agents are disturbed.
     pub trouble: Trouble,
-    /// What is injected meanwhile, if anything.
+    /// The fault to inject, if any.
     pub fault: Option<Fault>,
-    /// What the register refuses.
+    /// The resource-side protection.
     pub guard: Guard,
-    /// What must come out.
+    /// The expected result.
     pub answer: Answer,
 }
 
 impl LockCase {
-    /// The case as a cell, as a plan would hold it.
+    /// Converts the case to a plan cell.
     pub fn cell(&self) -> Cell {
         let Shape { lease, renewed, patience, work, think, agents, workers, measure } = self.shape;
         let point = Point {
@@ -119,7 +119,8 @@ impl LockCase {
         cell(&point, (strategy, self.workload.clone()), json!({}), None)
     }
 
-    /// Whether `judgement` of `cell` is the answer that must come out, and in words what came out.
+    /// Returns whether `judgement` of `cell` is the expected result, and a description of the
+    /// actual one.
     pub fn compare(&self, cell: &Cell, judgement: &Judgement) -> (bool, String) {
         let findings = &judgement.result.findings;
         let counted = |found: &&Finding| cell.counted.contains(&found.kind);
@@ -131,13 +132,15 @@ impl LockCase {
         if let Answer::Caught(kind) = self.answer {
             let found = findings.iter().find(|found| found.kind == kind);
             return match found {
-                Some(found) if found.verdict == Verdict::Violated => (true, breaches(found)),
+                Some(found) if found.verdict == Verdict::Violated => {
+                    (true, describe_violations(found))
+                }
                 Some(found) => (false, format!("{} not found: {}", kind.name(), state(found))),
                 None => (false, format!("{} was not checked", kind.name())),
             };
         }
         if let Some(found) = violated {
-            return (false, format!("false positive: {}", breaches(found)));
+            return (false, format!("false positive: {}", describe_violations(found)));
         }
         if let Some(imbalance) = &judgement.result.imbalance {
             return (false, format!("inconsistent records: {imbalance}"));
@@ -163,7 +166,7 @@ impl LockCase {
     }
 }
 
-fn breaches(found: &Finding) -> String {
+fn describe_violations(found: &Finding) -> String {
     let exposures = quantity(found.exposures, "exposure");
     format!("{} x {} in {exposures}", found.count, found.kind.name())
 }

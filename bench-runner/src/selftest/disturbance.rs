@@ -1,4 +1,4 @@
-//! Trouble for agents while a trial runs: one is stopped for a moment, or killed. Only our own children are touched.
+//! Pauses or kills agents while a trial runs. Only children of this process are affected.
 
 use std::convert::Infallible;
 use std::fs;
@@ -11,16 +11,16 @@ use tokio::time::sleep;
 
 use crate::selftest::case::Trouble;
 
-/// How often agents are looked for until they carry load.
-const LOOK_AGAIN: Duration = Duration::from_millis(20);
+/// How often to poll until the agents have started.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// How long agents carry load before anything happens to one.
-const FIRST: Duration = Duration::from_millis(500);
+/// How long the agents run before the first disturbance.
+const INITIAL_DELAY: Duration = Duration::from_millis(500);
 
-/// How long a stopped agent stands still, and how long all go on after that.
-const STOPPED: Duration = Duration::from_millis(120);
+/// The length of each pause, and of the interval between pauses.
+const PAUSE: Duration = Duration::from_millis(120);
 
-/// Makes trouble for the agents of the trial under way, for ever: drop it when the trial has ended.
+/// Disturbs the agents of the current trial. Never completes: drop it when the trial ends.
 pub async fn disturb(trouble: Trouble) -> Infallible {
     match trouble {
         Trouble::None => std::future::pending().await,
@@ -33,31 +33,31 @@ async fn stops() -> Infallible {
     sleep(after_start().await).await;
     loop {
         if let Some(stopped) = some_agent().and_then(Stopped::new) {
-            sleep(STOPPED).await;
+            sleep(PAUSE).await;
             drop(stopped);
         }
-        sleep(STOPPED).await;
+        sleep(PAUSE).await;
     }
 }
 
 async fn one_kill() -> Infallible {
     sleep(after_start().await).await;
     if let Some(agent) = some_agent() {
-        // It may have ended by itself; then nobody was harmed.
+        // The agent may already have exited.
         let _ = kill(agent, Signal::SIGKILL);
     }
     std::future::pending().await
 }
 
-/// Waits until agents are there; how long to wait until they carry load.
+/// Waits until an agent exists, and returns the delay before the first disturbance.
 async fn after_start() -> Duration {
     while some_agent().is_none() {
-        sleep(LOOK_AGAIN).await;
+        sleep(POLL_INTERVAL).await;
     }
-    FIRST
+    INITIAL_DELAY
 }
 
-/// A stopped process, which goes on when this is dropped.
+/// A paused process, which is resumed on drop.
 struct Stopped(Pid);
 
 impl Stopped {
@@ -73,7 +73,7 @@ impl Drop for Stopped {
     }
 }
 
-/// One of the agents that this process started, by chance.
+/// A random agent among the children of this process.
 fn some_agent() -> Option<Pid> {
     let threads = fs::read_dir("/proc/self/task").ok()?;
     let children = threads

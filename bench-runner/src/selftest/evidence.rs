@@ -1,4 +1,5 @@
-//! A copy of a saved trial that can be tampered with and judged, as if the harness had recorded it so.
+//! A copy of a saved trial that can be modified and checked, as if the harness had recorded it that
+//! way.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,10 +15,10 @@ use results::history::writer::HistoryWriter;
 
 use crate::store::run_directory::{read_json, write_json};
 
-/// Everything that is judged about a trial, in memory.
+/// All inputs of the checkers for one trial, in memory.
 #[derive(Debug, Clone)]
 pub struct Evidence {
-    /// What is known besides the histories.
+    /// The trial's metadata.
     pub facts: TrialFacts,
     /// The state after quiescence.
     pub aftermath: Aftermath,
@@ -57,7 +58,7 @@ impl Evidence {
         self.histories.iter().try_for_each(|recording| recording.write(folder))
     }
 
-    /// What the judge says about it; it is written into `folder`, which must not exist yet.
+    /// Writes the trial into `folder`, which must not exist yet, and runs the checkers on it.
     pub fn judge(&self, folder: &Path) -> Result<Result<Judgement, JudgeError>> {
         self.write(folder)?;
         Ok(judgement::judge(folder))

@@ -1,4 +1,5 @@
-//! Locks under faults: what a fault must bring to light, what must stand it, and what must not count as one.
+//! Selftest cases with faults: defects that a fault must expose, locks that must tolerate it, and
+//! faults that must yield no verdict.
 
 use std::time::Duration;
 
@@ -26,20 +27,20 @@ const TWO_AGENTS: Shape = Shape {
     ..Shape::CONTENDED
 };
 
-/// The same with work so long that another caller comes in before it is done, whatever else the machine does.
+/// Work long enough for another client to acquire the lock before it ends, even on a busy machine.
 const ROOM_FOR_ANOTHER: Shape = Shape { work: ms(25), ..TWO_AGENTS };
 
-/// The same with work so long that whoever holds the lock still does when its server is back.
+/// Work long enough that the holder is still working when its server has restarted.
 const LONG_WORK: Shape =
     Shape { lease: ms(3_000), work: ms(600), measure: ms(2_500), ..TWO_AGENTS };
 
-/// The same with a lease that nothing outlasts.
+/// A lease that outlasts every fault.
 const LONG_LEASE: Shape = Shape { lease: ms(5_000), ..TWO_AGENTS };
 
-/// A lease that two silent nodes use up.
+/// A lease shorter than the timeouts of two unresponsive nodes together.
 const SHORT: Shape = Shape { lease: ms(450), measure: ms(6_500), ..TWO_AGENTS };
 
-/// Three agents, of which two are left when one was killed.
+/// Three agents, so that two still contend after one is killed.
 const THREE_AGENTS: Shape = Shape { agents: 3, ..TWO_AGENTS };
 
 /// Every lock that is run under a fault, in the order of the table.
@@ -47,7 +48,8 @@ pub fn cases() -> Vec<LockCase> {
     [on_one_server(), on_a_quorum()].concat()
 }
 
-/// A good lock, of whose two agents one stands still now and then while the other goes on: there are many keys.
+/// A correct lock with two agents, one of which is paused periodically. There are many keys, so the
+/// other keeps running.
 pub fn paused() -> LockCase {
     let shape = Shape { lease: ms(5_000), work: ms(2), ..TWO_AGENTS };
     let pause = fault("pause-client", ms(200), Some(Point::AfterGrant));
@@ -117,7 +119,7 @@ fn on_one_server() -> Vec<LockCase> {
     ]
 }
 
-/// Two of five nodes stand still and use up the lease, or forget the lock that a holder works under.
+/// Two of five nodes either pause until the lease is used up, or restart and lose a held lock.
 fn on_a_quorum() -> Vec<LockCase> {
     let late = |strategy, answer| LockCase {
         options: one_by_one(),
@@ -128,8 +130,9 @@ fn on_a_quorum() -> Vec<LockCase> {
             answer,
         )
     };
-    // Two callers who begin at the same moment may share the nodes among them. When the first one takes the lock for the second
-    // time it is alone, because the other tries seldom, and gets all five: only then does the fault strike.
+    // Two clients that start together may split the nodes between them. The winner's second
+    // acquisition is uncontended, because the other client retries rarely, so it gets all five
+    // nodes. The fault is injected only after that.
     let forgotten = |strategy, answer| LockCase {
         options: json!({ "retry": { "fixed": "170ms" } }),
         ..case(
@@ -147,18 +150,19 @@ fn on_a_quorum() -> Vec<LockCase> {
     ]
 }
 
-/// Nodes of a quorum are asked one after the other, so that two silent ones use up a short lease.
+/// Contacts the nodes of a quorum sequentially, so that two unresponsive ones use up a short lease.
 fn one_by_one() -> Value {
     json!({ "fan-out": "sequential", "node-timeout": "250ms", "retry": { "fixed": "1ms" } })
 }
 
-/// The same fault for two of the five nodes of a quorum, and once: others the next time would make it a majority.
+/// Injects `fault` into two of the five nodes, only once: a second injection could pick other nodes
+/// and so affect a majority.
 fn minority(fault: Fault) -> Fault {
     let servers = (1..=5).map(|number| server_name(BackendKind::RedisQuorum, number)).collect();
     Fault { every: None, servers, strikes: 2, ..fault }
 }
 
-/// A fault that strikes again and again, for so long each time.
+/// A fault that lasts for `lasts` and repeats, unless it is `kill-client`.
 fn fault(name: &str, lasts: Duration, point: Option<Point>) -> Fault {
     Fault {
         name: name.to_owned(),
@@ -192,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn every_fault_is_one_and_what_must_be_found_is_looked_for() {
+    fn every_case_has_a_valid_fault_and_checks_its_expected_violation() {
         for case in cases() {
             let cell = case.cell();
             let entry = faults::find(&cell.faults[0].name).expect("a fault of the catalogue");

@@ -1,5 +1,6 @@
-//! Lies of the harness itself: a recording is falsified as a broken harness would have falsified it, and the judge,
-//! the books or a known answer must show it. A lie that nothing shows is a hole in the tester.
+//! Injected harness defects. Each corrupts a recording as a broken harness would, and must be
+//! exposed by the checkers, the consistency checks or a known result. An undetected defect is a gap
+//! in lockbench itself.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -13,34 +14,35 @@ use serde_json::Value;
 use crate::selftest::evidence::Evidence;
 use crate::store::run_directory::{read_json, write_json};
 
-/// Which recording a lie is told about.
+/// The recording that a defect is injected into.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum About {
-    /// A sale without any lock.
+    /// A flash sale without any lock.
     Guilty,
-    /// A sale of two items under a good lock.
+    /// A flash sale of two items under a correct lock.
     Clean,
-    /// Very many operations of a good lock.
+    /// A long run of a correct lock.
     Long,
-    /// A good lock that nobody waits for, so that most are denied.
+    /// A correct lock that clients do not wait for, so that most acquires are denied.
     Denied,
-    /// A good lock, the callers of which stand still now and then.
+    /// A correct lock whose clients are paused periodically.
     Paused,
 }
 
-/// A lie, and how it comes out.
+/// An injected harness defect, and how to detect it.
 pub struct Lie {
     /// Short name.
     pub name: &'static str,
-    /// What the harness does.
+    /// A description of the defect.
     pub what: &'static str,
-    /// The recording that it is told about.
+    /// The recording that it is injected into.
     pub about: About,
-    /// Falsifies the recording, judges it in the folder (which does not exist yet), and says what shows the lie, if anything.
+    /// Corrupts the recording and checks it in the given folder, which must not exist yet. Returns
+    /// how the defect was detected, or `None` if it was not.
     pub tell: fn(Evidence, &Path) -> Result<Option<String>>,
 }
 
-/// Every lie, in the order of the table.
+/// Every injected defect, in the order of the result table.
 pub static LIES: &[&Lie] = &[
     &ALWAYS_ALONE,
     &STOPPED_CLOCK,
@@ -56,7 +58,7 @@ pub static LIES: &[&Lie] = &[
     &DENIALS_AS_SUCCESS,
     &NOTHING_SEEN,
     &WRONG_VICTIM,
-    &EARLY_OBITUARY,
+    &FALSE_KILL_REPORT,
 ];
 
 static ALWAYS_ALONE: Lie = Lie {
@@ -70,7 +72,7 @@ static ALWAYS_ALONE: Lie = Lie {
         for pool in evidence.aftermath.pools.iter_mut().flatten() {
             pool.takings.truncate(usize::try_from(pool.initial - pool.remaining).unwrap_or(0));
         }
-        accused(&evidence, folder, ViolationKind::MutualExclusion)
+        detected(&evidence, folder, ViolationKind::MutualExclusion)
     },
 };
 
@@ -88,7 +90,7 @@ static STOPPED_CLOCK: Lie = Lie {
                 _ => event.at = granted.get(&event.op).copied().unwrap_or(event.at),
             }
         }
-        accused(&evidence, folder, ViolationKind::LostUpdate)
+        detected(&evidence, folder, ViolationKind::LostUpdate)
     },
 };
 
@@ -100,7 +102,7 @@ static LOSES_STEPS: Lie = Lie {
         for pool in evidence.aftermath.pools.iter_mut().flatten() {
             pool.takings.pop();
         }
-        accused(&evidence, folder, ViolationKind::LostUpdate)
+        detected(&evidence, folder, ViolationKind::LostUpdate)
     },
 };
 
@@ -111,7 +113,7 @@ static LOSES_EXITS: Lie = Lie {
     tell: |mut evidence, folder| {
         let enters = evidence.events().filter(|event| event.kind == EventKind::Enter);
         enters.for_each(|event| event.arg = 1);
-        out_of_balance(&evidence, folder)
+        inconsistency(&evidence, folder)
     },
 };
 
@@ -131,7 +133,7 @@ static POSSIBLE_HOLDS: Lie = Lie {
             }
             move_releases(&mut recording.events, |_, answered| answered);
         }
-        accused(&evidence, folder, ViolationKind::MutualExclusion)
+        detected(&evidence, folder, ViolationKind::MutualExclusion)
     },
 };
 
@@ -150,13 +152,18 @@ static TOUCHING: Lie = Lie {
             }
             evidence
         };
-        // The judge clears holds that touch, and would convict them if it were off by its own grain.
+        // Holds that only touch must pass. Holds that overlap by just over the checker's resolution
+        // must not.
         let touching = stretched(&evidence, 0);
-        let cleared = touching.judge(&folder.with_extension("touching"))?;
-        if !cleared.is_ok_and(|judged| says(&judged, Verdict::Valid)) {
+        let checked = touching.judge(&folder.with_extension("touching"))?;
+        if !checked.is_ok_and(|judged| exclusion_is(&judged, Verdict::Valid)) {
             return Ok(None);
         }
-        accused(&stretched(&evidence, grain(&evidence) + 1), folder, ViolationKind::MutualExclusion)
+        detected(
+            &stretched(&evidence, resolution(&evidence) + 1),
+            folder,
+            ViolationKind::MutualExclusion,
+        )
     },
 };
 
@@ -166,7 +173,7 @@ static MICROSECONDS: Lie = Lie {
     about: About::Clean,
     tell: |mut evidence, folder| {
         evidence.events().filter(|event| is_grant(event)).for_each(|event| event.seq /= 1_000);
-        accused(&evidence, folder, ViolationKind::GrantBornDead)
+        detected(&evidence, folder, ViolationKind::GrantBornDead)
     },
 };
 
@@ -182,7 +189,7 @@ static DROPS_RECORDS: Lie = Lie {
                 !seen.is_multiple_of(9_973)
             });
         }
-        out_of_balance(&evidence, folder)
+        inconsistency(&evidence, folder)
     },
 };
 
@@ -192,7 +199,7 @@ static KEYS_COLLIDE: Lie = Lie {
     about: About::Clean,
     tell: |mut evidence, folder| {
         evidence.events().for_each(|event| event.key = 0);
-        accused(&evidence, folder, ViolationKind::MutualExclusion)
+        detected(&evidence, folder, ViolationKind::MutualExclusion)
     },
 };
 
@@ -241,7 +248,7 @@ static DENIALS_AS_SUCCESS: Lie = Lie {
             .events()
             .filter(|event| event.kind == EventKind::Finish && event.arg == denied)
             .for_each(|event| event.arg = Outcome::Granted as u64);
-        out_of_balance(&evidence, folder)
+        inconsistency(&evidence, folder)
     },
 };
 
@@ -261,7 +268,7 @@ static NOTHING_SEEN: Lie = Lie {
             }
         }
         let Ok(judged) = evidence.judge(folder)? else { return Ok(None) };
-        let vacuous = says(&judged, Verdict::Unknown);
+        let vacuous = exclusion_is(&judged, Verdict::Unknown);
         Ok(vacuous.then(|| "exclusion unknown".to_owned()))
     },
 };
@@ -284,7 +291,7 @@ static WRONG_VICTIM: Lie = Lie {
     },
 };
 
-static EARLY_OBITUARY: Lie = Lie {
+static FALSE_KILL_REPORT: Lie = Lie {
     name: "obituary-before-death",
     what: "a slow agent is reported as killed, but exits normally",
     about: About::Clean,
@@ -296,9 +303,10 @@ static EARLY_OBITUARY: Lie = Lie {
     },
 };
 
-/// Two holds that overlap by this many nanoseconds may not be told apart from two that touch: by a microsecond or what the
-/// clocks of two processors differ by, and by the quarter of one to which the end of a hold is kept.
-fn grain(evidence: &Evidence) -> u64 {
+/// The largest overlap, in nanoseconds, that may be indistinguishable from touching holds: 1 µs or
+/// the clock skew between CPUs, whichever is larger, plus the 250 ns resolution of the end of a
+/// hold.
+fn resolution(evidence: &Evidence) -> u64 {
     evidence.facts.host.clock_step_back_ns.max(1_000) + 250
 }
 
@@ -308,20 +316,20 @@ fn is_grant(event: &Event) -> bool {
     event.kind == EventKind::AcquireReturn && event.outcome == StepOutcome::Ok
 }
 
-/// Whether the judge's verdict about exclusion is `verdict`.
-fn says(judged: &Judgement, verdict: Verdict) -> bool {
+/// Whether the verdict on mutual exclusion is `verdict`.
+fn exclusion_is(judged: &Judgement, verdict: Verdict) -> bool {
     let mut findings = judged.result.findings.iter();
     findings.any(|found| found.kind == ViolationKind::MutualExclusion && found.verdict == verdict)
 }
 
-/// What the judge says if the books of the evidence do not balance, or cannot be read.
-fn out_of_balance(evidence: &Evidence, folder: &Path) -> Result<Option<String>> {
+/// The checker's message if the records are inconsistent or unreadable.
+fn inconsistency(evidence: &Evidence, folder: &Path) -> Result<Option<String>> {
     let judged = evidence.judge(folder)?;
     Ok(judged.map_or_else(|error| Some(error.to_string()), |judged| judged.result.imbalance))
 }
 
-/// What the judge says if it convicts the evidence of `kind`.
-fn accused(evidence: &Evidence, folder: &Path, kind: ViolationKind) -> Result<Option<String>> {
+/// Describes the violations of `kind`, if the checker detects any.
+fn detected(evidence: &Evidence, folder: &Path, kind: ViolationKind) -> Result<Option<String>> {
     let Ok(judged) = evidence.judge(folder)? else { return Ok(None) };
     let found = judged
         .result
@@ -331,7 +339,7 @@ fn accused(evidence: &Evidence, folder: &Path, kind: ViolationKind) -> Result<Op
     Ok(found.map(|found| format!("{} x {}", found.count, kind.name())))
 }
 
-/// Per key and operation: when the next grant of that key began.
+/// The time of the next acquisition of the same key, by key and operation.
 fn next_grants(evidence: &mut Evidence) -> BTreeMap<(u32, u64), u64> {
     let grants = evidence.events().filter(|event| is_grant(event));
     let mut grants: Vec<(u32, u64, u64)> =
@@ -341,7 +349,8 @@ fn next_grants(evidence: &mut Evidence) -> BTreeMap<(u32, u64), u64> {
     pairs.map(|pair| ((pair[0].0, pair[0].2), pair[1].1)).collect()
 }
 
-/// Moves the call of each release to where `to` says, given the call and the time of its answer; no answer comes earlier.
+/// Moves each release call to the time that `to` computes from the call and the time of its reply.
+/// Delays the reply if it would precede the call.
 fn move_releases(events: &mut [Event], to: impl Fn(&Event, u64) -> u64) {
     let answers = events.iter().filter(|event| event.kind == EventKind::ReleaseReturn);
     let answers: BTreeMap<_, _> = answers.map(|event| (event.op, event.at)).collect();

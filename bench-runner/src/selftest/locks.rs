@@ -1,4 +1,5 @@
-//! The locks of the selftest: every mutant must be caught, every control cleared (but the one that is no lock).
+//! The lock cases of the selftest. Every mutant must be detected, and every control must pass,
+//! except the one that does no locking.
 
 use std::time::Duration;
 
@@ -18,7 +19,8 @@ const fn ms(millis: u64) -> Duration {
 const OUTLIVED: Shape =
     Shape { lease: ms(20), patience: ms(300), work: ms(30), ..Shape::CONTENDED };
 
-/// Work that ends shortly before its lease does: who thinks before it deletes, deletes a successor.
+/// Work that ends just before its lease, so that a client that stalls before deleting the key
+/// deletes the next holder's lock.
 const LATE: Shape = Shape {
     lease: ms(40),
     patience: ms(500),
@@ -30,11 +32,11 @@ const LATE: Shape = Shape {
 /// Work that is long, but not as long as its lease.
 const LONG_WORK: Shape = Shape { work: ms(20), ..Shape::CONTENDED };
 
-/// A short lease, and callers that would wait for its end.
+/// A short lease, and an acquire timeout long enough to outlast it.
 const FORGOTTEN: Shape =
     Shape { lease: ms(100), patience: ms(600), workers: 4, measure: ms(1_200), ..Shape::CONTENDED };
 
-/// A lock that is often free while somebody sleeps.
+/// A lock that is often free while a waiter sleeps.
 const OFTEN_FREE: Shape = Shape {
     patience: Duration::from_secs(2),
     work: ms(50),
@@ -44,7 +46,7 @@ const OFTEN_FREE: Shape = Shape {
     ..Shape::CONTENDED
 };
 
-/// A lease that callers can wait out.
+/// A lease shorter than the acquire timeout.
 const WAITED_OUT: Shape = Shape {
     lease: Duration::from_secs(1),
     patience: Duration::from_secs(2),
@@ -53,23 +55,23 @@ const WAITED_OUT: Shape = Shape {
     ..Shape::CONTENDED
 };
 
-/// Long enough for a good lock to be accused often.
+/// Long enough to give a correct lock many opportunities for a false positive.
 const ONE_AGENT: Shape = Shape { measure: ms(2_500), ..Shape::CONTENDED };
 
-/// Two agents around one lock.
+/// Two agents that contend for one lock.
 const TWO_AGENTS: Shape = Shape { agents: 2, workers: 4, ..ONE_AGENT };
 
-/// Callers of two agents, who do not keep step and overtake each other often.
+/// Clients of two agents, which run independently and often overtake each other.
 const OVERTAKEN: Shape = Shape { agents: 2, workers: 8, measure: ms(1_500), ..Shape::CONTENDED };
 
-/// Agents are stopped and go on; nobody's lease ends meanwhile.
+/// Agents are paused and resumed, too briefly for a lease to expire.
 const STOPPED: Shape = TWO_AGENTS;
 
 /// One of three agents dies, and its lock is free again after its lease.
 const KILLED: Shape =
     Shape { lease: ms(2_000), agents: 3, workers: 3, measure: ms(4_000), ..Shape::CONTENDED };
 
-/// Work that outlives a lease which the client keeps alive.
+/// Work that outlasts a lease that the client renews.
 const RENEWED: Shape = Shape {
     lease: Duration::from_secs(1),
     renewed: true,
@@ -81,7 +83,7 @@ const RENEWED: Shape = Shape {
     ..Shape::CONTENDED
 };
 
-/// The same at a pace at which a busy machine, which holds up a client for a while, costs it no lock.
+/// Like [`RENEWED`], but slow enough that a stall on a busy machine does not lose the lock.
 const RENEWED_IN_TIME: Shape = Shape {
     lease: ms(3_000),
     work: ms(4_000),
@@ -90,17 +92,17 @@ const RENEWED_IN_TIME: Shape = Shape {
     ..RENEWED
 };
 
-/// Nobody competes.
+/// No contention.
 const ALONE: Shape = Shape { workers: 1, measure: ms(2_000), ..Shape::CONTENDED };
 
 /// Every lock that is run, in the order of the table.
 pub fn cases() -> Vec<LockCase> {
-    let mut all = guilty();
-    all.extend(innocent());
+    let mut all = broken_locks();
+    all.extend(correct_locks());
     all
 }
 
-fn guilty() -> Vec<LockCase> {
+fn broken_locks() -> Vec<LockCase> {
     let mutants = MUTANTS.iter().filter_map(|mutant| {
         let kind = ViolationKind::ALL.into_iter().find(|kind| kind.name() == mutant.shows);
         let answer = match kind {
@@ -133,7 +135,8 @@ fn guilty() -> Vec<LockCase> {
     mutants.chain(in_a_sale).collect()
 }
 
-/// The shape in which the defect of a mutant shows; contention alone for most, `None` for one that needs a fault.
+/// The settings that expose the defect of a mutant: plain contention for most, `None` if it needs a
+/// fault.
 fn shape_for(mutant: &str) -> Option<Shape> {
     Some(match mutant {
         "mutant-plain-del" | "mutant-shared-owner" | "mutant-silent-expiry" => OUTLIVED,
@@ -153,7 +156,7 @@ fn shape_for(mutant: &str) -> Option<Shape> {
     })
 }
 
-fn innocent() -> Vec<LockCase> {
+fn correct_locks() -> Vec<LockCase> {
     let sale = |strategy, shape| LockCase {
         workload: seckill(1),
         ..plain(strategy, shape, Answer::Cleared)
@@ -199,7 +202,7 @@ fn innocent() -> Vec<LockCase> {
     ]
 }
 
-/// `strategy` around one key, without any trouble.
+/// A case that runs `strategy` on one key, without faults or disturbances.
 pub fn plain(strategy: &'static str, shape: Shape, answer: Answer) -> LockCase {
     let work = format!("{}ms", shape.work.as_millis());
     LockCase {
@@ -215,7 +218,8 @@ pub fn plain(strategy: &'static str, shape: Shape, answer: Answer) -> LockCase {
     }
 }
 
-/// Locks that poll do so often, so that nobody sleeps through a trial; those that are told have no such option.
+/// Gives polling locks a short retry interval, so that no waiter sleeps through a trial. Locks that
+/// use notifications have no such option.
 fn options_of(strategy: &str) -> Value {
     let entry = strategies::catalog::roster::find(strategy);
     let polls = entry.is_some_and(|entry| {
@@ -225,19 +229,19 @@ fn options_of(strategy: &str) -> Value {
     if polls { json!({ "retry": { "fixed": "1ms" } }) } else { Value::Null }
 }
 
-/// A sale that never sells out, of so many items.
+/// A flash sale of `items` items that never sells out.
 pub fn seckill(items: u32) -> Chosen {
     let options = json!({ "items": items, "stock": 1_000_000, "work": "2ms" });
     Chosen { name: "seckill".to_owned(), options }
 }
 
-/// A document that half of the callers write.
+/// A document workload in which half of the operations are writes.
 fn documents() -> Chosen {
     let options = json!({ "reads": 0.5, "work": "2ms" });
     Chosen { name: "read-mostly".to_owned(), options }
 }
 
-/// A resource that stands two of them.
+/// A resource that allows two concurrent clients.
 fn resource() -> Chosen {
     let options = json!({ "limit": 2, "work": "2ms" });
     Chosen { name: "concurrency-limit".to_owned(), options }
@@ -257,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn what_must_be_found_is_looked_for() {
+    fn every_case_checks_its_expected_violation() {
         for case in cases() {
             let cell = case.cell();
             if let Answer::Caught(kind) = case.answer {

@@ -1,4 +1,5 @@
-//! Testing the tester: locks that are broken on purpose, locks that are not, and a harness that lies.
+//! Verifies the checkers with deliberately broken locks, correct locks and injected harness
+//! defects.
 
 pub mod case;
 pub mod disturbance;
