@@ -1,4 +1,4 @@
-//! What a selftest found, and where the score of this build is kept for the reports of its runs.
+//! The results of a selftest, and the cached score of this build that run reports show.
 
 use std::fs::{self, File};
 use std::io::Read;
@@ -14,15 +14,15 @@ use crate::store::run_directory::write_json;
 /// Version of what `lockbench selftest --format json` prints.
 const FORMAT: u32 = 1;
 
-/// What a case is about.
+/// The category of a case.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Group {
-    /// A lock that is broken on purpose: must be caught.
+    /// A deliberately broken lock, which must be detected.
     Lock,
-    /// A lie of the harness: must be caught.
+    /// An injected harness defect, which must be detected.
     Harness,
-    /// A lock that is right: must be cleared.
+    /// A correct lock, which must pass.
     Control,
 }
 
@@ -31,48 +31,48 @@ pub enum Group {
 pub struct Line {
     /// Name of the case.
     pub name: String,
-    /// What it is about.
+    /// Its category.
     pub group: Group,
-    /// What must come out.
+    /// The expected result.
     pub expected: String,
-    /// What came out.
+    /// The actual result.
     pub found: String,
-    /// Whether that is right.
+    /// Whether the result is as expected.
     pub right: bool,
     /// How long it took, in seconds.
     pub seconds: f64,
 }
 
-/// How many of how many.
+/// How many cases had the expected result.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Share {
-    /// Right ones.
+    /// The cases with the expected result.
     pub right: u64,
-    /// All.
+    /// All cases.
     pub all: u64,
 }
 
 /// The score of a build.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Score {
-    /// Broken locks and lies that were caught.
+    /// Broken locks and harness defects that were detected.
     pub caught: Share,
-    /// Good locks that were cleared.
+    /// Correct locks that passed.
     pub cleared: Share,
 }
 
 impl Score {
     /// The score of `lines`.
     pub fn of(lines: &[Line]) -> Self {
-        let share = |guilty: bool| {
-            let mine = lines.iter().filter(move |line| (line.group != Group::Control) == guilty);
+        let share = |defective: bool| {
+            let mine = lines.iter().filter(move |line| (line.group != Group::Control) == defective);
             let right = mine.clone().filter(|line| line.right).count() as u64;
             Share { right, all: mine.count() as u64 }
         };
         Self { caught: share(true), cleared: share(false) }
     }
 
-    /// Whether everything was caught and cleared.
+    /// Whether every case had the expected result.
     pub const fn perfect(&self) -> bool {
         self.caught.right == self.caught.all && self.cleared.right == self.cleared.all
     }
@@ -96,7 +96,7 @@ impl<'a> Scorecard<'a> {
     }
 }
 
-/// The table for people, and the score under it.
+/// Formats the results as a text table, followed by the score.
 pub fn table(lines: &[Line]) -> String {
     let mut table = Table::new();
     table.load_style(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
@@ -122,7 +122,7 @@ pub fn table(lines: &[Line]) -> String {
     )
 }
 
-/// Keeps the score of this build where [`load`] finds it.
+/// Saves the score of this build for [`load`].
 pub fn keep(score: &Score) -> Result<()> {
     let path = path().context("no cache directory: set XDG_CACHE_HOME or HOME")?;
     let folder = path.parent().context("the cache path has no parent directory")?;
@@ -130,7 +130,8 @@ pub fn keep(score: &Score) -> Result<()> {
     write_json(&path, score)
 }
 
-/// The score of the last selftest of this very build; `None` if there was none, or nobody can tell.
+/// The score of the last selftest of this exact build; `None` if there is none or it cannot be
+/// read.
 pub fn load() -> Option<Score> {
     let content = fs::read(path()?).ok()?;
     serde_json::from_slice(&content).ok()
@@ -140,7 +141,7 @@ fn path() -> Option<PathBuf> {
     Some(cache::directory()?.join(format!("selftest-{}.json", build().ok()?)))
 }
 
-/// What tells this build from others: its version, and a checksum over the program itself.
+/// Identifies this build by its version and a checksum of the executable.
 fn build() -> Result<String> {
     let mut program = File::open(std::env::current_exe()?)?;
     let mut piece = vec![0; 1 << 20];

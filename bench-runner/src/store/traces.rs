@@ -87,7 +87,7 @@ impl SavedRun {
     }
 }
 
-/// What to type to carry out the same trial again; a control has no scenario of its own.
+/// The command that reruns this trial; `None` for a control, which has no scenario of its own.
 fn replay(run: &SavedRun, cell: &str, trial: u32) -> Option<String> {
     // The probes of a capacity search depend on each other.
     if !run.plan()["effective"]["capacity"].is_null() {

@@ -60,7 +60,7 @@ fn a_foreign_file_named_latest_is_left_alone() {
 }
 
 #[test]
-fn another_plan_is_not_resumed_and_the_difference_is_named() {
+fn resume_rejects_a_different_plan_and_names_the_difference() {
     let out = tempfile::tempdir().unwrap();
     let run = RunDirectory::create(Some(out.path()), "sale", "lockbench").unwrap();
     let plan = json!({"seed": 1, "cells": [{"id": "a"}]});
@@ -77,7 +77,7 @@ fn a_write_that_fails_leaves_the_old_file_whole() {
     let out = tempfile::tempdir().unwrap();
     let path = out.path().join("run.json");
     write_json(&path, &json!(1)).unwrap();
-    // A folder stands where the new content would be written first.
+    // A directory blocks the path of the temporary file.
     let beside = format!(".run.json.{}.tmp", std::process::id());
     fs::create_dir(out.path().join(beside)).unwrap();
     write_json(&path, &json!(2)).unwrap_err();
