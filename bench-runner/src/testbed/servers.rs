@@ -1,4 +1,4 @@
-//! What faults do to single servers.
+//! The operations on individual servers that faults use.
 
 use anyhow::Context;
 use nix::sys::signal::Signal;
@@ -13,60 +13,49 @@ use crate::os::wall_clock::WallClock;
 use crate::supervisor::client::SupervisorLink;
 
 impl Testbed {
-    /// The process of the server `name`.
-    ///
-    /// # Errors
-    ///
-    /// When it is not ours.
+    /// The process id of the server `name`. Fails if it is not managed.
     pub fn pid_of(&mut self, name: &str) -> anyhow::Result<u32> {
         Ok(self.own(name)?.0.pid())
     }
 
-    /// The server `name`, which must be ours, as a process, and who keeps it.
+    /// The managed server `name`, and the supervisor that owns it.
     pub fn own(&mut self, name: &str) -> anyhow::Result<(&mut dyn OwnServer, &mut SupervisorLink)> {
         let own = self.backends.iter_mut().find_map(|backend| backend.own_server(name));
         let own = own.with_context(|| format!("{name} is not a managed server"))?;
         Ok((own, &mut self.link))
     }
 
-    /// The wall clock of the server `name`.
-    ///
-    /// # Errors
-    ///
-    /// When it has the host's.
+    /// The adjustable wall clock of the server `name`. Fails if the server uses the host clock.
     pub fn clock(&mut self, name: &str) -> anyhow::Result<&mut WallClock> {
         self.clocks.get_mut(name).with_context(|| format!("{name} uses the host clock"))
     }
 
-    /// What the wall clock of the server `name` is ahead of the monotonic clock of this host, nanoseconds, give or take the
-    /// way there and back.
-    ///
-    /// # Errors
-    ///
-    /// When it is not ours, or does not answer.
+    /// The offset of the wall clock of the server `name` from this host's monotonic clock, in
+    /// nanoseconds, accurate to one round trip. Fails if the server is unknown or does not respond.
     pub async fn clock_ahead(&self, name: &str) -> anyhow::Result<i64> {
         let (_, address) = self.node(name)?;
         clock_ahead(&address).await.with_context(|| format!("{name} did not report its time"))
     }
 
-    /// Makes the process `pid` stand still (SIGSTOP); it goes on when all ends, in whatever way, if not before.
+    /// Pauses the process `pid` (SIGSTOP). It is resumed at shutdown at the latest, however the run
+    /// ends.
     pub async fn make_stand_still(&mut self, pid: u32) -> anyhow::Result<Process> {
         let process = Process::now(pid).context("the server is down")?;
-        // First how to undo it: whatever happens to us, it must not stand still for ever.
+        // Tell the supervisor first, so that it resumes the process even if the controller dies.
         self.link.note_stopped(pid).await?;
         process.signal(Signal::SIGSTOP)?;
         self.still.push(process);
         Ok(process)
     }
 
-    /// Lets a process go on that stands still.
+    /// Resumes a paused process.
     pub async fn let_go_on(&mut self, process: Process) -> anyhow::Result<()> {
         self.still.retain(|still| *still != process);
         process.signal(Signal::SIGCONT)?;
         self.link.note_going_on(process.pid().unsigned_abs()).await
     }
 
-    /// Starts the server `name`, which must be ours, again after its end, and does not wait for it.
+    /// Restarts the managed server `name` after it has exited, without waiting until it is ready.
     pub async fn launch(&mut self, name: &str) -> anyhow::Result<()> {
         let (server, link) = self.own(name)?;
         server.launch(link).await?;
@@ -75,7 +64,7 @@ impl Testbed {
         Ok(())
     }
 
-    /// What the server `name` is among its like, such as `leader`; `None` while it serves nobody.
+    /// The role of the server `name`, such as `leader`; `None` while it is not serving.
     pub async fn role(&self, name: &str) -> Option<String> {
         for backend in self.backends() {
             if let Some(role) = backend.role(name).await {
