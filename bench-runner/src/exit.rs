@@ -1,4 +1,4 @@
-//! How `lockbench` ends: one enum, turned into a status in `main.rs` alone.
+//! The exit status of `lockbench`. Only `main.rs` turns it into a process exit.
 
 use std::process::ExitCode;
 
@@ -9,22 +9,22 @@ pub enum Exit {
     Pass,
     /// Measured, and a gate fails or has no data.
     Gate,
-    /// Wrong usage or scenario: nothing was sent to any server.
+    /// Invalid arguments or scenario. Nothing was sent to any server.
     Usage,
-    /// Could not measure, or a control gave the wrong answer.
+    /// Could not measure, or a control got an unexpected verdict.
     Environment,
-    /// Measured in part; what there is was saved.
+    /// Only part of the run was measured. The results so far were saved.
     Partial,
-    /// A bug of ours.
+    /// A bug in lockbench.
     Internal,
-    /// Interrupted (Ctrl-C); what there is was saved.
+    /// Interrupted (Ctrl-C). The results so far were saved.
     Interrupted,
-    /// Terminated (SIGTERM); what there is was saved.
+    /// Terminated (SIGTERM). The results so far were saved.
     Terminated,
 }
 
 impl Exit {
-    /// The number for the shell.
+    /// The numeric exit code.
     pub const fn code(self) -> u8 {
         match self {
             Self::Pass => 0,
@@ -38,7 +38,8 @@ impl Exit {
         }
     }
 
-    /// Where several hold: 70, then 130/143, 3, 1, 4; 2 never meets another.
+    /// Returns the more severe exit. In descending order: internal error, signal, usage,
+    /// environment, gate, partial.
     #[must_use]
     pub fn or(self, other: Self) -> Self {
         if self.rank() >= other.rank() { self } else { other }

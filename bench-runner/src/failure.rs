@@ -1,31 +1,31 @@
-//! Why a command could not do its job, and how it ends because of it.
+//! The error of a failed command, with its exit code.
 
 use std::fmt;
 use std::io;
 
 use crate::exit::Exit;
 
-/// An error together with the exit code that it means.
+/// An error and the exit code that it causes.
 #[derive(Debug)]
 pub struct Failure {
-    /// How the command ends.
+    /// The exit code.
     pub exit: Exit,
-    /// What went wrong, in words for the user, without secrets.
+    /// The error to show to the user. It contains no secrets.
     pub error: anyhow::Error,
 }
 
 impl Failure {
-    /// The user asked for something that cannot be: nothing was sent to any server.
+    /// A usage error: the request is invalid, and nothing was sent to any server.
     pub fn usage(error: impl Into<anyhow::Error>) -> Self {
         Self { exit: Exit::Usage, error: error.into() }
     }
 
-    /// The servers or the machine do not allow measuring.
+    /// An environment error: the servers or the machine prevent measuring.
     pub fn environment(error: impl Into<anyhow::Error>) -> Self {
         Self { exit: Exit::Environment, error: error.into() }
     }
 
-    /// Whether a disk ran full somewhere below.
+    /// Whether any cause of the error is a full disk or an exceeded quota.
     pub fn is_disk_full(&self) -> bool {
         is_disk_full(&self.error)
     }
@@ -38,7 +38,7 @@ impl fmt::Display for Failure {
 }
 
 impl From<anyhow::Error> for Failure {
-    /// A full disk means a run in part; anything else that nobody foresaw means that measuring was not possible.
+    /// A full disk makes the run partial. Any other unclassified error is an environment error.
     fn from(error: anyhow::Error) -> Self {
         let exit = if is_disk_full(&error) { Exit::Partial } else { Exit::Environment };
         Self { exit, error }
@@ -57,7 +57,7 @@ fn is_disk_full(error: &anyhow::Error) -> bool {
     })
 }
 
-/// A wrong argument, with a remedy in its words.
+/// An invalid argument. The message suggests a fix.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct Misuse(pub String);
@@ -68,7 +68,7 @@ mod tests {
     use anyhow::Context;
 
     #[test]
-    fn a_full_disk_below_a_context_is_a_run_in_part() {
+    fn wrapped_disk_full_error_is_a_partial_run() {
         let full: Result<(), _> = Err(io::Error::from(io::ErrorKind::StorageFull));
         let failure = Failure::from(full.context("could not write run.json").unwrap_err());
         assert_eq!(failure.exit, Exit::Partial);
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_unforeseen_means_that_measuring_was_not_possible() {
+    fn unclassified_error_is_an_environment_error() {
         let failure = Failure::from(anyhow::anyhow!("the moon is down"));
         assert_eq!(failure.exit, Exit::Environment);
         assert_eq!(failure.to_string(), "the moon is down");

@@ -1,4 +1,5 @@
-//! The roof of lockbench: files, servers, processes, clock and exit.
+//! The library behind the `lockbench` binary: scenarios, servers, agents, faults and the command
+//! line.
 
 pub mod agent;
 mod backends;

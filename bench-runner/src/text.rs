@@ -1,9 +1,9 @@
-//! Building up text.
+//! Helpers for building strings.
 
 use std::fmt::{Arguments, Write as _};
 
 /// Appends `words` to `text`.
 pub fn push(text: &mut String, words: Arguments<'_>) {
-    // A string takes every write.
+    // Writing to a `String` cannot fail.
     let _ = text.write_fmt(words);
 }
