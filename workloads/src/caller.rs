@@ -1,18 +1,18 @@
-//! How careful the code under the lock is.
+//! Client behaviour: whether the code under the lock checks its lease.
 
-/// What a caller does before each write.
+/// What a client checks before each write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Caller {
-    /// Never looks again.
+    /// Checks nothing.
     Naive,
-    /// Looks whether its lease is still good.
+    /// Checks that its lease has not expired.
     Deadline,
-    /// Looks whether its lease is still good and whether the client says that it was lost.
+    /// Checks that its lease has not expired, and that the client library has not reported it lost.
     LostSignal,
 }
 
 impl Caller {
-    /// Every caller.
+    /// Every client behaviour.
     pub const ALL: [Self; 3] = [Self::Naive, Self::Deadline, Self::LostSignal];
 
     /// The name used in scenarios and results.

@@ -1,8 +1,9 @@
-//! What a caller happens to want: bound to its operation, so that every strategy meets the same choices.
+//! Pseudo-random choices derived from the operation id, so that every strategy sees the same
+//! choices.
 
 use results::history::event::OpId;
 
-/// A number that looks like chance, the same for the same operation.
+/// A pseudo-random number that depends only on `op`.
 ///
 /// The finalizer of `SplitMix64`: <https://prng.di.unimi.it/splitmix64.c>.
 pub(crate) const fn chance(op: OpId) -> u64 {

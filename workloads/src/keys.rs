@@ -1,4 +1,5 @@
-//! Which lock key an arrival asks for: bound to its number, so that every strategy meets the same traffic.
+//! Chooses the lock key of an arrival from its number, so that every strategy sees the same
+//! traffic.
 
 use std::sync::Arc;
 
@@ -14,16 +15,16 @@ const SEGMENT: u64 = 0x0073_6567_6d65_6e74;
 pub enum Pick {
     /// Each worker has a key of its own.
     Own,
-    /// Every key is as likely.
+    /// All keys are equally likely.
     Uniform,
     /// Key `k` (from 1) has a share proportional to `k` to the power of minus `exponent`.
     Zipf {
-        /// Above 0; 1 is the classic.
+        /// Above 0. The classic Zipf distribution has 1.
         exponent: f64,
     },
 }
 
-/// Chooses keys. The same seed and arrival give the same key, in whatever order and process they are asked.
+/// Chooses keys. The same seed and arrival give the same key, in any order and in any process.
 #[derive(Debug, Clone)]
 pub struct KeyPicker {
     keys: u32,
@@ -59,7 +60,7 @@ impl KeyPicker {
         Self { first_keys: split.then_some(first_keys), ..self }
     }
 
-    /// The key of the `arrival`-th operation of the cell; `worker` is the one that carries it out.
+    /// The key of the `arrival`-th operation of the cell, which `worker` runs.
     pub fn pick(&self, arrival: u64, worker: u32) -> u32 {
         let choice = match &self.rule {
             Rule::Own => worker % self.keys,
@@ -93,13 +94,14 @@ fn mix(seed: u64, counter: u64) -> u64 {
     z ^ (z >> 31)
 }
 
-/// A number below `bound`, by the upper half of a product.
+/// Maps `bits` to a number below `bound` by multiply-shift.
 fn scale(bits: u64, bound: u32) -> u32 {
     let product = u128::from(bits) * u128::from(bound);
     u32::try_from(product >> 64).expect("the upper half of a product is below its other factor")
 }
 
-/// A number in 0..1 that is bound to `arrival`, from the upper 53 bits.
+/// A pseudo-random number in 0..1 that depends only on `seed` and `arrival`. Uses the upper 53
+/// bits.
 pub(crate) fn lot(seed: u64, arrival: u64) -> f64 {
     (mix(seed, arrival) >> 11) as f64 / (1_u64 << 53) as f64
 }
@@ -116,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn own_is_the_workers_own() {
+    fn own_picks_the_key_of_the_worker() {
         let picker = KeyPicker::new(Pick::Own, 8, 1);
         assert_eq!((picker.pick(0, 3), picker.pick(99, 3), picker.pick(5, 7)), (3, 3, 7));
     }

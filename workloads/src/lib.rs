@@ -1,8 +1,9 @@
-//! What happens around a lock, and what must stay true.
+//! The work that clients do under a lock, and the invariants that it must preserve.
 //!
-//! A [`Workload`](workload::Workload) says what one operation does: take the lock, work at the register, give the
-//! lock back. It does all that through a [`Session`](session::Session), the only place where calls of a lock become
-//! events of a history; no workload records anything itself, and no strategy is known here by name.
+//! A [`Workload`](workload::Workload) defines one operation: acquire the lock, access the protected
+//! resource, release the lock. It does so through a [`Session`](session::Session), the only place
+//! where lock calls become history events. No workload records anything itself, and this crate
+//! names no strategy.
 //!
 //! ```
 //! let entry = workloads::catalog::find("seckill").expect("it is in the catalogue");
@@ -10,7 +11,7 @@
 //! assert_eq!(sale.keys(64), 4);
 //! ```
 //!
-//! It does not decide when operations are due, does not start servers and does not judge.
+//! This crate does not schedule operations, start servers or check histories.
 
 pub mod caller;
 pub mod catalog;

@@ -1,33 +1,33 @@
-//! One operation that is due.
+//! One scheduled operation.
 
 use results::history::event::{Nanos, OpId};
 
-/// Which of the tries of one caller an operation is.
+/// Which attempt of an arrival an operation is.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Attempt {
-    /// The one that the load wanted.
+    /// The first attempt, scheduled by the load.
     #[default]
     First,
-    /// Another after one that did not get what it wanted: the how-many-eth.
+    /// The n-th retry after an unsuccessful attempt.
     Retry(u32),
-    /// The same thing submitted a second time, at once with the first.
+    /// A duplicate submission of the first attempt.
     Double,
 }
 
-/// One operation that is due, and now taken by a worker.
+/// An operation that a worker has taken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Op {
-    /// Whose.
+    /// The worker and its sequence number.
     pub id: OpId,
-    /// Number of the arrival; the tries of one caller share it.
+    /// Number of the arrival, which all its attempts share.
     pub arrival: u64,
-    /// Which of them it is.
+    /// Which attempt this is.
     pub attempt: Attempt,
-    /// Index of the lock key, bound to the arrival.
+    /// Index of the lock key, derived from the arrival.
     pub key: u32,
-    /// When the load wanted it to begin.
+    /// Its scheduled start.
     pub intended: Nanos,
-    /// When the pacer let it go.
+    /// When the pacer dispatched it.
     pub released: Nanos,
     /// When a worker took it.
     pub taken: Nanos,

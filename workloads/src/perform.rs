@@ -1,4 +1,4 @@
-//! One operation from its start to its end, whatever happens to it.
+//! Runs one operation, and records its start and end however it ends.
 
 use std::future::poll_fn;
 use std::rc::Rc;
@@ -22,36 +22,37 @@ pub struct Cancel<'a> {
     pub slot: u32,
 }
 
-/// Carries out `op` and records its start and its end.
+/// Runs `op` and records its start and end.
 ///
 /// # Cancellation
 ///
-/// When `cancel` is raised, the operation is dropped where it stands, a lock that it holds is given back if that
-/// takes no longer than half a second, and it ends as [`Outcome::Cancelled`]. When the future itself is dropped it
-/// ends as cancelled too, and when the workload panics as [`Outcome::Unknown`]: each start has its end.
+/// When `cancel` is raised, the operation is dropped at its current await point and ends as
+/// [`Outcome::Cancelled`]. Any locks that it holds are released, with a timeout of half a second.
+/// Dropping this future also records it as cancelled, and a panic in the workload as
+/// [`Outcome::Unknown`], so every start event has an end event.
 pub async fn perform(
     workload: &dyn Workload,
     op: &Op,
     session: &mut Session,
     cancel: Cancel<'_>,
 ) -> Outcome {
-    let mut ending = Ending::begin(op, session.recorder(), session.marks);
+    let mut finish = FinishGuard::begin(op, session.recorder(), session.marks);
     if let Some(outcome) = run(workload, op, session, cancel).await {
-        ending.outcome = outcome;
-        ending.at = Some(ending.recorder.latest());
+        finish.outcome = outcome;
+        finish.at = Some(finish.recorder.latest());
     } else {
-        // The outcome stays what it began as: cancelled.
+        // The outcome keeps its initial value, `Cancelled`.
         session.abandon(op).await;
     }
-    ending.outcome
+    finish.outcome
 }
 
-/// Records an operation that never got its turn.
+/// Records an operation that no worker started as cancelled.
 pub fn cancelled(op: &Op, recorder: &Rc<Recorder>) {
-    drop(Ending::begin(op, Rc::clone(recorder), 0));
+    drop(FinishGuard::begin(op, Rc::clone(recorder), 0));
 }
 
-/// `None` if it was cancelled.
+/// Runs the workload's operation; `None` if it was cancelled.
 async fn run(
     workload: &dyn Workload,
     op: &Op,
@@ -75,22 +76,22 @@ async fn run(
     .await
 }
 
-/// Records the end of an operation when it goes away, however that comes about.
-struct Ending<'a> {
+/// A guard that records the end of an operation when dropped.
+struct FinishGuard<'a> {
     op: &'a Op,
     recorder: Rc<Recorder>,
     /// [`flags`] of its session.
     marks: u16,
     outcome: Outcome,
-    /// When it ended: with its last event, unless it has waited for something since.
+    /// When it ended: the time of its last event, unless it has awaited something since.
     at: Option<Moment>,
 }
 
-impl<'a> Ending<'a> {
+impl<'a> FinishGuard<'a> {
     fn begin(op: &'a Op, recorder: Rc<Recorder>, marks: u16) -> Self {
-        let ending = Self { op, recorder, marks, outcome: Outcome::Cancelled, at: None };
-        ending.record(op.taken, EventKind::Start, (op.intended, op.released));
-        ending
+        let finish = Self { op, recorder, marks, outcome: Outcome::Cancelled, at: None };
+        finish.record(op.taken, EventKind::Start, (op.intended, op.released));
+        finish
     }
 
     fn record(&self, at: u64, kind: EventKind, (arg, seq): (u64, u64)) {
@@ -105,7 +106,7 @@ impl<'a> Ending<'a> {
     }
 }
 
-impl Drop for Ending<'_> {
+impl Drop for FinishGuard<'_> {
     fn drop(&mut self) {
         let outcome = if std::thread::panicking() { Outcome::Unknown } else { self.outcome };
         self.recorder.set_current(None);

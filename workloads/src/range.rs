@@ -1,10 +1,10 @@
-//! Numbers of option blocks that have bounds.
+//! Range checks for numeric options.
 
 use std::ops::RangeInclusive;
 
 use strategies::strategy::OptionError;
 
-/// Complains about a number outside its range.
+/// Fails if the option at `path` is outside `range`.
 pub(crate) fn within(
     path: &str,
     number: u64,

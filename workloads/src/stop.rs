@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
 use std::task::{Context, Poll, Waker};
 
-/// Raised once, on the thread of the instance; each worker waits in a slot of its own.
+/// A one-shot signal, used only on the thread of its instance. Each worker waits in its own slot.
 #[derive(Debug)]
 pub struct Stop {
     raised: Cell<bool>,
@@ -12,7 +12,7 @@ pub struct Stop {
 }
 
 impl Stop {
-    /// A signal for so many workers, not raised.
+    /// Creates an unraised signal for `slots` waiters.
     pub fn new(slots: u32) -> Self {
         Self { raised: Cell::new(false), wakers: RefCell::new(vec![None; slots as usize]) }
     }
@@ -22,7 +22,7 @@ impl Stop {
         self.raised.get()
     }
 
-    /// Raises it and wakes everybody who waits.
+    /// Raises the signal and wakes all waiters.
     pub fn raise(&self) {
         self.raised.set(true);
         let wakers = std::mem::take(&mut *self.wakers.borrow_mut());

@@ -1,4 +1,4 @@
-//! What the callers of an instance share.
+//! The settings and services that the clients of an instance share.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -12,34 +12,34 @@ use crate::register::guard::Guard;
 use crate::session::recorder::Recorder;
 use crate::timer::Timer;
 
-/// How all callers of an instance ask for the lock and how careful they are.
+/// The lock settings and client behaviour of an instance.
 #[derive(Debug, Clone)]
 pub struct Terms {
-    /// What a caller does before each write.
+    /// What a client checks before each write.
     pub caller: Caller,
-    /// What the register refuses.
+    /// The resource-side protection.
     pub guard: Guard,
-    /// How long a caller waits for the lock.
+    /// The acquire timeout.
     pub patience: Duration,
-    /// How long a grant is to last.
+    /// The lease to request.
     pub lease: LeasePolicy,
-    /// Whether the lock has readers, who share it; where it has none, who only wants to read has it alone.
+    /// Whether the lock supports shared holds. If not, readers acquire it exclusively.
     pub readers: bool,
-    /// What the names of all locks begin with; that of key `k` is `<prefix>:<k>`.
+    /// The prefix of all lock names. Key `k` is named `<prefix>:<k>`.
     pub locks: Rc<str>,
 }
 
-/// What the callers of an instance share.
+/// What the clients of an instance share.
 #[derive(Clone)]
 pub struct Surroundings {
-    /// How they ask.
+    /// The lock settings and client behaviour.
     pub terms: Rc<Terms>,
-    /// Where facts go.
+    /// Records their events.
     pub recorder: Rc<Recorder>,
-    /// Their way to the register; `None` for a workload without one.
+    /// The connection to the protected resource; `None` for a workload without one.
     pub register: Option<Register>,
-    /// Told of the named points of a caller.
+    /// Notified when a client reaches an injection point.
     pub probe: Rc<dyn Probe>,
-    /// What they sleep on.
+    /// The timer for all sleeps.
     pub timer: Rc<Timer>,
 }

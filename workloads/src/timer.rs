@@ -1,4 +1,4 @@
-//! Waiting more exactly than the runtime's timer, whose step is a whole millisecond.
+//! Timers that are more precise than Tokio's, whose resolution is one millisecond.
 
 use std::cell::RefCell;
 use std::cmp::Reverse;
@@ -15,13 +15,13 @@ use nix::sys::timerfd::{ClockId, Expiration, TimerFd, TimerFlags, TimerSetTimeFl
 use strategies::clock::Moment;
 use tokio::io::unix::AsyncFd;
 
-/// A timerfd on `CLOCK_MONOTONIC`, within some tens of microseconds on an idle machine.
+/// A timerfd on `CLOCK_MONOTONIC`, accurate to tens of microseconds on an idle machine.
 #[derive(Debug)]
 pub struct Alarm {
     timer: AsyncFd<Descriptor>,
 }
 
-/// What tokio can wait for, with the timer that it belongs to.
+/// Wraps a timerfd so that Tokio can poll it.
 #[derive(Debug)]
 struct Descriptor(TimerFd);
 
@@ -32,25 +32,20 @@ impl AsRawFd for Descriptor {
 }
 
 impl Alarm {
-    /// A timer that is not set. Must be called within a tokio runtime.
-    ///
-    /// # Errors
-    ///
-    /// When the process has no file descriptor left.
+    /// Creates an unarmed timer. Must be called within a Tokio runtime. Fails if the process has no
+    /// file descriptor left.
     pub fn new() -> io::Result<Self> {
         let flags = TimerFlags::TFD_NONBLOCK | TimerFlags::TFD_CLOEXEC;
         let timer = TimerFd::new(ClockId::CLOCK_MONOTONIC, flags)?;
-        // `AsyncFd::register`, which would take its place, is unsafe; ours owns its descriptor for as long as it lives.
+        // The replacement, `AsyncFd::register`, is unsafe. `Descriptor` owns its file descriptor
+        // for its whole lifetime.
         #[allow(deprecated, reason = "the successor is an unsafe function")]
         let timer = AsyncFd::new(Descriptor(timer))?;
         Ok(Self { timer })
     }
 
-    /// Waits until `moment`, not at all if it is past; the time it is then.
-    ///
-    /// # Errors
-    ///
-    /// When the kernel refuses the timer, which it does for no moment that the clock can reach.
+    /// Waits until `moment`, unless it has passed, and returns the current time. Fails only if the
+    /// kernel rejects a deadline outside the clock's range.
     pub async fn until(&self, moment: Moment) -> io::Result<Moment> {
         loop {
             let now = Moment::now();
@@ -58,7 +53,7 @@ impl Alarm {
                 return Ok(now);
             }
             self.set(moment)?;
-            poll_fn(|cx| self.poll_ring(cx)).await?;
+            poll_fn(|cx| self.poll_fired(cx)).await?;
         }
     }
 
@@ -69,9 +64,11 @@ impl Alarm {
         Ok(self.timer.get_ref().0.set(Expiration::OneShot(TimeSpec::from_duration(at)), flags)?)
     }
 
-    /// Ready once the timer has rung since the last time. A ring may be that of an earlier setting: look at the clock.
-    fn poll_ring(&self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        // Nobody reads how often it rang, because setting it begins the count anew: the next ring is told as the first.
+    /// Ready once the timer has fired since the last call. That may be for an earlier deadline, so
+    /// check the clock.
+    fn poll_fired(&self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        // The expiration count need not be read: arming the timer resets it, so the next expiry is
+        // a new readiness event.
         self.timer.poll_read_ready(cx).map_ok(|mut ready| ready.clear_ready())
     }
 }
@@ -85,35 +82,29 @@ pub struct Timer {
 
 #[derive(Debug, Default)]
 struct Sleepers {
-    /// Due moment and slot, earliest first.
+    /// The deadline and slot of each sleeper, earliest first.
     due: BinaryHeap<Reverse<(Moment, usize)>>,
     slots: Vec<Option<Waker>>,
     free: Vec<usize>,
-    driver: Option<Waker>,
+    drive_task: Option<Waker>,
     armed: Option<Moment>,
 }
 
 impl Timer {
-    /// A timer without sleepers. Must be called within a tokio runtime; rings only while [`Timer::drive`] is polled.
-    ///
-    /// # Errors
-    ///
-    /// When the process has no file descriptor left.
+    /// Creates a timer, which fires only while [`Timer::drive`] is polled. Must be called within a
+    /// Tokio runtime. Fails if the process has no file descriptor left.
     pub fn new() -> io::Result<Rc<Self>> {
         Ok(Rc::new(Self { alarm: Alarm::new()?, sleepers: RefCell::default() }))
     }
 
-    /// Wakes sleepers when they are due, for ever; run it as a task of the instance.
-    ///
-    /// # Errors
-    ///
-    /// When the kernel refuses the timer.
+    /// Wakes sleepers at their deadlines. Run it as a task of the instance. It returns only if the
+    /// kernel timer fails.
     pub async fn drive(self: Rc<Self>) -> io::Result<()> {
         poll_fn(|cx| self.poll_drive(cx)).await
     }
 
     fn poll_drive(&self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.sleepers.borrow_mut().driver = Some(cx.waker().clone());
+        self.sleepers.borrow_mut().drive_task = Some(cx.waker().clone());
         loop {
             let Some(next) = self.sleepers.borrow_mut().wake_due(Moment::now()) else {
                 self.sleepers.borrow_mut().armed = None;
@@ -123,7 +114,7 @@ impl Timer {
                 self.alarm.set(next)?;
                 self.sleepers.borrow_mut().armed = Some(next);
             }
-            match self.alarm.poll_ring(cx) {
+            match self.alarm.poll_fired(cx) {
                 Poll::Ready(Ok(())) => self.sleepers.borrow_mut().armed = None,
                 Poll::Ready(Err(error)) => return Poll::Ready(Err(error)),
                 Poll::Pending => return Poll::Pending,
@@ -138,14 +129,14 @@ impl Timer {
         }
     }
 
-    /// Sleeps until `moment`; dropped sleepers are forgotten.
+    /// Sleeps until `moment`. Dropping the future cancels the sleep.
     pub async fn sleep_until(&self, moment: Moment) {
         let mut sleeper = Sleeper { timer: self, slot: None };
         poll_fn(|cx| {
             if Moment::now() >= moment {
                 return Poll::Ready(());
             }
-            sleeper.lie_down(moment, cx);
+            sleeper.register(moment, cx);
             Poll::Pending
         })
         .await;
@@ -153,7 +144,7 @@ impl Timer {
 }
 
 impl Sleepers {
-    /// Wakes everybody who is due; when the next one will be.
+    /// Wakes all sleepers that are due, and returns the next deadline.
     fn wake_due(&mut self, now: Moment) -> Option<Moment> {
         while let Some(Reverse((due, slot))) = self.due.peek().copied() {
             if due > now {
@@ -170,14 +161,14 @@ impl Sleepers {
     }
 }
 
-/// Gives its slot back however the sleep ends.
+/// One sleep. Frees its slot when dropped.
 struct Sleeper<'a> {
     timer: &'a Timer,
     slot: Option<usize>,
 }
 
 impl Sleeper<'_> {
-    fn lie_down(&mut self, moment: Moment, cx: &Context<'_>) {
+    fn register(&mut self, moment: Moment, cx: &Context<'_>) {
         let mut sleepers = self.timer.sleepers.borrow_mut();
         if let Some(slot) = self.slot.filter(|slot| sleepers.slots[*slot].is_some()) {
             sleepers.slots[slot] = Some(cx.waker().clone());
@@ -191,9 +182,9 @@ impl Sleeper<'_> {
         sleepers.slots[slot] = Some(cx.waker().clone());
         sleepers.due.push(Reverse((moment, slot)));
         if sleepers.armed.is_none_or(|armed| moment < armed)
-            && let Some(driver) = &sleepers.driver
+            && let Some(drive_task) = &sleepers.drive_task
         {
-            driver.wake_by_ref();
+            drive_task.wake_by_ref();
         }
     }
 }

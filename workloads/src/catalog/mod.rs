@@ -1,4 +1,5 @@
-//! Every workload, in the order of lists and documents. To add one: a file here, and one pair of lines below.
+//! The catalogue of workloads. To add one, create its file here, declare the module, and list its
+//! entry below.
 
 use crate::workload::Entry;
 
@@ -14,7 +15,7 @@ mod seckill;
 mod serial_number;
 mod transfer;
 
-/// The catalogue.
+/// Every workload, in display order.
 pub static WORKLOADS: &[&Entry] = &[
     &lock_only::ENTRY,
     &seckill::ENTRY,

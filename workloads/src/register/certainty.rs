@@ -1,9 +1,9 @@
-//! How sure a failure is, in the words of the history.
+//! Maps the certainty of a failure to the outcomes that a history records.
 
 use results::history::event::{Outcome, StepOutcome};
 use strategies::lock::Certainty;
 
-/// What a failed step is in the history.
+/// The recorded outcome of a failed step.
 pub(crate) const fn outcome(certainty: Certainty) -> StepOutcome {
     match certainty {
         Certainty::NotApplied => StepOutcome::Fail,
@@ -11,7 +11,7 @@ pub(crate) const fn outcome(certainty: Certainty) -> StepOutcome {
     }
 }
 
-/// How an operation ends whose step failed.
+/// The outcome of an operation whose step failed.
 pub(crate) const fn ending(certainty: Certainty) -> Outcome {
     match certainty {
         Certainty::NotApplied => Outcome::Error,

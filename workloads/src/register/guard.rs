@@ -1,20 +1,20 @@
-//! What the register itself refuses.
+//! Resource-side protection.
 
-/// The last line of defence, at the register.
+/// How the protected resource defends itself if the lock fails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Guard {
-    /// It takes every write.
+    /// It accepts every write.
     None,
-    /// Each access carries the fencing token; older tokens are refused.
+    /// Each access carries a fencing token, and older tokens are rejected.
     Fence,
-    /// A write names the value it read, and is refused if that has changed.
+    /// Compare-and-set: a write is rejected if the value has changed since it was read.
     Cas,
-    /// The whole decision is one atomic step at the register.
+    /// The check and the write are one atomic step in the resource store.
     Atomic,
 }
 
 impl Guard {
-    /// Every guard.
+    /// Every kind of protection.
     pub const ALL: [Self; 4] = [Self::None, Self::Fence, Self::Cas, Self::Atomic];
 
     /// The name used in scenarios and results.

@@ -1,4 +1,5 @@
-//! What a caller does at its register: each access is an event, and under a fence each carries the token of its lock.
+//! A client's accesses to the protected resource. Those under the lock are recorded as events, and
+//! carry its token if fencing is on.
 
 use results::history::event::{EventKind, OpId, Outcome, StepOutcome, flags};
 use strategies::clock::Moment;
@@ -11,11 +12,8 @@ use crate::register::guard::Guard;
 use crate::register::{Answer, Fence, RegisterError, Step};
 
 impl Session {
-    /// A step at the register outside the lock. It carries no token.
-    ///
-    /// # Errors
-    ///
-    /// The outcome with which the operation has to end.
+    /// Runs a step on the resource outside the lock, without a token. An error is the outcome with
+    /// which the operation must end.
     pub async fn look(&self, op: &Op, step: &Step, args: &[i64]) -> Result<Answer, Outcome> {
         match self.take(op.id, step, args, None).await {
             Ok(answer) => Ok(answer),
@@ -26,21 +24,21 @@ impl Session {
         }
     }
 
-    /// Enters the section and reads, in one step.
+    /// Enters the critical section and reads, in one step.
     ///
     /// # Errors
     ///
-    /// The outcome with which the operation has to end, once the lock is released: granted, because the lock was, if
-    /// the register has seen a later holder and turned this one away.
+    /// The outcome with which the operation must end after releasing the lock. If the resource
+    /// rejects a stale token, that is [`Outcome::Granted`], because the lock was acquired.
     pub async fn read(&self, held: &Held, step: &Step, args: &[i64]) -> Result<Answer, Outcome> {
         let answer = match self.take(held.op, step, args, self.fence(held)).await {
             Ok(answer) if answer.stale => {
-                return Err(self.turned_away(held, EventKind::Enter, answer));
+                return Err(self.record_stale(held, EventKind::Enter, answer));
             }
             Ok(answer) => answer,
             Err(error) => {
                 self.record(held, EventKind::Enter, outcome(error.certainty()), (0, 0));
-                return Err(self.register_failed(held, EventKind::Read, &error));
+                return Err(self.resource_failed(held, EventKind::Read, &error));
             }
         };
         self.record(held, EventKind::Enter, StepOutcome::Ok, (answer.others, answer.seq));
@@ -50,11 +48,10 @@ impl Session {
         Ok(answer)
     }
 
-    /// Reads once more and leaves the section, in one step. The answer is applied if what was read before is still so.
+    /// Reads again and leaves the critical section, in one step. The answer is `applied` if the
+    /// value is unchanged since the first read.
     ///
-    /// # Errors
-    ///
-    /// The outcome with which the operation has to end, once the lock is released.
+    /// An error is the outcome with which the operation must end after releasing the lock.
     pub async fn read_again(
         &self,
         held: &Held,
@@ -63,7 +60,7 @@ impl Session {
     ) -> Result<Answer, Outcome> {
         let answer = match self.take(held.op, step, args, None).await {
             Ok(answer) => answer,
-            Err(error) => return Err(self.register_failed(held, EventKind::Read, &error)),
+            Err(error) => return Err(self.resource_failed(held, EventKind::Read, &error)),
         };
         let same = if answer.applied { StepOutcome::Ok } else { StepOutcome::Fail };
         self.record(held, EventKind::Read, same, (answer.value.unsigned_abs(), answer.seq));
@@ -71,20 +68,16 @@ impl Session {
         Ok(answer)
     }
 
-    /// Writes and leaves the section, in one step. A write whose value has changed meanwhile (`cas`) is an answer that is
-    /// not applied.
-    ///
-    /// # Errors
-    ///
-    /// As [`Session::read`].
+    /// Writes and leaves the critical section, in one step. After a compare-and-set conflict, the
+    /// answer is not `applied`. Fails like [`Session::read`].
     pub async fn write(&self, held: &Held, step: &Step, args: &[i64]) -> Result<Answer, Outcome> {
         self.around.probe.point(Point::BeforeWrite).await;
         let answer = match self.take(held.op, step, args, self.fence(held)).await {
             Ok(answer) if answer.stale => {
-                return Err(self.turned_away(held, EventKind::Write, answer));
+                return Err(self.record_stale(held, EventKind::Write, answer));
             }
             Ok(answer) => answer,
-            Err(error) => return Err(self.register_failed(held, EventKind::Write, &error)),
+            Err(error) => return Err(self.resource_failed(held, EventKind::Write, &error)),
         };
         let applied = if answer.applied { StepOutcome::Ok } else { StepOutcome::Fail };
         self.record(held, EventKind::Write, applied, (answer.round.unsigned_abs(), answer.seq));
@@ -92,17 +85,19 @@ impl Session {
         Ok(answer)
     }
 
-    /// Leaves the section without a write. It touches nothing that the lock protects and carries no token.
+    /// Leaves the critical section without writing. This touches no protected data, so it carries
+    /// no token.
     pub async fn leave(&self, held: &Held, step: &Step, args: &[i64]) {
         match self.take(held.op, step, args, None).await {
             Ok(answer) => self.record_exit(held, answer),
             Err(error) => {
-                self.register_failed(held, EventKind::Exit, &error);
+                self.resource_failed(held, EventKind::Exit, &error);
             }
         }
     }
 
-    /// What an access under this lock carries. A lease without a token counts as older than all others.
+    /// The fencing token for an access under `held`, if fencing is on. A lease without a token
+    /// counts as older than all others.
     fn fence(&self, held: &Held) -> Option<Fence> {
         if self.guard() != Guard::Fence {
             return None;
@@ -126,8 +121,9 @@ impl Session {
             .inspect_err(|error| self.around.recorder.request_failed("resource", error))
     }
 
-    /// The register has seen a later holder: nothing was read or written, and the section is left.
-    fn turned_away(&self, held: &Held, kind: EventKind, answer: Answer) -> Outcome {
+    /// Records that the resource rejected a stale token. Nothing was read or written, and the
+    /// client has left the critical section.
+    fn record_stale(&self, held: &Held, kind: EventKind, answer: Answer) -> Outcome {
         let refused = (kind, StepOutcome::Fail, flags::STALE);
         self.record_at(Moment::now(), held, refused, (0, answer.seq));
         self.record_exit(held, answer);
@@ -140,7 +136,7 @@ impl Session {
         }
     }
 
-    fn register_failed(&self, held: &Held, kind: EventKind, error: &RegisterError) -> Outcome {
+    fn resource_failed(&self, held: &Held, kind: EventKind, error: &RegisterError) -> Outcome {
         self.around.recorder.error(error.class());
         self.record(held, kind, outcome(error.certainty()), (0, 0));
         ending(error.certainty())

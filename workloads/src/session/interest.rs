@@ -1,4 +1,4 @@
-//! The keys that the workers of a process hold or wait for, from which its contender chooses what to ask for.
+//! The keys that the workers of a process hold or wait for. Its contender chooses from them.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 

@@ -1,4 +1,4 @@
-//! What a strategy tells through its probe, as events of the operation that it tells it for.
+//! Records what a strategy reports through its probe as events of the current operation.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -13,8 +13,8 @@ use strategies::probe::{Halt, Point, Probe, Request, WakeUp};
 use crate::session::recorder::Recorder;
 use crate::session::trap::Trap;
 
-/// A probe that records. What is told outside any operation (by a watchdog's own task) has no operation to be
-/// recorded for and is passed over, except that failures are counted.
+/// A probe that records events. Events from outside any operation, such as from a watchdog task,
+/// are ignored, but failures are still counted.
 #[derive(Debug)]
 pub struct Listener {
     recorder: Rc<Recorder>,
@@ -22,7 +22,7 @@ pub struct Listener {
 }
 
 impl Listener {
-    /// A probe into `recorder` that leads callers over `trap`.
+    /// Creates a probe that records into `recorder`, and checks `trap` at each injection point.
     pub fn new(recorder: Rc<Recorder>, trap: Arc<Trap>) -> Self {
         Self { recorder, trap }
     }
@@ -37,7 +37,7 @@ impl Listener {
 impl Probe for Listener {
     fn point(&self, point: Point) -> Halt<'_> {
         self.trap.pass(point);
-        // It may have stood still there.
+        // The process may have been paused at the point, so the cached time is stale.
         self.recorder.set_latest(None);
         Halt::NONE
     }
@@ -70,8 +70,8 @@ impl Probe for Listener {
         });
     }
 
-    fn renewed(&self, ours: bool) {
-        let outcome = if ours { StepOutcome::Ok } else { StepOutcome::Fail };
+    fn renewed(&self, still_owner: bool) {
+        let outcome = if still_owner { StepOutcome::Ok } else { StepOutcome::Fail };
         self.record(EventKind::Renew, outcome, 0);
     }
 

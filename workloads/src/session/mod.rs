@@ -1,4 +1,5 @@
-//! One caller at its lock and its register: the joint where calls become events. Nothing else records them.
+//! One client's access to its lock and the protected resource. This is the only place where those
+//! calls become events.
 
 mod access;
 pub mod interest;
@@ -25,11 +26,11 @@ use crate::session::interest::{Interests, Seat};
 use crate::session::recorder::Recorder;
 use crate::surroundings::{Surroundings, Terms};
 
-/// How long a cancelled operation may take to give its lock back.
-const GIVE_BACK: Duration = Duration::from_millis(500);
+/// The timeout for a cancelled operation to release its locks.
+const RELEASE_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// A lock that is held, one of several perhaps. The lease itself stays with the session until the operation ends, so
-/// that a cancelled operation can still give it back.
+/// A handle to a held lock. An operation may have several. The session keeps the lease itself, so
+/// that it can still release the lock if the operation is cancelled.
 #[derive(Debug)]
 #[must_use = "a lock that is held has to be released"]
 pub struct Held {
@@ -39,63 +40,63 @@ pub struct Held {
     marks: u16,
 }
 
-/// What a look at the lease showed.
+/// The result of checking a lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Standing {
-    /// Good, or the caller does not look.
+    /// The lease is valid, or the client does not check.
     Good,
-    /// Gone: nothing may be written any more.
+    /// The lease has expired or was lost, so the client must not write.
     Gone,
 }
 
-/// A lock that was granted to the operation.
+/// A lock that the current operation holds.
 #[derive(Debug)]
 struct Taken {
     key: u32,
     lease: Lease,
     /// [`flags`] of all its events.
     marks: u16,
-    /// It is never given back: on purpose, it is held until its lease has run out.
+    /// Whether it is deliberately left to expire instead of being released.
     lapses: bool,
 }
 
-/// What a caller wants of one lock.
+/// The parameters of one acquire.
 struct Wish {
     key: u32,
     mode: Mode,
-    /// [`flags`] of all that is recorded of it.
+    /// [`flags`] of all its events.
     marks: u16,
     patience: Duration,
     lease: LeasePolicy,
-    /// Never to be given back.
+    /// Whether the lock is left to expire instead of being released.
     lapses: bool,
 }
 
-/// One caller of a lock. Belongs to one worker; what it keeps of an operation never outlives it.
+/// One client of a lock, owned by one worker. It keeps no state of an operation after that ends.
 pub struct Session {
     client: Box<dyn LockClient>,
     around: Surroundings,
-    /// What it holds, in the order of the grants.
+    /// The held locks, in acquisition order.
     taken: Vec<Taken>,
-    /// The lock that it asked for last, and its name.
+    /// The most recently used key and its lock name, as a cache.
     name: Option<(u32, Rc<str>)>,
-    /// The key that it asks for or gives back right now, and the event with which that will end.
-    under_way: Option<(u32, EventKind)>,
+    /// The key of the acquire or release in flight, and the kind of event that will complete it.
+    in_flight: Option<(u32, EventKind)>,
     /// [`flags`] of all its events.
     pub(crate) marks: u16,
-    /// Where it shows the key that it holds or waits for.
+    /// Where it publishes the key that it holds or waits for.
     seat: Option<Seat>,
 }
 
 impl Session {
-    /// A caller with a client of its own.
+    /// Creates a session that owns `client`.
     pub fn new(client: Box<dyn LockClient>, around: Surroundings) -> Self {
         Self {
             client,
             around,
             taken: Vec::new(),
             name: None,
-            under_way: None,
+            in_flight: None,
             marks: 0,
             seat: None,
         }
@@ -107,12 +108,12 @@ impl Session {
         Self { marks: flags::CONTENDER, ..Self::new(client, Surroundings { terms, ..around }) }
     }
 
-    /// From now on, shows in `interests` which key it holds or waits for.
+    /// From now on, publishes in `interests` the key that it holds or waits for.
     pub fn join(&mut self, interests: &Interests) {
         self.seat = Some(interests.seat());
     }
 
-    /// Shows the `awaited` key, or else the last one that it holds.
+    /// Publishes the `awaited` key, or else the most recently acquired one.
     fn show(&self, awaited: Option<u32>) {
         if let Some(seat) = &self.seat {
             let held = self.taken.last().map(|taken| (taken.key, true));
@@ -125,56 +126,45 @@ impl Session {
         Rc::clone(&self.around.recorder)
     }
 
-    /// What the register refuses.
+    /// The resource-side protection.
     pub fn guard(&self) -> Guard {
         self.around.terms.guard
     }
 
-    /// How long a caller waits for the lock, and goes on after conflicts.
+    /// The acquire timeout, which also limits retries after conflicts.
     pub fn patience(&self) -> Duration {
         self.around.terms.patience
     }
 
-    /// Takes the lock of `op`.
-    ///
-    /// # Errors
-    ///
-    /// The outcome with which the operation has to end: denied, error or unknown.
+    /// Acquires the lock of `op`. An error is the outcome with which the operation must end:
+    /// denied, error or unknown.
     pub async fn acquire(&mut self, op: &Op) -> Result<Held, Outcome> {
         self.ask(op, self.wish(op.key)).await
     }
 
-    /// Takes the lock `key` for `op`, which may hold others already: those with lower keys, so that nobody waits in a circle.
-    ///
-    /// # Errors
-    ///
-    /// As [`Session::acquire`].
+    /// Acquires the lock `key` for `op`. Any locks that `op` already holds must have lower keys, to
+    /// avoid deadlock. Fails like [`Session::acquire`].
     pub async fn acquire_key(&mut self, op: &Op, key: u32) -> Result<Held, Outcome> {
         self.ask(op, self.wish(key)).await
     }
 
-    /// Takes the lock of `op` in one try, to keep it for `length` whatever happens: it is never given back, and
-    /// [`Session::let_lapse`] says that this was the intention. What [`Terms`] say of patience and lease is left aside.
+    /// Tries once to acquire the lock of `op` with a fixed lease of `length`, ignoring the timeout
+    /// and lease of [`Terms`]. Fails like [`Session::acquire`].
     ///
-    /// # Errors
-    ///
-    /// As [`Session::acquire`].
+    /// The lock is never released. Call [`Session::let_lapse`] to record that this is intended.
     pub async fn acquire_to_lapse(&mut self, op: &Op, length: Duration) -> Result<Held, Outcome> {
         let (patience, lease) = (Duration::ZERO, LeasePolicy::Fixed(length));
         self.ask(op, Wish { patience, lease, lapses: true, ..self.wish(op.key) }).await
     }
 
-    /// Takes the lock in one try, whatever the patience of the callers; the business can do without it.
-    ///
-    /// # Errors
-    ///
-    /// As [`Session::acquire`].
+    /// Tries once to acquire the lock, ignoring the acquire timeout, for an operation that can
+    /// proceed without it. Fails like [`Session::acquire`].
     pub async fn try_acquire(&mut self, op: &Op) -> Result<Held, Outcome> {
         let (marks, patience) = (flags::OPTIONAL, Duration::ZERO);
         self.ask(op, Wish { marks, patience, ..self.wish(op.key) }).await
     }
 
-    /// What all callers want.
+    /// The default parameters for acquiring `key`.
     fn wish(&self, key: u32) -> Wish {
         let Terms { patience, lease, .. } = *self.around.terms;
         Wish { key, mode: Mode::Exclusive, marks: 0, patience, lease, lapses: false }
@@ -185,12 +175,12 @@ impl Session {
         let held = Held { op: op.id, key, marks };
         let request = AcquireRequest { key: self.name(key), mode, patience, lease };
         self.around.recorder.turn_to(key);
-        self.under_way = Some((key, EventKind::AcquireReturn));
+        self.in_flight = Some((key, EventKind::AcquireReturn));
         let asked = self.around.recorder.latest();
         self.record_at(asked, &held, (EventKind::AcquireCall, StepOutcome::Ok, 0), (0, 0));
         self.show(Some(key));
         let acquired = self.client.acquire(&request).await;
-        self.under_way = None;
+        self.in_flight = None;
         self.show(None);
         match acquired {
             Ok(Acquisition::Granted(lease)) => {
@@ -224,15 +214,15 @@ impl Session {
         }
     }
 
-    /// Records the last grant, which was asked for at `asked`.
+    /// Records the latest acquisition, which was requested at `asked`.
     fn record_grant(&mut self, held: &Held, asked: Moment, policy: LeasePolicy) {
         let Some(Taken { lease, lapses, .. }) = self.taken.last_mut() else { return };
-        // A lock that needs no request was granted when it was asked for.
+        // For a lock that sends no request, use the time of the acquire call.
         lease.request_sent = lease.request_sent.max(asked);
         let until = if lease.valid_until == Moment::NEVER { 0 } else { lease.valid_until.0 };
         let (facts, token) = ((lease.request_sent.0, until), lease.token);
         if let (true, LeasePolicy::Fixed(length)) = (*lapses, policy) {
-            // A lock without an end of its own is held by its caller's own word, for no longer than was asked.
+            // Even if the lock never expires, the client claims it only for the requested lease.
             lease.valid_until = lease.valid_until.min(lease.request_sent + length);
         }
         self.record(held, EventKind::AcquireReturn, StepOutcome::Ok, facts);
@@ -241,7 +231,8 @@ impl Session {
         }
     }
 
-    /// Looks at the lease as carefully as the caller is; a naive one does not look. Call it before each write.
+    /// Checks the lease according to the client behaviour; a naive client checks nothing. Call it
+    /// before each write.
     pub fn check(&self, held: &Held) -> Standing {
         let taken = self.taken.iter().find(|taken| taken.key == held.key);
         let Some(Taken { lease, .. }) = taken else { return Standing::Gone };
@@ -259,7 +250,8 @@ impl Session {
         Standing::Good
     }
 
-    /// Notes when the client learned that the lease is gone, if it has. One who looks at the clock alone does not hear it.
+    /// Records when the client library reported the lease lost, if it has. A `deadline` client
+    /// ignores that signal.
     fn record_loss(&self, held: &Held, lease: &Lease) {
         if let Some(at) = lease.lost_at()
             && self.around.terms.caller != Caller::Deadline
@@ -268,21 +260,21 @@ impl Session {
         }
     }
 
-    /// Does the work of the business for `duration`, by sleeping.
+    /// Simulates application work by sleeping for `duration`.
     pub async fn work(&self, duration: Duration) {
         self.around.timer.sleep(duration).await;
     }
 
-    /// Gives the lock back. An error is recorded and counted; the work is done all the same.
+    /// Releases the lock. An error is recorded and counted, but does not fail the operation.
     pub async fn release(&mut self, held: Held) {
         self.around.probe.point(Point::BeforeRelease).await;
-        self.give_back(&held).await;
+        self.release_held(&held).await;
     }
 
-    /// Ends the operation without giving the lock back: its lease runs out by itself, and until then it counts as held.
+    /// Ends the operation without releasing the lock, which counts as held until its lease expires.
     #[allow(clippy::needless_pass_by_value, reason = "what is let lapse is over for its holder")]
     pub fn let_lapse(&mut self, held: Held) {
-        if let Some(Taken { lease, .. }) = self.part_with(held.key) {
+        if let Some(Taken { lease, .. }) = self.remove_held(held.key) {
             self.record_lapse(&held, &lease);
         }
     }
@@ -291,21 +283,21 @@ impl Session {
         self.record(held, EventKind::Lapse, StepOutcome::Ok, (lease.valid_until.0, 0));
     }
 
-    /// The last grant of `key` is given back first.
-    fn part_with(&mut self, key: u32) -> Option<Taken> {
+    /// Removes the most recent acquisition of `key` from the held locks.
+    fn remove_held(&mut self, key: u32) -> Option<Taken> {
         let place = self.taken.iter().rposition(|taken| taken.key == key)?;
         Some(self.taken.remove(place))
     }
 
-    async fn give_back(&mut self, held: &Held) {
-        let Some(Taken { key, lease, .. }) = self.part_with(held.key) else { return };
+    async fn release_held(&mut self, held: &Held) {
+        let Some(Taken { key, lease, .. }) = self.remove_held(held.key) else { return };
         self.around.recorder.turn_to(key);
-        self.under_way = Some((key, EventKind::ReleaseReturn));
+        self.in_flight = Some((key, EventKind::ReleaseReturn));
         self.show(None);
         self.record_loss(held, &lease);
         self.record(held, EventKind::ReleaseCall, StepOutcome::Ok, (0, 0));
         let released = self.client.release(lease).await;
-        self.under_way = None;
+        self.in_flight = None;
         match released {
             Ok(release) => {
                 let code = report(release) as u64;
@@ -323,33 +315,33 @@ impl Session {
         }
     }
 
-    /// Cleans up after an operation that was cancelled: what was under way may have happened, and locks that are
-    /// held are given back if that takes no longer than half a second. A lock left behind shows as a release that
-    /// perhaps happened.
+    /// Cleans up after a cancelled operation. A request in flight is recorded with an unknown
+    /// outcome. Held locks are released with a timeout of half a second, and a release that times
+    /// out is also recorded as unknown.
     pub(crate) async fn abandon(&mut self, op: &Op) {
         self.record_unanswered(op);
         if self.taken.is_empty() {
             return;
         }
-        // The outcome does not matter: what is left undone is recorded below.
-        let _ = tokio::time::timeout(GIVE_BACK, self.give_all_back(op)).await;
+        // A release that times out is recorded below.
+        let _ = tokio::time::timeout(RELEASE_TIMEOUT, self.release_all(op)).await;
         self.record_unanswered(op);
         self.taken.clear();
     }
 
-    async fn give_all_back(&mut self, op: &Op) {
+    async fn release_all(&mut self, op: &Op) {
         while let Some(Taken { key, marks, lapses, .. }) = self.taken.last() {
             let (held, lapses) = (Held { op: op.id, key: *key, marks: *marks }, *lapses);
             if lapses {
                 self.let_lapse(held);
             } else {
-                self.give_back(&held).await;
+                self.release_held(&held).await;
             }
         }
     }
 
     fn record_unanswered(&mut self, op: &Op) {
-        if let Some((key, left)) = self.under_way.take() {
+        if let Some((key, left)) = self.in_flight.take() {
             self.record(&Held { op: op.id, key, marks: 0 }, left, StepOutcome::Info, (0, 0));
         }
     }
@@ -364,7 +356,7 @@ impl Session {
         self.record_at(Moment::now(), held, (kind, outcome, 0), facts);
     }
 
-    /// Records an event of another moment, or with further [`flags`].
+    /// Records an event with an explicit time and additional [`flags`].
     fn record_at(
         &self,
         at: Moment,

@@ -1,4 +1,4 @@
-//! Asking for a lock in another way than alone and once.
+//! Shared, semaphore and reentrant acquires.
 
 use std::num::NonZeroU32;
 
@@ -9,11 +9,8 @@ use super::{Held, Session, Wish};
 use crate::op::Op;
 
 impl Session {
-    /// Takes the lock of `op` for one who only reads: together with other readers, or alone where the lock has none.
-    ///
-    /// # Errors
-    ///
-    /// As [`Session::acquire`].
+    /// Acquires the lock of `op` for reading: shared if the lock supports that, otherwise
+    /// exclusive. Fails like [`Session::acquire`].
     pub async fn acquire_to_read(&mut self, op: &Op) -> Result<Held, Outcome> {
         let (mode, marks) = if self.around.terms.readers {
             (Mode::Shared, flags::READER | flags::SHARED)
@@ -23,22 +20,18 @@ impl Session {
         self.ask(op, Wish { mode, marks, ..self.wish(op.key) }).await
     }
 
-    /// Takes one permit of the lock of `op`, which has as many as `of`.
-    ///
-    /// # Errors
-    ///
-    /// As [`Session::acquire`].
+    /// Acquires one permit of the semaphore of `op`, which has `of` permits. Fails like
+    /// [`Session::acquire`].
     pub async fn acquire_permit(&mut self, op: &Op, of: NonZeroU32) -> Result<Held, Outcome> {
         let (mode, marks) = (Mode::Permit { of }, flags::PERMIT);
         self.ask(op, Wish { mode, marks, ..self.wish(op.key) }).await
     }
 
-    /// Takes the lock of `op` once more, which it holds, as code does that calls other code under the same lock. What comes
-    /// of it must be released before the first one.
+    /// Reentrantly acquires the lock that `op` already holds. Release the inner hold before the
+    /// outer one.
     ///
-    /// # Errors
-    ///
-    /// As [`Session::acquire`]: denied, if the lock does not know its own holder and patience ran out.
+    /// Fails like [`Session::acquire`]. A lock that is not reentrant denies it after the acquire
+    /// timeout.
     pub async fn acquire_again(&mut self, op: &Op) -> Result<Held, Outcome> {
         self.ask(op, Wish { marks: flags::AGAIN, ..self.wish(op.key) }).await
     }

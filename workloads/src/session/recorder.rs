@@ -1,4 +1,4 @@
-//! Where the facts of one instance go: its history, and the sums that are told while it runs.
+//! Records the history of one instance, and keeps its running totals.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -11,12 +11,12 @@ use results::history::wake_ups::WakeUps;
 use results::history::writer::HistoryWriter;
 use strategies::clock::Moment;
 
-/// Takes events one after the other; the history file in a run, a vector in a test.
+/// A destination for events: the history file in a run, or a vector in a test.
 pub trait Sink {
-    /// Appends one event. Never fails: a sink that cannot go on stops and says so in [`Sink::finish`].
+    /// Appends one event. A sink that fails stops recording, and reports that in [`Sink::finish`].
     fn push(&mut self, event: Event);
 
-    /// Writes out what is left and ends; why recording stopped early, if it did.
+    /// Flushes and closes the sink. Returns why recording stopped early, if it did.
     fn finish(self: Box<Self>) -> Option<String>;
 }
 
@@ -40,7 +40,7 @@ impl Sink for HistoryWriter {
     }
 }
 
-/// Sums that another thread may read while the instance runs.
+/// Totals that another thread can read while the instance runs.
 #[derive(Debug, Default)]
 pub struct Gauge {
     granted: AtomicU64,
@@ -48,7 +48,7 @@ pub struct Gauge {
 }
 
 impl Gauge {
-    /// Grants so far.
+    /// Successful acquisitions so far.
     pub fn granted(&self) -> u64 {
         self.granted.load(Ordering::Relaxed)
     }
@@ -64,22 +64,22 @@ fn count(counter: &AtomicU64) {
     counter.store(counter.load(Ordering::Relaxed) + 1, Ordering::Relaxed);
 }
 
-/// Sums of one instance, whole trial.
+/// The totals of one instance over the whole trial.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Tally {
     /// Operations recorded as started.
     pub started: u64,
     /// Operations recorded as ended, by the code of their [`Outcome`].
     pub outcomes: [u64; Outcome::ALL.len()],
-    /// Errors of locks and registers by class; those of the register begin with `register-`.
+    /// Errors by class. The classes of resource store errors begin with `register-`.
     pub errors: BTreeMap<&'static str, u64>,
     /// Failed requests with their reasons, including background and per-node requests.
     pub request_errors: RequestErrors,
-    /// Scripts that had to be loaded again, of locks and registers.
+    /// How often a script of the lock or the resource store had to be reloaded.
     pub scripts_reloaded: u64,
     /// Requests of the lock to Redis or PostgreSQL.
     pub requests: u64,
-    /// What woke callers before they were granted a lock.
+    /// What woke waiters before they acquired a lock.
     pub wake_ups: WakeUps,
 }
 
@@ -96,7 +96,7 @@ pub struct Recorder {
     tally: RefCell<Tally>,
     gauge: Arc<Gauge>,
     current: Cell<Option<(OpId, u32)>>,
-    /// What time it is, if it was read since the code that runs right now last waited for something.
+    /// The cached current time, if the clock was read since the running task last awaited.
     latest: Cell<Option<Moment>>,
     /// Set by the strategy just before a release returns, and taken by the session right after.
     pub(crate) still_held: Cell<bool>,
@@ -121,7 +121,7 @@ impl Recorder {
         }
     }
 
-    /// Appends `event` and keeps the sums in step with it.
+    /// Appends `event` and updates the totals.
     pub fn record(&self, event: Event) {
         match event.kind {
             EventKind::Start => self.tally.borrow_mut().started += 1,
@@ -158,7 +158,7 @@ impl Recorder {
         self.tally.borrow_mut().scripts_reloaded += 1;
     }
 
-    /// Counts what woke callers before they were granted a lock.
+    /// Counts what woke waiters before they acquired a lock.
     pub fn woken(&self, more: WakeUps) {
         let mut tally = self.tally.borrow_mut();
         tally.wake_ups = tally.wake_ups.plus(more);
@@ -169,46 +169,48 @@ impl Recorder {
         self.current.get()
     }
 
-    /// Says whose code runs until the next call.
+    /// Sets the operation that is running on this thread.
     pub(crate) fn set_current(&self, op: Option<(OpId, u32)>) {
         self.current.set(op);
     }
 
-    /// What time it is for the code that runs right now: that of its last event, if it has waited for nothing since.
+    /// The time of the running task's last event if it has not awaited since, otherwise the current
+    /// time.
     pub(crate) fn latest(&self) -> Moment {
         self.latest.get().unwrap_or_else(Moment::now)
     }
 
-    /// Says what time it is for the code that runs from here on; `None` if it has to look at the clock.
+    /// Sets the cached current time. `None` forces the next use to read the clock.
     pub(crate) fn set_latest(&self, now: Option<Moment>) {
         self.latest.set(now);
     }
 
-    /// Says that the code that runs right now has to do with the lock `key` from here on.
+    /// Attributes the running operation's further events to the lock `key`.
     pub(crate) fn turn_to(&self, key: u32) {
         self.current.set(self.current.get().map(|(op, _)| (op, key)));
     }
 
-    /// The sums for other threads.
+    /// The totals that other threads can read.
     pub fn gauge(&self) -> Arc<Gauge> {
         Arc::clone(&self.gauge)
     }
 
-    /// The sums so far.
+    /// The totals so far.
     pub fn tally(&self) -> Tally {
         self.tally.borrow().clone()
     }
 
-    /// Writes out what is left and ends; why recording stopped early, if it did. Later events go nowhere.
+    /// Flushes and closes the sink. Returns why recording stopped early, if it did. Later events
+    /// are discarded.
     pub fn finish(&self) -> Option<String> {
-        self.sink.replace(Box::new(Nowhere)).finish()
+        self.sink.replace(Box::new(NullSink)).finish()
     }
 }
 
-/// What stands in for the sink of a recorder that has ended.
-struct Nowhere;
+/// Replaces the sink of a finished recorder.
+struct NullSink;
 
-impl Sink for Nowhere {
+impl Sink for NullSink {
     fn push(&mut self, _: Event) {}
 
     fn finish(self: Box<Self>) -> Option<String> {

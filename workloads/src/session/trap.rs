@@ -1,4 +1,5 @@
-//! A trap at a named point: the first caller that comes there stops or kills its whole process.
+//! A breakpoint at a named injection point: the first client to reach it pauses or kills its whole
+//! process.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
@@ -9,21 +10,22 @@ use serde::{Deserialize, Serialize};
 use strategies::clock::Moment;
 use strategies::probe::Point;
 
-/// What a trap does to the process.
+/// What happens to the process at the breakpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Snap {
-    /// It stands still (SIGSTOP) until somebody lets it go on.
+    /// It is paused (SIGSTOP) until another process resumes it.
     Stop,
-    /// It is gone (SIGKILL).
+    /// It is killed (SIGKILL).
     Kill,
 }
 
-/// One trap per process, shared by the threads of all instances. It snaps once, then it has to be set again.
+/// The breakpoint of a process, shared by the threads of all instances. It fires once, and must
+/// then be set again.
 #[derive(Debug)]
 pub struct Trap {
     set: AtomicU8,
-    /// Nobody looks any more from then on who could let the process go on.
+    /// The breakpoint does not fire after this time, because nothing would resume the process.
     end: AtomicU64,
     /// If other processes have the same trap: the file that only one of them can rename, and its new name.
     token: Mutex<Option<(PathBuf, PathBuf)>>,
@@ -32,7 +34,7 @@ pub struct Trap {
 impl Default for Trap {
     fn default() -> Self {
         Self {
-            set: AtomicU8::new(Self::OPEN),
+            set: AtomicU8::new(Self::UNSET),
             end: AtomicU64::new(Moment::NEVER.0),
             token: Mutex::default(),
         }
@@ -40,15 +42,15 @@ impl Default for Trap {
 }
 
 impl Trap {
-    /// Nothing happens anywhere.
-    const OPEN: u8 = 0;
+    /// No breakpoint is set.
+    const UNSET: u8 = 0;
 
-    /// Nobody falls into it from `end` on.
+    /// Disables the breakpoint from `end` on.
     pub fn end_at(&self, end: Moment) {
         self.end.store(end.0, Ordering::Relaxed);
     }
 
-    /// Sets it at `point`; it replaces one that was set before.
+    /// Sets the breakpoint at `point`, replacing any previous one.
     pub fn set(&self, point: Point, snap: Snap) {
         *self.token() = None;
         self.set.store(code(point, snap), Ordering::Relaxed);
@@ -64,31 +66,32 @@ impl Trap {
         self.token.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether no other process was first.
+    /// Claims the race token, if there is one. Returns `false` if another process was first.
     fn claim(&self) -> bool {
         self.token().as_ref().is_none_or(|(token, claim)| std::fs::rename(token, claim).is_ok())
     }
 
-    /// Takes it away.
+    /// Removes the breakpoint.
     pub fn remove(&self) {
-        self.set.store(Self::OPEN, Ordering::Relaxed);
+        self.set.store(Self::UNSET, Ordering::Relaxed);
     }
 
-    /// A caller comes to `point`. If the trap stands there, this returns late or never.
+    /// Called when a client reaches `point`. If the breakpoint is set there, this pauses or kills
+    /// the process.
     pub(crate) fn pass(&self, point: Point) {
         let set = self.set.load(Ordering::Relaxed);
-        if set == Self::OPEN || Moment::now().0 >= self.end.load(Ordering::Relaxed) {
+        if set == Self::UNSET || Moment::now().0 >= self.end.load(Ordering::Relaxed) {
             return;
         }
         for (snap, signal) in [(Snap::Stop, Signal::SIGSTOP), (Snap::Kill, Signal::SIGKILL)] {
-            // Only one of the threads may fall into it.
-            let fallen = set == code(point, snap)
+            // Only one thread may trigger the breakpoint.
+            let triggered = set == code(point, snap)
                 && self
                     .set
-                    .compare_exchange(set, Self::OPEN, Ordering::Relaxed, Ordering::Relaxed)
+                    .compare_exchange(set, Self::UNSET, Ordering::Relaxed, Ordering::Relaxed)
                     .is_ok();
-            if fallen && self.claim() {
-                // These two signals cannot be refused.
+            if triggered && self.claim() {
+                // These two signals cannot be blocked or ignored.
                 let _ = raise(signal);
             }
         }
@@ -100,7 +103,7 @@ pub fn claim_of(token: &Path, agent: u32) -> PathBuf {
     token.with_extension(agent.to_string())
 }
 
-/// A number above [`Trap::OPEN`] for each point and each snap.
+/// Encodes a point and an action as a unique number above [`Trap::UNSET`].
 const fn code(point: Point, snap: Snap) -> u8 {
     1 + 2 * point as u8 + snap as u8
 }
@@ -118,11 +121,11 @@ mod tests {
         codes.sort_unstable();
         codes.dedup();
         assert_eq!(codes.len(), 2 * Point::ALL.len());
-        assert!(!codes.contains(&Trap::OPEN));
+        assert!(!codes.contains(&Trap::UNSET));
     }
 
     #[test]
-    fn a_trap_elsewhere_or_taken_away_does_nothing() {
+    fn removed_or_unrelated_breakpoint_does_not_fire() {
         let trap = Trap::default();
         trap.pass(Point::AfterGrant);
         trap.set(Point::AfterSetnx, Snap::Kill);
@@ -132,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn who_comes_after_the_end_passes() {
+    fn breakpoint_does_not_fire_after_the_end() {
         let trap = Trap::default();
         trap.set(Point::AfterGrant, Snap::Kill);
         trap.end_at(Moment::now());

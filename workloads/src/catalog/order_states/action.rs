@@ -1,10 +1,10 @@
-//! What callers may do to an order.
+//! The state transitions of an order.
 
 use results::history::event::OpId;
 
 use crate::chance::chance;
 
-/// The states, by their number at the register; the first is that of a new order.
+/// The state names, indexed by their number in the resource store. A new order has the first.
 pub(super) const STATES: [&str; 5] = ["created", "paid", "shipped", "received", "cancelled"];
 
 const CREATED: i64 = 0;
@@ -13,10 +13,10 @@ const SHIPPED: i64 = 2;
 const RECEIVED: i64 = 3;
 const CANCELLED: i64 = 4;
 
-/// One in so many callers wants to cancel.
-const CANCELS: u64 = 4;
+/// One in this many operations cancels the order, if its state allows that.
+const CANCEL_ONE_IN: u64 = 4;
 
-/// One step of an order.
+/// One state transition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Action {
     Pay,
@@ -26,9 +26,9 @@ pub(super) enum Action {
 }
 
 impl Action {
-    /// What the caller of `op` wants who sees an order in `state`; nothing if that is the end of it.
+    /// The action that `op` takes on an order in `state`; `None` if the state is final.
     pub(super) fn wanted(state: i64, op: OpId) -> Option<Self> {
-        let cancels = chance(op).is_multiple_of(CANCELS);
+        let cancels = chance(op).is_multiple_of(CANCEL_ONE_IN);
         match state {
             CREATED | PAID if cancels => Some(Self::Cancel),
             CREATED => Some(Self::Pay),
@@ -38,7 +38,7 @@ impl Action {
         }
     }
 
-    /// The states from which it is allowed; the same twice where there is one.
+    /// The states in which it is allowed. A single state is listed twice.
     pub(super) const fn from(self) -> [i64; 2] {
         match self {
             Self::Pay => [CREATED, CREATED],
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn callers_want_only_what_is_allowed() {
+    fn chosen_actions_are_valid_transitions() {
         for state in 0..5 {
             for sequence in 0..100 {
                 let wanted = Action::wanted(state, OpId::new(3, sequence));

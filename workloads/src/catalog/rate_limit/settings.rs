@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 use strategies::strategy::OptionError;
 use strategies::units::Period;
 
-/// Shorter windows would be shorter than a round trip.
+/// The minimum window. A shorter one would be shorter than a round trip.
 const SHORTEST: Duration = Duration::from_millis(1);
-/// Up to here a limit of 100,000 is counted exactly by a script.
+/// The maximum window. Up to this length, a script counts a limit of 100,000 exactly.
 const LONGEST: Duration = Duration::from_hours(24);
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
@@ -61,26 +61,26 @@ impl Options {
         u64::try_from(self.window.0.as_micros()).unwrap_or(u64::MAX)
     }
 
-    /// What is allowed.
+    /// The rate limit that these options define.
     pub(super) fn rule(&self) -> Rule {
         let Self { algorithm, limit, .. } = *self;
         Rule { algorithm, limit, window_us: self.window_us() }
     }
 
-    /// Complains about what does not go together.
+    /// Rejects a window that is out of range, and incompatible options.
     pub(super) fn validate(&self) -> Result<(), OptionError> {
-        let complain =
+        let invalid =
             |path: &str, message: String| Err(OptionError { path: path.to_owned(), message });
         if !(SHORTEST..=LONGEST).contains(&self.window.0) {
-            return complain("window", format!("{} is not between 1ms and 24h", self.window));
+            return invalid("window", format!("{} is not between 1ms and 24h", self.window));
         }
         if self.mode == Mode::Lapse && self.limit != 1 {
             let message = "`mode: lapse` admits one request per window: set limit: 1".to_owned();
-            return complain("limit", message);
+            return invalid("limit", message);
         }
         if self.mode == Mode::Lapse && self.algorithm != Algorithm::SlidingLog {
             let message = "`mode: lapse` enforces a sliding window: set algorithm: sliding-log";
-            return complain("algorithm", message.to_owned());
+            return invalid("algorithm", message.to_owned());
         }
         Ok(())
     }

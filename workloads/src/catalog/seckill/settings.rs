@@ -62,7 +62,7 @@ impl Default for Options {
     }
 }
 
-/// So many rounds, or no limit.
+/// The number of sale rounds; `None` for no limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Rounds(pub(super) Option<u32>);
 

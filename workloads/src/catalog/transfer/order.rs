@@ -1,30 +1,32 @@
-//! Who pays whom, and how much: bound to the operation.
+//! The accounts and amount of a transfer, derived deterministically from its operation.
 
 use crate::chance::chance;
 use crate::op::Op;
 
-/// The most that one transfer moves.
-const MOST: u64 = 10;
+/// The maximum amount of one transfer.
+const MAX_AMOUNT: u64 = 10;
 
-/// What one transfer is to do.
+/// The parameters of one transfer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Order {
     /// The account that pays.
     pub(super) payer: u32,
-    /// The account that receives; one of the other bank.
+    /// The account that receives. It is always at the other bank.
     pub(super) receiver: u32,
-    /// How much.
+    /// The amount, from 1 to [`MAX_AMOUNT`].
     pub(super) amount: i64,
 }
 
 impl Order {
-    /// The order of `op` among so many accounts.
+    /// Derives the transfer of `op`, given the total number of `accounts`.
     pub(super) fn of(op: &Op, accounts: u32) -> Self {
         let chance = chance(op.id);
         let bank = 1 - op.key % 2;
-        let kept_there = u64::from((accounts + 1 - bank) / 2);
-        let place = u32::try_from(chance % kept_there).expect("less than the number of accounts");
-        let amount = i64::try_from(chance / kept_there % MOST).expect("less than the most") + 1;
+        let bank_accounts = u64::from((accounts + 1 - bank) / 2);
+        let place =
+            u32::try_from(chance % bank_accounts).expect("less than the number of accounts");
+        let amount =
+            i64::try_from(chance / bank_accounts % MAX_AMOUNT).expect("less than the most") + 1;
         Self { payer: op.key, receiver: 2 * place + bank, amount }
     }
 
