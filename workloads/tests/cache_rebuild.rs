@@ -1,4 +1,4 @@
-//! The cache on a real witness: who rebuilds what.
+//! The `cache-rebuild` workload on a real resource store.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ fn trial(strategy: &str, options: Value) -> Trial<'_> {
     Trial { strategy, workload: "cache-rebuild", options, ..Trial::default() }
 }
 
-/// The shape in which controls run.
+/// The options with which controls run.
 fn exposed() -> Value {
     let entry = workloads::catalog::find("cache-rebuild").unwrap();
     (entry.build)(&Value::Null).unwrap().exposed()
@@ -29,7 +29,7 @@ fn rebuilds(outcomes: &Outcomes) -> Vec<results::history::books::Rebuild> {
     aftermath(outcomes).cache.unwrap().into_iter().flat_map(|entry| entry.rebuilds).collect()
 }
 
-/// Operations that never asked for the lock.
+/// The number of cache hits: operations that never tried to acquire the lock.
 fn hits(outcomes: &Outcomes) -> usize {
     let asked = outcomes.events.iter().filter(|event| event.kind == EventKind::AcquireCall).count();
     let finished = outcomes.events.iter().filter(|event| event.kind == EventKind::Finish).count();
@@ -37,14 +37,14 @@ fn hits(outcomes: &Outcomes) -> usize {
 }
 
 #[test]
-fn without_a_lock_everybody_rebuilds() {
+fn without_a_lock_rebuilds_are_duplicated() {
     let redis = RedisServer::start(&[]);
     let outcomes = run(&redis, &trial("control-none", exposed()));
     assert_eq!(verdict(&outcomes), Verdict::Violated);
 }
 
 #[test]
-fn under_a_lock_one_rebuilds_and_the_others_find_it() {
+fn under_a_lock_one_client_rebuilds_and_the_others_hit() {
     for strategy in ["control-in-process", "redis-lua"] {
         let redis = RedisServer::start(&[]);
         let outcomes = run(&redis, &trial(strategy, exposed()));
@@ -57,7 +57,7 @@ fn under_a_lock_one_rebuilds_and_the_others_find_it() {
 }
 
 #[test]
-fn others_take_the_expired_value_where_they_may() {
+fn stale_values_are_served_during_a_rebuild_if_allowed() {
     let options = json!({ "expire-after": "10ms", "rebuild": "20ms", "others": "stale" });
     let redis = RedisServer::start(&[]);
     let outcomes = run(&redis, &trial("redis-lua", options));
@@ -67,7 +67,7 @@ fn others_take_the_expired_value_where_they_may() {
 }
 
 #[test]
-fn compare_and_set_does_not_save_the_work() {
+fn compare_and_set_does_not_prevent_duplicate_rebuilds() {
     let trial = Trial { guard: Guard::Cas, ..trial("no-lock", exposed()) };
     let redis = RedisServer::start(&[]);
     let outcomes = run(&redis, &trial);

@@ -1,4 +1,4 @@
-//! Resources that stand so many, on a real register and under real locks.
+//! The `concurrency-limit` workload on a real resource store, under real locks.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use workloads::register::guard::Guard;
 use crate::support::verdict::{findings, findings_of};
 use crate::support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
 
-/// Eight callers, of whom three fit in.
+/// Eight clients and a limit of three.
 fn trial(strategy: &str) -> Trial<'_> {
     let options = json!({ "limit": 3, "work": "2ms" });
     Trial { strategy, workload: "concurrency-limit", options, ..Trial::default() }
@@ -21,7 +21,7 @@ const PERMITS: results::history::trial::Check =
     results::history::trial::Check::PermitOverIssue { limit: 3 };
 
 #[test]
-fn without_a_lock_more_come_than_the_resource_stands() {
+fn without_a_lock_the_limit_is_exceeded() {
     let redis = RedisServer::start(&[]);
     let outcomes = run(&redis, &trial("control-none"));
     assert_conserved(&outcomes);
@@ -45,7 +45,7 @@ fn there_are_never_more_holders_than_permits() {
 }
 
 #[test]
-fn a_resource_that_counts_for_itself_needs_no_lock() {
+fn atomic_guard_needs_no_lock() {
     let redis = RedisServer::start(&[]);
     let guard = Guard::Atomic;
     let length = Duration::from_millis(700);

@@ -1,4 +1,4 @@
-//! Every workload whose register can look at fencing tokens, under leases that end while their holders work.
+//! Every workload that supports fencing tokens, under leases that expire while their holders work.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -39,12 +39,12 @@ fn trial(workload: &str, guard: Guard) -> Trial<'_> {
     }
 }
 
-fn turned_away(outcomes: &Outcomes) -> Vec<&Event> {
+fn stale_rejections(outcomes: &Outcomes) -> Vec<&Event> {
     outcomes.events.iter().filter(|event| event.flags & flags::STALE != 0).collect()
 }
 
 #[test]
-fn every_register_has_a_fence() {
+fn fencing_is_supported_by_exactly_the_tested_workloads() {
     for entry in WORKLOADS {
         let Some(options) = outlived(entry.name) else {
             let workload = (entry.build)(&Value::Null).expect("it has defaults");
@@ -58,14 +58,14 @@ fn every_register_has_a_fence() {
 }
 
 #[test]
-fn a_fence_turns_late_holders_away_and_nothing_is_damaged() {
+fn fencing_rejects_stale_holders_and_prevents_anomalies() {
     for entry in WORKLOADS.iter().filter(|entry| outlived(entry.name).is_some()) {
         let redis = RedisServer::start(&[]);
         let outcomes = run(&redis, &trial(entry.name, Guard::Fence));
         assert_conserved(&outcomes);
-        assert!(!turned_away(&outcomes).is_empty(), "{}: nobody came late", entry.name);
+        assert!(!stale_rejections(&outcomes).is_empty(), "{}: nobody came late", entry.name);
         assert!(outcomes.of(Outcome::Granted) > 0, "{}", entry.name);
-        // A fence protects the register; that a rebuild is work done twice, it cannot help.
+        // Fencing protects the resource, but cannot prevent duplicate rebuilds.
         for finding in findings(&outcomes).iter().filter(|_| entry.name != "cache-rebuild") {
             assert_ne!(finding.verdict, Verdict::Violated, "{}: {finding:?}", entry.name);
         }
@@ -75,11 +75,11 @@ fn a_fence_turns_late_holders_away_and_nothing_is_damaged() {
 }
 
 #[test]
-fn who_was_turned_away_wrote_nothing_after_it() {
+fn rejected_holder_writes_nothing() {
     let redis = RedisServer::start(&[]);
     let outcomes = run(&redis, &trial("seckill", Guard::Fence));
     let mut ended: HashMap<OpId, u64> = HashMap::new();
-    for event in turned_away(&outcomes) {
+    for event in stale_rejections(&outcomes) {
         assert_eq!(event.outcome, StepOutcome::Fail);
         assert!(matches!(event.kind, EventKind::Enter | EventKind::Write), "{event:?}");
         ended.insert(event.op, event.seq);
@@ -91,13 +91,13 @@ fn who_was_turned_away_wrote_nothing_after_it() {
 }
 
 #[test]
-fn without_a_guard_nobody_is_turned_away() {
+fn without_a_guard_no_access_is_rejected() {
     let redis = RedisServer::start(&[]);
     let outcomes = run(&redis, &trial("seckill", Guard::None));
-    assert!(turned_away(&outcomes).is_empty());
+    assert!(stale_rejections(&outcomes).is_empty());
 }
 
-/// A register with one value behind a fence.
+/// A resource with a single value, protected by fencing.
 async fn register(redis: &RedisServer) -> (Register, Step) {
     let setup = RegisterSetup { witness: ServerAddress::new(redis.url()), prefix: "f".into() };
     let place = "local function leave() redis.call('INCR', P .. ':left') end ";
@@ -106,7 +106,7 @@ async fn register(redis: &RedisServer) -> (Register, Step) {
 }
 
 #[test]
-fn the_highest_token_counts_and_the_same_one_passes_again() {
+fn only_tokens_below_the_highest_are_rejected() {
     let redis = RedisServer::start(&[]);
     runtime().block_on(async {
         let (register, step) = register(&redis).await;
@@ -124,7 +124,7 @@ fn the_highest_token_counts_and_the_same_one_passes_again() {
 }
 
 #[test]
-fn a_token_that_begins_again_is_turned_away_until_it_has_caught_up() {
+fn restarted_token_counter_is_rejected_until_it_catches_up() {
     let redis = RedisServer::start(&[]);
     runtime().block_on(async {
         let (register, step) = register(&redis).await;
@@ -133,7 +133,7 @@ fn a_token_that_begins_again_is_turned_away_until_it_has_caught_up() {
             register.take(&step, (1, &[1]), fence, || {}).await.expect("answered").applied
         };
         assert!(passes(3).await);
-        // The lock's server has lost its data and counts from 1 again.
+        // The lock server has lost its data, and its tokens restart from 1.
         assert_eq!([passes(1).await, passes(2).await, passes(3).await], [false, false, true]);
     });
 }

@@ -1,4 +1,4 @@
-//! States of orders at a real register, under real strategies.
+//! The `order-states` workload on a real resource store, under real locks.
 
 use std::time::Duration;
 
@@ -43,7 +43,7 @@ fn under_a_lock_every_step_follows_the_one_before() {
 }
 
 #[test]
-fn guards_of_the_register_need_no_lock() {
+fn cas_and_atomic_guards_need_no_lock() {
     for guard in [Guard::Cas, Guard::Atomic] {
         let redis = RedisServer::start(&[]);
         let trial = Trial {

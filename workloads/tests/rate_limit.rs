@@ -1,4 +1,4 @@
-//! The limiter on a real witness: who is let in beyond the limit, and who is not.
+//! The `rate-limit` workload on a real resource store.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ fn trial(strategy: &str, options: Value) -> Trial<'_> {
     Trial { strategy, workload: "rate-limit", options, ..Trial::default() }
 }
 
-/// The shape in which controls run.
+/// The options with which controls run.
 fn exposed(algorithm: &str) -> Value {
     let entry = workloads::catalog::find("rate-limit").unwrap();
     (entry.build)(&json!({ "algorithm": algorithm })).unwrap().exposed()
@@ -33,7 +33,7 @@ fn let_in(outcomes: &Outcomes) -> usize {
 }
 
 #[test]
-fn without_a_lock_too_many_are_let_in() {
+fn without_a_lock_the_limit_is_exceeded() {
     for algorithm in ALGORITHMS {
         let redis = RedisServer::start(&[]);
         let outcomes = run(&redis, &trial("control-none", exposed(algorithm)));
@@ -42,21 +42,21 @@ fn without_a_lock_too_many_are_let_in() {
 }
 
 #[test]
-fn under_a_lock_nobody_is_let_in_too_early() {
+fn under_a_lock_the_limit_holds() {
     for algorithm in ALGORITHMS {
         for strategy in ["control-in-process", "redis-lua"] {
             let redis = RedisServer::start(&[]);
             let outcomes = run(&redis, &trial(strategy, exposed(algorithm)));
             assert_eq!(verdict(&outcomes), Verdict::Valid, "{strategy} {algorithm}");
             assert!(outcomes.of(Outcome::Refused) > 0, "{strategy} {algorithm}: nobody refused");
-            // A second of four per 100 ms.
+            // The limit is four per 100 ms, for one second.
             assert!(let_in(&outcomes) > 10, "{strategy} {algorithm}: {}", let_in(&outcomes));
         }
     }
 }
 
 #[test]
-fn guards_of_the_register_need_no_lock() {
+fn cas_and_atomic_guards_need_no_lock() {
     for algorithm in ALGORITHMS {
         for guard in [Guard::Cas, Guard::Atomic] {
             let trial = Trial { guard, ..trial("no-lock", exposed(algorithm)) };
@@ -69,7 +69,7 @@ fn guards_of_the_register_need_no_lock() {
 }
 
 #[test]
-fn nobody_is_refused_under_a_lock_although_there_was_room() {
+fn under_a_lock_no_request_is_rejected_below_the_limit() {
     for algorithm in ALGORITHMS {
         let redis = RedisServer::start(&[]);
         let outcomes = run(&redis, &trial("control-in-process", exposed(algorithm)));
@@ -97,13 +97,13 @@ fn lapse() -> Value {
 }
 
 #[test]
-fn a_lock_that_lapses_is_a_limit_of_one_per_window() {
+fn expiring_lock_admits_one_request_per_window() {
     for strategy in ["redis-set-nx", "redis-lua"] {
         let redis = RedisServer::start(&[]);
         let outcomes = run(&redis, &trial(strategy, lapse()));
         assert_eq!(verdict(&outcomes), Verdict::Valid, "{strategy}");
         let let_in = let_in(&outcomes);
-        // Two users, one in 50 ms each, for a second.
+        // Two users, each admitted once per 50 ms, for one second.
         assert!((10..=42).contains(&let_in), "{strategy}: {let_in}");
         assert!(outcomes.of(Outcome::Denied) > 100, "{strategy}: {:?}", outcomes.tally);
         let of = |kind| outcomes.events.iter().filter(|event| event.kind == kind).count();
@@ -116,14 +116,14 @@ fn a_lock_that_lapses_is_a_limit_of_one_per_window() {
 }
 
 #[test]
-fn no_lock_that_lapses_is_no_limit() {
+fn lapse_mode_without_a_lock_exceeds_the_limit() {
     let redis = RedisServer::start(&[]);
     let outcomes = run(&redis, &trial("control-none", lapse()));
     assert_eq!(verdict(&outcomes), Verdict::Violated);
 }
 
 #[test]
-fn an_operation_that_is_cancelled_leaves_its_lock_to_lapse() {
+fn cancelled_operation_leaves_its_lock_to_expire() {
     let mut options = lapse();
     options["work"] = "10s".into();
     let trial = Trial {
@@ -140,7 +140,7 @@ fn an_operation_that_is_cancelled_leaves_its_lock_to_lapse() {
 }
 
 #[test]
-fn options_that_do_not_go_together_are_named() {
+fn validation_errors_name_the_option() {
     let entry = workloads::catalog::find("rate-limit").unwrap();
     let path = |options: Value| (entry.build)(&options).err().map(|error| error.path);
     assert_eq!(path(json!({ "mode": "lapse" })), Some("limit".to_owned()));

@@ -1,4 +1,4 @@
-//! Documents on a real register, under real locks.
+//! The `read-mostly` workload on a real resource store, under real locks.
 
 use std::time::Duration;
 
@@ -11,14 +11,14 @@ use workloads::register::guard::Guard;
 use crate::support::verdict::{aftermath, findings};
 use crate::support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
 
-/// A trial in which half of the callers write.
+/// A trial in which half of the operations are writes.
 fn trial(strategy: &str) -> Trial<'_> {
     let options = json!({ "reads": 0.5, "work": "1ms" });
     Trial { strategy, workload: "read-mostly", options, ..Trial::default() }
 }
 
 #[test]
-fn without_a_lock_documents_change_under_their_readers_and_revisions_are_undone() {
+fn without_a_lock_reads_are_torn_and_updates_are_lost() {
     let redis = RedisServer::start(&[]);
     let outcomes = run(&redis, &trial("control-none"));
     assert_conserved(&outcomes);
@@ -50,7 +50,7 @@ fn under_a_lock_readers_see_one_revision() {
 }
 
 #[test]
-fn guards_of_the_register_need_no_lock() {
+fn cas_and_atomic_guards_need_no_lock() {
     for guard in [Guard::Cas, Guard::Atomic] {
         let redis = RedisServer::start(&[]);
         let length = Duration::from_millis(700);

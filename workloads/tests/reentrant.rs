@@ -1,4 +1,4 @@
-//! Callers that take the lock which they hold, under locks that know their holder and locks that do not.
+//! Clients that acquire a lock that they already hold, with reentrant and non-reentrant locks.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ fn trial(strategy: &str) -> Trial<'_> {
     Trial { strategy, workload: "reentrant", options, ..Trial::default() }
 }
 
-/// The answers to callers that asked again.
+/// The results of the nested acquires.
 fn answers(outcomes: &Outcomes) -> Vec<&Event> {
     let again =
         |event: &&Event| event.kind == EventKind::AcquireReturn && event.flags & flags::AGAIN != 0;
@@ -24,7 +24,7 @@ fn answers(outcomes: &Outcomes) -> Vec<&Event> {
 }
 
 #[test]
-fn a_reentrant_lock_lets_its_holder_in() {
+fn reentrant_lock_grants_nested_acquires() {
     for strategy in ["control-in-process", "control-witness", "redisson-lock"] {
         let redis = RedisServer::start(&[]);
         let outcomes = run(&redis, &trial(strategy));
@@ -38,9 +38,9 @@ fn a_reentrant_lock_lets_its_holder_in() {
 }
 
 #[test]
-fn any_other_lock_makes_him_wait_for_himself_until_his_lease_is_over() {
+fn non_reentrant_lock_blocks_its_holder_until_the_lease_expires() {
     let redis = RedisServer::start(&[]);
-    // One caller alone: nobody else takes the lock when its lease has run out.
+    // A single client, so that no other acquires the lock when its lease expires.
     let lease = Duration::from_millis(100);
     let outcomes = run(&redis, &Trial { workers: 1, lease, ..trial("redis-lua") });
     assert_conserved(&outcomes);
@@ -55,14 +55,14 @@ fn any_other_lock_makes_him_wait_for_himself_until_his_lease_is_over() {
         first.next().expect("it had the lock").seq
     };
     for answer in answers.iter().filter(|answer| answer.outcome == StepOutcome::Ok) {
-        // The server's clock for the lease began after the caller's did, in whole milliseconds.
+        // The server starts the lease after the client does, but counts in whole milliseconds.
         assert!(answer.at + 1_000_000 > own(answer), "let in before its own lease was over");
     }
     assert!(outcomes.of(Outcome::Granted) > 0, "{:?}", outcomes.tally);
 }
 
 #[test]
-fn without_a_lock_callers_meet() {
+fn without_a_lock_holds_overlap() {
     let redis = RedisServer::start(&[]);
     let outcomes = run(&redis, &trial("control-none"));
     let finding = &findings_of(&outcomes, &[Check::MutualExclusion])[0];

@@ -1,4 +1,4 @@
-//! Scheduled jobs at a real register, under real strategies.
+//! The `scheduled-job` workload on a real resource store, under real locks.
 
 use std::time::Duration;
 
@@ -46,7 +46,7 @@ fn under_a_lock_every_tick_runs_once() {
 }
 
 #[test]
-fn guards_of_the_register_need_no_lock() {
+fn cas_and_atomic_guards_need_no_lock() {
     for guard in [Guard::Cas, Guard::Atomic] {
         let redis = RedisServer::start(&[]);
         let trial = Trial {

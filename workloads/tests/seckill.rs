@@ -1,4 +1,4 @@
-//! The flash sale on a real register, under real strategies.
+//! The flash sale on a real resource store, under real locks.
 
 use std::collections::HashSet;
 use std::time::Duration;
@@ -23,8 +23,8 @@ fn pools(outcomes: &Outcomes) -> Vec<Pool> {
         .expect("a register")
 }
 
-/// Pieces sold beyond the stock, and pieces sold that the stock does not show.
-fn damage(pools: &[Pool]) -> (i64, i64) {
+/// Units sold beyond the stock, and units sold but not deducted from it.
+fn anomalies(pools: &[Pool]) -> (i64, i64) {
     pools.iter().fold((0, 0), |(oversold, lost), pool| {
         let sold = i64::try_from(pool.takings.len()).expect("few orders");
         (oversold + (sold - pool.initial).max(0), lost + (sold - (pool.initial - pool.remaining)))
@@ -41,24 +41,24 @@ fn assert_orders_are_the_writes(outcomes: &Outcomes, pools: &[Pool]) {
         .collect();
     let ordered: HashSet<OpId> = pools.iter().flat_map(|pool| pool.takings.clone()).collect();
     assert!(written.is_subset(&ordered), "confirmed and not ordered");
-    // A write that was cancelled on its way may have arrived.
+    // A write that was cancelled in flight may have been applied.
     let unsure = outcomes.of(Outcome::Cancelled) + outcomes.of(Outcome::Unknown);
     assert!(ordered.difference(&written).count() as u64 <= unsure, "ordered and not confirmed");
 }
 
 #[test]
-fn without_a_lock_pieces_are_sold_twice() {
+fn without_a_lock_units_are_sold_twice() {
     let redis = RedisServer::start(&[]);
     let outcomes = run(&redis, &Trial { strategy: "control-none", ..Trial::default() });
     assert_conserved(&outcomes);
     let pools = pools(&outcomes);
     assert_orders_are_the_writes(&outcomes, &pools);
-    let (oversold, lost) = damage(&pools);
+    let (oversold, lost) = anomalies(&pools);
     assert!(oversold + lost > 0, "nothing went wrong in {} sales", outcomes.of(Outcome::Granted));
 }
 
 #[test]
-fn under_a_lock_every_piece_is_sold_once() {
+fn under_a_lock_every_unit_is_sold_once() {
     for strategy in ["control-in-process", "redis-lua"] {
         let redis = RedisServer::start(&[]);
         let trial = Trial {
@@ -71,7 +71,7 @@ fn under_a_lock_every_piece_is_sold_once() {
         assert_conserved(&outcomes);
         let pools = pools(&outcomes);
         assert_orders_are_the_writes(&outcomes, &pools);
-        assert_eq!(damage(&pools), (0, 0), "{strategy}");
+        assert_eq!(anomalies(&pools), (0, 0), "{strategy}");
         assert!(pools.len() > 4, "{strategy} sold {} rounds", pools.len());
         assert!(outcomes.of(Outcome::Refused) > 0, "{strategy} turned nobody away");
         let out = pools.iter().filter(|pool| pool.exhausted).collect::<Vec<_>>();
@@ -80,7 +80,7 @@ fn under_a_lock_every_piece_is_sold_once() {
 }
 
 #[test]
-fn guards_of_the_register_need_no_lock() {
+fn cas_and_atomic_guards_need_no_lock() {
     for guard in [Guard::Cas, Guard::Atomic] {
         let redis = RedisServer::start(&[]);
         let trial = Trial {
@@ -94,13 +94,13 @@ fn guards_of_the_register_need_no_lock() {
         assert_conserved(&outcomes);
         let pools = pools(&outcomes);
         assert_orders_are_the_writes(&outcomes, &pools);
-        assert_eq!(damage(&pools), (0, 0), "{guard:?}");
+        assert_eq!(anomalies(&pools), (0, 0), "{guard:?}");
         assert!(outcomes.of(Outcome::Granted) > 50, "{guard:?}: {:?}", outcomes.tally);
     }
 }
 
 #[test]
-fn rounds_come_to_an_end() {
+fn sale_ends_after_the_configured_rounds() {
     let redis = RedisServer::start(&[]);
     let trial = Trial {
         options: json!({ "stock": 5, "work": "0ms", "rounds": 3 }),
@@ -115,7 +115,7 @@ fn rounds_come_to_an_end() {
 }
 
 #[test]
-fn a_cancelled_operation_gives_its_lock_back() {
+fn cancelled_operation_releases_its_lock() {
     let redis = RedisServer::start(&[]);
     let trial = Trial {
         strategy: "redis-lua",

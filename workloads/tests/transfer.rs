@@ -1,4 +1,5 @@
-//! Transfers between two real registers, under real strategies and two locks each.
+//! The `transfer` workload between two real resources, under real strategies, with two locks per
+//! transfer.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -64,7 +65,7 @@ fn assert_two_holds_each(outcomes: &Outcomes) {
 }
 
 #[test]
-fn a_register_that_compares_needs_no_lock() {
+fn cas_guard_needs_no_lock() {
     let redis = RedisServer::start(&[]);
     let trial = Trial {
         strategy: "no-lock",
@@ -81,14 +82,14 @@ fn a_register_that_compares_needs_no_lock() {
 }
 
 #[test]
-fn two_registers_have_no_atomic_step() {
+fn atomic_guard_is_unsupported_across_two_resources() {
     let entry = workloads::catalog::find("transfer").expect("it is in the catalogue");
     let transfer = (entry.build)(&json!({})).expect("good options");
     assert!(transfer.supports(Guard::Atomic).is_err_and(|reason| reason.contains("two resources")));
 }
 
 #[test]
-fn a_cancelled_transfer_gives_both_locks_back() {
+fn cancelled_transfer_releases_both_locks() {
     let redis = RedisServer::start(&[]);
     let trial = Trial {
         strategy: "redis-lua",

@@ -1,4 +1,4 @@
-//! A private Redis, and one instance with workers on it.
+//! Runs a workload with one instance and its workers against a private Redis.
 
 #![allow(dead_code, reason = "no test uses all of it")]
 
@@ -29,14 +29,14 @@ use workloads::workload::Workload;
 
 pub(crate) mod verdict;
 
-/// Clears the register of `outcomes` and tells which keys are still on `redis`.
+/// Clears the protected resource of `outcomes`, and returns the keys that remain on `redis`.
 pub(crate) fn left_after_clearing(redis: &RedisServer, outcomes: &Outcomes) -> Vec<String> {
     let cleared = runtime().block_on(outcomes.workload.clear(&outcomes.setup));
     cleared.expect("the witness answers");
     redis.keys()
 }
 
-/// What a test wants to see run.
+/// The settings of a test trial.
 pub(crate) struct Trial<'a> {
     pub(crate) strategy: &'a str,
     pub(crate) workload: &'a str,
@@ -65,7 +65,7 @@ impl Default for Trial<'_> {
     }
 }
 
-/// What came of it.
+/// The results of a test trial.
 pub(crate) struct Outcomes {
     pub(crate) tally: Tally,
     pub(crate) events: Vec<Event>,
@@ -79,7 +79,7 @@ impl Outcomes {
     }
 }
 
-/// Each start has one end, and the sums say what the history says.
+/// Asserts that each operation starts and ends once, and that the totals match the history.
 pub(crate) fn assert_conserved(outcomes: &Outcomes) {
     let of = |kind| outcomes.events.iter().filter(move |event| event.kind == kind);
     let started: HashSet<OpId> = of(EventKind::Start).map(|event| event.op).collect();
@@ -94,7 +94,8 @@ pub(crate) fn assert_conserved(outcomes: &Outcomes) {
     }
 }
 
-/// The workload's own checkers find nothing, and had something to look at.
+/// Asserts that all the workload's checkers return `valid`, which requires opportunities for a
+/// violation.
 pub(crate) fn assert_cleared(outcomes: &Outcomes) {
     for finding in verdict::findings(outcomes) {
         assert_eq!(finding.verdict, Verdict::Valid, "{finding:?}");
@@ -122,10 +123,10 @@ pub(crate) fn runtime() -> tokio::runtime::Runtime {
 
 /// Runs `trial` on `redis`, every worker in a closed loop.
 pub(crate) fn run(redis: &RedisServer, trial: &Trial<'_>) -> Outcomes {
-    LocalSet::new().block_on(&runtime(), Box::pin(carry(redis, trial)))
+    LocalSet::new().block_on(&runtime(), Box::pin(run_trial(redis, trial)))
 }
 
-async fn carry(redis: &RedisServer, trial: &Trial<'_>) -> Outcomes {
+async fn run_trial(redis: &RedisServer, trial: &Trial<'_>) -> Outcomes {
     let entry = workloads::catalog::find(trial.workload).expect("the workload exists");
     let workload = (entry.build)(&trial.options).expect("good options");
     let setup = RegisterSetup { witness: ServerAddress::new(redis.url()), prefix: "t:reg".into() };
@@ -207,7 +208,7 @@ async fn work(
     tokio::join!(all(loops), timer);
 }
 
-/// Waits for all of them.
+/// Polls all `loops` concurrently until they complete.
 async fn all(mut loops: Vec<std::pin::Pin<Box<impl Future<Output = ()>>>>) {
     std::future::poll_fn(|cx| {
         loops.retain_mut(|one| one.as_mut().poll(cx).is_pending());

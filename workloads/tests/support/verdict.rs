@@ -1,4 +1,4 @@
-//! What the judge says of a trial, from its events and from what is left of its register.
+//! Runs the checkers on a test trial's events and the final state of its resource.
 
 use std::collections::BTreeMap;
 
@@ -14,13 +14,13 @@ use results::history::{Header, Origin};
 
 use super::{Outcomes, runtime};
 
-/// What is left of the register.
+/// The final state of the protected resource.
 pub(crate) fn aftermath(outcomes: &Outcomes) -> Aftermath {
     let aftermath = outcomes.workload.aftermath(&outcomes.setup);
     runtime().block_on(aftermath).expect("the witness answers")
 }
 
-/// The history of a trial, written, read back and put together.
+/// Writes the events to a history file, and assembles the history from it.
 pub(crate) fn history(outcomes: &Outcomes) -> History {
     let folder = tempfile::tempdir().expect("a folder");
     let origin =
