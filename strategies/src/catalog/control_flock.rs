@@ -23,7 +23,6 @@ use crate::retry::{Pauses, Retry};
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, Role, Strategy};
 use crate::units::Period;
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "control-flock",
     summary: "control: flock(2) on one file per key, across processes; must pass",
@@ -126,7 +125,7 @@ impl LockInstance for Open {
         Ok(Box::new(Caller {
             folder: Rc::clone(&self.folder),
             owners: format!("{}:{worker}", self.identity),
-            asked: 0,
+            acquisitions: 0,
             pauses: Pauses::new(self.retry, self.seed, worker),
             held: Vec::new(),
         }))
@@ -137,11 +136,12 @@ impl LockInstance for Open {
     }
 }
 
-/// Closing a file frees its lock: what it still holds when it is dropped, or dies, is free.
+/// Closing a file releases its lock, so dropping this client or killing its process releases all of
+/// them.
 struct Caller {
     folder: Rc<Path>,
     owners: String,
-    asked: u64,
+    acquisitions: u64,
     pauses: Pauses,
     held: Vec<(Rc<str>, Flock<File>)>,
 }
@@ -154,7 +154,8 @@ impl Caller {
         }
     }
 
-    /// Opens the file of a key anew: locks belong to open files, so two workers must not share one.
+    /// Opens a new file for each acquire: a lock belongs to an open file, so workers must not share
+    /// one.
     fn open(&self, key: &str) -> Result<File, LockError> {
         let path = file_of(&self.folder, key);
         let opened = OpenOptions::new().create(true).truncate(false).write(true).open(path);
@@ -162,8 +163,8 @@ impl Caller {
     }
 
     fn granted(&mut self, key: &Rc<str>, lock: Flock<File>, sent: Moment) -> Acquisition {
-        self.asked += 1;
-        let owner: Rc<str> = format!("{}:{}", self.owners, self.asked).into();
+        self.acquisitions += 1;
+        let owner: Rc<str> = format!("{}:{}", self.owners, self.acquisitions).into();
         self.held.push((Rc::clone(&owner), lock));
         Acquisition::Granted(Lease::endless(Rc::clone(key), owner, sent))
     }
@@ -181,7 +182,7 @@ impl LockClient for Caller {
         let mut file = self.open(&request.key)?;
         for tries in 0.. {
             let sent = Moment::now();
-            // Never blocks: the thread belongs to all workers of the instance.
+            // Must not block: all workers of the instance share this thread.
             file = match Flock::lock(file, FlockArg::LockExclusiveNonblock) {
                 Ok(lock) => return Ok(self.granted(&request.key, lock, sent)),
                 Err((file, Errno::EWOULDBLOCK | Errno::EINTR)) => file,
@@ -196,8 +197,8 @@ impl LockClient for Caller {
     }
 
     async fn extend(&mut self, lease: &mut Lease, _ttl: Duration) -> Result<Extension, LockError> {
-        let ours = self.held.iter().any(|(owner, _)| *owner == lease.owner);
-        Ok(if ours { Extension::Extended } else { Extension::Gone })
+        let is_held = self.held.iter().any(|(owner, _)| *owner == lease.owner);
+        Ok(if is_held { Extension::Extended } else { Extension::Gone })
     }
 
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
@@ -209,7 +210,8 @@ impl LockClient for Caller {
     }
 }
 
-/// The file of a key: letters, digits and dashes stand as they are, every other byte as `%` and two hex digits.
+/// Returns the lock file of `key`. Bytes other than letters, digits, `-` and `_` are
+/// percent-encoded.
 fn file_of(folder: &Path, key: &str) -> PathBuf {
     use std::fmt::Write;
 

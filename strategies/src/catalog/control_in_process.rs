@@ -16,7 +16,6 @@ use crate::options::{self, NoOptions};
 use crate::probe::Probe;
 use crate::strategy::{Claims, Entry, InstanceSetup, Role, Strategy};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "control-in-process",
     summary: "control: a fair in-memory lock within one process; must pass",
@@ -76,7 +75,7 @@ impl Strategy for InProcess {
         Vec::new()
     }
 
-    /// A release hands over; nobody sleeps beside a free lock.
+    /// Locks never expire. A release hands the lock directly to the next waiter.
     fn lapses(&self) -> bool {
         false
     }
@@ -94,7 +93,7 @@ struct Open {
 impl LockInstance for Open {
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
         let owners = format!("{}:{worker}", self.identity);
-        Ok(Box::new(Caller { owners, asked: 0, held: Vec::new() }))
+        Ok(Box::new(Caller { owners, acquisitions: 0, held: Vec::new() }))
     }
 
     async fn close(self: Box<Self>) -> Result<(), LockError> {
@@ -102,10 +101,10 @@ impl LockInstance for Open {
     }
 }
 
-/// What it still holds when it is dropped is freed; what it took several times, with the last of them.
+/// Dropping the client releases its locks. A re-entered lock is released with its last hold.
 struct Caller {
     owners: String,
-    asked: u64,
+    acquisitions: u64,
     held: Vec<(Rc<str>, Rc<Held>)>,
 }
 
@@ -113,25 +112,25 @@ struct Caller {
 impl LockClient for Caller {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         let sent = Moment::now();
-        let ours = self.held.iter().find(|(_, held)| held.is_alone(&request.key));
-        let ours =
-            ours.filter(|_| request.mode == Mode::Exclusive).map(|(_, held)| Rc::clone(held));
-        let held = match ours {
+        let own_hold = self.held.iter().find(|(_, held)| held.is_alone(&request.key));
+        let own_hold =
+            own_hold.filter(|_| request.mode == Mode::Exclusive).map(|(_, held)| Rc::clone(held));
+        let held = match own_hold {
             Some(held) => held,
             None => match keyed_lock::lock(&request.key, request.mode, request.patience).await {
                 Some(held) => Rc::new(held),
                 None => return Ok(Acquisition::Denied),
             },
         };
-        self.asked += 1;
-        let owner: Rc<str> = format!("{}:{}", self.owners, self.asked).into();
+        self.acquisitions += 1;
+        let owner: Rc<str> = format!("{}:{}", self.owners, self.acquisitions).into();
         self.held.push((Rc::clone(&owner), held));
         Ok(Acquisition::Granted(Lease::endless(Rc::clone(&request.key), owner, sent)))
     }
 
     async fn extend(&mut self, lease: &mut Lease, _ttl: Duration) -> Result<Extension, LockError> {
-        let ours = self.held.iter().any(|(owner, _)| *owner == lease.owner);
-        Ok(if ours { Extension::Extended } else { Extension::Gone })
+        let own_hold = self.held.iter().any(|(owner, _)| *owner == lease.owner);
+        Ok(if own_hold { Extension::Extended } else { Extension::Gone })
     }
 
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {

@@ -1,10 +1,9 @@
-//! `control-none`: no lock and no guard, which must be convicted.
+//! `control-none`: no lock and no resource-side protection, so the checkers must detect violations.
 
 use crate::catalog::no_lock::{self, NOTHING};
 use crate::options::{self, NoOptions};
 use crate::strategy::{Entry, Role};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "control-none",
     summary: "control: no lock and no guard; must show violations",

@@ -1,4 +1,4 @@
-//! `control-witness`: the witness itself is the lock.
+//! `control-witness`: a lock held in the resource store itself.
 
 use std::time::Duration;
 
@@ -10,7 +10,6 @@ use crate::redis::line::Line;
 use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire};
 use crate::strategy::{BackendKind, Claims, Entry, Role};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "control-witness",
     summary: "control: a hash without expiry in the resource store; must pass",
@@ -45,8 +44,9 @@ Waiters poll. The lock never expires, so any lease policy is accepted.
 **Limitations.** A crashed holder keeps the lock forever.
 ";
 
-/// Adds a grant if there is room for it: 1, or 0. Arguments: the owner value, and `alone`, `shared` or how many permits
-/// there are. Whoever has the lock alone has it all, so the first field speaks for the others.
+/// Adds a holder if the existing holders allow it, and returns 1 if it did, otherwise 0. The
+/// arguments are the owner value and the mode: `alone`, `shared` or the number of permits. All
+/// holders use the same mode, so checking the first field is enough.
 const TAKE: &str = r"
 local holders = redis.call('HLEN', KEYS[1])
 local permits = tonumber(ARGV[2])
@@ -87,15 +87,15 @@ impl Wire for OnWitness {
         Ok(won.then(|| Lease::endless(ask.key.clone(), ask.owner.clone(), sent)))
     }
 
-    /// Ours has no end; all there is to learn is whether it is still there.
+    /// The lock never expires, so this only checks that it is still held.
     async fn extend(
         &self,
         line: &Line<'_>,
         lease: &mut Lease,
         _ttl: Duration,
     ) -> Result<Extension, LockError> {
-        let ours = line.done(redis::cmd("HEXISTS").arg(&*lease.key).arg(&*lease.owner)).await?;
-        Ok(if ours { Extension::Extended } else { Extension::Gone })
+        let is_held = line.done(redis::cmd("HEXISTS").arg(&*lease.key).arg(&*lease.owner)).await?;
+        Ok(if is_held { Extension::Extended } else { Extension::Gone })
     }
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {

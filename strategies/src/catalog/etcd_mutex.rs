@@ -1,4 +1,4 @@
-//! `etcd-mutex`: a queue of keys that live with the sessions of their owners.
+//! `etcd-mutex`: a queue of keys, each tied to its owner's session.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -26,7 +26,6 @@ use crate::options;
 use crate::probe::{Probe, WakeUp};
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, Role, Strategy};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "etcd-mutex",
     summary: "etcd's concurrency.Mutex: a queue of keys tied to their owners' sessions",
@@ -77,8 +76,8 @@ succeeds but uses the same key, so the first release frees the lock. With `sessi
 share one session and therefore one key: **they do not exclude each other**.
 ";
 
-/// From an attempt to open a session that failed to the next one at the earliest.
-const PAUSE: Duration = Duration::from_millis(100);
+/// Minimum delay after a failed attempt to open a session.
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 struct EtcdMutex {
     options: EtcdOptions,
@@ -97,7 +96,7 @@ impl Strategy for EtcdMutex {
         let client = within(&server, patience, connecting).await.map_err(unreachable)?;
         let watches = EtcdWatches::new(&client);
         let shared = Shared { client, server, options: self.options, watches, probe };
-        // It also proves that there is a cluster that grants sessions.
+        // This also verifies that the cluster is reachable and grants leases.
         let first = shared.open_session().await.map_err(unreachable)?;
         let sessions = RefCell::new(vec![Slot::new(first)]);
         Ok(Box::new(Instance { shared: Rc::new(shared), sessions, taken: Cell::new(false) }))
@@ -119,13 +118,13 @@ impl Strategy for EtcdMutex {
         false
     }
 
-    /// A waiter behind one whose process died waits until the session of the dead ends.
+    /// A waiter behind a crashed client waits until that client's session expires.
     fn wake_bound(&self, _lease: LeasePolicy) -> Option<Duration> {
         Some(self.options.session_ttl.0 + Duration::from_millis(1500))
     }
 }
 
-/// Before a lock is asked for, nothing can have been taken.
+/// Maps `Lost` to `Unreachable`: before the lock is requested, a failure cannot have acquired it.
 fn unreachable(error: LockError) -> LockError {
     match error {
         LockError::Lost { server, reason } => LockError::Unreachable { server, reason },
@@ -133,7 +132,7 @@ fn unreachable(error: LockError) -> LockError {
     }
 }
 
-/// What the callers of an instance share.
+/// State shared by the workers of an instance.
 struct Shared {
     client: Client,
     server: String,
@@ -157,7 +156,7 @@ impl Shared {
     }
 }
 
-/// A session, and the next one when it has ended.
+/// Holds the current session, which is replaced when it ends.
 #[derive(Clone)]
 struct Slot(Rc<RefCell<Rc<EtcdSession>>>);
 
@@ -170,7 +169,7 @@ impl Slot {
         Rc::clone(&self.0.borrow())
     }
 
-    async fn lasting(&self, shared: &Shared) -> Result<Rc<EtcdSession>, LockError> {
+    async fn live_session(&self, shared: &Shared) -> Result<Rc<EtcdSession>, LockError> {
         let last = self.last();
         if last.loss().given().is_none() {
             return Ok(last);
@@ -178,8 +177,8 @@ impl Slot {
         let next = shared.open_session().await.map_err(unreachable);
         match &next {
             Ok(next) => drop(self.0.replace(Rc::clone(next))),
-            // Who is refused asks again at once.
-            Err(_) => sleep(PAUSE).await,
+            // Back off, because the caller retries immediately after an error.
+            Err(_) => sleep(RETRY_DELAY).await,
         }
         next
     }
@@ -187,9 +186,9 @@ impl Slot {
 
 struct Instance {
     shared: Rc<Shared>,
-    /// The first was opened with the instance.
+    /// The first session is opened with the instance.
     sessions: RefCell<Vec<Slot>>,
-    /// Whether that has its caller.
+    /// Whether the first session has been assigned to a worker.
     taken: Cell<bool>,
 }
 
@@ -226,29 +225,29 @@ struct Caller {
     kv: KvClient,
 }
 
-/// A place in the queue.
-struct Place {
-    /// The revision at which our key was created.
+/// A position in the queue.
+struct Position {
+    /// The create revision of this client's key.
     created: i64,
-    /// How many keys are older.
+    /// The number of older keys.
     ahead: u64,
 }
 
-/// A key of ours that is deleted aside, unless it is kept.
-struct Claim {
+/// A guard that deletes this client's key in the background when dropped.
+struct KeyGuard {
     session: Rc<EtcdSession>,
     kv: KvClient,
     key: Option<String>,
 }
 
-impl Claim {
-    /// Somebody else sees to its end, or it is gone.
-    fn keep(mut self) -> Option<String> {
+impl KeyGuard {
+    /// Disarms the guard, because the key is gone or will be deleted elsewhere.
+    fn disarm(mut self) -> Option<String> {
         self.key.take()
     }
 }
 
-impl Drop for Claim {
+impl Drop for KeyGuard {
     fn drop(&mut self) {
         if let Some(key) = self.key.take() {
             self.session.delete_aside(self.kv.clone(), key);
@@ -257,13 +256,13 @@ impl Drop for Claim {
 }
 
 impl Caller {
-    fn claim(&self, session: &Rc<EtcdSession>, key: &str) -> Claim {
+    fn claim(&self, session: &Rc<EtcdSession>, key: &str) -> KeyGuard {
         let (session, kv) = (Rc::clone(session), self.kv.clone());
-        Claim { session, kv, key: Some(key.to_owned()) }
+        KeyGuard { session, kv, key: Some(key.to_owned()) }
     }
 
-    /// Writes our key if it is not there, and finds out who holds, in one step.
-    async fn line_up(&mut self, queue: &str, key: &str, lease: i64) -> Result<Place, LockError> {
+    /// Creates this client's key if it is absent and reads the current holder, in one transaction.
+    async fn enqueue(&mut self, queue: &str, key: &str, lease: i64) -> Result<Position, LockError> {
         let oldest = || TxnOp::get(queue, Some(by_age(SortOrder::Ascend)));
         let write = TxnOp::put(key, "", Some(PutOptions::new().with_lease(lease)));
         let transaction = Txn::new()
@@ -277,7 +276,7 @@ impl Caller {
         })
     }
 
-    /// Waits until no key below `queue` is older than the one that was created at `revision`.
+    /// Waits until no key under `queue` is older than revision `created`.
     async fn wait(&mut self, queue: &str, created: i64) -> Result<(), LockError> {
         loop {
             let before = by_age(SortOrder::Descend).with_max_create_revision(created - 1);
@@ -293,34 +292,34 @@ impl Caller {
         }
     }
 
-    /// Deletes our key; whether it was there.
-    async fn delete(&mut self, claim: Claim) -> Result<bool, LockError> {
+    /// Deletes this client's key and returns whether it existed.
+    async fn delete(&mut self, claim: KeyGuard) -> Result<bool, LockError> {
         let Some(key) = claim.key.clone() else { return Ok(false) };
         let answer = self.shared.ask(async || self.kv.delete(key.as_str(), None).await).await;
-        // After an error it is deleted aside.
+        // On error, dropping `claim` retries the deletion in the background.
         let answer = answer.map_err(|error| error.after_an_effect(&self.shared.server))?;
-        claim.keep();
+        claim.disarm();
         Ok(answer.deleted() > 0)
     }
 }
 
-/// The options that find the first key in this order of age.
+/// Options that select the first key in `order` of creation.
 fn by_age(order: SortOrder) -> GetOptions {
     GetOptions::new().with_prefix().with_sort(SortTarget::Create, order).with_limit(1)
 }
 
-/// Where we stand, as the answer to the transaction tells; `None` if it makes no sense.
-fn place(answer: &TxnResponse) -> Option<Place> {
+/// Reads the queue position from the transaction's response. Returns `None` if it is malformed.
+fn place(answer: &TxnResponse) -> Option<Position> {
     let answers = answer.op_responses();
     let [first, TxnOpResponse::Get(oldest)] = answers.as_slice() else { return None };
     let created = match first {
-        // We were there already.
+        // The key already existed.
         TxnOpResponse::Get(own) => own.kvs().first()?.create_revision(),
         _ => answer.header()?.revision(),
     };
     let holds = oldest.kvs().first().is_none_or(|oldest| oldest.create_revision() == created);
     let others = u64::try_from(oldest.count() - 1).unwrap_or_default();
-    Some(Place { created, ahead: if holds { 0 } else { others.max(1) } })
+    Some(Position { created, ahead: if holds { 0 } else { others.max(1) } })
 }
 
 #[async_trait(?Send)]
@@ -328,15 +327,15 @@ impl LockClient for Caller {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         Modes::EXCLUSIVE.admit(request.mode)?;
         let began = Moment::now();
-        let session = self.slot.lasting(&self.shared).await?;
+        let session = self.slot.live_session(&self.shared).await?;
         let queue = format!("{}/", request.key);
         let key = format!("{queue}{:x}", session.lease());
         session.is_free_of(&key).await?;
         let claim = self.claim(&session, &key);
         let mut sent = Moment::now();
-        let place = match self.line_up(&queue, &key, session.lease()).await {
+        let place = match self.enqueue(&queue, &key, session.lease()).await {
             Err(error) if error.certainty() == Certainty::NotApplied => {
-                claim.keep();
+                claim.disarm();
                 if is_lease_gone(&error) {
                     session.loss().give();
                 }
@@ -346,7 +345,8 @@ impl LockClient for Caller {
         };
         if place.ahead > 0 {
             let shared = Rc::clone(&self.shared);
-            // Our key is in the queue, and its turn may come at any time.
+            // The key is queued and may acquire the lock at any time, so errors have an unknown
+            // outcome.
             let in_the_queue = |error: LockError| error.after_an_effect(&shared.server);
             shared.probe.enqueued(place.ahead);
             let left = request.patience.saturating_sub(Moment::now().since(began));
@@ -359,17 +359,17 @@ impl LockClient for Caller {
                 return self.delete(claim).await.map(|_| Acquisition::Denied);
             };
             came.map_err(in_the_queue)?;
-            // The session may have ended meanwhile, and our key with it.
+            // The session may have expired during the wait, which deletes the key.
             sent = Moment::now();
             let looking = async || self.kv.get(key.as_str(), None).await;
             if shared.ask(looking).await.map_err(in_the_queue)?.kvs().is_empty() {
-                claim.keep();
+                claim.disarm();
                 let (server, reason) = (shared.server.clone(), EXPIRED.to_owned());
                 return Err(LockError::Refused { server, reason });
             }
             shared.probe.woken(WakeUp::Message);
         }
-        claim.keep();
+        claim.disarm();
         let lease = Lease::endless(Rc::clone(&request.key), key.into(), sent);
         let mut lease = lease.watched_by(session.loss().clone());
         lease.token = u64::try_from(place.created).ok();
@@ -387,5 +387,5 @@ impl LockClient for Caller {
     }
 }
 
-/// The words of the original.
+/// Upstream's error message.
 const EXPIRED: &str = "mutex: session is expired";

@@ -1,4 +1,5 @@
-//! Every strategy, in the order of lists and documents. To add one: a file here, and one pair of lines below.
+//! The catalogue of strategies, in the order used by listings and documents. To add one, create a
+//! file here and add its `mod` line and its entry below.
 
 mod control_flock;
 mod control_in_process;
@@ -88,7 +89,7 @@ pub static STRATEGIES: &[&Entry] = &[
     &control_witness::ENTRY,
 ];
 
-/// Strategies that only a build with this feature of cargo has.
+/// Strategies that are built only with a Cargo feature, as (strategy, feature).
 pub const OPTIONAL: [(&str, &str); 2] =
     [("etcd-mutex", "etcd"), ("postgres-advisory-lock", "postgres")];
 
@@ -97,7 +98,7 @@ pub fn all() -> impl Iterator<Item = &'static Entry> {
     STRATEGIES.iter().chain(DRIVERS).copied()
 }
 
-/// The entry of that name.
+/// Looks up a strategy by name.
 pub fn find(name: &str) -> Option<&'static Entry> {
     all().find(|entry| entry.name == name)
 }

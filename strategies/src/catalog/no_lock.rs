@@ -1,4 +1,4 @@
-//! `no-lock`: nothing at all, for the business case that a guard alone protects.
+//! `no-lock`: the baseline in which only resource-side protection guards the data.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -15,7 +15,6 @@ use crate::options::{self, NoOptions};
 use crate::probe::Probe;
 use crate::strategy::{Claims, Entry, InstanceSetup, OptionError, Role, Strategy};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "no-lock",
     summary: "no lock: only the guard (cas or atomic) protects the resource",
@@ -43,7 +42,7 @@ the whole operation is one atomic step on the server. If that is as fast and as 
 `control-none`.
 ";
 
-/// What no lock promises.
+/// No guarantees.
 pub(super) const NOTHING: Claims = Claims {
     mutual_exclusion: false,
     no_leak: false,
@@ -53,7 +52,7 @@ pub(super) const NOTHING: Claims = Claims {
     tokens: false,
 };
 
-/// Takes no options.
+/// Builds the strategy, which accepts no options.
 pub(super) fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     options::read::<NoOptions>(block)?;
     Ok(Box::new(NoLock))
@@ -95,7 +94,7 @@ struct Open {
 #[async_trait(?Send)]
 impl LockInstance for Open {
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
-        Ok(Box::new(Anyone { name: format!("{}:{worker}", self.identity).into() }))
+        Ok(Box::new(NoLockClient { name: format!("{}:{worker}", self.identity).into() }))
     }
 
     async fn close(self: Box<Self>) -> Result<(), LockError> {
@@ -103,13 +102,13 @@ impl LockInstance for Open {
     }
 }
 
-struct Anyone {
-    /// Stands for the owner of all that it takes: nobody compares owners where everybody may enter.
+struct NoLockClient {
+    /// The owner value of every lease. It need not be unique, because owners are never compared.
     name: Rc<str>,
 }
 
 #[async_trait(?Send)]
-impl LockClient for Anyone {
+impl LockClient for NoLockClient {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         let owner = Rc::clone(&self.name);
         let lease = Lease::endless(Rc::clone(&request.key), owner, Moment::BEGINNING);

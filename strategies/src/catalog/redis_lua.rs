@@ -17,7 +17,6 @@ use crate::retry::Retry;
 use crate::strategy::{BackendKind, Entry, Role};
 use crate::units::Period;
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-lua",
     summary: "SET NX PX, released by an atomic compare-and-delete, as in most libraries",
@@ -144,10 +143,10 @@ impl Wire for Lua {
 
     async fn check(&self, link: &RedisLink) -> Result<(), LockError> {
         match self.delete {
-            Delete::Delex if !knows(link, "DELEX").await? => Err(LockError::Unsupported(
+            Delete::Delex if !has_command(link, "DELEX").await? => Err(LockError::Unsupported(
                 "the server does not support DELEX (added in Redis 8.4): use `delete: script`",
             )),
-            Delete::Delifeq if !knows(link, "DELIFEQ").await? => Err(LockError::Unsupported(
+            Delete::Delifeq if !has_command(link, "DELIFEQ").await? => Err(LockError::Unsupported(
                 "the server does not support DELIFEQ (added in Valkey 9): use `delete: script`",
             )),
             Delete::Script | Delete::Delex | Delete::Delifeq => Ok(()),
@@ -178,8 +177,8 @@ impl Wire for Lua {
     }
 }
 
-/// Whether the server has a command of that name.
-async fn knows(link: &RedisLink, name: &str) -> Result<bool, LockError> {
+/// Whether the server supports the command `name`.
+async fn has_command(link: &RedisLink, name: &str) -> Result<bool, LockError> {
     let answer: redis::Value = link.query(redis::cmd("COMMAND").arg("INFO").arg(name)).await?;
     match answer {
         redis::Value::Array(commands) => {

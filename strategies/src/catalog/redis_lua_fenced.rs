@@ -1,4 +1,4 @@
-//! `redis-lua-fenced`: `redis-lua` whose grants carry a fencing token, drawn in the same step.
+//! `redis-lua-fenced`: `redis-lua` with a fencing token that is issued atomically with the lock.
 
 use std::time::Duration;
 
@@ -10,7 +10,6 @@ use crate::redis::line::{Line, compare_and_delete, compare_and_expire, extend, m
 use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire};
 use crate::strategy::{BackendKind, Claims, Entry, Role};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-lua-fenced",
     summary: "redis-lua with an increasing fencing token from the same server",
@@ -45,13 +44,13 @@ as a leak. If the server loses its data or the counter is deleted, tokens restar
 tokens then rejects valid holders, and one that has not accepts stale writes.
 ";
 
-/// Takes the lock if it is free, and draws its token: the token, or nil.
-const SET_AND_DRAW: &str = "if redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then \
+/// Acquires the lock if it is free and returns a new token, otherwise nil.
+const SET_AND_INCR: &str = "if redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then \
      return redis.call('INCR', KEYS[2]) end return false";
 
 #[derive(Clone)]
 struct Fenced {
-    set_and_draw: Script,
+    set_and_incr: Script,
     compare_and_delete: Script,
     compare_and_expire: Script,
 }
@@ -59,14 +58,14 @@ struct Fenced {
 impl Fenced {
     fn new() -> Self {
         Self {
-            set_and_draw: Script::new(SET_AND_DRAW),
+            set_and_incr: Script::new(SET_AND_INCR),
             compare_and_delete: compare_and_delete(),
             compare_and_expire: compare_and_expire(),
         }
     }
 }
 
-/// Where the tokens of `key` are counted.
+/// The key of the token counter for `key`.
 fn counter(key: &str) -> String {
     format!("{key}:token")
 }
@@ -76,7 +75,7 @@ impl Wire for Fenced {
 
     fn scripts(&self) -> Vec<Script> {
         vec![
-            self.set_and_draw.clone(),
+            self.set_and_incr.clone(),
             self.compare_and_delete.clone(),
             self.compare_and_expire.clone(),
         ]
@@ -97,7 +96,7 @@ impl Wire for Fenced {
         let sent = Moment::now();
         let answer = line
             .link
-            .run(&self.set_and_draw, &keys, &[&ask.owner, &milliseconds], reloaded)
+            .run(&self.set_and_incr, &keys, &[&ask.owner, &milliseconds], reloaded)
             .await?;
         match answer {
             redis::Value::Nil => Ok(None),

@@ -1,4 +1,4 @@
-//! `redis-lua-wait`: `redis-lua` that believes in a grant only when replicas have it.
+//! `redis-lua-wait`: `redis-lua` in which an acquire succeeds only once replicas acknowledge it.
 
 use std::time::Duration;
 
@@ -17,7 +17,6 @@ use crate::retry::Retry;
 use crate::strategy::{BackendKind, Entry, OptionError, Role};
 use crate::units::Period;
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-lua-wait",
     summary: "redis-lua on replicated Redis, with WAIT after each acquisition",
@@ -98,7 +97,6 @@ impl WaitOptions {
         PollingOptions { retry, connections, nodelay, response_timeout, connect_timeout }
     }
 
-    /// Whether the numbers make sense.
     fn validate(&self) -> Result<(), OptionError> {
         self.polling().validate()?;
         let refused = |path: &str, message: &str| {
@@ -141,7 +139,8 @@ impl Waited {
         }
     }
 
-    /// How many replicas have what was done to `key` over the connection `generation`, once they are enough or too late.
+    /// Sends `WAIT` and returns how many replicas acknowledged the write to `key`, which was made
+    /// on connection `generation`.
     async fn confirmed(
         &self,
         line: &Line<'_>,
@@ -150,14 +149,14 @@ impl Waited {
         let mut wait = redis::cmd("WAIT");
         wait.arg(self.replicas).arg(millis(self.limit));
         let waited = line.link.at(key, async |link| link.query(&wait).await).await;
-        // What they were to confirm has been done.
+        // The write was already applied, so an error here has an unknown outcome.
         let replicas =
             waited.map_err(|error: LockError| error.after_an_effect(line.link.server()))?;
-        // A new connection may lead to another master, whose replicas know nothing of ours.
+        // A new connection may reach another master, whose replicas never saw the write.
         Ok(if line.link.generation() == generation { replicas } else { 0 })
     }
 
-    /// The error for replicas that did not confirm.
+    /// The error for too few acknowledgements.
     fn unconfirmed(&self, replicas: u32, certainty: Certainty) -> LockError {
         LockError::NoQuorum {
             answered: replicas as usize,
@@ -179,14 +178,14 @@ impl Wire for Waited {
         let generation = line.link.generation();
         let Some(lease) = set_nx(line, ask).await? else { return Ok(None) };
         let replicas = self.confirmed(line, (&ask.key, generation)).await?;
-        // Replicas that have it when its lease is over have nothing.
+        // Acknowledgements that arrive after the lease has expired do not count.
         let replicas = if Moment::now() < lease.valid_until { replicas } else { 0 };
         if replicas >= self.replicas {
             return Ok(Some(lease));
         }
-        let given_back = line.run(&self.compare_and_delete, &lease, &[]).await;
-        Request::Cleanup.report(line.probe, &given_back);
-        let certainty = if given_back.is_ok() { Certainty::NotApplied } else { Certainty::Unknown };
+        let released = line.run(&self.compare_and_delete, &lease, &[]).await;
+        Request::Cleanup.report(line.probe, &released);
+        let certainty = if released.is_ok() { Certainty::NotApplied } else { Certainty::Unknown };
         Err(self.unconfirmed(replicas, certainty))
     }
 

@@ -1,4 +1,4 @@
-//! `redis-owner-check`: the owner is compared in the client, then deleted.
+//! `redis-owner-check`: the client compares the owner, then deletes the key in a second command.
 
 use std::time::Duration;
 
@@ -9,7 +9,6 @@ use crate::redis::line::Line;
 use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
 use crate::strategy::{BackendKind, Entry, Role};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-owner-check",
     summary: "SET NX PX, released non-atomically by GET, a client-side comparison and DEL",

@@ -1,4 +1,5 @@
-//! `redis-pubsub-lock`: a string on the server, a lock in the process, and a message between them: Spring's registry.
+//! `redis-pubsub-lock`: Spring's lock registry, with a string key, a local lock and pub/sub
+//! wake-ups.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -18,7 +19,6 @@ use crate::redis::spring::registry::{RegistryInstance, channel};
 use crate::strategy::{BackendKind, Entry, InstanceSetup, OptionError, Role, Strategy};
 use crate::units::Period;
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-pubsub-lock",
     summary: "Spring's RedisLockRegistry: a string key behind a local lock, with pub/sub wake-ups",
@@ -92,20 +92,20 @@ impl Default for RegistryOptions {
 
 impl RegistryOptions {
     fn validate(&self) -> Result<(), OptionError> {
-        let complain = |path: &str, message: &str| {
+        let invalid = |path: &str, message: &str| {
             Err(OptionError { path: path.to_owned(), message: message.to_owned() })
         };
         if self.registry_key.is_empty() || self.registry_key.contains(['*', '?', '[', '\\']) {
-            return complain(
+            return invalid(
                 "registry-key",
                 "must be a plain name, because it is used in a subscription pattern",
             );
         }
         if self.response_timeout.0.is_zero() {
-            return complain("response-timeout", "the response timeout must be greater than 0");
+            return invalid("response-timeout", "the response timeout must be greater than 0");
         }
         if self.connect_timeout.0.is_zero() {
-            return complain("connect-timeout", "the connection timeout must be greater than 0");
+            return invalid("connect-timeout", "the connection timeout must be greater than 0");
         }
         Ok(())
     }
@@ -157,7 +157,7 @@ impl Strategy for PubSubLock {
     }
 
     fn lapses(&self) -> bool {
-        // On the server they do, but not among the workers of an instance.
+        // The key expires on the server, but the local lock of an instance does not.
         false
     }
 

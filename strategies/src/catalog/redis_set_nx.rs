@@ -9,7 +9,6 @@ use crate::redis::line::{Line, millis};
 use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
 use crate::strategy::{BackendKind, Entry, Role};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-set-nx",
     summary: "SET NX PX, released by a plain DEL without an owner check",

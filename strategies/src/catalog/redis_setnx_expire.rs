@@ -10,7 +10,6 @@ use crate::redis::line::{Line, millis};
 use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire};
 use crate::strategy::{BackendKind, Entry, Role};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-setnx-expire",
     summary: "SETNX then EXPIRE, released by DEL: the historical pattern, with a crash window",
@@ -60,10 +59,10 @@ impl Wire for SetnxExpire {
         }
         line.probe.point(Point::AfterSetnx).await;
         let expire_sent = Moment::now();
-        // Whether the key was still there is not looked at: the pattern does not either.
+        // The reply is ignored, as in the historical pattern.
         line.done(&expire(ask)).await.map_err(|error| perhaps_held(line, &error))?;
         let mut lease = Lease::new(ask.key.clone(), ask.owner.clone(), sent, ask.ttl);
-        // The time to live begins when EXPIRE is carried out, which is after it was sent.
+        // The TTL starts when EXPIRE executes, which is no earlier than when it was sent.
         lease.valid_until = expire_sent + ask.ttl;
         Ok(Some(lease))
     }
@@ -83,7 +82,7 @@ impl Wire for SetnxExpire {
     }
 }
 
-/// EXPIRE knows seconds only; PEXPIRE stands in for it where the lease has a fraction of one.
+/// Builds `EXPIRE`, or `PEXPIRE` if the lease is not a whole number of seconds.
 fn expire(ask: &Ask) -> redis::Cmd {
     let milliseconds = millis(ask.ttl);
     let (name, amount) = match milliseconds % 1000 {
@@ -95,7 +94,7 @@ fn expire(ask: &Ask) -> redis::Cmd {
     command
 }
 
-/// SETNX was answered: whatever became of EXPIRE, the key stands, perhaps for ever.
+/// The error for a failed `EXPIRE`. `SETNX` succeeded, so the key exists and may never expire.
 fn perhaps_held(line: &Line<'_>, error: &LockError) -> LockError {
     LockError::Lost {
         server: line.link.server().to_owned(),

@@ -1,4 +1,4 @@
-//! `redisson-fenced-lock`: the reentrant lock of Redisson whose grants carry a fencing token.
+//! `redisson-fenced-lock`: Redisson's re-entrant lock with fencing tokens.
 
 use crate::lock::{LockError, Release};
 use crate::options;
@@ -12,7 +12,7 @@ use crate::redis::redisson::options::RedissonOptions;
 use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
 use crate::strategy::{BackendKind, Claims, Entry, Role};
 
-/// The commands of `redisson-lock`, and the one that draws the token.
+/// The commands of `redisson-lock`, plus `INCR` for the token.
 const WITH_TOKEN: [&str; COMMANDS.len() + 1] = {
     let mut commands = ["INCR"; COMMANDS.len() + 1];
     let mut place = 0;
@@ -23,7 +23,6 @@ const WITH_TOKEN: [&str; COMMANDS.len() + 1] = {
     commands
 };
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-fenced-lock",
     summary: "Redisson's RFencedLock: redisson-lock with an increasing fencing token",
@@ -54,7 +53,8 @@ as a leak. If the server loses its data or the counter is deleted, tokens restar
 also apply.
 ";
 
-/// Takes the lock or one more hold of it and draws a token: -1 and the token; or how long it is taken for, and -1.
+/// Acquires or re-enters the lock and returns `{-1, token}`, or `{ttl, -1}` if another client holds
+/// it.
 const TAKE: &str = "if redis.call('EXISTS', KEYS[1]) == 0 or redis.call('HEXISTS', KEYS[1], ARGV[2]) == 1 then \
      local token = redis.call('INCR', KEYS[2]) \
      redis.call('HINCRBY', KEYS[1], ARGV[2], 1) \
@@ -62,7 +62,7 @@ const TAKE: &str = "if redis.call('EXISTS', KEYS[1]) == 0 or redis.call('HEXISTS
      return {-1, token} end \
      return {redis.call('PTTL', KEYS[1]), -1}";
 
-/// Where the tokens of a lock are counted.
+/// Prefix of the token counter's key.
 const TOKEN: &str = "redisson_lock_token";
 
 #[derive(Clone)]

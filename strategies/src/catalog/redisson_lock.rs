@@ -1,4 +1,4 @@
-//! `redisson-lock`: the reentrant lock of Redisson, with its watchdog and its messages.
+//! `redisson-lock`: Redisson's re-entrant lock, with watchdog renewal and pub/sub wake-ups.
 
 use crate::calibration::Calibration;
 use crate::options;
@@ -8,7 +8,6 @@ use crate::redis::redisson::plain_lock::PlainLock;
 use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
 use crate::strategy::{BackendKind, Entry, Role};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-lock",
     summary: "Redisson's RLock: re-entrant, with watchdog renewal and pub/sub wake-ups",

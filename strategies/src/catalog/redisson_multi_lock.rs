@@ -1,9 +1,8 @@
-//! `redisson-multi-lock`: the locks of several Redisson clients, held together.
+//! `redisson-multi-lock`: acquires a Redisson lock on each of several servers.
 
 use crate::redis::redisson::multi_lock::{Needed, build, entry};
 use crate::strategy::Entry;
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = entry(
     "redisson-multi-lock",
     "RedissonMultiLock: locks all of several independent servers, sequentially",

@@ -1,4 +1,4 @@
-//! `redisson-permit-semaphore`: the semaphore of Redisson whose permits end with their leases.
+//! `redisson-permit-semaphore`: Redisson's semaphore with expiring permits.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -19,7 +19,6 @@ use crate::redis::redisson::strategy::CLAIMS;
 use crate::redis::redisson::wall_clock;
 use crate::strategy::{BackendKind, Entry, Role};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-permit-semaphore",
     summary: "Redisson's RPermitExpirableSemaphore: each permit has an ID and a lease",
@@ -72,8 +71,8 @@ server, and are not counted as leaks. If the server loses the counter, no acquir
 fairness or reentrancy.
 ";
 
-/// Takes back permits that ended, then takes so many: `OK`; or tells when the next one ends, as `:` and the time; nil if
-/// that is never.
+/// Reclaims expired permits, then acquires the requested number and returns `OK`. If too few are
+/// free, returns `:` followed by the next expiry time, or nil if no permit will expire.
 const TAKE: &str = "local ended = redis.call('ZRANGEBYSCORE', KEYS[2], 0, ARGV[3], 'LIMIT', 0, ARGV[1]) \
      if #ended > 0 then \
      redis.call('ZREM', KEYS[2], unpack(ended)) \
@@ -90,21 +89,21 @@ const TAKE: &str = "local ended = redis.call('ZRANGEBYSCORE', KEYS[2], 0, ARGV[3
      if first[1] ~= nil and first[2] ~= ARGV[4] then return ':' .. first[2] end \
      return nil";
 
-/// Gives a permit back: 1, or 0 if it had ended.
-const GIVE_BACK: &str = "local ends = redis.call('ZSCORE', KEYS[3], ARGV[1]) \
+/// Releases a permit. Returns 1, or 0 if it had expired.
+const RELEASE: &str = "local ends = redis.call('ZSCORE', KEYS[3], ARGV[1]) \
      if redis.call('ZREM', KEYS[3], ARGV[1]) == 0 then return 0 end \
      redis.call(ARGV[4], KEYS[2], redis.call('INCRBY', KEYS[1], ARGV[2])) \
      if tonumber(ends) <= tonumber(ARGV[3]) then return 0 end \
      return 1";
 
-/// How many permits a caller takes.
+/// The number of permits per acquire.
 const ONE: &str = "1";
 
-/// The end of a permit that never ends, in milliseconds since 1970.
+/// The expiry time of a permit that never expires, in Unix milliseconds.
 const NEVER: &str = "922337203685477";
 
-/// How long the name of a permit is.
-const NAME: usize = 16;
+/// The length of a permit ID.
+const ID_LENGTH: usize = 16;
 
 #[derive(Clone)]
 struct PermitSemaphore {
@@ -115,11 +114,11 @@ struct PermitSemaphore {
 
 impl PermitSemaphore {
     fn new() -> Self {
-        Self { permits: Permits::new(), take: Script::new(TAKE), give_back: Script::new(GIVE_BACK) }
+        Self { permits: Permits::new(), take: Script::new(TAKE), give_back: Script::new(RELEASE) }
     }
 }
 
-/// Where the names of permits are, and when they end.
+/// The key of the sorted set that maps permit IDs to expiry times.
 fn timeouts(key: &str) -> String {
     names::suffixed(key, "timeout")
 }
@@ -135,7 +134,7 @@ impl Wire for PermitSemaphore {
 
     fn owner(&self, _worker: &Rc<str>, _mode: Mode) -> Rc<str> {
         let name: String =
-            rand::rng().sample_iter(Alphanumeric).take(NAME).map(char::from).collect();
+            rand::rng().sample_iter(Alphanumeric).take(ID_LENGTH).map(char::from).collect();
         name.into()
     }
 

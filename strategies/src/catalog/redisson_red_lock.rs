@@ -1,9 +1,8 @@
-//! `redisson-red-lock`: the locks of several Redisson clients, of which more than half are enough.
+//! `redisson-red-lock`: acquires a Redisson lock on a majority of several servers.
 
 use crate::redis::redisson::multi_lock::{Needed, build, entry};
 use crate::strategy::Entry;
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = entry(
     "redisson-red-lock",
     "RedissonRedLock: Redisson's deprecated Redlock variant, without a validity check",

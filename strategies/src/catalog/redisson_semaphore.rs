@@ -1,4 +1,4 @@
-//! `redisson-semaphore`: the semaphore of Redisson that only counts.
+//! `redisson-semaphore`: Redisson's counting semaphore, without owners or expiry.
 
 use std::time::Duration;
 
@@ -12,7 +12,6 @@ use crate::redis::redisson::permits::{Permits, SemaphoreOptions, build, channel}
 use crate::redis::redisson::strategy::CLAIMS;
 use crate::strategy::{BackendKind, Claims, Entry, Role};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-semaphore",
     summary: "Redisson's RSemaphore: a permit counter; a crashed holder's permit is lost",
@@ -58,17 +57,17 @@ If the server loses the counter, no acquire succeeds until an instance restarts.
 takes a second permit or blocks on its own.
 ";
 
-/// Takes so many permits, 1, or none, 0.
+/// Acquires the requested permits and returns 1, or returns 0 if too few are free.
 const TAKE: &str = "local free = redis.call('GET', KEYS[1]) \
      if free ~= false and tonumber(free) >= tonumber(ARGV[1]) then \
      redis.call('DECRBY', KEYS[1], ARGV[1]) \
      return 1 end \
      return 0";
 
-/// Gives so many permits back and says how many there are.
-const GIVE_BACK: &str = "redis.call(ARGV[2], KEYS[2], redis.call('INCRBY', KEYS[1], ARGV[1]))";
+/// Releases permits and publishes the number now free.
+const RELEASE: &str = "redis.call(ARGV[2], KEYS[2], redis.call('INCRBY', KEYS[1], ARGV[1]))";
 
-/// How many permits a caller takes.
+/// The number of permits per acquire.
 const ONE: &str = "1";
 
 #[derive(Clone)]
@@ -80,7 +79,7 @@ struct Semaphore {
 
 impl Semaphore {
     fn new() -> Self {
-        Self { permits: Permits::new(), take: Script::new(TAKE), give_back: Script::new(GIVE_BACK) }
+        Self { permits: Permits::new(), take: Script::new(TAKE), give_back: Script::new(RELEASE) }
     }
 }
 

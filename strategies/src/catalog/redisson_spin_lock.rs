@@ -1,4 +1,4 @@
-//! `redisson-spin-lock`: the reentrant lock of Redisson whose waiters hear no messages.
+//! `redisson-spin-lock`: Redisson's re-entrant lock whose waiters poll instead of subscribing.
 
 use std::time::Duration;
 
@@ -12,7 +12,6 @@ use crate::redis::redisson::spin;
 use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
 use crate::strategy::{BackendKind, Entry, Role};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-spin-lock",
     summary: "Redisson's RSpinLock: re-entrant, with watchdog renewal; waiters poll with backoff",
@@ -56,7 +55,7 @@ reentrancy and the watchdog are as in `redisson-lock`.
 while they wait.
 ";
 
-/// Takes the lock or one more hold of it: nil; or how long it is taken for, in milliseconds.
+/// Acquires or re-enters the lock and returns nil, or returns the holder's TTL in milliseconds.
 const TAKE: &str = "if redis.call('EXISTS', KEYS[1]) == 0 then \
      redis.call('HINCRBY', KEYS[1], ARGV[2], 1) \
      redis.call('PEXPIRE', KEYS[1], ARGV[1]) \
@@ -67,8 +66,9 @@ const TAKE: &str = "if redis.call('EXISTS', KEYS[1]) == 0 then \
      return nil end \
      return redis.call('PTTL', KEYS[1])";
 
-/// Gives one hold back: what the latch says if this was asked before, nil if not ours, 0 if a hold remains, 1 if none.
-const GIVE_BACK: &str = "local before = redis.call('GET', KEYS[2]) \
+/// Releases one hold. Returns 0 if holds remain, 1 if none do, and nil if the caller is not the
+/// holder. A repeated request returns the result stored in the latch.
+const RELEASE: &str = "local before = redis.call('GET', KEYS[2]) \
      if before ~= false then return tonumber(before) end \
      if redis.call('HEXISTS', KEYS[1], ARGV[2]) == 0 then return nil end \
      if redis.call('HINCRBY', KEYS[1], ARGV[2], -1) > 0 then \
@@ -87,7 +87,7 @@ struct SpinLock {
 
 impl SpinLock {
     fn new() -> Self {
-        Self { take: Script::new(TAKE), give_back: Script::new(GIVE_BACK) }
+        Self { take: Script::new(TAKE), give_back: Script::new(RELEASE) }
     }
 }
 

@@ -1,10 +1,9 @@
-//! `redlock`: one lock on several independent servers, held by who holds a majority of them in time.
+//! `redlock`: a lock that must be acquired on a majority of independent servers within its lease.
 
 use crate::redis::redlock::recipe::Recipe;
 use crate::redis::redlock::{build, entry};
 use crate::strategy::Entry;
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = entry(
     "redlock",
     "the Redlock algorithm of the Redis documentation: a majority of independent servers",

@@ -1,10 +1,9 @@
-//! `redlock-plain-del`: a Redlock that cleans up after others.
+//! `redlock-plain-del`: a RedLock that deletes other clients' keys after a failed attempt.
 
 use crate::redis::redlock::recipe::{Recipe, TakingBack};
 use crate::redis::redlock::{build, entry};
 use crate::strategy::Entry;
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = entry(
     "redlock-plain-del",
     "redlock that deletes other clients' keys after a failed attempt",

@@ -1,10 +1,9 @@
-//! `redlock-sketch`: the Redlock of an article that mixes up two times.
+//! `redlock-sketch`: a RedLock from an article that uses the node timeout as the key's TTL.
 
 use crate::redis::redlock::recipe::{KeysLive, Recipe};
 use crate::redis::redlock::{build, entry};
 use crate::strategy::Entry;
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = entry(
     "redlock-sketch",
     "redlock as sketched in one article: uses the node timeout as the key TTL",

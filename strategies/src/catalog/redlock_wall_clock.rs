@@ -1,10 +1,9 @@
-//! `redlock-wall-clock`: a Redlock that times itself by the time of day.
+//! `redlock-wall-clock`: a RedLock that measures elapsed time with the wall clock.
 
 use crate::redis::redlock::recipe::{Recipe, Watch};
 use crate::redis::redlock::{build, entry};
 use crate::strategy::Entry;
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = entry(
     "redlock-wall-clock",
     "redlock that measures elapsed time with the wall clock",

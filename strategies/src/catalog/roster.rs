@@ -1,9 +1,9 @@
-//! Every lock of this build by name: those that people choose, and those that are broken on purpose.
+//! Lookup by name across regular strategies and deliberately broken ones.
 
 use crate::strategy::Entry;
 use crate::{catalog, mutants};
 
-/// The entry of that name in either catalogue. What a scenario may name is in [`catalog`] alone.
+/// Looks up a strategy or a mutant by name. Scenarios can name only entries of [`catalog`].
 pub fn find(name: &str) -> Option<&'static Entry> {
     catalog::find(name).or_else(|| mutants::find(name).map(|mutant| &mutant.entry))
 }

@@ -1,4 +1,4 @@
-//! `zookeeper-herd`: the same queue, but everybody watches all of it.
+//! `zookeeper-herd`: the queue of `zookeeper-mutex`, but every waiter watches the whole queue.
 
 use zookeeper_client::Error;
 
@@ -9,7 +9,6 @@ use crate::zookeeper::node::Number;
 use crate::zookeeper::options::SessionOptions;
 use crate::zookeeper::turn::{Outcome, Turn};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-herd",
     summary: "zookeeper-mutex with the herd effect: all waiters watch the parent, so a release wakes them all",

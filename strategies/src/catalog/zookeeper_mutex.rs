@@ -1,4 +1,4 @@
-//! `zookeeper-mutex`: a queue of ephemeral nodes, each waiter behind its predecessor.
+//! `zookeeper-mutex`: a queue of ephemeral nodes in which each waiter watches its predecessor.
 
 use zookeeper_client::Error;
 
@@ -9,7 +9,6 @@ use crate::zookeeper::locks::{CLAIMS, Recipe, ZooKeeperStrategy};
 use crate::zookeeper::options::SessionOptions;
 use crate::zookeeper::turn::{Outcome, Turn};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-mutex",
     summary: "Curator's InterProcessMutex: a queue of ephemeral nodes; each waiter watches its predecessor",
@@ -70,7 +69,7 @@ session ends. Slow disks with short sessions trigger this (`a_slow_ensemble_gets
 `strategies/tests/zookeeper_curator.rs`).
 ";
 
-/// What the names of nodes in the queue end with, before the number.
+/// The part of a queue node's name that precedes its sequence number.
 const KIND: &str = "lock-";
 
 #[derive(Clone)]

@@ -10,7 +10,6 @@ use crate::zookeeper::node::Number;
 use crate::zookeeper::options::SessionOptions;
 use crate::zookeeper::turn::{Outcome, Turn};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-read-write-lock",
     summary: "Curator's InterProcessReadWriteLock: readers and writers in one queue of ephemeral nodes",

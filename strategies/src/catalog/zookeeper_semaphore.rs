@@ -1,4 +1,4 @@
-//! `zookeeper-semaphore`: so many at once, in the order in which they came.
+//! `zookeeper-semaphore`: a semaphore that issues permits in FIFO order.
 
 use zookeeper_client::Error;
 
@@ -10,7 +10,6 @@ use crate::zookeeper::node::Number;
 use crate::zookeeper::options::SessionOptions;
 use crate::zookeeper::turn::{Outcome, Turn};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-semaphore",
     summary: "Curator's InterProcessSemaphoreV2: permits issued in order through an internal lock",
@@ -77,7 +76,7 @@ impl Recipe for Semaphore {
     }
 }
 
-/// Takes a lease, or waits for one, while nobody else does.
+/// Acquires a permit, waiting if necessary. The caller must hold the internal lock.
 async fn lease(turn: &Turn<'_>) -> Result<Outcome, Error> {
     let permits = match turn.mode {
         Mode::Permit { of } => of.get() as usize,
