@@ -25,10 +25,6 @@ pub struct Channel {
 
 impl Channel {
     /// Connects to the driver that listens in `directory`.
-    ///
-    /// # Errors
-    ///
-    /// If none does.
     pub async fn connect(directory: &Path) -> Result<Self, LockError> {
         let stream = UnixStream::connect(directory.join(SOCKET))
             .await
@@ -36,16 +32,13 @@ impl Channel {
         Ok(Self { stream: BufReader::new(stream), line: Vec::new(), pending: false })
     }
 
-    /// The id of the process that listens.
+    /// The process id of the driver.
     pub fn pid(&self) -> Option<i32> {
         self.stream.get_ref().peer_cred().ok()?.pid()
     }
 
-    /// The name of the library, and the version that is loaded.
-    ///
-    /// # Errors
-    ///
-    /// If the driver does not speak this protocol.
+    /// Returns the name and version of the driver's library. Fails if the driver does not speak
+    /// this protocol.
     pub async fn hello(&mut self) -> Result<(String, String), LockError> {
         match self.call(&Request::Hello).await? {
             Reply::Hello { protocol: VERSION, library, version } => Ok((library, version)),
@@ -74,7 +67,7 @@ impl Channel {
         self.reply().await
     }
 
-    /// Loses nothing when it is cancelled.
+    /// Reads the pending reply. Cancellation-safe.
     pub(super) async fn reply(&mut self) -> Result<Reply, LockError> {
         let read = (&mut self.stream).take(REPLY_MAX).read_until(b'\n', &mut self.line).await;
         self.pending = false;

@@ -1,13 +1,14 @@
-//! Sends decimals to a driver with the digits of the scenario, which a [`Value`] cannot hold in a number.
+//! Sends decimals to a driver exactly as the scenario spells them, which a numeric [`Value`] cannot
+//! preserve.
 
 use serde_json::Value;
 
 /// Starts a string that stands for a number. YAML text has no reason to start with a NUL.
 const MARK: &str = "\0number:";
-/// The same in JSON, with the opening quote.
+/// `MARK` as encoded in JSON, with the opening quote.
 const MARK_IN_JSON: &str = r#""\u0000number:"#;
 
-/// The options for the driver of a strategy with these `options`, with those listed under `numbers` marked.
+/// Extracts the driver's options from `options`, and marks the strings listed under `numbers`.
 pub(super) fn marked(options: &Value) -> Value {
     let mut own = options.get("options").unwrap_or(options).clone();
     for pointer in options["numbers"].as_array().into_iter().flatten().filter_map(Value::as_str) {
@@ -23,7 +24,7 @@ pub(super) fn marked(options: &Value) -> Value {
     own
 }
 
-/// `json` with each marked string as a number.
+/// Replaces each marked string in `json` with a number.
 pub(super) fn unquoted(json: &str) -> String {
     let mut pieces = json.split(MARK_IN_JSON);
     let first = pieces.next().unwrap_or_default().to_owned();

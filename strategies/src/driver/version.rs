@@ -1,4 +1,4 @@
-//! Library versions, which reach build tools and file names.
+//! Validates library versions, which are passed to build tools and used in file names.
 
 use crate::program::{Library, Program};
 use crate::strategy::OptionError;
