@@ -1,4 +1,4 @@
-//! How a cluster of etcd is reached: every member that its address names, as a user and over TLS if it says so.
+//! Connects to the members of an etcd cluster, with authentication and TLS if the address has them.
 
 use std::time::Duration;
 
@@ -12,18 +12,19 @@ use crate::net::ceiling::Meter;
 use crate::net::tls;
 use crate::strategy::ServerAddress;
 
-/// What the address of a cluster begins with that speaks TLS.
-const ENCRYPTED: &str = "etcds";
+/// The URL scheme that selects TLS.
+const TLS_SCHEME: &str = "etcds";
 
-/// Where a member listens whose port nobody names.
+/// The default client port.
 const PORT: u16 = 2379;
 
-/// The first and the longest pause before a request is made again that a dead member was to have: others may live.
-const PAUSES: [Duration; 2] = [Duration::from_millis(10), Duration::from_millis(100)];
+/// The initial and maximum delay before retrying a request to an unreachable member. Another member
+/// may be up.
+const RETRY_DELAYS: [Duration; 2] = [Duration::from_millis(10), Duration::from_millis(100)];
 
-/// Each member as the client wants it: `http://host:2379`.
+/// The URL of each member in the form that the client expects: `http://host:2379`.
 pub fn members(address: &ServerAddress) -> Vec<String> {
-    let scheme = if address.scheme() == ENCRYPTED { "https" } else { "http" };
+    let scheme = if address.scheme() == TLS_SCHEME { "https" } else { "http" };
     let with_port = |host: &str| match host.rsplit_once(':') {
         Some((_, port)) if !port.ends_with(']') => format!("{scheme}://{host}"),
         _ => format!("{scheme}://{host}:{PORT}"),
@@ -31,12 +32,10 @@ pub fn members(address: &ServerAddress) -> Vec<String> {
     address.hosts().map(with_port).collect()
 }
 
-/// How the cluster at `address` is connected to.
-///
-/// `patience`: how long a connection may take.
+/// Connection options for the cluster at `address`, with `patience` as the connection timeout.
 pub fn options(address: &ServerAddress, patience: Duration) -> ConnectOptions {
     let mut options = ConnectOptions::new().with_connect_timeout(patience);
-    if address.scheme() == ENCRYPTED {
+    if address.scheme() == TLS_SCHEME {
         crate::cryptography::choose();
         let mut settings = match tls::pem(address, tls::CA) {
             Some(ca) => TlsOptions::new().ca_certificate(Certificate::from_pem(ca)),
@@ -53,11 +52,9 @@ pub fn options(address: &ServerAddress, patience: Duration) -> ConnectOptions {
     options
 }
 
-/// Connects to the cluster at `address`, as its user if it names one.
+/// Connects to the cluster at `address`, and authenticates if the address has credentials.
 ///
-/// # Errors
-///
-/// What the client or the server said. Without a user nothing is sent yet, and nothing can fail but the address.
+/// Without credentials no request is sent yet, so only an invalid address fails.
 pub async fn connect(address: &ServerAddress, patience: Duration) -> Result<Client, Error> {
     let mut options = options(address, patience);
     if let Some((user, password)) = address.credentials().and_then(|both| both.split_once(':')) {
@@ -70,14 +67,14 @@ pub async fn connect(address: &ServerAddress, patience: Duration) -> Result<Clie
     }
 }
 
-/// The answer to a request, `None` if there is none within `patience`. It is made again while it never leaves this machine,
-/// because the member that was to have it is dead.
+/// Runs `request` and returns its result, or `None` after the timeout `patience`. Retries if the
+/// request was never sent because the chosen member is unreachable.
 pub async fn answer<T>(
     patience: Duration,
     mut request: impl AsyncFnMut() -> Result<T, Error>,
 ) -> Option<Result<T, Error>> {
     let give_up = Moment::now() + patience;
-    let [mut pause, longest] = PAUSES;
+    let [mut pause, longest] = RETRY_DELAYS;
     loop {
         let left = give_up.since(Moment::now());
         match timeout(left, request()).await {

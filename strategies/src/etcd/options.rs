@@ -1,4 +1,4 @@
-//! How the callers of an instance keep their sessions with etcd.
+//! Session options of the etcd lock.
 
 use std::time::Duration;
 
@@ -42,20 +42,20 @@ impl Default for EtcdOptions {
 }
 
 impl EtcdOptions {
-    /// Whether the numbers make sense.
+    /// Rejects a zero TTL or timeout.
     pub(crate) fn validate(&self) -> Result<(), OptionError> {
-        let complain = |path: &str, message: &str| {
+        let invalid = |path: &str, message: &str| {
             Err(OptionError { path: path.to_owned(), message: message.to_owned() })
         };
         if self.session_ttl.0.is_zero() {
-            return complain(
+            return invalid(
                 "session-ttl",
                 "the session TTL is too short for any server: use 5s, for example",
             );
         }
         if self.response_timeout.0.is_zero() {
             let message = "the timeout must be greater than 0, for example 10s";
-            return complain("response-timeout", message);
+            return invalid("response-timeout", message);
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! One session with etcd: a lease that is kept alive, who is told of its end, and keys that must go whatever happens.
+//! An etcd session: a lease with keep-alives, loss notification and background deletion of keys.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -20,11 +20,11 @@ use crate::etcd::lease_id;
 use crate::lock::{LockError, LossNotice};
 use crate::probe::{Probe, Request};
 
-/// How often the original looks whether a sign of life is due, or the session must be thought over; it waits as long
-/// after an error before it tries again.
+/// Upstream's interval for checking whether a keep-alive is due or the session has expired. It is
+/// also the delay before a retry.
 const TICK: Duration = Duration::from_millis(500);
 
-/// A session and what is done in it aside. Lives on a thread where local tasks can be spawned.
+/// A session and its background tasks. Requires a thread that can spawn local tasks.
 pub(crate) struct EtcdSession {
     lease: i64,
     ttl: Duration,
@@ -32,22 +32,21 @@ pub(crate) struct EtcdSession {
     server: String,
     patience: Duration,
     loss: LossNotice,
-    owed: Rc<Owed>,
+    pending_deletes: Rc<PendingDeletes>,
     probe: Rc<dyn Probe>,
-    attendants: RefCell<JoinSet<()>>,
+    tasks: RefCell<JoinSet<()>>,
 }
 
-/// Keys that are being deleted aside. Nobody may take one up again before it is gone.
+/// Keys being deleted in the background. A key must not be reused until its deletion completes.
 #[derive(Default)]
-struct Owed {
+struct PendingDeletes {
     keys: RefCell<BTreeSet<String>>,
     changed: Notify,
 }
 
 impl EtcdSession {
-    /// Opens a session that ends `ttl` after its last sign of life; the server counts in whole seconds.
-    ///
-    /// `patience`: how long an answer may take.
+    /// Opens a session that expires `ttl`, rounded up to whole seconds, after its last keep-alive.
+    /// `patience` is the response timeout.
     pub(crate) async fn open(
         client: &Client,
         server: &str,
@@ -69,13 +68,13 @@ impl EtcdSession {
             server: server.to_owned(),
             patience,
             loss: LossNotice::default(),
-            owed: Rc::default(),
+            pending_deletes: Rc::default(),
             probe: Rc::clone(&probe),
-            attendants: RefCell::default(),
+            tasks: RefCell::default(),
         };
         let (loss, ttl, lease) = (session.loss.clone(), session.ttl, session.lease);
         let (server, client) = (server.to_owned(), client.clone());
-        session.attendants.borrow_mut().spawn_local(async move {
+        session.tasks.borrow_mut().spawn_local(async move {
             let report = |error: &Error| probe.failed(Request::Renewal, &explain(&server, error));
             keep_alive(client, lease, ttl, report).await;
             let reason = "the session expired or was not confirmed within its TTL".to_owned();
@@ -85,29 +84,30 @@ impl EtcdSession {
         Ok(session)
     }
 
-    /// The number of its lease.
+    /// The lease id.
     pub(crate) const fn lease(&self) -> i64 {
         self.lease
     }
 
-    /// How long the server waits for a sign of life.
+    /// The TTL that the server granted.
     pub(crate) const fn ttl(&self) -> Duration {
         self.ttl
     }
 
-    /// Given when it has ended, or must be thought to have.
+    /// Fires when the session has ended or is presumed expired.
     pub(crate) const fn loss(&self) -> &LossNotice {
         &self.loss
     }
 
-    /// Deletes `key` aside, until it is gone or the session is.
+    /// Deletes `key` in the background, retrying until that succeeds or the session ends.
     pub(crate) fn delete_aside(&self, mut kv: KvClient, key: String) {
-        let (owed, loss, patience) = (Rc::clone(&self.owed), self.loss.clone(), self.patience);
-        owed.keys.borrow_mut().insert(key.clone());
+        let (pending_deletes, loss, patience) =
+            (Rc::clone(&self.pending_deletes), self.loss.clone(), self.patience);
+        pending_deletes.keys.borrow_mut().insert(key.clone());
         let (server, probe) = (self.server.clone(), Rc::clone(&self.probe));
-        let mut attendants = self.attendants.borrow_mut();
-        while attendants.try_join_next().is_some() {}
-        attendants.spawn_local(async move {
+        let mut tasks = self.tasks.borrow_mut();
+        while tasks.try_join_next().is_some() {}
+        tasks.spawn_local(async move {
             let mut is_gone = async || {
                 let deleting = async || kv.delete(key.as_str(), None).await;
                 let deleted = within(&server, patience, deleting).await;
@@ -117,20 +117,17 @@ impl EtcdSession {
             while !is_gone().await && loss.given().is_none() {
                 sleep(TICK).await;
             }
-            owed.keys.borrow_mut().remove(&key);
-            owed.changed.notify_waiters();
+            pending_deletes.keys.borrow_mut().remove(&key);
+            pending_deletes.changed.notify_waiters();
         });
     }
 
-    /// Waits until `key` is not being deleted any more.
-    ///
-    /// # Errors
-    ///
-    /// [`LockError::Unreachable`] when that takes longer than any answer may.
+    /// Waits for any background deletion of `key` to complete. Fails with
+    /// [`LockError::Unreachable`] after the response timeout.
     pub(crate) async fn is_free_of(&self, key: &str) -> Result<(), LockError> {
         let is_free = async {
-            while self.owed.keys.borrow().contains(key) {
-                self.owed.changed.notified().await;
+            while self.pending_deletes.keys.borrow().contains(key) {
+                self.pending_deletes.changed.notified().await;
             }
         };
         timeout(self.patience, is_free).await.map_err(|_| LockError::Unreachable {
@@ -139,11 +136,11 @@ impl EtcdSession {
         })
     }
 
-    /// Ends it, which frees at once what was held in it.
+    /// Revokes the lease, which immediately releases the session's locks.
     pub(crate) async fn close(&self) -> Result<(), LockError> {
-        self.attendants.take().shutdown().await;
-        self.owed.keys.take();
-        self.owed.changed.notify_waiters();
+        self.tasks.take().shutdown().await;
+        self.pending_deletes.keys.take();
+        self.pending_deletes.changed.notify_waiters();
         if self.loss.given().is_some() {
             return Ok(());
         }
@@ -154,7 +151,8 @@ impl EtcdSession {
     }
 }
 
-/// The answer to a request, or the lock's error for it. It is made again while it never leaves this machine.
+/// Runs `request` with the timeout `patience` and maps failures to a [`LockError`]. Retries only if
+/// the request was never sent.
 pub(crate) async fn within<T>(
     server: &str,
     patience: Duration,
@@ -171,10 +169,11 @@ fn whole_seconds(ttl: Duration) -> i64 {
     i64::try_from(ttl.as_millis().div_ceil(1000)).unwrap_or(i64::MAX)
 }
 
-/// Gives signs of life, three in each `ttl`, until the server says that the lease is gone, or has said nothing for `ttl`.
+/// Sends three keep-alives per `ttl`, until the server reports that the lease is gone or does not
+/// respond for `ttl`.
 async fn keep_alive(client: Client, lease: i64, ttl: Duration, report: impl Fn(&Error)) {
     let mut leases = client.lease_client();
-    // A stream keeps the token that it was opened with.
+    // A stream keeps the auth token that it was opened with.
     let refreshed = async |error: &Error, limit| {
         words(error).contains("invalid auth token")
             && matches!(timeout(limit, client.refresh_token()).await, Ok(Ok(())))
@@ -185,14 +184,14 @@ async fn keep_alive(client: Client, lease: i64, ttl: Duration, report: impl Fn(&
         match timeout(left(last_answer), leases.keep_alive(lease)).await {
             Ok(Ok(stream)) => {
                 last_answer = Moment::now();
-                match converse(stream, ttl, &mut last_answer).await {
+                match run_stream(stream, ttl, &mut last_answer).await {
                     Ok(Ending::Gone) => return,
                     Ok(Ending::Broken) => {}
                     Err(error) if refreshed(&error, left(last_answer)).await => continue,
                     Err(error) => report(&error),
                 }
             }
-            // The answer to the first sign of life was that there is no such lease.
+            // The response to the first keep-alive says that the lease does not exist.
             Ok(Err(Error::LeaseKeepAliveError(_))) => return,
             Ok(Err(error)) if refreshed(&error, left(last_answer)).await => continue,
             Ok(Err(error)) => report(&error),
@@ -202,15 +201,15 @@ async fn keep_alive(client: Client, lease: i64, ttl: Duration, report: impl Fn(&
     }
 }
 
-/// Why nothing more is said over a stream.
+/// Why a keep-alive stream ended.
 enum Ending {
-    /// The lease is gone, or must be thought to be.
+    /// The lease has expired or is presumed expired.
     Gone,
     /// The stream broke.
     Broken,
 }
 
-async fn converse(
+async fn run_stream(
     (mut keeper, mut answers): (LeaseKeeper, LeaseKeepAliveStream),
     ttl: Duration,
     last_answer: &mut Moment,

@@ -1,4 +1,4 @@
-//! The one stream over which an instance is told that keys are gone, whoever waits for them.
+//! Watches for deleted keys, on one stream shared by all waiters of an instance.
 
 use crate::etcd::errors::is_auth_failure;
 use std::cell::Cell;
@@ -11,89 +11,93 @@ use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-/// From a broken stream to the next one.
-const PAUSE: Duration = Duration::from_millis(100);
+/// Delay before reopening a broken stream.
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 
-/// Watches that share a stream, as those of the original do.
+/// Watches that share one stream, as in the upstream client.
 pub(crate) struct EtcdWatches {
-    orders: UnboundedSender<Order>,
+    commands: UnboundedSender<Command>,
     next: Cell<i64>,
-    _attendant: JoinSet<()>,
+    _watch_task: JoinSet<()>,
 }
 
-/// What the attendant of the stream is told.
-enum Order {
+/// A command for the task that owns the stream.
+enum Command {
     Watch(i64, Wait),
     Forget(i64),
 }
 
-/// Somebody who waits for the end of a key.
+/// A waiter for the deletion of a key.
 struct Wait {
     key: String,
-    /// The first revision that he has not seen.
+    /// The first revision that the waiter has not seen.
     from: i64,
     gone: oneshot::Sender<()>,
 }
 
-/// Ends a watch when nobody waits for it any more.
-struct Ticket<'a> {
+/// Cancels a watch when dropped.
+struct WatchGuard<'a> {
     watches: &'a EtcdWatches,
     id: i64,
 }
 
-impl Drop for Ticket<'_> {
+impl Drop for WatchGuard<'_> {
     fn drop(&mut self) {
-        // Fails only when the attendant is gone, and the stream with it.
-        let _ = self.watches.orders.send(Order::Forget(self.id));
+        // Fails only if the task has ended, which also closes the stream.
+        let _ = self.watches.commands.send(Command::Forget(self.id));
     }
 }
 
 impl EtcdWatches {
-    /// None yet: the stream is opened for the first.
+    /// Starts the background task. The stream is opened by the first watch.
     pub(crate) fn new(client: &Client) -> Self {
-        let (orders, to_do) = unbounded_channel();
-        let mut attendant = JoinSet::new();
-        attendant.spawn_local(attend(client.clone(), to_do));
-        Self { orders, next: Cell::new(1), _attendant: attendant }
+        let (commands, receiver) = unbounded_channel();
+        let mut watch_task = JoinSet::new();
+        watch_task.spawn_local(run_watches(client.clone(), receiver));
+        Self { commands, next: Cell::new(1), _watch_task: watch_task }
     }
 
-    /// Waits until `key` is deleted, or was at revision `from` or later. `false` if that can no longer be known.
+    /// Waits until `key` is deleted at revision `from` or later. Returns `false` if the watch is
+    /// cancelled first.
     pub(crate) async fn gone(&self, key: String, from: i64) -> bool {
         let (gone, end) = oneshot::channel();
         let id = self.next.replace(self.next.get() + 1);
-        let _ticket = Ticket { watches: self, id };
-        let ordered = self.orders.send(Order::Watch(id, Wait { key, from, gone }));
-        ordered.is_ok() && end.await.is_ok()
+        let _guard = WatchGuard { watches: self, id };
+        let queued = self.commands.send(Command::Watch(id, Wait { key, from, gone }));
+        queued.is_ok() && end.await.is_ok()
     }
 }
 
-async fn attend(client: Client, mut orders: UnboundedReceiver<Order>) {
+async fn run_watches(client: Client, mut commands: UnboundedReceiver<Command>) {
     let mut waiting: HashMap<i64, Wait> = HashMap::new();
     loop {
         while waiting.is_empty() {
-            match orders.recv().await {
-                Some(Order::Watch(id, wait)) => drop(waiting.insert(id, wait)),
-                Some(Order::Forget(_)) => {}
+            match commands.recv().await {
+                Some(Command::Watch(id, wait)) => drop(waiting.insert(id, wait)),
+                Some(Command::Forget(_)) => {}
                 None => return,
             }
         }
         let expired = match open(&mut client.watch_client(), &waiting).await {
-            Some(stream) => serve(stream, &mut orders, &mut waiting).await,
+            Some(stream) => serve(stream, &mut commands, &mut waiting).await,
             None => false,
         };
-        if orders.is_closed() {
+        if commands.is_closed() {
             return;
         }
         waiting.retain(|_, wait| !wait.gone.is_closed());
         if !expired
-            || !matches!(tokio::time::timeout(20 * PAUSE, client.refresh_token()).await, Ok(Ok(())))
+            || !matches!(
+                tokio::time::timeout(20 * RETRY_DELAY, client.refresh_token()).await,
+                Ok(Ok(()))
+            )
         {
-            sleep(PAUSE).await;
+            sleep(RETRY_DELAY).await;
         }
     }
 }
 
-/// A stream with all watches that are wanted.
+/// Opens a stream and registers all pending watches on it.
 async fn open(client: &mut WatchClient, waiting: &HashMap<i64, Wait>) -> Option<WatchStream> {
     let mut waits = waiting.iter();
     let (id, first) = waits.next()?;
@@ -108,21 +112,22 @@ fn options(id: i64, wait: &Wait) -> WatchOptions {
     WatchOptions::new().with_watch_id(id).with_start_revision(wait.from)
 }
 
-/// Passes orders and events on until the stream breaks, or nobody gives orders any more. Returns whether its token has expired.
+/// Forwards commands and events until the stream breaks or the command channel closes. Returns
+/// whether the auth token has expired.
 async fn serve(
     mut stream: WatchStream,
-    orders: &mut UnboundedReceiver<Order>,
+    commands: &mut UnboundedReceiver<Command>,
     waiting: &mut HashMap<i64, Wait>,
 ) -> bool {
     loop {
         let sent = tokio::select! {
-            order = orders.recv() => match order {
-                Some(Order::Watch(id, wait)) => {
+            command = commands.recv() => match command {
+                Some(Command::Watch(id, wait)) => {
                     let sent = stream.watch(wait.key.as_str(), Some(options(id, &wait))).await;
                     waiting.insert(id, wait);
                     sent
                 }
-                Some(Order::Forget(id)) => {
+                Some(Command::Forget(id)) => {
                     waiting.remove(&id);
                     stream.cancel(id).await
                 }
@@ -131,7 +136,7 @@ async fn serve(
             answer = stream.message() => match answer {
                 Ok(Some(answer)) if is_auth_failure(answer.cancel_reason()) => return true,
                 Ok(Some(answer)) => {
-                    tell(&answer, waiting);
+                    notify_waiter(&answer, waiting);
                     Ok(())
                 }
                 Ok(None) | Err(_) => return false,
@@ -143,13 +148,13 @@ async fn serve(
     }
 }
 
-fn tell(answer: &WatchResponse, waiting: &mut HashMap<i64, Wait>) {
+fn notify_waiter(answer: &WatchResponse, waiting: &mut HashMap<i64, Wait>) {
     let deleted = answer.events().iter().any(|event| event.event_type() == EventType::Delete);
     if deleted && let Some(wait) = waiting.remove(&answer.watch_id()) {
-        // Whoever gave up meanwhile need not hear of it.
+        // The waiter may have timed out already.
         let _ = wait.gone.send(());
     } else if answer.canceled() {
-        // The server forgot the revision, or does not allow it: the waiter learns that nobody will tell.
+        // The revision was compacted or the watch was denied. Dropping the sender tells the waiter.
         waiting.remove(&answer.watch_id());
     }
 }
