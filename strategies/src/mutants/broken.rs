@@ -1,4 +1,4 @@
-//! Locks whose way in is broken: they grant what somebody else holds.
+//! Locks with a broken acquire, which succeeds while another client holds the lock.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::strategy::BackendKind;
 
 pub(super) static IGNORES_NX: Mutant = Mutant {
     entry: pretender("mutant-ignores-nx", "SET without NX: every acquire succeeds", |block| {
-        build(block, Broken::new(WayIn::IgnoresNx))
+        build(block, Broken::new(AcquireDefect::IgnoresNx))
     }),
     shows: "mutual-exclusion",
 };
@@ -23,7 +23,7 @@ pub(super) static GET_THEN_SET: Mutant = Mutant {
     entry: pretender(
         "mutant-get-then-set",
         "checks that the key is absent, then sets it non-atomically",
-        |block| build(block, Broken::new(WayIn::GetThenSet)),
+        |block| build(block, Broken::new(AcquireDefect::GetThenSet)),
     ),
     shows: "mutual-exclusion",
 };
@@ -32,7 +32,7 @@ pub(super) static REENTRANT_FOR_ALL: Mutant = Mutant {
     entry: pretender(
         "mutant-reentrant-for-all",
         "treats any client's acquire as a re-entry",
-        |block| build(block, Broken::new(WayIn::CountsEveryone)),
+        |block| build(block, Broken::new(AcquireDefect::CountsEveryone)),
     ),
     shows: "mutual-exclusion",
 };
@@ -41,30 +41,29 @@ pub(super) static LEASE_TOO_SHORT: Mutant = Mutant {
     entry: pretender(
         "mutant-lease-too-short",
         "passes seconds where milliseconds are expected",
-        |block| build(block, Broken::new(WayIn::SecondsAsMillis)),
+        |block| build(block, Broken::new(AcquireDefect::SecondsAsMillis)),
     ),
     shows: "mutual-exclusion",
 };
 
-/// What is wrong with the way in.
 #[derive(Debug, Clone, Copy)]
-enum WayIn {
+enum AcquireDefect {
     IgnoresNx,
     GetThenSet,
     CountsEveryone,
     SecondsAsMillis,
 }
 
-/// A lock that releases as it should and takes as it should not.
+/// A lock with a correct release and a defective acquire.
 #[derive(Clone)]
 struct Broken {
-    way_in: WayIn,
+    defect: AcquireDefect,
     compare_and_delete: Script,
 }
 
 impl Broken {
-    fn new(way_in: WayIn) -> Self {
-        Self { way_in, compare_and_delete: compare_and_delete() }
+    fn new(defect: AcquireDefect) -> Self {
+        Self { defect, compare_and_delete: compare_and_delete() }
     }
 }
 
@@ -79,18 +78,18 @@ impl Wire for Broken {
         let sent = Moment::now();
         let mut command = redis::cmd("SET");
         command.arg(&*ask.key).arg(&*ask.owner);
-        let won = match self.way_in {
-            WayIn::IgnoresNx => line.set(command.arg("PX").arg(millis(ask.ttl))).await?,
-            WayIn::GetThenSet => {
+        let won = match self.defect {
+            AcquireDefect::IgnoresNx => line.set(command.arg("PX").arg(millis(ask.ttl))).await?,
+            AcquireDefect::GetThenSet => {
                 let held: Value = line.link.query(redis::cmd("GET").arg(&*ask.key)).await?;
                 held == Value::Nil && line.set(command.arg("PX").arg(millis(ask.ttl))).await?
             }
-            WayIn::CountsEveryone => {
+            AcquireDefect::CountsEveryone => {
                 let _: Value = line.link.query(redis::cmd("INCR").arg(&*ask.key)).await?;
                 let mut expire = redis::cmd("PEXPIRE");
                 line.done(expire.arg(&*ask.key).arg(millis(ask.ttl))).await?
             }
-            WayIn::SecondsAsMillis => {
+            AcquireDefect::SecondsAsMillis => {
                 line.set(command.arg("NX").arg("PX").arg(ask.ttl.as_secs().max(1))).await?
             }
         };
@@ -107,7 +106,7 @@ impl Wire for Broken {
     }
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {
-        if let WayIn::CountsEveryone = self.way_in {
+        if let AcquireDefect::CountsEveryone = self.defect {
             let left: i64 = line.link.query(redis::cmd("DECR").arg(&*lease.key)).await?;
             if left <= 0 {
                 line.done(redis::cmd("DEL").arg(&*lease.key)).await?;

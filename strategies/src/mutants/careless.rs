@@ -1,4 +1,4 @@
-//! Locks whose way out is careless: they delete what somebody else holds by now.
+//! Locks with a broken release, which can delete another client's lock.
 
 use std::time::Duration;
 
@@ -13,47 +13,47 @@ use crate::strategy::BackendKind;
 
 pub(super) static PLAIN_DEL: Mutant = Mutant {
     entry: pretender("mutant-plain-del", "releases with DEL, without an owner check", |block| {
-        build(block, Careless::new(WayOut::PlainDel))
+        build(block, Careless::new(ReleaseDefect::PlainDel))
     }),
     shows: "non-owner-release",
 };
 
 pub(super) static SHARED_OWNER: Mutant = Mutant {
     entry: pretender("mutant-shared-owner", "all clients use the same owner value", |block| {
-        build(block, Careless::new(WayOut::SharedOwner))
+        build(block, Careless::new(ReleaseDefect::SharedOwner))
     }),
     shows: "non-owner-release",
 };
 
 pub(super) static GET_THEN_DEL: Mutant = Mutant {
     entry: pretender("mutant-get-then-del", "compares the owner, pauses, and deletes", |block| {
-        build(block, Careless::new(WayOut::GetThenDel))
+        build(block, Careless::new(ReleaseDefect::GetThenDel))
     }),
-    // The release began before the successor came, so what is proved is the damage: a third caller beside the second.
+    // The release starts before the successor acquires, so the checker can prove only the
+    // consequence: a third client overlaps with the second.
     shows: "mutual-exclusion",
 };
 
-/// How long the careless caller thinks between its question and its deed: longer than what is left of its lease.
-const THINKS: Duration = Duration::from_millis(25);
+/// The delay between `GET` and `DEL`, longer than the rest of the lease.
+const DELETE_DELAY: Duration = Duration::from_millis(25);
 
-/// What is wrong with the way out.
 #[derive(Debug, Clone, Copy)]
-enum WayOut {
+enum ReleaseDefect {
     PlainDel,
     SharedOwner,
     GetThenDel,
 }
 
-/// A lock that takes as it should and releases as it should not.
+/// A lock with a correct acquire and a defective release.
 #[derive(Clone)]
 struct Careless {
-    way_out: WayOut,
+    defect: ReleaseDefect,
     compare_and_delete: Script,
 }
 
 impl Careless {
-    fn new(way_out: WayOut) -> Self {
-        Self { way_out, compare_and_delete: compare_and_delete() }
+    fn new(defect: ReleaseDefect) -> Self {
+        Self { defect, compare_and_delete: compare_and_delete() }
     }
 }
 
@@ -65,7 +65,7 @@ impl Wire for Careless {
     }
 
     async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
-        if let WayOut::SharedOwner = self.way_out {
+        if let ReleaseDefect::SharedOwner = self.defect {
             let shared = Ask { key: ask.key.clone(), owner: "me".into(), ..*ask };
             return set_nx(line, &shared).await;
         }
@@ -83,15 +83,15 @@ impl Wire for Careless {
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {
         let delete = || redis::cmd("DEL").arg(&*lease.key).to_owned();
-        let removed = match self.way_out {
-            WayOut::PlainDel => line.done(&delete()).await?,
-            WayOut::SharedOwner => line.run(&self.compare_and_delete, lease, &[]).await?,
-            WayOut::GetThenDel => {
+        let removed = match self.defect {
+            ReleaseDefect::PlainDel => line.done(&delete()).await?,
+            ReleaseDefect::SharedOwner => line.run(&self.compare_and_delete, lease, &[]).await?,
+            ReleaseDefect::GetThenDel => {
                 let owner: Option<Vec<u8>> =
                     line.link.query(redis::cmd("GET").arg(&*lease.key)).await?;
-                let ours = owner.as_deref() == Some(lease.owner.as_bytes());
-                sleep(THINKS).await;
-                ours && line.done(&delete()).await?
+                let is_owner = owner.as_deref() == Some(lease.owner.as_bytes());
+                sleep(DELETE_DELAY).await;
+                is_owner && line.done(&delete()).await?
             }
         };
         Ok(if removed { Release::Removed } else { Release::NotHeld })

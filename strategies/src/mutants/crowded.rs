@@ -1,4 +1,4 @@
-//! Locks that several may have at once, and that let in too many.
+//! Read-write locks and semaphores that admit too many holders.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -28,16 +28,16 @@ pub(super) static PERMIT_RETURNED_TWICE: Mutant = Mutant {
     shows: "permit-over-issue",
 };
 
-/// A hash of all holders. A writer looks whether it is empty, a reader does not.
+/// Adds a holder to a hash. Writers check that it is empty, but readers check nothing.
 const READ_OR_WRITE: &str = "if ARGV[2] == 'write' and redis.call('HLEN', KEYS[1]) > 0 then return 0 end \
      redis.call('HSET', KEYS[1], ARGV[1], ARGV[2]) return redis.call('PEXPIRE', KEYS[1], ARGV[3])";
 
-/// A number of permits that are out.
+/// Increments the number of permits in use, if it is below the limit.
 const COUNT_UP: &str = "if tonumber(redis.call('GET', KEYS[1]) or '0') >= tonumber(ARGV[1]) then return 0 end \
      redis.call('INCR', KEYS[1]) return redis.call('PEXPIRE', KEYS[1], ARGV[2])";
 
-/// Every so many releases one is sent again.
-const REPEATS: u32 = 10;
+/// Every nth release is sent twice.
+const REPEAT_EVERY: u32 = 10;
 
 #[derive(Clone)]
 struct Readers {
@@ -53,9 +53,9 @@ impl Wire for Readers {
     }
 
     async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
-        let business = if ask.mode == Mode::Shared { "read" } else { "write" };
+        let access = if ask.mode == Mode::Shared { "read" } else { "write" };
         let sent = Moment::now();
-        let arguments = [&*ask.owner, business, &millis(ask.ttl).to_string()];
+        let arguments = [&*ask.owner, access, &millis(ask.ttl).to_string()];
         let won = line.ask(&self.take, &ask.key, &arguments).await?;
         Ok(won.then(|| Lease::new(ask.key.clone(), ask.owner.clone(), sent, ask.ttl)))
     }
@@ -108,7 +108,7 @@ impl Wire for Counter {
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {
         self.releases.set(self.releases.get() + 1);
-        let times = if self.releases.get().is_multiple_of(REPEATS) { 2 } else { 1 };
+        let times = if self.releases.get().is_multiple_of(REPEAT_EVERY) { 2 } else { 1 };
         for _ in 0..times {
             line.link.query::<i64>(redis::cmd("DECR").arg(&*lease.key)).await?;
         }

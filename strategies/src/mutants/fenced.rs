@@ -1,4 +1,4 @@
-//! Locks whose fencing tokens protect nothing.
+//! Locks whose fencing tokens do not increase with each acquisition.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -35,18 +35,18 @@ pub(super) static TOKEN_BEFORE_GRANT: Mutant = Mutant {
     shows: "token-not-monotonic",
 };
 
-/// When the token is drawn.
+/// When a new token is generated.
 #[derive(Debug, Clone, Copy)]
 enum Draw {
     Never,
     BeforeWaiting,
 }
 
-/// A lock that takes and releases as it should, with a token that says nothing.
+/// A lock with a correct acquire and release, but invalid tokens.
 #[derive(Clone)]
 struct Fenced {
     draw: Draw,
-    /// Who drew last, and what.
+    /// The most recent token and its owner.
     drawn: RefCell<Option<(Rc<str>, u64)>>,
     compare_and_delete: Script,
 }
@@ -56,7 +56,7 @@ impl Fenced {
         Self { draw, drawn: RefCell::default(), compare_and_delete: compare_and_delete() }
     }
 
-    /// The token of this acquire, whichever try it is.
+    /// Returns the token of this acquire, which stays the same across retries.
     async fn token(&self, line: &Line<'_>, ask: &Ask) -> Result<u64, LockError> {
         let drawn = self.drawn.borrow().clone();
         match (self.draw, drawn) {

@@ -1,4 +1,4 @@
-//! Locks that live on when their caller forgets to give them back.
+//! Locks that stay held for too long when a client skips a release.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -28,8 +28,8 @@ pub(super) static LEASE_TOO_LONG: Mutant = Mutant {
     shows: "lost-wake-up",
 };
 
-/// Every so many releases of an instance one is forgotten.
-const FORGETS: u32 = 10;
+/// An instance skips every nth release.
+const SKIP_EVERY: u32 = 10;
 
 /// How long a key lives on the server.
 #[derive(Debug, Clone, Copy)]
@@ -38,7 +38,7 @@ enum Life {
     MillisAsSeconds,
 }
 
-/// A lock whose caller sometimes walks away.
+/// A lock that sometimes skips a release.
 #[derive(Clone)]
 struct Forgetful {
     life: Life,
@@ -81,7 +81,7 @@ impl Wire for Forgetful {
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {
         self.releases.set(self.releases.get() + 1);
-        if self.releases.get().is_multiple_of(FORGETS) {
+        if self.releases.get().is_multiple_of(SKIP_EVERY) {
             return Ok(Release::Unverified);
         }
         let removed = line.run(&self.compare_and_delete, lease, &[]).await?;

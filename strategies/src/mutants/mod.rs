@@ -1,7 +1,7 @@
-//! Locks that are broken on purpose, for `lockbench selftest` alone: the judge must convict each of them.
+//! Deliberately broken locks for `lockbench selftest`. The checkers must detect each of them.
 //!
-//! They stand in a catalogue of their own, so that no scenario can name one. To add one: an idea in a file here, and one
-//! line below that names the kind of violation by which it must be found.
+//! They have their own catalogue, so that no scenario can name one. To add one, define it in a file
+//! here with the kind of violation that it must cause, and list it below.
 
 mod broken;
 mod careless;
@@ -47,7 +47,7 @@ pub static MUTANTS: &[&Mutant] = &[
     &watchdogs::ASKS_FOR_A_STRANGER,
 ];
 
-/// The mutant of that name.
+/// Looks up a mutant by name.
 pub fn find(name: &str) -> Option<&'static Mutant> {
     MUTANTS.iter().copied().find(|mutant| mutant.entry.name == name)
 }

@@ -1,4 +1,4 @@
-//! What a broken lock is: an entry that no scenario can name, and the violation by which it must be found.
+//! The definition of a mutant: a catalogue entry and the violation that it must cause.
 
 use serde_json::Value;
 
@@ -8,13 +8,15 @@ use crate::strategy::{BackendKind, Entry, OptionError, Role, Strategy};
 
 /// A lock with a known defect.
 pub struct Mutant {
-    /// The lock; its name begins with `mutant-` or, where an article shows it so, with `sketch-`.
+    /// The lock. Its name starts with `mutant-`, or with `sketch-` if the defect comes from an
+    /// article.
     pub entry: Entry,
-    /// The kind of violation that must be found, as results name it; `partial` where the trial must be called so.
+    /// The expected kind of violation as named in results, or `partial` if the trial must end with
+    /// that status.
     pub shows: &'static str,
 }
 
-/// What every mutant pretends to be: a lock that polls one Redis server.
+/// The default entry of a mutant, which claims to be a correct polling lock on one Redis server.
 pub(crate) const fn pretender(
     name: &'static str,
     summary: &'static str,
@@ -51,7 +53,7 @@ pub(crate) const fn pretender(
     }
 }
 
-/// A strategy of `wire` with the options of any lock that polls.
+/// Builds a polling strategy from `wire` and the standard polling options.
 pub(crate) fn build<W: Wire>(block: &Value, wire: W) -> Result<Box<dyn Strategy>, OptionError> {
     let polling: PollingOptions = options::read(block)?;
     polling.validate()?;

@@ -1,4 +1,4 @@
-//! A lock with a bug that ends its caller.
+//! A lock that panics in a worker.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -19,8 +19,8 @@ pub(super) static PANICS: Mutant = Mutant {
     shows: "partial",
 };
 
-/// The try of an instance that ends its worker.
-const LAST: u32 = 20;
+/// Which attempt of an instance panics.
+const PANIC_AT: u32 = 20;
 
 #[derive(Clone)]
 struct Panics {
@@ -37,7 +37,7 @@ impl Wire for Panics {
 
     async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
         self.tries.set(self.tries.get() + 1);
-        assert!(self.tries.get() != LAST, "deliberately injected panic");
+        assert!(self.tries.get() != PANIC_AT, "deliberately injected panic");
         set_nx(line, ask).await
     }
 

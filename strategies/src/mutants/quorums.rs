@@ -1,4 +1,4 @@
-//! Locks on several servers that take too little for a grant.
+//! Quorum locks that report success without a valid quorum.
 
 use crate::mutants::mutant::Mutant;
 use crate::redis::redlock::recipe::{Enough, Late, Recipe};

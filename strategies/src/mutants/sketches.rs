@@ -1,4 +1,4 @@
-//! Locks as articles print them, with the mistakes that their readers copy.
+//! Locks as published in articles, including their commonly copied mistakes.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ pub(super) static NEVER_TELLS_ITS_VALUE: Mutant = Mutant {
     entry: pretender(
         "sketch-never-tells-its-value",
         "does not return its unique owner value, so the lock cannot be released",
-        |block| build(block, Sketch::new(Slip::NeverTells)),
+        |block| build(block, Sketch::new(Defect::OwnerNotReturned)),
     ),
     shows: "lost-wake-up",
 };
@@ -24,7 +24,7 @@ pub(super) static RELEASES_ANYWAY: Mutant = Mutant {
     entry: pretender(
         "sketch-releases-anyway",
         "unlocks in `finally` even if the acquire failed",
-        |block| build(block, Sketch::new(Slip::ReleasesAnyway)),
+        |block| build(block, Sketch::new(Defect::ReleasesAnyway)),
     ),
     shows: "mutual-exclusion",
 };
@@ -33,32 +33,30 @@ pub(super) static HELD_BY_ME_THEN_UNLOCK: Mutant = Mutant {
     entry: pretender(
         "sketch-held-by-me-then-unlock",
         "checks ownership, then unlocks: check-then-act with an extra round trip",
-        |block| build(block, Sketch::new(Slip::ChecksThenUnlocks)),
+        |block| build(block, Sketch::new(Defect::ChecksThenUnlocks)),
     ),
     shows: "mutual-exclusion",
 };
 
-/// How long a thread may be held up between two lines: a collection of garbage, a busy core.
-const HELD_UP: Duration = Duration::from_millis(25);
+/// A simulated pause between two statements, as caused by garbage collection or a busy CPU.
+const PAUSE: Duration = Duration::from_millis(25);
 
-/// The mistake of a sketch.
 #[derive(Debug, Clone, Copy)]
-enum Slip {
-    NeverTells,
+enum Defect {
+    OwnerNotReturned,
     ReleasesAnyway,
     ChecksThenUnlocks,
 }
 
-/// A lock out of an article.
 #[derive(Clone)]
 struct Sketch {
-    slip: Slip,
+    defect: Defect,
     compare_and_delete: Script,
 }
 
 impl Sketch {
-    fn new(slip: Slip) -> Self {
-        Self { slip, compare_and_delete: compare_and_delete() }
+    fn new(defect: Defect) -> Self {
+        Self { defect, compare_and_delete: compare_and_delete() }
     }
 }
 
@@ -71,12 +69,12 @@ impl Wire for Sketch {
 
     async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
         let taken = set_nx(line, ask).await?;
-        match (self.slip, taken) {
-            (Slip::NeverTells, Some(mut lease)) => {
+        match (self.defect, taken) {
+            (Defect::OwnerNotReturned, Some(mut lease)) => {
                 lease.owner = "null".into();
                 Ok(Some(lease))
             }
-            (Slip::ReleasesAnyway, None) => {
+            (Defect::ReleasesAnyway, None) => {
                 line.done(redis::cmd("DEL").arg(&*ask.key)).await?;
                 Ok(None)
             }
@@ -94,14 +92,14 @@ impl Wire for Sketch {
     }
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {
-        let removed = match self.slip {
-            Slip::NeverTells => line.run(&self.compare_and_delete, lease, &[]).await?,
-            Slip::ReleasesAnyway => line.done(redis::cmd("DEL").arg(&*lease.key)).await?,
-            Slip::ChecksThenUnlocks => {
+        let removed = match self.defect {
+            Defect::OwnerNotReturned => line.run(&self.compare_and_delete, lease, &[]).await?,
+            Defect::ReleasesAnyway => line.done(redis::cmd("DEL").arg(&*lease.key)).await?,
+            Defect::ChecksThenUnlocks => {
                 let owner: Option<Vec<u8>> =
                     line.link.query(redis::cmd("GET").arg(&*lease.key)).await?;
                 let mine = owner.as_deref() == Some(lease.owner.as_bytes());
-                sleep(HELD_UP).await;
+                sleep(PAUSE).await;
                 mine && line.done(redis::cmd("DEL").arg(&*lease.key)).await?
             }
         };

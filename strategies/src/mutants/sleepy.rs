@@ -1,4 +1,4 @@
-//! A lock whose waiters sleep far longer than it says.
+//! A lock whose waiters sleep much longer than its declared retry delay.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -26,19 +26,19 @@ pub(super) static SLEEPY_WAITER: Mutant = Mutant {
             polling.validate()?;
             let options = options::filled(&polling);
             let promised = polling.retry.longest();
-            polling.retry = Retry::Fixed(Period(SLEEPS));
-            let wire = Honest { compare_and_delete: compare_and_delete() };
+            polling.retry = Retry::Fixed(Period(ACTUAL_DELAY));
+            let wire = CorrectLock { compare_and_delete: compare_and_delete() };
             Ok(Box::new(Sleepy { inner: PollingStrategy { wire, polling, options }, promised }))
         },
     ),
     shows: "lost-wake-up",
 };
 
-/// How long a waiter sleeps between two looks, whatever it promised.
-const SLEEPS: Duration = Duration::from_millis(900);
+/// The actual delay between attempts.
+const ACTUAL_DELAY: Duration = Duration::from_millis(900);
 
 struct Sleepy {
-    inner: PollingStrategy<Honest>,
+    inner: PollingStrategy<CorrectLock>,
     promised: Duration,
 }
 
@@ -65,13 +65,13 @@ impl Strategy for Sleepy {
     }
 }
 
-/// A lock without any other mistake.
+/// A correct lock, so that the retry delay is the only defect.
 #[derive(Clone)]
-struct Honest {
+struct CorrectLock {
     compare_and_delete: Script,
 }
 
-impl Wire for Honest {
+impl Wire for CorrectLock {
     const BACKEND: BackendKind = BackendKind::Redis;
 
     fn scripts(&self) -> Vec<Script> {

@@ -1,4 +1,4 @@
-//! Locks that are renewed in vain.
+//! Locks whose watchdog renewals have no effect.
 
 use crate::lock::{LockError, Release};
 use crate::mutants::mutant::Mutant;
@@ -29,15 +29,16 @@ pub(super) static ASKS_FOR_A_STRANGER: Mutant = Mutant {
     shows: "mutual-exclusion",
 };
 
-/// Takes a free lock for `owner` with something behind it: nil; or how long it is taken for, in milliseconds.
+/// Acquires a free lock under the owner's name plus `!`, which the watchdog does not renew. Returns
+/// nil, or the holder's TTL in milliseconds.
 const TAKE: &str = "if redis.call('EXISTS', KEYS[1]) == 0 then \
      redis.call('HINCRBY', KEYS[1], ARGV[2] .. '!', 1) \
      redis.call('PEXPIRE', KEYS[1], ARGV[1]) \
      return nil end \
      return redis.call('PTTL', KEYS[1])";
 
-/// Deletes it if it is still of that name, and tells the waiters.
-const GIVE_BACK: &str = "if redis.call('HEXISTS', KEYS[1], ARGV[1] .. '!') == 0 then return 0 end \
+/// Deletes the lock if it is still held under that name, and notifies the waiters.
+const RELEASE: &str = "if redis.call('HEXISTS', KEYS[1], ARGV[1] .. '!') == 0 then return 0 end \
      redis.call('DEL', KEYS[1]) redis.call('PUBLISH', KEYS[2], '0') return 1";
 
 #[derive(Clone)]
@@ -48,7 +49,7 @@ struct Renamed {
 
 impl Renamed {
     fn new() -> Self {
-        Self { take: Script::new(TAKE), give_back: Script::new(GIVE_BACK) }
+        Self { take: Script::new(TAKE), give_back: Script::new(RELEASE) }
     }
 }
 
