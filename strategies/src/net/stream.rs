@@ -43,7 +43,7 @@ impl Stream {
         Ok(Self { io, read: 0, pacer: Pacer::of(address)?, subscribed: false })
     }
 
-    /// The same, with TLS if the address asks for it.
+    /// Like `plain`, but with TLS if the address requires it.
     pub(crate) async fn open(address: &ServerAddress, nodelay: bool) -> io::Result<Self> {
         let stream = Self::plain(address, nodelay).await?;
         if address.is_encrypted() { Box::pin(stream.encrypt(address)).await } else { Ok(stream) }
@@ -66,7 +66,7 @@ pub async fn relay(
     Ok(stream)
 }
 
-/// The name that the first server of `address` is asked for in a TLS handshake.
+/// The TLS server name for the first server of `address`.
 pub(crate) fn server_name(address: &ServerAddress) -> String {
     address
         .option(tls::NAME)

@@ -35,11 +35,7 @@ pub fn pem(address: &ServerAddress, option: &str) -> Option<String> {
     Some(if readable { std::fs::read_to_string(path).unwrap_or_default() } else { String::new() })
 }
 
-/// The client configuration for `address`.
-///
-/// # Errors
-///
-/// Names the setting that is unusable.
+/// The client configuration for `address`. An error names the invalid setting.
 pub fn config(address: &ServerAddress) -> io::Result<ClientConfig> {
     let bad = |key, what| {
         io::Error::other(format!("the TLS `{key}` is not a readable PEM file with {what}"))

@@ -1,4 +1,4 @@
-//! The ceiling of a deployment, as its address carries it.
+//! The rate and connection limits (the ceiling) of a deployment, encoded in its address.
 
 use std::io;
 
@@ -16,7 +16,7 @@ pub struct Allowance {
     pub place: String,
     /// Commands per second and connections for the whole run.
     pub ceiling: (f64, u32),
-    /// The part of them that is for this host.
+    /// This host's share of those limits.
     pub share: (f64, u32),
     /// The process and the file descriptor of the meter.
     pub(super) file: Option<(u32, u32)>,
@@ -29,18 +29,19 @@ impl Allowance {
         Self { place, ceiling, share: ceiling, file: None }
     }
 
-    /// The allowance that `address` carries, if any.
+    /// The allowance encoded in `address`, if any.
     pub fn of(address: &ServerAddress) -> io::Result<Option<Self>> {
         Ok(address.option(OPTION).map(|text| serde_json::from_str(&text)).transpose()?)
     }
 
-    /// `address` with this allowance.
+    /// Returns `address` with this allowance encoded in it.
     pub fn on(&self, address: &ServerAddress) -> io::Result<ServerAddress> {
         Ok(address.with_option(OPTION, Some(&serde_json::to_string(self)?)))
     }
 }
 
-/// How many requests, at most `most`, can be sent to `address` at once without the last waiting for more than half a second.
+/// The largest batch, up to `most` requests, that `address` admits without delaying any for more
+/// than half a second.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it saturates")]
 pub fn batch_size(address: &ServerAddress, most: usize) -> usize {
     let allowance = Allowance::of(address).ok().flatten();

@@ -19,7 +19,7 @@ const FILE_NAME: &str = "lockbench-meter";
 /// Above this many commands per second, the window is shorter than a second.
 const SLOTS_MAX: f64 = 1_048_576.0;
 
-// The words before the slots.
+// Indices of the header words, which precede the slots.
 const SENT: usize = 0;
 const DELAYED: usize = 1;
 const LONGEST_DELAY: usize = 2;
@@ -29,9 +29,10 @@ const HEADER: usize = 4;
 /// The meters that this process has created or opened.
 static METERS: Mutex<Vec<Arc<Meter>>> = Mutex::new(Vec::new());
 
-/// A sliding window: a request waits until the one that is a whole ceiling before it is a second old.
+/// A sliding-window rate limiter. With a ceiling of n requests per second, a request waits until
+/// the nth previous one is a second old.
 ///
-/// It takes no lock, so a paused or killed process holds up no other.
+/// It is lock-free, so a paused or killed process cannot block the others.
 #[derive(Debug)]
 pub struct Meter {
     allowance: Allowance,
@@ -42,20 +43,21 @@ pub struct Meter {
     window_ns: u64,
 }
 
-/// The requests of a load that had to wait.
+/// Statistics of load requests that the meter delayed.
 #[derive(Debug, Clone, Copy, PartialEq)]
 #[non_exhaustive]
 pub struct Delays {
-    /// How many.
+    /// The number of delayed requests.
     pub requests: u64,
     /// The longest wait.
     pub longest: Duration,
-    /// What caused the first: this many requests were offered within that time.
+    /// The burst that caused the first delay, as a number of requests and their time span.
     pub burst: (u64, Duration),
 }
 
 impl Meter {
-    /// `address` with the meter of this process for `allowance`, which is created on first use.
+    /// Returns `address` with a reference to this process's meter for `allowance`, which is created
+    /// on first use.
     pub fn attach(address: &ServerAddress, allowance: Allowance) -> io::Result<ServerAddress> {
         let mut meters = METERS.lock().unwrap_or_else(PoisonError::into_inner);
         let is_same =
@@ -97,19 +99,19 @@ impl Meter {
 
     #[expect(unsafe_code, reason = "processes can share atomics only through a mapping")]
     fn words(&self) -> &[AtomicU64] {
-        // SAFETY: `map` checked the length, the mapping lives as long as `self`, nobody resizes the file,
-        // and every process accesses it through atomics alone.
+        // SAFETY: `map` checked the length, the mapping lives as long as `self`, the file is never
+        // resized, and every process accesses it only through atomics.
         unsafe { std::slice::from_raw_parts(self.memory.as_ptr().cast(), HEADER + self.slots) }
     }
 
-    /// The slot of the request that is `back` before request `number`; `back` is at most the number of slots.
+    /// The slot of request `number - back`. `back` must not exceed the number of slots.
     #[expect(clippy::cast_possible_truncation, reason = "the remainder is an index")]
     fn slot(&self, number: u64, back: usize) -> &AtomicU64 {
         let index = (number + (self.slots - back) as u64) % self.slots as u64;
         &self.words()[HEADER + index as usize]
     }
 
-    /// What it permits.
+    /// The limits that this meter enforces.
     pub const fn allowance(&self) -> &Allowance {
         &self.allowance
     }
@@ -119,10 +121,10 @@ impl Meter {
         self.file.is_some()
     }
 
-    /// Counts a request that is offered `now`, and returns how long it must wait.
+    /// Counts a request submitted at `now`, and returns how long it must wait.
     ///
-    /// A request of the `load` waits only if it would exceed the ceiling. Any other, such as one of the clean-up,
-    /// is also spread over the second.
+    /// A `load` request waits only if it would exceed the ceiling. Other requests, such as
+    /// clean-up, are also spread over the second.
     pub(crate) fn reserve(&self, now: Moment, load: bool) -> Duration {
         let (words, now) = (self.words(), now.0);
         let number = words[SENT].fetch_add(1, Relaxed);
@@ -135,7 +137,7 @@ impl Meter {
             let tenth = self.slots.div_ceil(10);
             due = due.max(after(tenth, self.window_ns / self.slots as u64 * tenth as u64 / 9 * 10));
         } else if due > now {
-            // Only the first counts: later ones also wait for each other.
+            // Record only the first delay, because later ones include queueing behind it.
             let _ = words[FIRST_DELAY].compare_exchange(0, due - now, Relaxed, Relaxed);
             words[LONGEST_DELAY].fetch_max(due - now, Relaxed);
             words[DELAYED].fetch_add(1, Relaxed);
@@ -144,7 +146,7 @@ impl Meter {
         Duration::from_nanos(due - now)
     }
 
-    /// When the requests so far take up at most a twentieth of the ceiling.
+    /// The time from which past requests use at most 5 % of the ceiling.
     pub fn idle_at(&self) -> Moment {
         let sent = self.slot(self.sent(), self.slots / 20 + 1).load(Relaxed);
         Moment(sent.saturating_add(self.window_ns))
@@ -168,7 +170,7 @@ impl Meter {
         })
     }
 
-    /// Forgets the delays so far.
+    /// Resets the delay statistics.
     pub fn reset_delays(&self) {
         self.words()[DELAYED..HEADER].iter().for_each(|word| word.store(0, Relaxed));
     }

@@ -14,7 +14,7 @@ use crate::net::address::ServerAddress;
 use crate::net::ceiling::meter::Meter;
 use crate::net::ceiling::requests::Requests;
 
-/// Its writer must offer unwritten bytes again, as buffered writers do.
+/// Rate-limits one connection. The writer must resubmit unwritten bytes, as buffered writers do.
 #[derive(Debug)]
 pub(crate) struct Pacer {
     meter: Arc<Meter>,
@@ -23,12 +23,13 @@ pub(crate) struct Pacer {
     requests: Requests,
     /// Bytes that are admitted but not written yet.
     admitted: usize,
-    /// The wait of the byte after them. A connection waits for one request at a time, so a pipeline cannot claim the future.
+    /// The delay before the next byte. A connection waits for one request at a time, so a pipeline
+    /// cannot reserve future slots.
     wait: Option<Pin<Box<Sleep>>>,
 }
 
 impl Pacer {
-    /// For a new connection to `address`, if that has a ceiling.
+    /// A pacer for a new connection to `address`, or `None` if it has no ceiling.
     pub(crate) fn of(address: &ServerAddress) -> io::Result<Option<Self>> {
         Ok(Meter::of(address)?.map(|meter| Self::new(meter, address)))
     }
