@@ -1,4 +1,5 @@
-//! One session with PostgreSQL: a connection of its own, and the locks that the server frees when it ends.
+//! A PostgreSQL session: a dedicated connection, whose advisory locks the server releases when it
+//! closes.
 
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
@@ -11,18 +12,18 @@ use crate::lock::LossNotice;
 use crate::postgres::connection::connect;
 use crate::strategy::ServerAddress;
 
-/// A session. Dropping it frees what is held in it, as soon as the server notices.
+/// A session. Dropping it releases its locks as soon as the server notices the disconnect.
 pub(crate) struct PostgresSession {
     client: Client,
     statements: tokio::sync::OnceCell<Statements>,
     loss: LossNotice,
-    /// How long the server lets us wait for a lock, as it was told last.
+    /// The `lock_timeout` last set on the server.
     limit: Cell<Option<Duration>>,
     /// Session-level locks that the caller holds, once per acquisition.
     held: RefCell<Vec<i64>>,
-    /// Locks held in the transaction that is open.
+    /// The number of locks held in the open transaction.
     in_transaction: Cell<u32>,
-    _carrier: JoinSet<()>,
+    _connection_task: JoinSet<()>,
 }
 
 pub(crate) struct Statements {
@@ -38,13 +39,13 @@ impl Drop for PostgresSession {
 }
 
 impl PostgresSession {
-    /// Connects.
+    /// Connects, with `patience` as the timeout.
     pub(crate) async fn open(address: &ServerAddress, patience: Duration) -> Result<Self, Error> {
         let (client, connection) = connect(address, patience).await?;
-        let (loss, mut carrier) = (LossNotice::default(), JoinSet::new());
+        let (loss, mut connection_task) = (LossNotice::default(), JoinSet::new());
         let notice = loss.clone();
-        carrier.spawn_local(async move {
-            // However it ends, everything that was held over it is gone.
+        connection_task.spawn_local(async move {
+            // However the connection ends, all its locks are lost.
             let _ = connection.await;
             notice.give();
         });
@@ -55,7 +56,7 @@ impl PostgresSession {
             limit: Cell::new(None),
             held: RefCell::default(),
             in_transaction: Cell::new(0),
-            _carrier: carrier,
+            _connection_task: connection_task,
         })
     }
 
@@ -72,18 +73,18 @@ impl PostgresSession {
             .await
     }
 
-    /// The client, for one more request.
+    /// Counts a request and returns the client to send it with.
     fn counted(&self) -> &Client {
         crate::requests::record();
         &self.client
     }
 
-    /// Given when it has ended.
+    /// Fires when the session has ended.
     pub(crate) const fn loss(&self) -> &LossNotice {
         &self.loss
     }
 
-    /// Takes lock `key` until it is given back; `false` if it was not free for `patience`.
+    /// Acquires the session-level lock `key`. Returns `false` after the timeout `patience`.
     pub(crate) async fn take(&self, key: i64, patience: Duration) -> Result<bool, Error> {
         let taken = self.request(key, patience).await;
         // A timeout or cancel can fire just as the server grants the lock. The statement then fails, but a session-level
@@ -95,7 +96,7 @@ impl PostgresSession {
         if matches!(taken, Ok(true)) {
             self.held.borrow_mut().push(key);
         }
-        in_time(taken)
+        timeout_as_false(taken)
     }
 
     async fn request(&self, key: i64, patience: Duration) -> Result<bool, Error> {
@@ -106,7 +107,7 @@ impl PostgresSession {
                 .await?
                 .get(0));
         }
-        // The server is told when that changes.
+        // Set the timeout only when it changes.
         if self.limit.get() != Some(patience) {
             self.counted().batch_execute(&format!("SET {}", lock_timeout(patience))).await?;
             self.limit.set(Some(patience));
@@ -114,7 +115,8 @@ impl PostgresSession {
         self.counted().query_one(&self.prepared().await?.lock, &[&key]).await.map(|_| true)
     }
 
-    /// Gives lock `key` back; whether it was held. A failure ends the session, which is the only other way to free it.
+    /// Releases `key` and returns whether it was held. A failure ends the session, which is the
+    /// only other way to release it.
     pub(crate) async fn give_back(&self, key: i64) -> Result<bool, Error> {
         let index = self.held.borrow().iter().rposition(|held| *held == key);
         if let Some(index) = index {
@@ -124,7 +126,7 @@ impl PostgresSession {
         Ok(reply.inspect_err(|_| self.loss.give())?.get(0))
     }
 
-    /// Takes lock `key` until the transaction ends, which this begins if none is open.
+    /// Acquires the transaction-level lock `key`, and begins a transaction if none is open.
     pub(crate) async fn take_in_transaction(
         &self,
         key: i64,
@@ -132,16 +134,16 @@ impl PostgresSession {
     ) -> Result<bool, Error> {
         let (begin, undo) = match self.in_transaction.get() {
             0 => ("BEGIN", "ROLLBACK"),
-            // What is held already must outlive a lock that is not had.
+            // Locks already held must survive a failed acquire.
             _ => ("SAVEPOINT one_more", "ROLLBACK TO SAVEPOINT one_more"),
         };
         let taken = if patience.is_zero() {
             let sent = format!("{begin}; SELECT pg_try_advisory_xact_lock({key})");
-            self.counted().simple_query(&sent).await.map(|answer| answer.iter().any(says_yes))
+            self.counted().simple_query(&sent).await.map(|answer| answer.iter().any(is_true_row))
         } else {
             let limit = lock_timeout(patience);
             let sent = format!("{begin}; SET LOCAL {limit}; SELECT pg_advisory_xact_lock({key})");
-            in_time(self.counted().batch_execute(&sent).await.map(|()| true))
+            timeout_as_false(self.counted().batch_execute(&sent).await.map(|()| true))
         };
         if taken.as_ref().is_ok_and(|taken| *taken) {
             self.in_transaction.set(self.in_transaction.get() + 1);
@@ -151,7 +153,7 @@ impl PostgresSession {
         taken
     }
 
-    /// Ends the transaction, and with it all of its locks, when the last of them is given back.
+    /// Releases one transaction-level hold. The last one commits, which releases all the locks.
     pub(crate) async fn end_transaction(&self) -> Result<(), Error> {
         self.in_transaction.set(self.in_transaction.get().saturating_sub(1));
         if self.in_transaction.get() > 0 {
@@ -161,21 +163,21 @@ impl PostgresSession {
     }
 }
 
-/// How long the server lets somebody wait, as it wants to be told.
+/// The `lock_timeout` assignment for a `SET` statement.
 fn lock_timeout(patience: Duration) -> String {
-    // Nothing would mean for ever.
+    // Zero would disable the timeout.
     let milliseconds = patience.as_millis().clamp(1, i32::MAX.unsigned_abs().into());
     format!("lock_timeout = {milliseconds}")
 }
 
-/// A lock that was not had in time is no error.
-fn in_time(answer: Result<bool, Error>) -> Result<bool, Error> {
+/// Maps a lock timeout to `Ok(false)`.
+fn timeout_as_false(answer: Result<bool, Error>) -> Result<bool, Error> {
     match answer {
         Err(error) if error.code() == Some(&SqlState::LOCK_NOT_AVAILABLE) => Ok(false),
         answer => answer,
     }
 }
 
-fn says_yes(message: &SimpleQueryMessage) -> bool {
+fn is_true_row(message: &SimpleQueryMessage) -> bool {
     matches!(message, SimpleQueryMessage::Row(row) if row.get(0) == Some("t"))
 }
