@@ -1,4 +1,4 @@
-//! How a ZooKeeper ensemble is reached: every server that its address names, as a user and over TLS if it says so.
+//! Connects to a ZooKeeper ensemble, with authentication and TLS if the address has them.
 
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -14,22 +14,18 @@ use crate::net::ceiling::{Meter, Pacer};
 use crate::net::tls;
 use crate::strategy::ServerAddress;
 
-/// What the address of an ensemble begins with that speaks TLS.
-const ENCRYPTED: &str = "zookeepers";
+/// The URL scheme that selects TLS.
+const TLS_SCHEME: &str = "zookeepers";
 
 /// Whether the servers at `address` speak TLS.
 pub fn is_encrypted(address: &ServerAddress) -> bool {
-    address.scheme() == ENCRYPTED
+    address.scheme() == TLS_SCHEME
 }
 
-/// Opens a session with the ensemble at `address`, as its user if it names one.
+/// Opens a session with the settings in `connector`, and authenticates if `address` has
+/// credentials.
 ///
-/// `connector`: what is asked of the session.
-///
-/// # Errors
-///
-/// What the client or a server said. A certificate that is not trusted is none: the client goes on trying, and gets no
-/// session in time.
+/// An untrusted certificate appears as a timeout, because the client keeps retrying.
 pub async fn connect(address: &ServerAddress, mut connector: Connector) -> Result<Client, Error> {
     if let Some(credentials) = address.credentials() {
         connector = connector.with_auth("digest", credentials.as_bytes());
@@ -52,7 +48,7 @@ pub async fn connect(address: &ServerAddress, mut connector: Connector) -> Resul
     }
     cryptography::choose();
     let trusted = tls::pem(address, tls::CA)
-        .unwrap_or_else(|| in_text(&rustls_native_certs::load_native_certs().certs));
+        .unwrap_or_else(|| to_pem(&rustls_native_certs::load_native_certs().certs));
     let mut settings = TlsOptions::new().with_pem_ca(&trusted)?;
     if let Some((cert, key)) = tls::pem(address, tls::CERT).zip(tls::pem(address, tls::KEY)) {
         settings = settings.with_pem_identity(&cert, &key)?;
@@ -71,12 +67,12 @@ pub async fn connect(address: &ServerAddress, mut connector: Connector) -> Resul
     Box::pin(connector.with_tls(settings).secure_connect(&servers)).await
 }
 
-/// Certificates in the one form that the client takes.
-fn in_text(certificates: &[CertificateDer<'_>]) -> String {
+/// Encodes certificates as PEM, the only format that the client accepts.
+fn to_pem(certificates: &[CertificateDer<'_>]) -> String {
     let mut text = String::new();
     for certificate in certificates {
         let body = BASE64_STANDARD.encode(certificate);
-        let _ = writeln!(text, "-----BEGIN CERTIFICATE-----\n{body}\n-----END CERTIFICATE-----"); // A string takes everything.
+        let _ = writeln!(text, "-----BEGIN CERTIFICATE-----\n{body}\n-----END CERTIFICATE-----"); // Cannot fail.
     }
     text
 }
@@ -86,15 +82,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn certificates_become_what_the_client_reads() {
+    fn certificates_are_encoded_as_pem() {
         let text =
-            in_text(&[CertificateDer::from_slice(b"one"), CertificateDer::from_slice(b"two")]);
+            to_pem(&[CertificateDer::from_slice(b"one"), CertificateDer::from_slice(b"two")]);
         assert_eq!(text.lines().nth(1), Some("b25l"));
         assert_eq!(text.matches("-----END CERTIFICATE-----\n").count(), 2);
     }
 
     #[test]
-    fn the_address_says_whether_it_speaks_tls() {
+    fn scheme_selects_tls() {
         let speaks = |url| is_encrypted(&ServerAddress::new(url));
         assert!(speaks("zookeepers://h:2281/lab") && !speaks("zookeeper://zookeepers:2181"));
     }

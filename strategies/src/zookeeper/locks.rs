@@ -1,6 +1,6 @@
-//! What all locks in ZooKeeper have in common: options, re-entry, a new session after a lost one, release.
+//! Shared code of the ZooKeeper locks: options, re-entry, session recovery and release.
 //!
-//! A lock of this kind is a [`Recipe`]: which nodes it makes and what it waits for. The rest is here.
+//! Each lock implements [`Recipe`], which defines the nodes that it creates and waits for.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -24,7 +24,7 @@ use crate::zookeeper::session::ZooKeeperSession;
 use crate::zookeeper::sessions::ZooKeeperSessions;
 use crate::zookeeper::turn::{Grant, Outcome, Turn};
 
-/// What every lock of this kind promises: a queue in order, each in it served, and nothing left behind by the dead.
+/// The guarantees of the ZooKeeper locks: FIFO order, no starvation, and no leaks after a crash.
 pub(crate) const CLAIMS: Claims = Claims {
     mutual_exclusion: true,
     no_leak: true,
@@ -34,20 +34,20 @@ pub(crate) const CLAIMS: Claims = Claims {
     tokens: true,
 };
 
-/// The way of one lock to the front of its queue.
+/// The acquire algorithm of one lock.
 pub(crate) trait Recipe: Clone + 'static {
-    /// Whether a caller that holds the lock may take it again without asking.
+    /// Whether a holder can acquire the lock again, without a request.
     const REENTRANT: bool;
 
-    /// The modes in which the lock can be had.
+    /// The supported modes.
     const MODES: Modes = Modes::EXCLUSIVE;
 
-    /// What stays below the path of a lock when nobody holds it, and the path itself.
+    /// The container nodes that remain while the lock is free, including `path` itself.
     fn containers(&self, path: &str) -> Vec<String> {
         vec![path.to_owned()]
     }
 
-    /// Queues up and waits.
+    /// Joins the queue and waits for the lock.
     async fn take(&self, turn: &Turn<'_>) -> Result<Outcome, Error>;
 }
 
@@ -55,7 +55,7 @@ pub(crate) trait Recipe: Clone + 'static {
 pub(crate) struct ZooKeeperStrategy<R> {
     pub(crate) recipe: R,
     pub(crate) session: SessionOptions,
-    /// All options, with those of the recipe.
+    /// All options, including the recipe's own.
     pub(crate) options: Value,
 }
 
@@ -97,9 +97,9 @@ impl<R: Recipe> Strategy for ZooKeeperStrategy<R> {
         false
     }
 
-    /// A waiter behind one whose process died waits until the session of the dead ends.
+    /// A waiter behind a crashed client waits until that client's session expires.
     fn wake_bound(&self, _lease: LeasePolicy) -> Option<Duration> {
-        // Servers look for sessions that have ended once in a tick, and no session is shorter than two of them.
+        // Servers expire sessions once per tick, and a session lasts at least two ticks.
         Some(self.session.session_timeout.0 * 3 / 2)
     }
 }
@@ -131,7 +131,7 @@ impl<R: Recipe> LockInstance for Instance<R> {
     }
 
     async fn close(self: Box<Self>) -> Result<(), LockError> {
-        // Callers that still live end it when the last of them goes.
+        // If clients still share the session, it ends when the last of them is dropped.
         if let Some(sessions) = Rc::into_inner(self.sessions) {
             sessions.close().await;
         }
@@ -146,7 +146,7 @@ struct Caller<R> {
     held: Vec<Held>,
 }
 
-/// A lock that a caller holds, as often as it took it.
+/// A held lock and its hold count.
 struct Held {
     key: Rc<str>,
     mode: Mode,
@@ -166,14 +166,14 @@ impl Held {
 }
 
 impl<R: Recipe> Caller<R> {
-    fn enter_again(&mut self, request: &AcquireRequest) -> Option<Lease> {
+    fn reenter(&mut self, request: &AcquireRequest) -> Option<Lease> {
         let same = |held: &&mut Held| held.key == request.key && held.mode == request.mode;
         let held = self.held.iter_mut().find(same).filter(|_| R::REENTRANT)?;
         held.times += 1;
         Some(held.lease(Moment::now()))
     }
 
-    /// The node by which it has `key` for itself.
+    /// The node through which this client holds `key` exclusively, if any.
     fn alone(&self, key: &str) -> Option<&Node> {
         let alone = |held: &&Held| &*held.key == key && held.mode == Mode::Exclusive;
         self.held.iter().find(alone).map(|held| &held.grant.node)
@@ -203,7 +203,7 @@ impl<R: Recipe> Caller<R> {
 impl<R: Recipe> LockClient for Caller<R> {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         R::MODES.admit(request.mode)?;
-        if let Some(lease) = self.enter_again(request) {
+        if let Some(lease) = self.reenter(request) {
             return Ok(Acquisition::Granted(lease));
         }
         let (parent, began, placed) = (path_of(&request.key), Moment::now(), Cell::new(false));
@@ -223,16 +223,16 @@ impl<R: Recipe> LockClient for Caller<R> {
                 placed: &placed,
             };
             let outcome = self.recipe.take(&turn).await;
-            let may_begin_again = losses < session.retries() && !turn.is_over();
+            let may_retry = losses < session.retries() && !turn.is_over();
             match outcome {
                 Ok(Outcome::First(claim, view)) => {
                     let grant = view.grant(claim);
                     return Ok(Acquisition::Granted(self.keep(request, session, grant)));
                 }
-                Ok(Outcome::Displaced) if may_begin_again => session.pause(losses).await,
+                Ok(Outcome::Displaced) if may_retry => session.pause(losses).await,
                 Ok(Outcome::Denied | Outcome::Displaced) => break,
-                // All that was asked for went with the session; the next one begins at the end of the queue.
-                Err(error) if is_session_over(&error) && may_begin_again => {
+                // The session's nodes are gone, so the next session starts at the end of the queue.
+                Err(error) if is_session_over(&error) && may_retry => {
                     session.retried(&error);
                     session.pause(losses).await;
                 }
@@ -243,8 +243,8 @@ impl<R: Recipe> LockClient for Caller<R> {
     }
 
     async fn extend(&mut self, lease: &mut Lease, _ttl: Duration) -> Result<Extension, LockError> {
-        let ours = self.held.iter().any(|held| held.owner == lease.owner);
-        Ok(if ours && !lease.lost() { Extension::Extended } else { Extension::Gone })
+        let is_held = self.held.iter().any(|held| held.owner == lease.owner);
+        Ok(if is_held && !lease.lost() { Extension::Extended } else { Extension::Gone })
     }
 
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {

@@ -1,4 +1,5 @@
-//! Curator's protected node: ephemeral, numbered, found again by its unique name when the answer to its creation is lost.
+//! Curator's protected node: ephemeral and sequential, with a unique prefix by which it is found if
+//! the reply to its creation is lost.
 
 use std::rc::Rc;
 
@@ -7,12 +8,12 @@ use zookeeper_client::{Acls, CreateMode, CreateOptions, Error};
 use crate::zookeeper::errors::is_connection_loss;
 use crate::zookeeper::session::{Chore, Unless, ZooKeeperSession};
 
-/// Which number a node gets.
+/// The sequence number of a new node.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Number<'a> {
-    /// The next of its parent.
+    /// The next number of its parent.
     Next,
-    /// That of another node, whose place it shares.
+    /// The number of another node, whose queue position it shares.
     Of(&'a Node),
 }
 
@@ -28,28 +29,29 @@ impl Number<'_> {
 
 const CONTAINER: CreateOptions<'static> = CreateMode::Container.with_acls(Acls::anyone_all());
 
-/// A node of ours below a lock.
+/// A node that this client created under a lock.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Node {
-    /// Where it is.
+    /// The full path.
     pub(crate) path: String,
     /// The last part of its path.
     pub(crate) name: String,
-    /// The number of the transaction that created it: it rises over the whole life of the servers.
+    /// The id of the transaction that created it (`czxid`), which increases over the ensemble's
+    /// lifetime.
     pub(crate) created: i64,
 }
 
 impl Node {
-    /// The number at the end of its name, as it stands there.
+    /// The zero-padded sequence number at the end of its name.
     fn digits(&self) -> &str {
         &self.name[self.name.len() - DIGITS..]
     }
 }
 
-/// How many digits a number has, with zeros in front.
+/// The length of a zero-padded sequence number.
 const DIGITS: usize = 10;
 
-/// A node that nobody needs yet: it is deleted unless it is kept.
+/// A guard that deletes a queue node when dropped, unless it is kept.
 pub(crate) struct Claim {
     session: Rc<ZooKeeperSession>,
     unless: Unless,
@@ -57,11 +59,11 @@ pub(crate) struct Claim {
 }
 
 impl Claim {
-    /// Puts a node whose name ends with `kind` and a number at the end of the queue below `parent`.
+    /// Creates a node under `parent` whose name ends with `kind` and a sequence number.
     ///
     /// # Cancellation
     ///
-    /// Dropping the future, or what it returns, leaves nothing behind: the node is looked for and deleted.
+    /// Dropping the future or its result finds and deletes the node in the background.
     pub(crate) async fn stake(
         session: &Rc<ZooKeeperSession>,
         parent: &str,
@@ -83,13 +85,13 @@ impl Claim {
         Ok(Self { session: Rc::clone(session), unless, node })
     }
 
-    /// It is needed: whoever takes it sees to its end.
+    /// Keeps the node. The caller becomes responsible for deleting it.
     pub(crate) fn keep(self) -> Node {
         self.unless.call_off();
         self.node
     }
 
-    /// Deletes it before this returns.
+    /// Deletes the node and waits for the result.
     pub(crate) async fn give_up(self) -> Result<(), Error> {
         self.unless.call_off();
         self.session.delete(&self.node.path).await.map(|_| ())
@@ -113,7 +115,7 @@ async fn create(
         let creating = session.client().create(&path, session.address(), options);
         match session.once(creating).await {
             Ok((stat, number)) => {
-                // A node that was not numbered by its parent answers -1.
+                // The sequence number is -1 for a non-sequential node.
                 let number = match number.into_i64() {
                     -1 => String::new(),
                     _ => number.to_string(),
@@ -155,7 +157,8 @@ async fn find(session: &ZooKeeperSession, parent: &str, name: &str) -> Result<Op
     Ok(stat.map(|stat| Node { path, name, created: stat.czxid }))
 }
 
-/// Creates what is missing of `path`: looks for it from its end to the root, then builds in the other direction.
+/// Creates the missing containers of `path`: searches upwards for an existing ancestor, then
+/// creates the levels below it.
 async fn make_containers(session: &ZooKeeperSession, path: &str) -> Result<(), Error> {
     let mut missing = Vec::new();
     let mut rest = path;
@@ -169,7 +172,7 @@ async fn make_containers(session: &ZooKeeperSession, path: &str) -> Result<(), E
     }
     for at in missing.into_iter().rev() {
         match session.ask(async |client| client.create(at, b"", &CONTAINER).await).await {
-            // Somebody else was faster.
+            // Another client may have created it first.
             Ok(_) | Err(Error::NodeExists) => {}
             Err(error) => return Err(error),
         }

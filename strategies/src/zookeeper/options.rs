@@ -1,4 +1,4 @@
-//! How an instance keeps its session with ZooKeeper: what Curator's client is configured with.
+//! ZooKeeper session options, which mirror the configuration of Curator's client.
 
 use std::time::Duration;
 
@@ -51,33 +51,33 @@ impl Default for SessionOptions {
 }
 
 impl SessionOptions {
-    /// Whether the numbers make sense.
+    /// Rejects zero durations and an out-of-range percentage.
     pub(crate) fn validate(&self) -> Result<(), OptionError> {
-        let complain = |path: &str, message: &str| {
+        let invalid = |path: &str, message: &str| {
             Err(OptionError { path: path.to_owned(), message: message.to_owned() })
         };
         if self.session_timeout.0 < Duration::from_millis(1) {
-            return complain(
+            return invalid(
                 "session-timeout",
                 "the session timeout is too short for any server: use 6s, for example",
             );
         }
         if self.connection_timeout.0.is_zero() {
             let message = "the timeout must be greater than 0, for example 15s";
-            return complain("connection-timeout", message);
+            return invalid("connection-timeout", message);
         }
         if self.retry_base.0.is_zero() {
-            return complain("retry-base", "a delay of 0 would be a busy loop: use 10ms or more");
+            return invalid("retry-base", "a delay of 0 would be a busy loop: use 10ms or more");
         }
         if !(1..=100).contains(&self.expiration_percent) {
-            return complain("expiration-percent", "must be between 1 and 100");
+            return invalid("expiration-percent", "must be between 1 and 100");
         }
         Ok(())
     }
 
-    /// How many times the first pause a pause after try `tries` (from 0) is at most.
+    /// The maximum delay after attempt `tries` (from 0), as a multiple of `retry_base`.
     pub(crate) const fn most_pauses(tries: u32) -> u32 {
-        // The original draws below 2^(tries + 1) and takes at least 1.
+        // Upstream picks a random factor below 2^(tries + 1), and at least 1.
         match 2_u32.checked_pow(tries.saturating_add(1)) {
             Some(below) => below - 1,
             None => u32::MAX,
@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_that_make_no_sense_are_refused_with_their_path() {
+    fn invalid_options_report_their_path() {
         let good = SessionOptions::default();
         good.validate().unwrap();
         let zero = Period(Duration::ZERO);
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn pauses_grow_as_those_of_the_original() {
+    fn backoff_matches_curator() {
         assert_eq!([0, 1, 2].map(SessionOptions::most_pauses), [1, 3, 7]);
         assert_eq!(SessionOptions::most_pauses(40), u32::MAX);
     }

@@ -1,4 +1,4 @@
-//! The queue below a lock: names of nodes, sorted as Curator sorts them.
+//! The queue of a lock: its child nodes, sorted as Curator sorts them.
 
 /// The children of a lock in the order of their sequence numbers.
 #[derive(Debug)]
@@ -7,36 +7,37 @@ pub(crate) struct Queue {
 }
 
 impl Queue {
-    /// Sorts by what follows the last of any of `kinds` in a name, as text: Curator does not read numbers.
+    /// Sorts names by the suffix after the last of `kinds`. Like Curator, it compares text, not
+    /// numbers.
     pub(crate) fn of(names: Vec<String>, kinds: &[&str]) -> Self {
-        // Where the rank of each begins is looked for once, not with each comparison.
+        // Find the start of each sort key once, not in every comparison.
         let mut ranked: Vec<_> = names.into_iter().map(|name| (rank(&name, kinds), name)).collect();
         ranked.sort_by(|(one, left), (other, right)| left[*one..].cmp(&right[*other..]));
         Self { names: ranked.into_iter().map(|(_, name)| name).collect() }
     }
 
-    /// How many stand before `name`; `None` if it is not there.
+    /// The position of `name`, from 0.
     pub(crate) fn place(&self, name: &str) -> Option<usize> {
         self.names.iter().position(|other| other == name)
     }
 
-    /// How many there are.
+    /// The number of nodes.
     pub(crate) fn len(&self) -> usize {
         self.names.len()
     }
 
-    /// The name at a place.
+    /// The name at position `place`.
     pub(crate) fn at(&self, place: usize) -> &str {
         &self.names[place]
     }
 
-    /// The place of the first name that contains `kind`.
+    /// The position of the first name that contains `kind`.
     pub(crate) fn first(&self, kind: &str) -> Option<usize> {
         self.names.iter().position(|name| name.contains(kind))
     }
 }
 
-/// Where that begins by which a name is sorted; the whole of it counts where it is of none of `kinds`.
+/// The offset of the sort key in `name`, or 0 if it contains none of `kinds`.
 fn rank(name: &str, kinds: &[&str]) -> usize {
     let ends = kinds.iter().filter_map(|kind| Some(name.rfind(kind)? + kind.len()));
     ends.max().unwrap_or_default()
@@ -70,7 +71,7 @@ mod tests {
         assert_eq!(queue.at(1), names[2]);
     }
 
-    /// The counter of a parent has 32 bits and a sign, and the original compares text.
+    /// The sequence number is a signed 32-bit integer, and upstream compares it as text.
     #[test]
     fn the_order_breaks_where_the_counter_turns_negative() {
         let queue = queue(&["_c_a-lock-2147483647", "_c_b-lock--2147483648"], &["lock-"]);

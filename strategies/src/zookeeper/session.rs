@@ -1,4 +1,4 @@
-//! One session with ZooKeeper: its requests, who is told of its end, and what must be deleted whatever happens.
+//! A ZooKeeper session: requests with retries, loss notification and background deletion of nodes.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -18,29 +18,29 @@ use crate::zookeeper::connection::connect;
 use crate::zookeeper::errors::{explain, is_connection_loss, is_session_over};
 use crate::zookeeper::options::{LossPolicy, SessionOptions};
 
-/// A session and what an instance does in it. Lives on a thread where local tasks can be spawned.
+/// A session and its background tasks. Requires a thread that can spawn local tasks.
 pub(crate) struct ZooKeeperSession {
     client: Client,
     server: String,
     own_address: String,
     options: SessionOptions,
-    bell: Bell,
+    notifier: LossNotifier,
     chores: UnboundedSender<Chore>,
-    dice: RefCell<Xoshiro256PlusPlus>,
-    attendants: JoinSet<()>,
+    rng: RefCell<Xoshiro256PlusPlus>,
+    tasks: JoinSet<()>,
     probe: Rc<dyn Probe>,
 }
 
-/// A deletion that is tried until it succeeds or the session, and the node with it, is gone.
+/// A background deletion, retried until it succeeds or the session ends and takes the node with it.
 #[derive(Debug)]
 pub(crate) enum Chore {
-    /// Of the node with this path.
+    /// Deletes the node at this path.
     Delete(String),
-    /// Of the child of `parent` whose name begins with `prefix`, if there is one.
+    /// Deletes the child of `parent` whose name starts with `prefix`, if any.
     FindAndDelete {
-        /// Where to look.
+        /// The path of the parent.
         parent: String,
-        /// What nobody else's name begins with.
+        /// The node's unique name prefix.
         prefix: String,
     },
 }
@@ -50,7 +50,8 @@ impl ZooKeeperSession {
     ///
     /// # Errors
     ///
-    /// [`LockError::Unreachable`] when no server granted one in time, [`LockError::Refused`] when the user may not.
+    /// [`LockError::Unreachable`] if no server grants one in time, and [`LockError::Refused`] if
+    /// authentication fails.
     pub(crate) async fn open(
         address: &ServerAddress,
         options: SessionOptions,
@@ -59,7 +60,7 @@ impl ZooKeeperSession {
     ) -> Result<Self, LockError> {
         let server = address.to_string();
         let timeout = options.session_timeout.0;
-        // The original waits for two thirds of it; the library allows no more than this.
+        // Upstream waits for 2/3 of the session timeout, but this library allows at most 3/5.
         let connector = Client::connector()
             .with_session_timeout(timeout)
             .with_connection_timeout(timeout * 3 / 5);
@@ -69,9 +70,9 @@ impl ZooKeeperSession {
             Error::AuthFailed | Error::NoAuth | Error::BadArguments(_) => explain(&server, &error),
             error => LockError::Unreachable { server: server.clone(), reason: error.to_string() },
         })?;
-        let bell = Bell::default();
-        let (chores, to_do) = unbounded_channel();
-        let mut attendants = JoinSet::new();
+        let notifier = LossNotifier::default();
+        let (chores, receiver) = unbounded_channel();
+        let mut tasks = JoinSet::new();
         let grace = client.session_timeout() * options.expiration_percent / 100;
         let grace = (options.loss_policy == LossPolicy::Lost).then_some(grace);
         let reporter = |request| {
@@ -79,44 +80,44 @@ impl ZooKeeperSession {
             move |error: &Error| probe.failed(request, &explain(&server, error))
         };
         let (renewal, cleanup) = (reporter(Request::Renewal), reporter(Request::Cleanup));
-        attendants.spawn_local(watch_over(client.state_watcher(), bell.clone(), grace, renewal));
-        attendants.spawn_local(carry_out(to_do, client.clone(), options.retry_base.0, cleanup));
-        let dice = RefCell::new(Xoshiro256PlusPlus::seed_from_u64(seed));
+        tasks.spawn_local(monitor_state(client.state_watcher(), notifier.clone(), grace, renewal));
+        tasks.spawn_local(run_deletions(receiver, client.clone(), options.retry_base.0, cleanup));
+        let rng = RefCell::new(Xoshiro256PlusPlus::seed_from_u64(seed));
         let own_address = own_address(address.servers()).await.unwrap_or_default();
-        Ok(Self { client, server, own_address, options, bell, chores, dice, attendants, probe })
+        Ok(Self { client, server, own_address, options, notifier, chores, rng, tasks, probe })
     }
 
-    /// The client of its library, for the request that [`ZooKeeperSession::once`] waits for.
+    /// The library's client, for building a request to pass to [`ZooKeeperSession::once`].
     pub(crate) fn client(&self) -> &Client {
         &self.client
     }
 
-    /// What the original writes into its nodes: the address of this host.
+    /// This host's IP address, which upstream stores as the data of its nodes.
     pub(crate) fn address(&self) -> &[u8] {
         self.own_address.as_bytes()
     }
 
-    /// How long the server waits for a sign of life.
+    /// The negotiated session timeout.
     pub(crate) fn timeout(&self) -> Duration {
         self.client.session_timeout()
     }
 
-    /// Whether it has ended, as far as this side knows.
+    /// Whether the client knows that the session has ended.
     pub(crate) fn is_over(&self) -> bool {
         self.client.state().is_terminated()
     }
 
-    /// The notice that is given when what is granted from now on is lost.
+    /// The notice that fires when locks acquired from now on are lost.
     pub(crate) fn loss(&self) -> LossNotice {
-        self.bell.notice()
+        self.notifier.notice()
     }
 
-    /// How often a request is sent again when the connection broke under it.
+    /// The maximum number of retries after a connection loss.
     pub(crate) fn retries(&self) -> u32 {
         self.options.retries
     }
 
-    /// The answer to a request that does no harm when it is carried out twice: sent again where the connection broke.
+    /// Sends an idempotent request, and retries it after a connection loss.
     pub(crate) async fn ask<T>(
         &self,
         request: impl AsyncFn(&Client) -> Result<T, Error>,
@@ -134,7 +135,7 @@ impl ZooKeeperSession {
         }
     }
 
-    /// The answer to a request that is not sent again. While the connection is down it waits for the next one.
+    /// Sends a request without retries. While disconnected, it waits for the next connection.
     pub(crate) async fn once<T>(
         &self,
         request: impl Future<Output = Result<T, Error>>,
@@ -148,14 +149,15 @@ impl ZooKeeperSession {
         self.probe.failed(Request::Retried, &self.explain(error));
     }
 
-    /// The pause after try `tries` (from 0) on which the connection broke.
+    /// Sleeps for the backoff delay after attempt `tries` (from 0).
     pub(crate) async fn pause(&self, tries: u32) {
         let most = SessionOptions::most_pauses(tries);
-        let times = self.dice.borrow_mut().random_range(0..=most).max(1);
+        let times = self.rng.borrow_mut().random_range(0..=most).max(1);
         tokio::time::sleep(self.options.retry_base.0.saturating_mul(times)).await;
     }
 
-    /// Deletes a node of ours: whether it was there. What cannot be deleted now is deleted in the background.
+    /// Deletes a node and returns whether it existed. After a failure, the deletion continues in
+    /// the background.
     pub(crate) async fn delete(self: &Rc<Self>, path: &str) -> Result<bool, Error> {
         let chore = Unless::done(self, Chore::Delete(path.to_owned()));
         let broke = Cell::new(false);
@@ -175,14 +177,14 @@ impl ZooKeeperSession {
         Ok(deleted)
     }
 
-    /// The lock's error for an error of a request.
+    /// Converts a client error to a [`LockError`].
     pub(crate) fn explain(&self, error: &Error) -> LockError {
         explain(&self.server, error)
     }
 
-    /// Ends it, which frees at once what was held in it.
+    /// Closes the session, which immediately releases its locks.
     pub(crate) async fn close(mut self) {
-        self.attendants.shutdown().await;
+        self.tasks.shutdown().await;
         let mut states = self.client.state_watcher();
         drop(self);
         while !states.state().is_terminated() {
@@ -191,7 +193,7 @@ impl ZooKeeperSession {
     }
 }
 
-/// The address of this host on the way to the first of `servers`; nothing is sent to find it out.
+/// The local address of the route to the first of `servers`. No packet is sent.
 async fn own_address(servers: &str) -> std::io::Result<String> {
     let first = servers.split([',', '/']).next().unwrap_or_default();
     let socket = UdpSocket::bind("0.0.0.0:0").await?;
@@ -199,7 +201,7 @@ async fn own_address(servers: &str) -> std::io::Result<String> {
     Ok(socket.local_addr()?.ip().to_string())
 }
 
-/// A chore that is left to the background unless it is called off.
+/// A guard that starts a background deletion when dropped, unless it is cancelled.
 #[must_use]
 pub(crate) struct Unless {
     session: Rc<ZooKeeperSession>,
@@ -207,12 +209,12 @@ pub(crate) struct Unless {
 }
 
 impl Unless {
-    /// To be called off when what `chore` does is done, or need not be.
+    /// Arms the guard. Cancel it with `call_off` once the deletion is done or unnecessary.
     pub(crate) fn done(session: &Rc<ZooKeeperSession>, chore: Chore) -> Self {
         Self { session: Rc::clone(session), chore: Some(chore) }
     }
 
-    /// Nothing is left to do.
+    /// Cancels the deletion.
     pub(crate) fn call_off(mut self) {
         self.chore = None;
     }
@@ -221,32 +223,33 @@ impl Unless {
 impl Drop for Unless {
     fn drop(&mut self) {
         if let Some(chore) = self.chore.take() {
-            // Nobody takes it when the session is being closed: its nodes go with it.
+            // Fails only while the session is closing, which deletes its nodes anyway.
             let _ = self.session.chores.send(chore);
         }
     }
 }
 
-/// Rings once for everybody who holds something now.
+/// Notifies all current holders of a loss. Later holders get a new notice.
 #[derive(Clone, Default)]
-struct Bell {
+struct LossNotifier {
     notice: Rc<RefCell<LossNotice>>,
 }
 
-impl Bell {
+impl LossNotifier {
     fn notice(&self) -> LossNotice {
         self.notice.borrow().clone()
     }
 
-    fn ring(&self) {
+    fn notify_holders(&self) {
         self.notice.take().give();
     }
 }
 
-/// Rings when the connection breaks; with a `grace`, only when it did not come back within it.
-async fn watch_over(
+/// Notifies holders when the connection breaks, or with `grace`, only if it stays down for that
+/// long.
+async fn monitor_state(
     mut states: StateWatcher,
-    bell: Bell,
+    notifier: LossNotifier,
     grace: Option<Duration>,
     report: impl Fn(&Error),
 ) {
@@ -263,17 +266,17 @@ async fn watch_over(
         }
         match state {
             SessionState::SyncConnected | SessionState::ConnectedReadOnly => {}
-            SessionState::Disconnected => bell.ring(),
+            SessionState::Disconnected => notifier.notify_holders(),
             SessionState::Expired => {
                 report(&Error::SessionExpired);
-                return bell.ring();
+                return notifier.notify_holders();
             }
-            _ => return bell.ring(),
+            _ => return notifier.notify_holders(),
         }
     }
 }
 
-async fn carry_out(
+async fn run_deletions(
     mut chores: UnboundedReceiver<Chore>,
     client: Client,
     pause: Duration,

@@ -1,4 +1,4 @@
-//! One acquire in one session: what every ZooKeeper lock asks on its way to the front of the queue.
+//! The queue operations that ZooKeeper locks use during one acquire in one session.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -13,42 +13,42 @@ use crate::zookeeper::node::{Claim, Node, Number};
 use crate::zookeeper::queue::Queue;
 use crate::zookeeper::session::ZooKeeperSession;
 
-/// One acquire.
+/// The context of one acquire.
 pub(crate) struct Turn<'a> {
     pub(crate) session: &'a Rc<ZooKeeperSession>,
     /// The path of the lock.
     pub(crate) parent: &'a str,
     pub(crate) mode: Mode,
-    /// The node by which the caller has this lock alone, if it has.
+    /// The node through which the caller already holds this lock exclusively, if any.
     pub(crate) alone: Option<&'a Node>,
     pub(crate) began: Moment,
     pub(crate) patience: Duration,
     pub(crate) probe: &'a dyn Probe,
-    /// Whether the probe was told of our place.
+    /// Whether the queue position was reported to the probe.
     pub(crate) placed: &'a Cell<bool>,
 }
 
-/// How it came out.
+/// The result of an acquire.
 pub(crate) enum Outcome {
-    /// The lock is ours by this node, as the view shows.
+    /// The lock was acquired through this node, as the view shows.
     First(Claim, View),
     Denied,
-    /// Our node is gone: the session ended, or somebody deleted it.
+    /// This client's node is gone, because the session ended or another client deleted it.
     Displaced,
 }
 
-/// What is held.
+/// An acquired lock.
 pub(crate) struct Grant {
     pub(crate) node: Node,
-    /// When the request left whose answer showed that we are at the front.
+    /// When the request that confirmed the acquisition was sent.
     pub(crate) sent: Moment,
-    /// Raised when the holder is to be told that it holds no more.
+    /// Fires when the lock is lost.
     pub(crate) loss: LossNotice,
-    /// Left until it fires: dropping it would cost a request.
+    /// Kept until it fires, because dropping it would cost a request.
     pub(crate) _watch: Option<OneshotWatcher>,
 }
 
-/// What stands below a lock, as of one request.
+/// A snapshot of a lock's queue, from one request.
 pub(crate) struct View {
     pub(crate) queue: Queue,
     sent: Moment,
@@ -57,20 +57,20 @@ pub(crate) struct View {
 }
 
 impl View {
-    /// The grant that this view proves.
+    /// Turns `claim` into an acquisition, as confirmed by this view.
     pub(crate) fn grant(self, claim: Claim) -> Grant {
         let Self { sent, loss, watch, .. } = self;
         Grant { node: claim.keep(), sent, loss, _watch: watch }
     }
 
-    /// The same view with a watch that is to stay for as long as the grant.
+    /// Attaches a watch that is kept for as long as the lock is held.
     pub(crate) fn watched_by(self, watch: OneshotWatcher) -> Self {
         Self { watch: Some(watch), ..self }
     }
 }
 
 impl Turn<'_> {
-    /// Puts a node of ours into the queue below `parent`, at its end or beside another.
+    /// Creates a queue node under `parent`, at the end or at another node's position.
     pub(crate) async fn stake(
         &self,
         parent: &str,
@@ -80,7 +80,8 @@ impl Turn<'_> {
         Claim::stake(self.session, parent, (kind, number)).await
     }
 
-    /// Queues up below `parent` and waits until nobody stands before us. Each waiter watches its predecessor alone.
+    /// Joins the queue under `parent` and waits to become first. Each waiter watches only its
+    /// predecessor.
     pub(crate) async fn lead(
         &self,
         parent: &str,
@@ -102,7 +103,8 @@ impl Turn<'_> {
         }
     }
 
-    /// Waits for an event of the node `ahead`, of those below `parent`: whether it came before patience ran out.
+    /// Waits for an event on the child `ahead` of `parent`. Returns `false` if the acquire times
+    /// out.
     pub(crate) async fn passes(
         &self,
         parent: &str,
@@ -112,12 +114,12 @@ impl Turn<'_> {
         self.waits_at(place);
         match self.watch(&format!("{parent}/{ahead}")).await? {
             Some(watch) => Ok(self.wait(watch).await),
-            // Whoever left in between leaves nothing to watch: look again.
+            // The node is already gone, so list the queue again.
             None => Ok(true),
         }
     }
 
-    /// Who stands below `parent`, without a watch; nobody if it is gone.
+    /// Lists the queue under `parent` without a watch. It is empty if `parent` does not exist.
     pub(crate) async fn look(&self, parent: &str, kinds: &[&str]) -> Result<View, Error> {
         let (sent, loss) = (Moment::now(), self.session.loss());
         let listed = self.session.ask(async |client| client.list_children(parent).await).await;
@@ -128,7 +130,7 @@ impl Turn<'_> {
         Ok(View { queue: Queue::of(names, kinds), sent, loss, watch: None })
     }
 
-    /// The same with a watch on every change of it; `None` if the parent is gone.
+    /// Lists the queue and watches it for changes. Returns `None` if `parent` does not exist.
     pub(crate) async fn look_and_watch(
         &self,
         parent: &str,
@@ -146,7 +148,8 @@ impl Turn<'_> {
         }
     }
 
-    /// Watches a node by reading it, which leaves no watch where there is no node; `None` if it is gone.
+    /// Watches a node with `getData`, which sets no watch on a missing node. Returns `None` in that
+    /// case.
     async fn watch(&self, path: &str) -> Result<Option<OneshotWatcher>, Error> {
         match self.session.ask(async |client| client.get_and_watch_data(path).await).await {
             Ok((_, _, watch)) => Ok(Some(watch)),
@@ -155,18 +158,18 @@ impl Turn<'_> {
         }
     }
 
-    /// Waits for the event of a watch: whether it came before patience ran out.
+    /// Waits for `watch` to fire. Returns `false` if the acquire times out.
     pub(crate) async fn wait(&self, watch: OneshotWatcher) -> bool {
         let left = self.patience.saturating_sub(Moment::now().since(self.began));
         tokio::time::timeout(left, watch.changed()).await.is_ok()
     }
 
-    /// Whether patience has run out.
+    /// Whether the acquire has timed out.
     pub(crate) fn is_over(&self) -> bool {
         Moment::now().since(self.began) >= self.patience
     }
 
-    /// Tells the probe, once, how many stand before us.
+    /// Reports the queue position to the probe, the first time only.
     pub(crate) fn waits_at(&self, place: usize) {
         if !self.placed.replace(true) {
             self.probe.enqueued(place as u64);
