@@ -1,4 +1,4 @@
-//! A living connection to a Redis server, whichever way it goes.
+//! An open connection to a Redis server, over any transport.
 
 use std::fmt;
 use std::rc::Rc;
@@ -11,9 +11,9 @@ use crate::redis::client::socket::RedisSocket;
 /// A connection; clones share it.
 #[derive(Clone)]
 pub(crate) enum Connection {
-    /// Over TCP as it is.
+    /// Plain TCP.
     Plain(Rc<RedisSocket>),
-    /// Over TLS or a Unix socket, by the client library.
+    /// TLS or a Unix socket, through the client library.
     Library(MultiplexedConnection),
 }
 
@@ -52,7 +52,7 @@ impl Connection {
     }
 }
 
-/// Answers that are here already: a pipeline knows how to read them, but reads them from connections only.
+/// Replays received replies as a connection, because `Pipeline` can decode replies only from one.
 struct Answers(Vec<Value>);
 
 impl ConnectionLike for Answers {

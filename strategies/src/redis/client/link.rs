@@ -1,7 +1,7 @@
-//! The way to the server that has a key: always the same one, or one of the masters of a Cluster.
+//! Routes commands to the server that owns a key: a fixed server, or a master of a Cluster.
 //!
-//! A command is carried out at most once, and who sent it learns whether it may have had an effect. Callers on one
-//! thread may use a link at the same time.
+//! A command is executed at most once, and an error says whether it may have taken effect. Callers
+//! on one thread may use a link concurrently.
 
 use redis::{Cmd, FromRedisValue, Pipeline};
 
@@ -13,24 +13,24 @@ pub use crate::redis::client::server_link::Transport;
 use crate::redis::client::slot::slot_of;
 use crate::strategy::ServerAddress;
 
-/// The way of one caller, or of several. Lives on one thread; share it through an `Rc`.
+/// A connection to a server or Cluster. It is single-threaded; share it through an `Rc`.
 #[derive(Debug)]
 pub struct RedisLink {
-    way: Way,
+    target: Target,
     counted: bool,
 }
 
 #[derive(Debug)]
 #[allow(clippy::large_enum_variant, reason = "the large one is the usual one, and links are few")]
-enum Way {
+enum Target {
     Server(ServerLink),
-    // What is done there is boxed: whoever speaks to one server would carry its state around.
+    // Cluster futures are boxed, so that they do not enlarge those of single-server links.
     Cluster(RedisCluster),
 }
 
 impl RedisLink {
-    const fn new(way: Way) -> Self {
-        Self { way, counted: false }
+    const fn new(target: Target) -> Self {
+        Self { target, counted: false }
     }
 
     /// Marks it as a link of a lock, whose requests are counted.
@@ -38,127 +38,126 @@ impl RedisLink {
         Self { counted: true, ..self }
     }
 
-    /// The way for one more request.
+    /// Counts a request if this link is counted, and returns its target.
     #[inline]
-    fn request(&self) -> &Way {
+    fn request(&self) -> &Target {
         if self.counted {
             crate::requests::record();
         }
-        &self.way
+        &self.target
     }
 
-    /// Connects, authenticates and hears an answer.
+    /// Connects, authenticates and waits for a reply.
     ///
-    /// `rediss://` verifies the certificate against the roots of the system; `#insecure` at the end of the URL does not.
+    /// `rediss://` verifies the certificate against the system roots, unless the URL ends in
+    /// `#insecure`.
     ///
     /// # Errors
     ///
-    /// [`LockError::Unreachable`] when there is no connection in time or the URL is none, [`LockError::Refused`] with
-    /// the server's words when it does not let us in.
+    /// [`LockError::Unreachable`] if the URL is invalid or connecting times out, and
+    /// [`LockError::Refused`] with the server's message if it rejects the login.
     pub async fn open(address: &ServerAddress, transport: Transport) -> Result<Self, LockError> {
         if address.is_cluster() {
             let opening = Box::pin(RedisCluster::open(address, transport));
-            return Ok(Self::new(Way::Cluster(opening.await?)));
+            return Ok(Self::new(Target::Cluster(opening.await?)));
         }
-        Ok(Self::new(Way::Server(ServerLink::open(address, transport).await?)))
+        Ok(Self::new(Target::Server(ServerLink::open(address, transport).await?)))
     }
 
-    /// A link that the first operation opens.
-    ///
-    /// # Errors
-    ///
-    /// [`LockError::Unreachable`] when the URL is none.
+    /// Creates a link that connects on first use. Fails with [`LockError::Unreachable`] if the URL
+    /// is invalid.
     pub fn unopened(address: &ServerAddress, transport: Transport) -> Result<Self, LockError> {
         Ok(Self::new(if address.is_cluster() {
-            Way::Cluster(RedisCluster::unopened(address, transport)?)
+            Target::Cluster(RedisCluster::unopened(address, transport)?)
         } else {
-            Way::Server(ServerLink::unopened(address, transport)?)
+            Target::Server(ServerLink::unopened(address, transport)?)
         }))
     }
 
-    /// Why there is no connection, while the next attempt to connect is not due: for callers that have another server to
-    /// ask and would rather not wait for this one.
+    /// The last connection error, while the link is backing off before a reconnect. Callers with
+    /// other servers can use it to skip this one.
     pub fn resting(&self) -> Option<LockError> {
-        match &self.way {
-            Way::Server(link) => link.resting(),
-            Way::Cluster(_) => None,
+        match &self.target {
+            Target::Server(link) => link.resting(),
+            Target::Cluster(_) => None,
         }
     }
 
-    /// Whether there is a connection, as far as is known; those to the masters of a Cluster are made when they are needed.
+    /// Whether the link is believed to be connected. Always true for a Cluster, which connects on
+    /// demand.
     pub(crate) fn is_connected(&self) -> bool {
-        match &self.way {
-            Way::Server(link) => link.is_connected(),
-            Way::Cluster(_) => true,
+        match &self.target {
+            Target::Server(link) => link.is_connected(),
+            Target::Cluster(_) => true,
         }
     }
 
-    /// Connects, unless there is a connection.
+    /// Connects if not connected.
     pub(crate) async fn reach(&self) -> Result<(), LockError> {
-        match &self.way {
-            Way::Server(link) => link.reach().await,
-            Way::Cluster(_) => Ok(()),
+        match &self.target {
+            Target::Server(link) => link.reach().await,
+            Target::Cluster(_) => Ok(()),
         }
     }
 
     /// The name of the server, or of the Cluster, without user and password.
     pub fn server(&self) -> &str {
-        match &self.way {
-            Way::Server(link) => link.server(),
-            Way::Cluster(cluster) => cluster.name(),
+        match &self.target {
+            Target::Server(link) => link.server(),
+            Target::Cluster(cluster) => cluster.name(),
         }
     }
 
-    /// Changes whenever a connection broke or a key was found elsewhere: what two commands had in between only if it is
-    /// the same before and after.
+    /// A counter that changes when a connection breaks or a key is redirected. Two commands used
+    /// the same connection only if it did not change between them.
     pub(crate) fn generation(&self) -> u64 {
-        match &self.way {
-            Way::Server(link) => link.generation(),
-            Way::Cluster(cluster) => cluster.generation(),
+        match &self.target {
+            Target::Server(link) => link.generation(),
+            Target::Cluster(cluster) => cluster.generation(),
         }
     }
 
-    /// Whether it leads to masters that have replicas.
+    /// Whether the servers are masters with replicas.
     pub(crate) fn leads_to_master(&self) -> bool {
-        match &self.way {
-            Way::Server(link) => link.leads_to_master(),
-            Way::Cluster(_) => true,
+        match &self.target {
+            Target::Server(link) => link.leads_to_master(),
+            Target::Cluster(_) => true,
         }
     }
 
     /// Whether keys of different slots may be on different servers.
     pub(crate) const fn parts_keys(&self) -> bool {
-        matches!(self.way, Way::Cluster(_))
+        matches!(self.target, Target::Cluster(_))
     }
 
     /// Sends one command and converts its answer.
     ///
     /// # Cancellation
     ///
-    /// Dropping the future does not take back a command that was sent.
+    /// Dropping the future does not cancel a command that was already sent.
     pub async fn query<T: FromRedisValue>(&self, command: &Cmd) -> Result<T, LockError> {
         match self.request() {
-            Way::Server(link) => link.query(command).await,
-            Way::Cluster(cluster) => Box::pin(cluster.query(command)).await,
+            Target::Server(link) => link.query(command).await,
+            Target::Cluster(cluster) => Box::pin(cluster.query(command)).await,
         }
     }
 
-    /// Sends the commands of `pipeline` together and converts the answers. In a Cluster they all go where the key of the
-    /// first is.
+    /// Sends the commands of `pipeline` together and converts the replies. In a Cluster, the first
+    /// command's key selects the server.
     ///
     /// # Errors
     ///
-    /// When the server refused some commands and carried out others, that is [`LockError::Unexpected`], whose
-    /// certainty is unknown.
+    /// [`LockError::Unexpected`], an unknown outcome, if the server executed some commands and
+    /// rejected others.
     pub async fn pipeline<T: FromRedisValue>(&self, pipeline: &Pipeline) -> Result<T, LockError> {
         match self.request() {
-            Way::Server(link) => link.pipeline(pipeline).await,
-            Way::Cluster(cluster) => Box::pin(cluster.pipeline(pipeline)).await,
+            Target::Server(link) => link.pipeline(pipeline).await,
+            Target::Cluster(cluster) => Box::pin(cluster.pipeline(pipeline)).await,
         }
     }
 
-    /// Runs a script by its hash, one round trip; two when the server does not know it (any more), and then
-    /// `reloaded` is called.
+    /// Runs a script by its hash. If the server has not cached it, calls `reloaded` and sends the
+    /// source in a second round trip.
     pub async fn run<T: FromRedisValue>(
         &self,
         script: &Script,
@@ -173,7 +172,8 @@ impl RedisLink {
         Box::pin(async { self.query(&script.by_source(keys, arguments)).await }).await
     }
 
-    /// Runs a script by its hash, one round trip; `None` when the server does not know it.
+    /// Runs a script by its hash, in one round trip. Returns `None` if the server has not cached
+    /// it.
     pub async fn run_known<T: FromRedisValue>(
         &self,
         script: &Script,
@@ -181,36 +181,37 @@ impl RedisLink {
         arguments: &[&str],
     ) -> Result<Option<T>, LockError> {
         match self.request() {
-            Way::Server(link) => link.run_known(script, keys, arguments).await,
-            Way::Cluster(cluster) => Box::pin(cluster.run_known(script, keys, arguments)).await,
+            Target::Server(link) => link.run_known(script, keys, arguments).await,
+            Target::Cluster(cluster) => Box::pin(cluster.run_known(script, keys, arguments)).await,
         }
     }
 
-    /// Makes the server know `script`, or all masters that can be reached.
+    /// Loads `script` on the server, or on all reachable masters of a Cluster.
     pub async fn load(&self, script: &Script) -> Result<(), LockError> {
-        match &self.way {
-            Way::Server(link) => link.load(script).await,
-            Way::Cluster(cluster) => Box::pin(cluster.load(script)).await,
+        match &self.target {
+            Target::Server(link) => link.load(script).await,
+            Target::Cluster(cluster) => Box::pin(cluster.load(script)).await,
         }
     }
 
-    /// Does `work` at the server that has `key`: for commands that name none, or belong together.
+    /// Runs `work` on the server that owns `key`. Use it for commands that have no key or must
+    /// share a connection.
     pub(crate) async fn at<T>(
         &self,
         key: &str,
         work: impl AsyncFn(&ServerLink) -> Result<T, LockError>,
     ) -> Result<T, LockError> {
         match self.request() {
-            Way::Server(link) => work(link).await,
-            Way::Cluster(cluster) => Box::pin(cluster.at(Some(slot_of(key)), work)).await,
+            Target::Server(link) => work(link).await,
+            Target::Cluster(cluster) => Box::pin(cluster.at(Some(slot_of(key)), work)).await,
         }
     }
 
-    /// The error for an answer that the caller's protocol does not know.
+    /// The error for a reply that is not valid in the caller's protocol.
     pub fn unexpected(&self, answer: &redis::Value) -> LockError {
-        match &self.way {
-            Way::Server(link) => link.unexpected(answer),
-            Way::Cluster(cluster) => cluster.unexpected(answer),
+        match &self.target {
+            Target::Server(link) => link.unexpected(answer),
+            Target::Cluster(cluster) => cluster.unexpected(answer),
         }
     }
 }

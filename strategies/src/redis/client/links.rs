@@ -33,9 +33,9 @@ pub enum Connections {
 /// How an instance connects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct LinkOptions {
-    /// How many connections, and who uses which.
+    /// The number of connections, and how workers share them.
     pub connections: Connections,
-    /// How each of them behaves.
+    /// The settings of each connection.
     pub transport: Transport,
 }
 
@@ -51,7 +51,7 @@ pub struct Links {
 }
 
 impl Links {
-    /// Opens the connections that are not a worker's own, and makes the server know `scripts`.
+    /// Opens the shared or pooled connections, and loads `scripts` on the server.
     pub async fn open(
         address: &ServerAddress,
         options: LinkOptions,
@@ -81,7 +81,7 @@ impl Links {
         Ok(links)
     }
 
-    /// The way to the server for one more worker.
+    /// Returns the link for a new worker.
     pub async fn worker(&self) -> Result<WorkerLink, LockError> {
         if let Some(pool) = &self.pool {
             return Ok(WorkerLink::Pooled(Rc::clone(pool)));
@@ -108,17 +108,17 @@ impl Links {
     }
 }
 
-/// A worker's way to the server.
+/// A worker's access to a connection.
 #[derive(Debug, Clone)]
 pub enum WorkerLink {
     /// Always the same connection.
     Fixed(Rc<RedisLink>),
-    /// Whichever is idle.
+    /// Any idle connection of the pool.
     Pooled(Rc<Pool>),
 }
 
 impl WorkerLink {
-    /// A connection for the next round trips; `probe` hears of it if it had to be waited for.
+    /// Borrows a connection, and reports any pool wait to `probe`.
     pub async fn borrow(&self, probe: &dyn Probe) -> Borrowed<'_> {
         match self {
             Self::Fixed(link) => Borrowed { link: Rc::clone(link), pool: None },
@@ -127,7 +127,7 @@ impl WorkerLink {
     }
 }
 
-/// Connections that are lent to one worker at a time, in the order of asking.
+/// A pool that lends each connection to one worker at a time, in FIFO order.
 #[derive(Debug)]
 pub struct Pool {
     permits: Semaphore,
@@ -149,7 +149,7 @@ impl Pool {
     }
 }
 
-/// A connection on loan; goes back to its pool when dropped.
+/// A borrowed connection, which returns to its pool when dropped.
 #[derive(Debug)]
 pub struct Borrowed<'a> {
     link: Rc<RedisLink>,
@@ -166,7 +166,7 @@ impl Deref for Borrowed<'_> {
 
 impl Drop for Borrowed<'_> {
     fn drop(&mut self) {
-        // The link is back before the permit is, which is dropped after this body.
+        // Return the link first. The permit is dropped after this body.
         if let Some((pool, _)) = &self.pool {
             pool.idle.borrow_mut().push(Rc::clone(&self.link));
         }

@@ -1,10 +1,10 @@
-//! Who a connection to a Redis server says that it is.
+//! Authentication and database selection for a Redis connection.
 
 use redis::{RedisConnectionInfo, RedisResult};
 
 use crate::redis::client::connection::Connection;
 
-/// Who we say we are.
+/// Credentials and database number.
 pub(crate) struct Login {
     user: Option<String>,
     pub(crate) password: Option<String>,
@@ -12,7 +12,7 @@ pub(crate) struct Login {
 }
 
 impl Login {
-    /// As the address of a server has it.
+    /// Reads the login from a parsed address.
     pub(crate) fn of(info: &RedisConnectionInfo) -> Self {
         Self {
             user: info.username().map(str::to_owned),
@@ -21,7 +21,7 @@ impl Login {
         }
     }
 
-    /// Authenticates, selects the database, and hears one answer.
+    /// Authenticates, selects the database and sends `PING`.
     pub(crate) async fn greet(&self, connection: &Connection) -> RedisResult<()> {
         if let Some(password) = &self.password {
             let mut auth = redis::cmd("AUTH");
@@ -34,7 +34,7 @@ impl Login {
             connection.query::<()>(redis::cmd("SELECT").arg(self.database)).await?;
         }
         match connection.query(&redis::cmd("PING")).await {
-            // A user who may not ping may still lock.
+            // An ACL may deny PING and still allow the lock's commands.
             Err(error) if error.code() == Some("NOPERM") => Ok(()),
             answer => answer,
         }

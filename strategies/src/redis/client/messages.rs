@@ -1,4 +1,4 @@
-//! The way to a connection of a Redis server that hears messages and does nothing else.
+//! Dedicated pub/sub connections to a Redis server.
 
 use std::rc::Rc;
 
@@ -13,7 +13,7 @@ use crate::redis::client::link::Transport;
 use crate::redis::client::route::Route;
 use crate::strategy::ServerAddress;
 
-/// Opens connections for messages to one server.
+/// Opens pub/sub connections to one server.
 pub(crate) struct Messages {
     route: Route,
     transport: Transport,
@@ -28,11 +28,8 @@ impl std::fmt::Debug for Messages {
 }
 
 impl Messages {
-    /// Connections to `address`; none is opened yet.
-    ///
-    /// # Errors
-    ///
-    /// [`LockError::Unreachable`] when the URL is none.
+    /// Prepares connections to `address` without opening any. Fails with [`LockError::Unreachable`]
+    /// if the URL is invalid.
     pub(crate) fn new(
         address: &ServerAddress,
         transport: Transport,
@@ -45,7 +42,8 @@ impl Messages {
         Ok(Self { route, transport, speaker, probe })
     }
 
-    /// Connects: what subscribes, and what hears. Both end together.
+    /// Connects, and returns the sink for subscribing and the stream of messages. They close
+    /// together.
     pub(crate) async fn connect(&self) -> Result<(PubSubSink, PubSubStream), LockError> {
         let limit = self.transport.connect_timeout;
         let attempt = async {
@@ -64,12 +62,12 @@ impl Messages {
         self.probe.failed(Request::Subscription, error);
     }
 
-    /// The error for a subscription that failed: whatever became of it, no lock was taken by it.
+    /// The error for a failed subscription, which cannot have acquired a lock.
     pub(crate) fn failed(&self, error: &RedisError) -> LockError {
         self.speaker.explain(error, Phase::Connecting)
     }
 
-    /// The error for something that did not come in time.
+    /// The error for a timeout while waiting for `what`.
     pub(crate) fn late(&self, what: &str, limit: std::time::Duration) -> LockError {
         let reason = format!("{what} within {}", humantime::format_duration(limit));
         LockError::Unreachable { server: self.speaker.server.clone(), reason }

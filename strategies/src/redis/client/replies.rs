@@ -1,7 +1,7 @@
-//! Takes apart what a Redis server answers.
+//! Parses Redis replies.
 //!
-//! Locks hear the same few short answers again and again. These are known by their bytes; everything else is left to
-//! the parser of the client library, which knows every kind and takes its time for it.
+//! Locks mostly receive the same few short replies, which a fast path matches by their bytes. All
+//! others go to the client library's complete but slower parser.
 
 use std::io::{self, ErrorKind, Read};
 use std::pin::{Pin, pin};
@@ -11,15 +11,15 @@ use redis::{Parser, RedisResult, Value};
 use tokio::io::{AsyncRead, AsyncReadExt, ReadBuf};
 use tokio::net::TcpStream;
 
-/// Most answers are far shorter.
-const ROOM: usize = 4096;
+/// The initial buffer size. Most replies are much shorter.
+const BUFFER_SIZE: usize = 4096;
 
-/// The answers of one server, in the order in which they come.
+/// Reads the replies of one server in order.
 pub(crate) struct Answers {
-    /// What has come and was not looked at yet.
-    here: Vec<u8>,
+    /// Bytes received but not parsed yet.
+    buffered: Vec<u8>,
     parser: Parser,
-    /// The parser may have more than it has given back.
+    /// Whether the library's parser may still have buffered bytes.
     parsing: bool,
     /// Bytes that the parser has read for the current reply.
     size: usize,
@@ -27,30 +27,40 @@ pub(crate) struct Answers {
 
 impl Answers {
     pub(crate) fn new() -> Self {
-        Self { here: Vec::with_capacity(ROOM), parser: Parser::new(), parsing: false, size: 0 }
+        Self {
+            buffered: Vec::with_capacity(BUFFER_SIZE),
+            parser: Parser::new(),
+            parsing: false,
+            size: 0,
+        }
     }
 
-    /// The next answer, once it is here as a whole.
+    /// Polls for the next complete reply.
     pub(crate) fn poll_next(
         &mut self,
         stream: &mut TcpStream,
         cx: &mut Context<'_>,
     ) -> Poll<RedisResult<Value>> {
         if !self.parsing {
-            if self.here.is_empty() {
+            if self.buffered.is_empty() {
                 ready!(self.poll_read(stream, cx))?;
             }
-            if let Some((answer, length)) = short(&self.here) {
-                self.here.drain(..length);
+            if let Some((answer, length)) = parse_short(&self.buffered) {
+                self.buffered.drain(..length);
                 return Poll::Ready(Ok(answer));
             }
             self.parsing = true;
         }
-        let mut incoming =
-            Incoming { here: &mut self.here, stream, cx, dry: false, size: &mut self.size };
+        let mut incoming = Incoming {
+            buffered: &mut self.buffered,
+            stream,
+            cx,
+            would_block: false,
+            size: &mut self.size,
+        };
         match self.parser.parse_value(&mut incoming) {
-            // The rest of it is under way.
-            Err(_) if incoming.dry => Poll::Pending,
+            // The reply is incomplete.
+            Err(_) if incoming.would_block => Poll::Pending,
             answer => {
                 self.size = 0;
                 Poll::Ready(answer)
@@ -59,20 +69,21 @@ impl Answers {
     }
 
     fn poll_read(&mut self, stream: &mut TcpStream, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match ready!(pin!(stream.read_buf(&mut self.here)).poll(cx))? {
+        match ready!(pin!(stream.read_buf(&mut self.buffered)).poll(cx))? {
             0 => Poll::Ready(Err(ErrorKind::UnexpectedEof.into())),
             _ => Poll::Ready(Ok(())),
         }
     }
 
-    /// Everything that was asked is answered, so nothing is left with the parser.
+    /// Returns to the fast path. Call it only when all requests are answered, so that the parser's
+    /// buffer is empty.
     pub(crate) fn begin_anew(&mut self) {
         self.parsing = false;
     }
 }
 
-/// The first answer and its length, if it is one of those that locks get most.
-fn short(bytes: &[u8]) -> Option<(Value, usize)> {
+/// Parses the first reply if it is a common short one, and returns it with its length.
+fn parse_short(bytes: &[u8]) -> Option<(Value, usize)> {
     match bytes {
         [b'+', b'O', b'K', b'\r', b'\n', ..] => Some((Value::Okay, 5)),
         [b'$', b'-', b'1', b'\r', b'\n', ..] => Some((Value::Nil, 5)),
@@ -83,21 +94,21 @@ fn short(bytes: &[u8]) -> Option<(Value, usize)> {
     }
 }
 
-/// What comes, as the parser wants to read it.
+/// Adapts the buffer and the socket to the parser's blocking `Read`.
 struct Incoming<'a, 'b> {
-    here: &'a mut Vec<u8>,
+    buffered: &'a mut Vec<u8>,
     stream: &'a mut TcpStream,
     cx: &'a mut Context<'b>,
-    /// Everything that had come was read.
-    dry: bool,
+    /// Whether a read would have blocked.
+    would_block: bool,
     size: &'a mut usize,
 }
 
 impl Read for Incoming<'_, '_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if !self.here.is_empty() {
-            let length = Read::read(&mut &self.here[..], buffer)?;
-            self.here.drain(..length);
+        if !self.buffered.is_empty() {
+            let length = Read::read(&mut &self.buffered[..], buffer)?;
+            self.buffered.drain(..length);
             return Ok(length);
         }
         let mut buffer = ReadBuf::new(buffer);
@@ -108,7 +119,7 @@ impl Read for Incoming<'_, '_> {
                     .map(|()| buffer.filled().len())
             }
             Poll::Pending => {
-                self.dry = true;
+                self.would_block = true;
                 Err(ErrorKind::WouldBlock.into())
             }
         }
@@ -143,7 +154,7 @@ mod tests {
         ) {
             let bytes = format!("{reply}{rest}").into_bytes();
             for end in 0..=bytes.len() {
-                if let Some(parsed) = short(&bytes[..end]) {
+                if let Some(parsed) = parse_short(&bytes[..end]) {
                     let expected = redis::parse_redis_value(&bytes[..end]).unwrap();
                     proptest::prop_assert_eq!(parsed, (expected, reply.len()));
                 }
@@ -152,7 +163,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn answers_are_the_same_however_they_are_cut() {
+    async fn replies_parse_the_same_at_every_split() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut stream = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
         let (mut server, _) = listener.accept().await.unwrap();
@@ -162,7 +173,7 @@ mod tests {
             let send = async {
                 for piece in [&SENT[..cut], &SENT[cut..]] {
                     server.write_all(piece).await.unwrap();
-                    // The reader gets its turn in between, as far as that can be had.
+                    // Best effort to let the reader run between the pieces.
                     yield_now().await;
                     yield_now().await;
                 }

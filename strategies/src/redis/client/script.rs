@@ -4,10 +4,10 @@ use std::borrow::Cow;
 
 use redis::Cmd;
 
-/// Room for a command by hash with keys and arguments of common length, so that it is put together without moving.
+/// Initial capacity of a command, enough for a typical `EVALSHA` without reallocating.
 const COMMAND_BYTES: usize = 256;
 
-/// A script and its SHA-1, by which the server knows it once it is loaded.
+/// A script and its SHA-1, which identifies it in the server's script cache.
 #[derive(Debug, Clone)]
 pub struct Script {
     source: Cow<'static, str>,
@@ -22,12 +22,12 @@ impl Script {
         Self { source, hash }
     }
 
-    /// `EVALSHA`: one round trip, an error beginning `NOSCRIPT` if the server does not know it.
+    /// Builds `EVALSHA`, which fails with `NOSCRIPT` if the server has not cached the script.
     pub fn by_hash(&self, keys: &[&str], arguments: &[&str]) -> Cmd {
         command("EVALSHA", &self.hash, keys, arguments)
     }
 
-    /// `EVAL`: always works, and makes the server know the script.
+    /// Builds `EVAL`, which also adds the script to the server's cache.
     pub fn by_source(&self, keys: &[&str], arguments: &[&str]) -> Cmd {
         command("EVAL", &self.source, keys, arguments)
     }

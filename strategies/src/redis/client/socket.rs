@@ -1,8 +1,8 @@
-//! A plain connection to a Redis server without a task of its own.
+//! A plain TCP connection to a Redis server, without a background task.
 //!
-//! The client library puts commands together and takes answers apart. Its own connection has a task besides, through
-//! which every command and every answer has to pass. Here whoever waits for an answer reads the socket, and hands out
-//! what is meant for others.
+//! The client library encodes commands and parses replies, but its own connection passes each of
+//! them through a separate task. Here, any caller that awaits a reply reads the socket and delivers
+//! the replies of the others.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -24,11 +24,11 @@ use crate::redis::client::replies::Answers;
 /// A batch of this size is sent at once, so that the server works on it while the next one is prepared.
 const BATCH_BYTES: usize = 1024;
 
-/// A connection that callers on one thread may use at the same time.
-pub(crate) struct RedisSocket(RefCell<Traffic>);
+/// A connection that callers on one thread may use concurrently.
+pub(crate) struct RedisSocket(RefCell<SocketState>);
 
 impl RedisSocket {
-    /// Connects to the first host of `server`. An answer that takes longer than `patience` is a time-out.
+    /// Connects to the first host of `server`, with `patience` as the response timeout.
     pub(crate) async fn connect(
         server: &ServerAddress,
         nodelay: bool,
@@ -38,7 +38,7 @@ impl RedisSocket {
         let stream =
             TcpStream::connect((host, port.unwrap_or_else(|| server.default_port()))).await?;
         stream.set_nodelay(nodelay)?;
-        Ok(Self(RefCell::new(Traffic {
+        Ok(Self(RefCell::new(SocketState {
             stream,
             pacer: Pacer::of(server)?,
             outgoing: Vec::new(),
@@ -46,43 +46,44 @@ impl RedisSocket {
             asked: VecDeque::new(),
             shared: false,
             patience,
-            alarm: Box::pin(sleep(patience)),
+            timer: Box::pin(sleep(patience)),
             broken: None,
         })))
     }
 
-    /// Asks the server to carry out `command`, which is sent when its answer is first waited for.
+    /// Queues `command`, which is sent when the returned future is first polled.
     ///
     /// # Cancellation
     ///
-    /// Dropping the answer does not take back the command.
+    /// Dropping the future does not cancel the command.
     pub(crate) fn ask(&self, command: &Cmd) -> Answer<'_> {
-        self.0.borrow_mut().notice_others();
+        self.0.borrow_mut().detect_sharing();
         self.put(command)
     }
 
     fn put(&self, command: &Cmd) -> Answer<'_> {
-        let mut traffic = self.0.borrow_mut();
-        command.write_packed_command(&mut traffic.outgoing);
-        let question = Rc::new(Question {
-            due: Instant::now() + traffic.patience,
+        let mut state = self.0.borrow_mut();
+        command.write_packed_command(&mut state.outgoing);
+        let pending = Rc::new(PendingCommand {
+            due: Instant::now() + state.patience,
             answer: Cell::default(),
             waker: Cell::default(),
         });
-        traffic.asked.push_back(Rc::clone(&question));
+        state.asked.push_back(Rc::clone(&pending));
         Answer {
             socket: self,
-            question,
-            gathers: traffic.shared && traffic.outgoing.len() < BATCH_BYTES,
+            pending,
+            yield_first: state.shared && state.outgoing.len() < BATCH_BYTES,
         }
     }
 
-    /// Sends the commands of `pipeline` together; their answers, with those to `MULTI` and `EXEC` if it is atomic.
+    /// Sends the commands of `pipeline` together. The replies include those to `MULTI` and `EXEC`
+    /// if it is atomic.
     pub(crate) async fn ask_all(&self, pipeline: &Pipeline) -> RedisResult<Vec<Value>> {
         let frame = |name| pipeline.is_transaction().then(|| redis::cmd(name));
         let (multi, exec) = (frame("MULTI"), frame("EXEC"));
         let commands = multi.iter().chain(pipeline.cmd_iter()).chain(&exec);
-        self.0.borrow_mut().notice_others();
+        self.0.borrow_mut().detect_sharing();
         let asked: Vec<_> = commands.map(|command| self.put(command)).collect();
         let mut answers = Vec::with_capacity(asked.len());
         for answer in asked {
@@ -92,83 +93,84 @@ impl RedisSocket {
     }
 }
 
-/// The answer to one command, once it has come.
+/// A future for the reply to one command.
 pub(crate) struct Answer<'a> {
     socket: &'a RedisSocket,
-    question: Rc<Question>,
-    /// Others who share the connection are let go first, so that their commands travel in the same packet.
-    gathers: bool,
+    pending: Rc<PendingCommand>,
+    /// Whether to yield once first, so that other callers can add their commands to the same
+    /// packet.
+    yield_first: bool,
 }
 
 impl Future for Answer<'_> {
     type Output = RedisResult<Value>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        if let Some(answer) = self.question.answer.take() {
+        if let Some(answer) = self.pending.answer.take() {
             return Poll::Ready(answer);
         }
-        if mem::take(&mut self.gathers) {
+        if mem::take(&mut self.yield_first) {
             cx.waker().wake_by_ref();
             return Poll::Pending;
         }
         self.socket.0.borrow_mut().advance(cx);
-        if let Some(answer) = self.question.answer.take() {
+        if let Some(answer) = self.pending.answer.take() {
             return Poll::Ready(answer);
         }
-        self.question.waker.set(Some(cx.waker().clone()));
+        self.pending.waker.set(Some(cx.waker().clone()));
         Poll::Pending
     }
 }
 
 impl Drop for Answer<'_> {
-    /// The socket wakes only who looked at it last. That was perhaps this one, so another has to look.
+    /// The socket wakes only the task that polled it last. That may be this one, so wake another.
     fn drop(&mut self) {
-        self.question.waker.take();
-        let traffic = self.socket.0.borrow();
-        traffic.asked.iter().any(|question| question.wake());
+        self.pending.waker.take();
+        let state = self.socket.0.borrow();
+        state.asked.iter().any(|pending| pending.wake());
     }
 }
 
-/// A command in the eyes of who waits for its answer.
-struct Question {
+/// A command that awaits its reply.
+struct PendingCommand {
     due: Instant,
     answer: Cell<Option<RedisResult<Value>>>,
     waker: Cell<Option<Waker>>,
 }
 
-impl Question {
+impl PendingCommand {
     fn settle(&self, answer: RedisResult<Value>) {
         self.answer.set(Some(answer));
         self.wake();
     }
 
-    /// Wakes who waits, if anybody does.
+    /// Wakes the waiting task and returns whether there was one.
     fn wake(&self) -> bool {
         self.waker.take().map(Waker::wake).is_some()
     }
 }
 
-/// What goes over the socket.
-struct Traffic {
+/// The state of a connection.
+struct SocketState {
     stream: TcpStream,
     pacer: Option<Pacer>,
-    /// What the kernel has not taken yet.
+    /// Bytes not yet written to the socket.
     outgoing: Vec<u8>,
     answers: Answers,
-    /// What the server has not answered yet. It answers in the order in which it was asked.
-    asked: VecDeque<Rc<Question>>,
+    /// Unanswered commands, in the order in which the server replies.
+    asked: VecDeque<Rc<PendingCommand>>,
     /// Whether several callers have ever waited at the same time.
     shared: bool,
     patience: Duration,
-    /// Rings when the first of them is overdue, or earlier.
-    alarm: Pin<Box<Sleep>>,
-    /// Why nothing will come any more.
+    /// Fires no later than the deadline of the oldest pending command.
+    timer: Pin<Box<Sleep>>,
+    /// The error that broke the connection.
     broken: Option<RedisError>,
 }
 
-impl Traffic {
-    /// Notes whether somebody else waits for an answer.
-    fn notice_others(&mut self) {
+impl SocketState {
+    /// Marks the connection as shared if another caller is awaiting a reply.
+    fn detect_sharing(&mut self) {
         self.shared = self.shared || self.asked.iter().any(is_awaited);
     }
 
@@ -179,7 +181,7 @@ impl Traffic {
             None => self.send(cx).map_err(RedisError::from).and_then(|()| self.receive(cx)),
         };
         if let Err(error) = exchanged {
-            self.asked.drain(..).for_each(|question| question.settle(Err(error.clone())));
+            self.asked.drain(..).for_each(|pending| pending.settle(Err(error.clone())));
             self.broken = Some(error);
         }
         if !self.asked.is_empty() {
@@ -197,46 +199,48 @@ impl Traffic {
         Ok(())
     }
 
-    /// Hands out all answers that are here.
+    /// Delivers all replies that have arrived.
     fn receive(&mut self, cx: &mut Context<'_>) -> RedisResult<()> {
         if self.stream.poll_read_ready(cx)?.is_pending() {
             return Ok(());
         }
-        while let Some(question) = self.asked.front() {
+        while let Some(pending) = self.asked.front() {
             let Poll::Ready(answer) = self.answers.poll_next(&mut self.stream, cx) else {
                 return Ok(());
             };
-            question.settle(Ok(answer?));
+            pending.settle(Ok(answer?));
             self.asked.pop_front();
         }
         self.answers.begin_anew();
         Ok(())
     }
 
-    /// Tells who has waited too long.
+    /// Fails the commands whose deadline has passed.
     fn expire(&mut self, cx: &mut Context<'_>) {
-        while self.alarm.as_mut().poll(cx).is_ready() {
+        while self.timer.as_mut().poll(cx).is_ready() {
             let now = Instant::now();
-            let overdue = self.asked.iter().take_while(|question| question.due <= now);
-            // Who waits hears of it and connects anew. Where nobody does, the next one must not wait in vain.
-            let unheard = overdue.clone().any(|question| !is_awaited(question));
-            overdue.for_each(|question| question.settle(Err(timed_out())));
-            if unheard {
-                self.asked.drain(..).for_each(|question| question.settle(Err(timed_out())));
+            let overdue = self.asked.iter().take_while(|pending| pending.due <= now);
+            // A waiting caller sees its timeout and reconnects. If an overdue command was
+            // cancelled, fail the whole connection, so that the next caller does not have to time
+            // out as well.
+            let abandoned = overdue.clone().any(|pending| !is_awaited(pending));
+            overdue.for_each(|pending| pending.settle(Err(timed_out())));
+            if abandoned {
+                self.asked.drain(..).for_each(|pending| pending.settle(Err(timed_out())));
                 self.broken = Some(timed_out());
                 break;
             }
-            match self.asked.iter().find(|question| question.due > now) {
-                Some(next) => self.alarm.as_mut().reset(next.due),
+            match self.asked.iter().find(|pending| pending.due > now) {
+                Some(next) => self.timer.as_mut().reset(next.due),
                 None => break,
             }
         }
     }
 }
 
-/// Whether anybody still wants the answer.
-fn is_awaited(question: &Rc<Question>) -> bool {
-    Rc::strong_count(question) > 1
+/// Whether a caller still awaits the reply.
+fn is_awaited(pending: &Rc<PendingCommand>) -> bool {
+    Rc::strong_count(pending) > 1
 }
 
 fn timed_out() -> RedisError {
