@@ -1,4 +1,4 @@
-//! One call of a Redisson client: a script by its hash, loaded on first use.
+//! Runs a Redisson script by its hash, and loads it on first use.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -13,11 +13,11 @@ use crate::redis::client::link::RedisLink;
 use crate::redis::client::script::Script;
 use crate::redis::client::server_link::ServerLink;
 
-/// A connection for the next commands, and who hears of them.
+/// A borrowed connection, and the probe that its events are reported to.
 pub(crate) struct Call<'a> {
     pub(crate) link: &'a RedisLink,
     pub(crate) probe: &'a dyn Probe,
-    /// How long replicas may take, where there are any.
+    /// The timeout for replica acknowledgements.
     pub(crate) sync_timeout: Duration,
     /// Set when a release replied that the lock is still held.
     pub(crate) still_held: Cell<bool>,
@@ -37,8 +37,8 @@ impl<'a> Call<'a> {
         }
     }
 
-    /// Runs a script by its hash, one round trip; three when the server does not know it (any more): it is loaded, and
-    /// run by its hash again. Where the master has replicas it waits for them.
+    /// Runs a script by its hash in one round trip, or three if it must be loaded first. Waits for
+    /// replicas if the master has any.
     pub(crate) async fn run<T: FromRedisValue>(
         &self,
         script: &Script,

@@ -1,4 +1,5 @@
-//! The subscriptions of one client: one for each channel, however many workers wait on it.
+//! The pub/sub subscriptions of one client. All workers that wait on a channel share one
+//! subscription.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
@@ -14,26 +15,26 @@ use super::errands::Errands;
 use crate::lock::LockError;
 use crate::redis::client::messages::Messages;
 
-/// The pause between two attempts to connect again.
+/// The delay between reconnect attempts.
 const RECONNECT: Duration = Duration::from_millis(100);
 
-/// The message of a release that lets all in who wait.
-const FOR_ALL: &[u8] = b"1";
+/// The release message that wakes all waiters.
+const WAKE_ALL: &[u8] = b"1";
 
-/// What messages tell.
+/// The meaning of the messages on a channel.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Tidings {
-    /// That a lock was given back: `1` if all who wait can have it, else one of them.
+    /// A lock was released. `1` wakes all waiters, and any other message wakes one.
     Releases,
-    /// How many permits there are, for as many who wait.
+    /// The number of free permits, which wakes as many waiters.
     Permits,
 }
 
 impl Tidings {
-    /// How many of so many waiters are woken.
+    /// How many of `waiters` this message wakes.
     fn wakes(self, message: &[u8], waiters: usize) -> usize {
         match self {
-            Self::Releases if message == FOR_ALL => waiters,
+            Self::Releases if message == WAKE_ALL => waiters,
             Self::Releases => 1,
             Self::Permits => {
                 let permits = str::from_utf8(message).ok().and_then(|text| text.parse().ok());
@@ -50,29 +51,29 @@ pub(crate) struct Channels {
     leaving: mpsc::UnboundedSender<Rc<Channel>>,
 }
 
-/// A channel that somebody waits on.
+/// A channel with at least one waiter.
 #[derive(Debug)]
 struct Channel {
     name: Rc<str>,
     waiters: Cell<u32>,
-    /// One for each waiter that a message is to wake and has not woken yet.
+    /// Pending wake-ups, one permit per waiter to wake.
     permits: Semaphore,
-    /// Whether it has one of the places of the client.
-    placed: Cell<bool>,
-    /// What the server was told last; whoever tells it anything has the lock.
-    told: Mutex<Told>,
+    /// Whether it occupies one of the client's subscription slots.
+    has_slot: Cell<bool>,
+    /// The subscription state on the server. The mutex serializes `SUBSCRIBE` and `UNSUBSCRIBE`.
+    state: Mutex<State>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Told {
-    Nothing,
-    /// To subscribe, without an answer so far.
-    Perhaps,
+enum State {
+    Unsubscribed,
+    /// `SUBSCRIBE` was sent but not confirmed.
+    Pending,
     Subscribed,
 }
 
 impl Channels {
-    /// Connects and begins to hear `tidings`, on so many channels at most.
+    /// Connects and starts listening, with at most `most` subscriptions at a time.
     pub(crate) async fn open(
         messages: Messages,
         tidings: Tidings,
@@ -83,22 +84,22 @@ impl Channels {
         let hub = Rc::new(Hub {
             messages,
             tidings,
-            places: Semaphore::new(most),
+            slots: Semaphore::new(most),
             sink: watch::Sender::new(Some(sink)),
             channels: RefCell::default(),
         });
         let (leaving, left) = mpsc::unbounded_channel();
-        errands.send(hear(Rc::clone(&hub), stream));
-        errands.send(see_off(Rc::clone(&hub), left));
+        errands.send(listen(Rc::clone(&hub), stream));
+        errands.send(unsubscribe_unused(Rc::clone(&hub), left));
         Ok(Self { hub, leaving })
     }
 
-    /// Waits on `channel` beside those who do already; only the first tells the server. `None` if that took longer than
-    /// `limit`.
+    /// Joins the waiters on `channel`. Only the first sends `SUBSCRIBE`. Returns `None` after the
+    /// timeout `limit`.
     ///
     /// # Cancellation
     ///
-    /// Dropping the future ends the wait as dropping the subscription does.
+    /// Dropping the future has the same effect as dropping the subscription.
     pub(crate) async fn subscribe(
         &self,
         channel: &str,
@@ -119,7 +120,7 @@ impl Channels {
     }
 }
 
-/// One waiter's share of a channel; the last one to drop theirs ends the subscription.
+/// One waiter's handle to a channel. Dropping the last one unsubscribes.
 #[derive(Debug)]
 pub(crate) struct Subscription {
     channel: Rc<Channel>,
@@ -127,7 +128,7 @@ pub(crate) struct Subscription {
 }
 
 impl Subscription {
-    /// Sleeps until a message wakes this waiter, or for so long; whether it was a message.
+    /// Waits up to `patience` for a message, and returns whether one arrived.
     pub(crate) async fn message(&self, patience: Duration) -> bool {
         if patience.is_zero() {
             // A timer would sleep until its next tick.
@@ -148,7 +149,7 @@ impl Drop for Subscription {
         let left = self.channel.waiters.get() - 1;
         self.channel.waiters.set(left);
         if left == 0 {
-            // It fails only when the client itself is gone, and its connection with it.
+            // Fails only if the client is gone, which also closes its connection.
             let _ = self.leaving.send(Rc::clone(&self.channel));
         }
     }
@@ -158,8 +159,8 @@ impl Drop for Subscription {
 struct Hub {
     messages: Messages,
     tidings: Tidings,
-    /// One for each channel that can still be subscribed to.
-    places: Semaphore,
+    /// One permit per free subscription slot.
+    slots: Semaphore,
     /// None while there is no connection.
     sink: watch::Sender<Option<PubSubSink>>,
     channels: RefCell<HashMap<Rc<str>, Rc<Channel>>>,
@@ -174,70 +175,70 @@ impl Hub {
             name: name.into(),
             waiters: Cell::new(0),
             permits: Semaphore::new(0),
-            placed: Cell::new(false),
-            told: Mutex::new(Told::Nothing),
+            has_slot: Cell::new(false),
+            state: Mutex::new(State::Unsubscribed),
         });
         self.channels.borrow_mut().insert(Rc::clone(&channel.name), Rc::clone(&channel));
         channel
     }
 
-    /// The connection, once there is one.
+    /// Waits for a connection and returns its sink.
     async fn sink(&self) -> PubSubSink {
         let mut sinks = self.sink.subscribe();
         let sink = sinks.wait_for(Option::is_some).await.expect("the sender is ours");
         sink.clone().expect("it was waited for")
     }
 
-    /// Gives the channel one of the places, once there is one, unless it has one.
-    async fn place(&self, channel: &Channel) {
-        if !channel.placed.get() {
-            self.places.acquire().await.expect("the semaphore is never closed").forget();
-            if channel.placed.replace(true) {
-                self.places.add_permits(1);
+    /// Waits for a subscription slot, unless the channel already has one.
+    async fn reserve_slot(&self, channel: &Channel) {
+        if !channel.has_slot.get() {
+            self.slots.acquire().await.expect("the semaphore is never closed").forget();
+            if channel.has_slot.replace(true) {
+                self.slots.add_permits(1);
             }
         }
     }
 
     async fn join(&self, channel: &Channel) -> Result<(), LockError> {
-        self.place(channel).await;
-        let mut told = channel.told.lock().await;
-        if *told == Told::Subscribed {
+        self.reserve_slot(channel).await;
+        let mut state = channel.state.lock().await;
+        if *state == State::Subscribed {
             return Ok(());
         }
         let mut sink = self.sink().await;
-        *told = Told::Perhaps;
+        *state = State::Pending;
         crate::requests::record();
         sink.subscribe(&*channel.name).await.map_err(|error| self.messages.failed(&error))?;
-        *told = Told::Subscribed;
+        *state = State::Subscribed;
         Ok(())
     }
 
-    /// Ends the subscription, unless somebody waits on the channel again.
+    /// Unsubscribes, unless the channel has a new waiter.
     async fn leave(&self, channel: &Channel) {
-        let mut told = channel.told.lock().await;
+        let mut state = channel.state.lock().await;
         if channel.waiters.get() > 0 {
             return;
         }
-        if *told != Told::Nothing
+        if *state != State::Unsubscribed
             && let Some(mut sink) = self.sink.borrow().clone()
         {
-            // Where it fails the connection is gone, and all its subscriptions with it.
+            // A failure means that the connection is closed, which ends all its subscriptions.
             crate::requests::record();
             if let Err(error) = sink.unsubscribe(&*channel.name).await {
                 self.messages.report(&self.messages.failed(&error));
             }
         }
-        *told = Told::Nothing;
+        *state = State::Unsubscribed;
         channel.permits.forget_permits(channel.permits.available_permits());
         if channel.waiters.get() == 0 {
             self.channels.borrow_mut().remove(&channel.name);
-            if channel.placed.replace(false) {
-                self.places.add_permits(1);
+            if channel.has_slot.replace(false) {
+                self.slots.add_permits(1);
             }
         }
     }
 
-    fn tell(&self, message: &redis::Msg) {
+    fn dispatch(&self, message: &redis::Msg) {
         let channels = self.channels.borrow();
         if let Some(channel) = channels.get(message.get_channel_name()) {
             let waiters = channel.waiters.get() as usize;
@@ -245,7 +246,8 @@ impl Hub {
         }
     }
 
-    /// Connects again and subscribes to what is waited on. Messages sent meanwhile are lost: so are they to the original.
+    /// Reconnects and resubscribes to channels with waiters. As upstream, messages sent in between
+    /// are lost.
     async fn reconnect(&self) -> PubSubStream {
         self.sink.send_replace(None);
         let (sink, stream) = loop {
@@ -260,10 +262,11 @@ impl Hub {
         self.sink.send_replace(Some(sink));
         let channels: Vec<_> = self.channels.borrow().values().cloned().collect();
         for channel in channels {
-            *channel.told.lock().await = Told::Nothing;
-            // One without a place joins when it has got one: nobody is heard before this ends.
-            if channel.waiters.get() > 0 && channel.placed.get() {
-                // Where it fails the new connection has ended as well, which its stream will tell.
+            *channel.state.lock().await = State::Unsubscribed;
+            // Skip channels without a slot, which subscribe when they get one. Waiting here would
+            // block all messages.
+            if channel.waiters.get() > 0 && channel.has_slot.get() {
+                // A failure means that the new connection closed too, which its stream will report.
                 if let Err(error) = self.join(&channel).await {
                     self.messages.report(&error);
                 }
@@ -273,23 +276,23 @@ impl Hub {
     }
 }
 
-/// Hears messages for as long as the client lives.
-async fn hear(hub: Rc<Hub>, mut stream: PubSubStream) {
+/// Dispatches messages for the lifetime of the client.
+async fn listen(hub: Rc<Hub>, mut stream: PubSubStream) {
     loop {
         while let Some(message) = stream.next().await {
-            hub.tell(&message);
+            hub.dispatch(&message);
         }
         stream = hub.reconnect().await;
     }
 }
 
-/// Ends subscriptions that nobody waits on any more, while their waiters go on.
-async fn see_off(hub: Rc<Hub>, mut left: mpsc::UnboundedReceiver<Rc<Channel>>) {
-    let mut under_way = JoinSet::new();
+/// Unsubscribes from unused channels in the background, so that their last waiter is not delayed.
+async fn unsubscribe_unused(hub: Rc<Hub>, mut left: mpsc::UnboundedReceiver<Rc<Channel>>) {
+    let mut tasks = JoinSet::new();
     while let Some(channel) = left.recv().await {
-        while under_way.try_join_next().is_some() {}
+        while tasks.try_join_next().is_some() {}
         let hub = Rc::clone(&hub);
-        under_way.spawn_local(async move { hub.leave(&channel).await });
+        tasks.spawn_local(async move { hub.leave(&channel).await });
     }
-    while under_way.join_next().await.is_some() {}
+    while tasks.join_next().await.is_some() {}
 }

@@ -1,4 +1,4 @@
-//! One Redisson client and its callers: trying, waiting for a message, giving back.
+//! A Redisson client and its workers: acquire, wait for notifications, and release.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -33,7 +33,7 @@ pub(crate) struct RedissonInstance<W> {
 }
 
 impl<W: Wire> RedissonInstance<W> {
-    /// Connects: for commands, and for messages.
+    /// Opens the command and pub/sub connections.
     pub(crate) async fn open(
         address: &ServerAddress,
         wire: W,
@@ -65,7 +65,7 @@ impl<W: Wire> RedissonInstance<W> {
 }
 
 impl<W: Wire> RedissonInstance<W> {
-    /// A caller of its own.
+    /// Creates the lock client of one worker.
     pub(crate) async fn caller(&self, worker: u32) -> Result<RedissonClient<W>, LockError> {
         Ok(RedissonClient {
             owner: format!("{}:{worker}", self.core.id).into(),
@@ -88,7 +88,7 @@ impl<W: Wire> LockInstance for RedissonInstance<W> {
     }
 }
 
-/// One caller, which is a thread to the original.
+/// One worker, which corresponds to a thread upstream.
 pub(crate) struct RedissonClient<W> {
     owner: Rc<str>,
     link: WorkerLink,
@@ -97,14 +97,14 @@ pub(crate) struct RedissonClient<W> {
     still_held: Cell<bool>,
 }
 
-/// What one try came to.
+/// The result of one attempt.
 enum Tried {
     Granted(Lease),
     Taken { for_now: Option<Duration> },
 }
 
 impl<W: Wire> RedissonClient<W> {
-    /// The lease that a grant of `request` would bring.
+    /// The lease that `request` would get if it succeeded.
     pub(crate) fn claim(&self, request: &AcquireRequest) -> Lease {
         let (key, owner) = (Rc::clone(&request.key), Rc::clone(&self.owner));
         match request.lease {
@@ -113,7 +113,7 @@ impl<W: Wire> RedissonClient<W> {
         }
     }
 
-    /// This caller's part in a lease that he has together with others of his kind.
+    /// This client's part of a lease that spans several servers.
     pub(crate) fn part_of(&self, lease: &Lease) -> Lease {
         let (key, owner) = (Rc::clone(&lease.key), Rc::clone(&self.owner));
         let mut part = Lease::endless(key, owner, lease.request_sent);
@@ -133,7 +133,8 @@ impl<W: Wire> RedissonClient<W> {
 
     /// Releases one hold and stops renewing it.
     pub(crate) async fn unlock(&self, lease: &Lease) -> Result<Release, LockError> {
-        let _parting = Parting { watchdogs: [&self.core.watchdog, &self.core.readers], lease };
+        let _stop_renewal =
+            StopRenewal { watchdogs: [&self.core.watchdog, &self.core.readers], lease };
         self.give_back(lease, self.core.options.retry_attempts).await
     }
 
@@ -146,7 +147,8 @@ impl<W: Wire> RedissonClient<W> {
         &*self.core.probe
     }
 
-    /// One try, and the next after each that no replica confirmed; those are taken back.
+    /// Makes one attempt. If no replica acknowledges it, rolls it back and retries up to
+    /// `retry-attempts` times.
     async fn attempt(&self, ask: &Ask) -> Result<Tried, LockError> {
         let mut left = self.core.options.retry_attempts;
         loop {
@@ -155,7 +157,8 @@ impl<W: Wire> RedissonClient<W> {
                 return tried;
             }
             let (key, owner) = (Rc::clone(&ask.key), Rc::clone(&ask.owner));
-            // It fails for the same reason, and has done its work on the master.
+            // The rollback is likely to go unacknowledged too, but it still takes effect on the
+            // master.
             let undone = self.give_back(&Lease::new(key, owner, Moment::now(), ask.ttl), 0).await;
             Request::Cleanup.report(self.probe(), &undone);
             if left == 0 {
@@ -167,7 +170,7 @@ impl<W: Wire> RedissonClient<W> {
         }
     }
 
-    /// One try; a grant of a renewed lease is entered with the watchdog.
+    /// Runs the acquire script once, and registers a renewed lease with the watchdog.
     async fn once(&self, ask: &Ask) -> Result<Tried, LockError> {
         let taking = self.core.send(&self.link, async |call| {
             Ok((Moment::now(), self.core.wire.take(call, ask).await?))
@@ -190,7 +193,7 @@ impl<W: Wire> RedissonClient<W> {
         Ok(Tried::Granted(lease))
     }
 
-    /// Waits as the lock has it until `give_up`.
+    /// Waits for the lock until the deadline `give_up`, by notification or by polling.
     async fn wait(&self, ask: &Ask, give_up: Moment) -> Result<Acquisition, LockError> {
         if W::QUEUED {
             // The reply does not include the position.
@@ -198,12 +201,12 @@ impl<W: Wire> RedissonClient<W> {
         }
         let answer = match self.core.wire.waiting(&ask.key, &ask.owner) {
             Waiting::Message(channel) => self.wait_for_message(ask, &channel, give_up).await?,
-            Waiting::Pauses => self.wait_in_pauses(ask, give_up).await?,
+            Waiting::Pauses => self.wait_with_backoff(ask, give_up).await?,
         };
         Ok(answer.map_or(Acquisition::Denied, Acquisition::Granted))
     }
 
-    /// Tries after each message, and when the lease that was seen has ended.
+    /// Retries after each message, and when the observed TTL has elapsed.
     async fn wait_for_message(
         &self,
         ask: &Ask,
@@ -232,8 +235,12 @@ impl<W: Wire> RedissonClient<W> {
         Ok(None)
     }
 
-    /// Tries after pauses that grow; the last one may end after `give_up`.
-    async fn wait_in_pauses(&self, ask: &Ask, give_up: Moment) -> Result<Option<Lease>, LockError> {
+    /// Retries with exponential backoff. The last delay may end after `give_up`.
+    async fn wait_with_backoff(
+        &self,
+        ask: &Ask,
+        give_up: Moment,
+    ) -> Result<Option<Lease>, LockError> {
         let mut spin = Spin::default();
         while !left(give_up).is_zero() {
             tokio::time::sleep(spin.pause()).await;
@@ -244,7 +251,7 @@ impl<W: Wire> RedissonClient<W> {
         Ok(None)
     }
 
-    /// `None` if patience ends first.
+    /// Subscribes to `channel`. Returns `None` if the acquire times out first.
     async fn subscribe(
         &self,
         channel: &str,
@@ -257,12 +264,13 @@ impl<W: Wire> RedissonClient<W> {
         }
     }
 
-    /// Says that this caller waits no longer.
+    /// Tells the server that this worker has stopped waiting.
     async fn leave(&self, ask: &Ask) -> Result<(), LockError> {
         self.core.send(&self.link, async |call| self.core.wire.give_up(call, ask).await).await
     }
 
-    /// Gives one hold back; so many times more if no replica confirms it, which the latch makes harmless.
+    /// Releases one hold, with up to `again` retries if no replica acknowledges it. The latch makes
+    /// the retries idempotent.
     async fn give_back(&self, lease: &Lease, mut again: u32) -> Result<Release, LockError> {
         let latch = names::latch(&lease.key, rand::random());
         let renewed = lease.valid_until == Moment::NEVER;
@@ -289,17 +297,17 @@ impl<W: Wire> RedissonClient<W> {
             tokio::time::sleep(self.core.options.retry_pause()).await;
         };
         if W::LATCHED && released.is_ok() {
-            self.forget(latch);
+            self.delete_latch(latch);
         }
         released
     }
 
-    /// Takes the latch of a release away, without anybody waiting for it.
-    fn forget(&self, latch: String) {
+    /// Deletes the latch of a release in the background.
+    fn delete_latch(&self, latch: String) {
         let (link, probe) = (self.link.clone(), Rc::clone(&self.core.probe));
         self.core.errands.send(async move {
             let link = link.borrow(&*probe).await;
-            // Where it fails the latch ends by itself.
+            // If this fails, the latch expires by itself.
             let deleted = link.query::<redis::Value>(redis::cmd("DEL").arg(latch)).await;
             Request::Cleanup.report(&*probe, &deleted);
         });
@@ -332,7 +340,8 @@ impl<W: Wire> LockClient for RedissonClient<W> {
             Err(error) => Err(error),
         };
         if answer.is_err() {
-            // Whoever stays in the queue of a fair lock keeps those behind out until his time is up, as he does if this fails.
+            // Leave the queue of a fair lock. A stale entry blocks later waiters until its
+            // deadline, which also happens if this fails.
             Request::Cleanup.report(self.probe(), &self.leave(&ask).await);
         }
         answer
@@ -351,14 +360,13 @@ impl<W: Wire> LockClient for RedissonClient<W> {
     }
 }
 
-/// A lease on its way back. Its renewal ends with this: when the answer is here, whatever it is, or nobody waits for it any
-/// more.
-struct Parting<'a> {
+/// Stops renewing a lease when dropped, that is, when its release succeeds, fails or is cancelled.
+struct StopRenewal<'a> {
     watchdogs: [&'a Watchdog; 2],
     lease: &'a Lease,
 }
 
-impl Drop for Parting<'_> {
+impl Drop for StopRenewal<'_> {
     fn drop(&mut self) {
         for watchdog in self.watchdogs {
             watchdog.strike(&self.lease.key, &self.lease.owner);
@@ -366,7 +374,7 @@ impl Drop for Parting<'_> {
     }
 }
 
-/// What is left until `give_up`.
+/// The time left until `give_up`.
 fn left(give_up: Moment) -> Duration {
     give_up.since(Moment::now())
 }

@@ -1,4 +1,4 @@
-//! What all locks have in common that are a hash of owner and count: asking, and giving back.
+//! Shared acquire and release code of the locks that are stored as a hash of owner to hold count.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -10,36 +10,37 @@ use crate::lock::{Lease, LockError, Mode, Modes, Release};
 use crate::redis::client::script::Script;
 use crate::redis::line::millis;
 
-/// What one try wants.
+/// The parameters of one acquire attempt.
 pub(crate) struct Ask {
     pub(crate) key: Rc<str>,
     pub(crate) owner: Rc<str>,
     pub(crate) mode: Mode,
     pub(crate) ttl: Duration,
-    /// How long the caller is ready to wait.
+    /// The acquire timeout.
     pub(crate) patience: Duration,
     /// Whether the watchdog is to renew it.
     pub(crate) renewed: bool,
 }
 
 impl Ask {
-    /// The length of the lease as the server is told it.
+    /// The lease in milliseconds, as a script argument.
     pub(crate) fn milliseconds(&self) -> String {
         millis(self.ttl).to_string()
     }
 
-    /// Whether it is `tryLock()` without any argument: one try for a renewed lease.
+    /// Whether this is upstream's `tryLock()` without arguments: a single attempt with a renewed
+    /// lease.
     pub(crate) fn is_plain_try(&self) -> bool {
         self.renewed && self.patience.is_zero()
     }
 }
 
-/// The answer to one try.
+/// The result of one attempt.
 #[derive(Debug)]
 pub(crate) enum Answer {
-    /// Ours, with this fencing token if the lock has any.
+    /// Acquired, with a fencing token if the lock issues them.
     Granted { token: Option<u64> },
-    /// Somebody else's, for so long unless it is given back or renewed; `None` if for ever.
+    /// Held by another client, with its remaining TTL, or `None` if it never expires.
     Taken { for_now: Option<Duration> },
 }
 
@@ -47,61 +48,62 @@ pub(crate) enum Answer {
 pub(crate) enum Waiting {
     /// For a message on this channel.
     Message(String),
-    /// For pauses that grow, with a look at the lock after each.
+    /// By polling with exponential backoff.
     Pauses,
 }
 
-/// What one release brings along.
+/// The parameters of one release.
 pub(crate) struct GiveBack<'a> {
     pub(crate) lease: &'a Lease,
-    /// The length that the lease gets anew where an outer hold remains.
+    /// The new TTL of the lock if an outer hold remains.
     pub(crate) ttl: Duration,
-    /// The key under which the server keeps its answer for a while.
+    /// The key under which the server temporarily stores the result, so that retries are
+    /// idempotent.
     pub(crate) latch: &'a str,
     pub(crate) latch_ttl: Duration,
 }
 
 impl GiveBack<'_> {
-    /// The length of the lease as the server is told it.
+    /// The lease in milliseconds, as a script argument.
     pub(crate) fn milliseconds(&self) -> String {
         millis(self.ttl).to_string()
     }
 
-    /// The time to live of the latch as the server is told it.
+    /// The TTL of the latch in milliseconds, as a script argument.
     pub(crate) fn latch_milliseconds(&self) -> String {
         millis(self.latch_ttl).to_string()
     }
 }
 
-/// What ends a grant that nobody gives back.
+/// How a lock expires if it is not released.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Ending {
-    /// Its lease, which the watchdog renews if that was asked for.
+    /// With its lease, which the watchdog renews on request.
     Watched,
-    /// Its lease, which nobody renews.
+    /// With its lease, which cannot be renewed.
     Lease,
-    /// Nothing.
+    /// It does not expire.
     Never,
 }
 
 /// The commands of one lock.
 pub(crate) trait Wire: Clone + 'static {
-    /// What ends a grant that nobody gives back.
+    /// How the lock expires if it is not released.
     const ENDING: Ending = Ending::Watched;
 
-    /// Whether a release leaves its answer under a latch, which is then taken away.
+    /// Whether a release stores its result in a latch key, which the client then deletes.
     const LATCHED: bool = true;
 
     /// Whether a rejected attempt puts the caller in a queue.
     const QUEUED: bool = false;
 
-    /// What the messages on its channels tell.
+    /// The meaning of the messages on its channels.
     const TIDINGS: Tidings = Tidings::Releases;
 
-    /// The modes in which it can be had.
+    /// The supported modes.
     const MODES: Modes = Modes::EXCLUSIVE;
 
-    /// The mark on the server of a grant in this mode to `worker`, the name of a caller.
+    /// The owner value stored on the server when `worker` acquires the lock in this mode.
     fn owner(&self, worker: &Rc<str>, _mode: Mode) -> Rc<str> {
         Rc::clone(worker)
     }
@@ -111,40 +113,41 @@ pub(crate) trait Wire: Clone + 'static {
 
     /// The longest time that a waiter may sleep although the lock is free; `None` if there is no bound.
     fn wake_bound(&self, lease: Duration) -> Option<Duration> {
-        // Who misses the message sleeps until the lease that he saw would have ended.
+        // A waiter that misses the message sleeps until the TTL that it observed has elapsed.
         Some(lease)
     }
 
-    /// The names of what a grant of `key` may leave on the server.
+    /// The keys that acquiring `key` may create on the server.
     fn objects(&self, key: &str) -> Vec<String> {
         vec![key.to_owned()]
     }
 
-    /// Of these, what stays by design.
+    /// Those `objects` that remain after a release by design.
     fn keeps(&self, _key: &str) -> Vec<String> {
         Vec::new()
     }
 
-    /// What it sets beside these and what ends by itself: patterns, as `key` may be one.
+    /// Patterns of the temporary keys that expire by themselves. `key` may itself be a pattern.
     fn passing(&self, key: &str) -> Vec<String> {
         vec![names::latches(key)]
     }
 
-    /// One try.
+    /// Makes one acquire attempt.
     async fn take(&self, call: &Call<'_>, ask: &Ask) -> Result<Answer, LockError>;
 
-    /// Stops waiting for what was asked in vain.
+    /// Cleans up after an acquire that timed out or failed.
     async fn give_up(&self, _call: &Call<'_>, _ask: &Ask) -> Result<(), LockError> {
         Ok(())
     }
 
-    /// Gives one hold back.
+    /// Releases one hold.
     async fn give_back(&self, call: &Call<'_>, ask: &GiveBack<'_>) -> Result<Release, LockError>;
 }
 
-/// Gives one hold back and tells one waiter of each client: what the latch says if this was asked before, nil if not
-/// ours, 0 if a hold remains, 1 if none.
-const GIVE_BACK: &str = "local before = redis.call('GET', KEYS[3]) \
+/// Releases one hold, and on the last one notifies a waiter of each client. Returns 0 if holds
+/// remain, 1 if none do, and nil if the caller is not the holder. A repeated request returns the
+/// result stored in the latch.
+const RELEASE: &str = "local before = redis.call('GET', KEYS[3]) \
      if before ~= false then return tonumber(before) end \
      if redis.call('HEXISTS', KEYS[1], ARGV[3]) == 0 then return nil end \
      if redis.call('HINCRBY', KEYS[1], ARGV[3], -1) > 0 then \
@@ -156,22 +159,22 @@ const GIVE_BACK: &str = "local before = redis.call('GET', KEYS[3]) \
      redis.call('SET', KEYS[3], 1, 'PX', ARGV[5]) \
      return 1";
 
-/// What a release says.
+/// The message that a release publishes.
 pub(crate) const UNLOCKED: &str = "0";
 
-/// The command that says it.
+/// The command that publishes it.
 pub(crate) const PUBLISH: &str = "PUBLISH";
 
-/// The release that tells it on the channel of the lock.
+/// A release script that publishes a notification on the lock's channel.
 #[derive(Clone)]
 pub(crate) struct ToldRelease(Script);
 
 impl ToldRelease {
     pub(crate) fn new() -> Self {
-        Self(Script::new(GIVE_BACK))
+        Self(Script::new(RELEASE))
     }
 
-    /// Sends it.
+    /// Runs the release script.
     pub(crate) async fn send(
         &self,
         call: &Call<'_>,
@@ -185,7 +188,7 @@ impl ToldRelease {
     }
 }
 
-/// The commands of these scripts, of the messages, and of what surrounds them.
+/// All commands that these locks send, including those in scripts and for pub/sub.
 pub(crate) const COMMANDS: [&str; 13] = [
     "EVALSHA",
     "SCRIPT|LOAD",
@@ -202,7 +205,7 @@ pub(crate) const COMMANDS: [&str; 13] = [
     "UNSUBSCRIBE",
 ];
 
-/// A lock is somebody else's for so many milliseconds; below 0 for as long as may be.
+/// Parses the reply for a held lock: its TTL in milliseconds, negative if it does not expire.
 pub(crate) fn taken(call: &Call<'_>, answer: &redis::Value) -> Result<Answer, LockError> {
     match answer {
         redis::Value::Int(ttl) => Ok(taken_for(*ttl)),
@@ -210,12 +213,12 @@ pub(crate) fn taken(call: &Call<'_>, answer: &redis::Value) -> Result<Answer, Lo
     }
 }
 
-/// The same for a number.
+/// Like `taken`, for a TTL that is already parsed.
 pub(crate) fn taken_for(milliseconds: i64) -> Answer {
     Answer::Taken { for_now: u64::try_from(milliseconds).ok().map(Duration::from_millis) }
 }
 
-/// What the answer to a release means: nil for not ours, 0 for an inner hold, 1 for the last.
+/// Parses the reply to a release: nil if not held, 0 for a nested hold, and 1 for the last.
 pub(crate) fn given_back(call: &Call<'_>, answer: &redis::Value) -> Result<Release, LockError> {
     match answer {
         redis::Value::Nil => Ok(Release::NotHeld),

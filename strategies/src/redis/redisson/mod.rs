@@ -1,6 +1,7 @@
-//! What one Redisson client is made of, for all objects of that family.
+//! The parts of a Redisson client that all its locks and semaphores share.
 //!
-//! An instance is one client: it has one UUID, its connections, one connection for messages, and one watchdog.
+//! An instance is one client, with one UUID, its command connections, one pub/sub connection and
+//! one watchdog.
 
 pub(crate) mod call;
 pub(crate) mod channels;

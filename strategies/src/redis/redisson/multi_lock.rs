@@ -1,4 +1,4 @@
-//! One lock made of the locks of several clients, each on a server of its own, taken one after the other.
+//! A lock made of Redisson locks on several independent servers, acquired in sequence.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -24,7 +24,7 @@ use crate::redis::line::millis;
 use crate::redis::redlock::quorum::{Answer, undecided};
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Role, Strategy};
 
-/// How many of the locks it takes.
+/// How many of the nodes must be locked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Needed {
     /// Every one.
@@ -34,7 +34,7 @@ pub(crate) enum Needed {
 }
 
 impl Needed {
-    /// How many of so many may be missing.
+    /// How many of `locks` nodes may fail.
     const fn spare(self, locks: usize) -> usize {
         match self {
             Self::All => 0,
@@ -42,7 +42,7 @@ impl Needed {
         }
     }
 
-    /// How long one of so many may be waited for, where the caller has this much patience.
+    /// The acquire timeout for each of `locks` nodes, given the total timeout `whole`.
     fn patience(self, whole: Duration, locks: usize) -> Duration {
         match self {
             Self::All => whole,
@@ -55,7 +55,7 @@ impl Needed {
     }
 }
 
-/// The entry of such a lock.
+/// The catalogue entry of a multi-lock.
 pub(crate) const fn entry(
     name: &'static str,
     summary: &'static str,
@@ -67,7 +67,7 @@ pub(crate) const fn entry(
         summary,
         page,
         role: Role::Lock,
-        // Who waits for one of the locks hears nothing of the others.
+        // A waiter on one node gets no notifications from the others.
         claims: Claims { wake_up: false, ..CLAIMS },
         renews: true,
         needs: &[BackendKind::RedisQuorum],
@@ -79,7 +79,7 @@ pub(crate) const fn entry(
     }
 }
 
-/// Such a lock with the options in `block`.
+/// Builds a multi-lock with the options in `block`.
 pub(crate) fn build(needed: Needed, block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     let options: RedissonOptions = options::read(block)?;
     options.validate()?;
@@ -167,39 +167,39 @@ impl LockInstance for MultiLockInstance {
     }
 }
 
-/// Gives each of these keys a new time to live: 1 if one of them was there.
+/// Resets the TTL of each key. Returns 1 if any of them exists.
 const EXPIRE: &str = "local there = 0 \
      for _, key in ipairs(KEYS) do \
      if redis.call('PEXPIRE', key, ARGV[1]) == 1 then there = 1 end end \
      return there";
 
-/// Under which condition, as `PEXPIRE` knows some: none.
+/// The condition argument for `PEXPIRE`. Empty means unconditional.
 const ALWAYS: &str = "";
 
 struct MultiLockClient {
     needed: Needed,
-    /// In the order in which they are asked, which is the same for all callers.
+    /// In locking order, which is the same for all workers.
     nodes: Vec<RedissonClient<PlainLock>>,
     expire: Script,
 }
 
-/// What came of asking one lock after the other.
+/// The result of one pass over the nodes.
 enum Round {
-    /// Enough are held: the leases of these, by their places.
+    /// Enough nodes are locked. Holds the index and lease of each.
     Won(Vec<(usize, Lease)>),
-    /// Too many could not be had, and nothing is held any more.
+    /// Too many nodes failed, and the others were released.
     Lost(Refusals),
 }
 
-/// Those who did not give their lock.
+/// The nodes that could not be locked in one round.
 #[derive(Default)]
 struct Refusals {
     count: usize,
-    /// Whether one of them said that it is somebody else's.
+    /// Whether any was held by another client.
     denied: bool,
-    /// What was wrong with the first of those that could not be asked.
+    /// The first error.
     error: Option<LockError>,
-    /// Whether one of them may have given it, and could not be told to take it back.
+    /// Whether any may still be locked, because both its acquire and its rollback failed.
     doubt: bool,
 }
 
@@ -209,15 +209,15 @@ impl LockClient for MultiLockClient {
         PlainLock::MODES.admit(request.mode)?;
         let (give_up, mut doubt) = (Moment::now() + request.patience, None);
         loop {
-            let in_vain = match self.round(request, give_up).await {
+            let failure = match self.round(request, give_up).await {
                 Round::Won(held) => return self.won(request, held).await.map(Acquisition::Granted),
                 Round::Lost(refusals) => refusals.answer(self.nodes.len()),
             };
             if left(give_up).is_zero() {
-                return doubt.map_or(in_vain, Err);
+                return doubt.map_or(failure, Err);
             }
-            // What one round may have left behind is not undone by a later one.
-            doubt = doubt.or(in_vain.err().filter(|error| error.certainty() == Certainty::Unknown));
+            // A later round does not undo what an earlier one may have left locked.
+            doubt = doubt.or(failure.err().filter(|error| error.certainty() == Certainty::Unknown));
         }
     }
 
@@ -228,7 +228,7 @@ impl LockClient for MultiLockClient {
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
         let mut answers: Vec<Answer> = Vec::new();
         for node in &self.nodes {
-            // Also where it is not believed to be held: the answer to a grant may have been lost.
+            // Release on every node, because the reply to a successful acquire may have been lost.
             let part = node.part_of(&lease);
             let released = node.unlock(&part).await;
             Request::Node.report(node.probe(), &released);
@@ -251,7 +251,7 @@ impl LockClient for MultiLockClient {
 }
 
 impl MultiLockClient {
-    /// Asks one lock after the other until enough are held, or too many cannot be had.
+    /// Locks the nodes in order, until enough are held or too many have failed.
     async fn round(&mut self, request: &AcquireRequest, give_up: Moment) -> Round {
         let count = self.nodes.len();
         let (spare, longest) =
@@ -260,11 +260,11 @@ impl MultiLockClient {
         for (place, node) in self.nodes.iter_mut().enumerate() {
             let patience = longest.min(left(give_up));
             let wanted =
-                AcquireRequest { patience, lease: while_asking(request), ..request.clone() };
+                AcquireRequest { patience, lease: provisional_lease(request), ..request.clone() };
             match node.acquire(&wanted).await {
                 Ok(Acquisition::Granted(lease)) => held.push((place, lease)),
                 refusal => {
-                    refusals.note(node, &wanted, refusal).await;
+                    refusals.record(node, &wanted, refusal).await;
                     if count - held.len() == spare {
                         return Round::Won(held);
                     }
@@ -272,14 +272,15 @@ impl MultiLockClient {
             }
             let late = !request.patience.is_zero() && left(give_up).is_zero();
             if late || refusals.count > spare {
-                self.give_back(held).await;
+                self.release_all(held).await;
                 return Round::Lost(refusals);
             }
         }
         Round::Won(held)
     }
 
-    /// The lease for what is held. While the locks were asked for they had another, which now gets its real length.
+    /// Builds the combined lease. A fixed lease replaces the provisional TTL that the nodes were
+    /// locked with.
     async fn won(
         &mut self,
         request: &AcquireRequest,
@@ -297,16 +298,16 @@ impl MultiLockClient {
             let told =
                 self.nodes[*place].run(&self.expire, &[&key], &[&milliseconds, ALWAYS]).await;
             if let Err(error) = told {
-                self.give_back(held).await;
+                self.release_all(held).await;
                 return Err(error);
             }
         }
         Ok(Lease::new(key, owner, sent, ttl))
     }
 
-    async fn give_back(&mut self, held: Vec<(usize, Lease)>) {
+    async fn release_all(&mut self, held: Vec<(usize, Lease)>) {
         for (place, lease) in held {
-            // Where it fails the lock ends with its lease.
+            // If this fails, the lock expires with its lease.
             let node = &self.nodes[place];
             Request::Cleanup.report(node.probe(), &node.unlock(&lease).await);
         }
@@ -314,8 +315,8 @@ impl MultiLockClient {
 }
 
 impl Refusals {
-    /// Counts one. A lock that may be ours without our knowing is given back.
-    async fn note(
+    /// Records a failed node, and releases its lock if the outcome is unknown.
+    async fn record(
         &mut self,
         node: &mut RedissonClient<PlainLock>,
         wanted: &AcquireRequest,
@@ -336,7 +337,8 @@ impl Refusals {
         self.error = self.error.take().or(Some(error));
     }
 
-    /// What they come to: somebody else's, or too few of so many that could be asked, or that may still be ours.
+    /// The result of the round: denied if another client holds a node, and an error if nodes only
+    /// failed or one may still be locked.
     fn answer(self, nodes: usize) -> Result<Acquisition, LockError> {
         match self.error {
             Some(error) if !self.denied || self.doubt => Err(LockError::NoQuorum {
@@ -350,8 +352,9 @@ impl Refusals {
     }
 }
 
-/// The lease of each lock until all are held. One that is fixed has to outlast the waiting for the others.
-fn while_asking(request: &AcquireRequest) -> LeasePolicy {
+/// The lease of each node until all are locked. A fixed lease must outlast the wait for the other
+/// nodes.
+fn provisional_lease(request: &AcquireRequest) -> LeasePolicy {
     match request.lease {
         LeasePolicy::Fixed(_) if !request.patience.is_zero() => {
             LeasePolicy::Fixed(request.patience * 2)
@@ -360,7 +363,7 @@ fn while_asking(request: &AcquireRequest) -> LeasePolicy {
     }
 }
 
-/// What is left until `give_up`.
+/// The time left until `give_up`.
 fn left(give_up: Moment) -> Duration {
     give_up.since(Moment::now())
 }

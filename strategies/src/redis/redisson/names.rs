@@ -1,12 +1,13 @@
-//! How Redisson names what belongs to a lock.
+//! Redisson's names for the keys and channels of a lock.
 
-/// The channel on which the release of a lock is told.
+/// Prefix of the channel for release notifications.
 const CHANNEL: &str = "redisson_lock__channel";
 
-/// What a release leaves behind until its answer is safe with the client.
+/// Prefix of the key that stores the result of a release until the client has received it.
 const LATCH: &str = "redisson_unlock_latch";
 
-/// `prefix:{name}`, so that a cluster keeps both in one slot; a name with braces of its own stays as it is.
+/// `prefix:{name}`, so that a Cluster keeps it in the lock's slot. A name that already has a hash
+/// tag gets no braces.
 pub(crate) fn prefixed(prefix: &str, name: &str) -> String {
     format!("{prefix}:{}", slot(name))
 }
@@ -31,12 +32,12 @@ pub(crate) fn latch(name: &str, release: u128) -> String {
     format!("{}:{release:032x}", prefixed(LATCH, name))
 }
 
-/// A pattern of the latches of a lock.
+/// A pattern that matches all latches of a lock.
 pub(crate) fn latches(name: &str) -> String {
     format!("{}:*", prefixed(LATCH, name))
 }
 
-/// A random UUID (version 4) in its usual form: who a client is.
+/// A random, hyphenated version 4 UUID that identifies a client.
 pub(crate) fn client_id() -> String {
     let bits: u128 = rand::random();
     let bits = bits & !(0xf << 76) | (4 << 76);

@@ -1,4 +1,4 @@
-//! Options of a Redisson client, named after the original's and with its defaults.
+//! Options of a Redisson client, with upstream's names and defaults.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -61,9 +61,9 @@ impl Default for RedissonOptions {
 }
 
 impl RedissonOptions {
-    /// Whether the numbers make sense.
+    /// Rejects zero timeouts, an inverted delay range and an empty batch.
     pub(crate) fn validate(&self) -> Result<(), OptionError> {
-        let complain = |path: &str, message: &str| {
+        let invalid = |path: &str, message: &str| {
             Err(OptionError { path: path.to_owned(), message: message.to_owned() })
         };
         let timeouts = [
@@ -72,24 +72,24 @@ impl RedissonOptions {
             ("subscription-timeout", self.subscription_timeout),
         ];
         if let Some((name, _)) = timeouts.into_iter().find(|(_, period)| period.0.is_zero()) {
-            return complain(name, "the timeout must be greater than 0, for example 3s");
+            return invalid(name, "the timeout must be greater than 0, for example 3s");
         }
         if self.slaves_sync_timeout.0.is_zero() {
             let message =
                 "0 would wait forever for a failed replica: use a positive timeout, for example 1s";
-            return complain("slaves-sync-timeout", message);
+            return invalid("slaves-sync-timeout", message);
         }
         if self.retry_delay.from > self.retry_delay.to {
-            return complain("retry-delay", "`from` must not be longer than `to`");
+            return invalid("retry-delay", "`from` must not be longer than `to`");
         }
         if self.watchdog_batch_size == 0 {
             let message = "the batch size must be at least 1";
-            return complain("watchdog-batch-size", message);
+            return invalid("watchdog-batch-size", message);
         }
         Ok(())
     }
 
-    /// Whether they go together with leases like this.
+    /// Checks that the options are compatible with `lease`.
     pub(crate) fn suits(&self, lease: LeasePolicy) -> Result<(), OptionError> {
         let watched = matches!(lease, LeasePolicy::Renewed(_));
         if watched || self.watchdog_batch_size == Self::default().watchdog_batch_size {
@@ -103,7 +103,8 @@ impl RedissonOptions {
         })
     }
 
-    /// How an instance with these options connects for its commands. The answer to one may come after that of replicas.
+    /// The options of command connections. With replicas, the response timeout includes the wait
+    /// for them.
     pub(crate) fn links(&self, address: &ServerAddress) -> LinkOptions {
         let mut transport = self.transport();
         if address.is_replicated() {
@@ -112,7 +113,7 @@ impl RedissonOptions {
         LinkOptions { connections: self.connections, transport }
     }
 
-    /// How each of its connections behaves where nobody waits for replicas.
+    /// The connection settings, without any allowance for replicas.
     pub(crate) fn transport(&self) -> Transport {
         Transport {
             nodelay: self.nodelay,
@@ -121,18 +122,19 @@ impl RedissonOptions {
         }
     }
 
-    /// On how many channels it can listen at once.
+    /// The maximum number of concurrent subscriptions.
     pub(crate) fn channels(&self) -> usize {
         let per_connection = self.subscriptions_per_connection.get() as usize;
         per_connection.saturating_mul(self.subscription_connection_pool_size.get() as usize)
     }
 
-    /// The pause before a command is sent again.
+    /// A random delay before a retry.
     pub(crate) fn retry_pause(&self) -> Duration {
         rand::rng().random_range(self.retry_delay.from.0..=self.retry_delay.to.0)
     }
 
-    /// How long a release can be repeated: as long as a client may go on sending it.
+    /// The TTL of a release's latch, which covers the time in which a client may resend the
+    /// release.
     pub(crate) fn latch_ttl(&self) -> Duration {
         let whole = (self.response_timeout.0 + self.retry_pause()) * self.retry_attempts;
         whole.max(Duration::from_millis(1))
@@ -152,18 +154,18 @@ mod tests {
     }
 
     #[test]
-    fn what_is_sent_again_waits_for_as_long_as_the_options_say() {
+    fn retry_delay_follows_the_options() {
         let pauses = |options: RedissonOptions| [(); 100].map(|()| options.retry_pause());
         let seconds = Duration::from_secs(1)..=Duration::from_secs(2);
         assert!(pauses(read(&Value::Null).unwrap()).iter().all(|pause| seconds.contains(pause)));
         let options = read(&json!({ "retry-delay": { "from": "7ms", "to": "7ms" } })).unwrap();
         assert_eq!(pauses(options), [Duration::from_millis(7); 100]);
-        // Four times 3 s and the pause.
+        // 4 x (3 s + the retry delay).
         assert_eq!(options.latch_ttl(), Duration::from_millis(12_028));
     }
 
     #[test]
-    fn an_answer_that_replicas_hold_up_is_waited_for_longer() {
+    fn response_timeout_includes_the_replica_timeout() {
         let options = read(&json!({ "slaves-sync-timeout": "5s" })).unwrap();
         let limit = |url| options.links(&ServerAddress::new(url)).transport.response_timeout;
         assert_eq!(limit("redis://h:1"), Duration::from_secs(3));
@@ -173,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_refused_with_its_path() {
+    fn invalid_options_report_their_path() {
         let path = |block| read(&block).unwrap_err().path;
         assert_eq!(path(json!({ "slaves-sync-timeout": "0s" })), "slaves-sync-timeout");
         assert_eq!(path(json!({ "retry-delay": { "from": "2s", "to": "1s" } })), "retry-delay");

@@ -1,4 +1,4 @@
-//! Options that one lock of the family has in the same block as those of its client.
+//! Options of a specific Redisson lock, which share a block with the client's options.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -9,7 +9,7 @@ use super::options::RedissonOptions;
 use crate::options;
 use crate::strategy::OptionError;
 
-/// Those of the client and those of the lock itself in `block`.
+/// Splits `block` into the client's options and the lock's own.
 pub(crate) fn read<T>(block: &Value) -> Result<(RedissonOptions, T), OptionError>
 where
     T: DeserializeOwned + Default + Serialize,
@@ -18,12 +18,13 @@ where
     let names = options::filled(&T::default());
     let is_own = |(name, _): &(String, Value)| names.get(name).is_some();
     let (own, client): (Map<_, _>, Map<_, _>) = both.clone().into_iter().partition(is_own);
-    let client = options::read(&Value::Object(client)).map_err(|error| know(error, &names))?;
+    let client =
+        options::read(&Value::Object(client)).map_err(|error| add_known_fields(error, &names))?;
     Ok((client, options::read(&Value::Object(own))?))
 }
 
-/// The same error, whose words for an unknown option name the lock's own as well.
-fn know(mut error: OptionError, names: &Value) -> OptionError {
+/// Adds the lock's own options to the valid names that an unknown-field error lists.
+fn add_known_fields(mut error: OptionError, names: &Value) -> OptionError {
     if error.message.starts_with("unknown field") && !error.path.contains('.') {
         let names = names.as_object().into_iter().flatten();
         error.message.extend(names.map(|(name, _)| format!(", `{name}`")));
@@ -31,7 +32,7 @@ fn know(mut error: OptionError, names: &Value) -> OptionError {
     error
 }
 
-/// All of them with their defaults filled in.
+/// The client's and the lock's options, with defaults filled in.
 pub(crate) fn filled(client: &RedissonOptions, own: &impl Serialize) -> Value {
     merged(options::filled(client), &options::filled(own))
 }
@@ -66,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn both_are_read_from_one_block_and_written_into_one() {
+    fn client_and_lock_options_share_one_block() {
         let (client, own) = read::<Own>(&json!({ "how-many": 3, "nodelay": false })).unwrap();
         assert_eq!((client.nodelay, own.how_many), (false, 3));
         let all = filled(&client, &own);

@@ -1,4 +1,4 @@
-//! What both semaphores have in common: their options, and who lays out their permits.
+//! Options and permit initialization shared by both Redisson semaphores.
 
 use std::cell::RefCell;
 use std::collections::HashSet;
@@ -82,13 +82,13 @@ pub(crate) fn build<W: Wire>(block: &Value, wire: W) -> Result<Box<dyn Strategy>
     RedissonStrategy::with(wire, client, options::filled(&semaphore))
 }
 
-/// Lays out the permits of a semaphore that nobody has laid out: 1, or 0.
-const LAY_OUT: &str = "if redis.call('GET', KEYS[1]) ~= false then return 0 end \
+/// Sets the number of permits and returns 1, or returns 0 if the semaphore exists.
+const INITIALIZE: &str = "if redis.call('GET', KEYS[1]) ~= false then return 0 end \
      redis.call('SET', KEYS[1], ARGV[1]) \
      redis.call(ARGV[2], KEYS[2], ARGV[1]) \
      return 1";
 
-/// Which semaphores a client has seen to.
+/// Tracks which semaphores this client has initialized.
 #[derive(Clone)]
 pub(crate) struct Permits {
     lay_out: Script,
@@ -97,10 +97,10 @@ pub(crate) struct Permits {
 
 impl Permits {
     pub(crate) fn new() -> Self {
-        Self { lay_out: Script::new(LAY_OUT), seen: Rc::default() }
+        Self { lay_out: Script::new(INITIALIZE), seen: Rc::default() }
     }
 
-    /// Sees to it that a semaphore has its permits, once: an application does so when it starts.
+    /// Initializes the semaphore on first use, as an application does at start-up.
     pub(crate) async fn lay_out(&self, call: &Call<'_>, ask: &Ask) -> Result<(), LockError> {
         let key = &ask.key;
         if self.seen.borrow().contains(key) {
@@ -117,7 +117,7 @@ impl Permits {
     }
 }
 
-/// The channel on which the permits of a semaphore are told.
+/// The channel on which a semaphore publishes its number of free permits.
 pub(crate) fn channel(key: &str) -> String {
     names::prefixed("redisson_sc", key)
 }

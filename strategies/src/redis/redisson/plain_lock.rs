@@ -1,4 +1,4 @@
-//! The reentrant lock itself, alone on one server or one of several that are held together.
+//! Redisson's basic re-entrant lock, used alone or as one node of a multi-lock.
 
 use super::call::Call;
 use super::hash_lock::{Answer, Ask, GiveBack, ToldRelease, Waiting, Wire, taken};
@@ -6,14 +6,14 @@ use super::names;
 use crate::lock::{LockError, Release};
 use crate::redis::client::script::Script;
 
-/// Takes the lock or one more hold of it: nil; or how long it is taken for, in milliseconds.
+/// Acquires or re-enters the lock and returns nil, or returns the holder's TTL in milliseconds.
 const TAKE: &str = "if redis.call('EXISTS', KEYS[1]) == 0 or redis.call('HEXISTS', KEYS[1], ARGV[2]) == 1 then \
      redis.call('HINCRBY', KEYS[1], ARGV[2], 1) \
      redis.call('PEXPIRE', KEYS[1], ARGV[1]) \
      return nil end \
      return redis.call('PTTL', KEYS[1])";
 
-/// A hash of the owner and how often he holds it.
+/// A lock stored as a hash of owner to hold count.
 #[derive(Clone)]
 pub(crate) struct PlainLock {
     take: Script,

@@ -1,20 +1,21 @@
-//! The script by which a watchdog renews many locks, and what it is told of each.
+//! The watchdog's batch renewal scripts and their arguments.
 
 use std::rc::Rc;
 
 use super::names;
 use crate::redis::client::script::Script;
 
-/// Renews each lock that still has its owner: a list of 1 (renewed) and 0 (not ours any more). What is no hash any more is
-/// not ours either, and no reason to leave out those after it.
+/// Renews each lock that its owner still holds, and returns 1 (renewed) or 0 (lost) for each. A key
+/// that is no longer a hash counts as lost, and does not abort the batch.
 const RENEW: &str = "local renewed = {} \
      for i, key in ipairs(KEYS) do \
      if redis.pcall('HEXISTS', key, ARGV[i + 1]) == 1 then \
      redis.call('PEXPIRE', key, ARGV[1]) renewed[i] = 1 else renewed[i] = 0 end end \
      return renewed";
 
-/// Renews each lock that one of these readers still holds, and each of their holds: a list of 1 and 0 as before. After
-/// the name of a lock comes what the names of its holds begin with; before its readers comes how many they are.
+/// Renews each lock that one of the given readers still holds, and each of their holds. Returns 1
+/// or 0 for each lock. `KEYS` pairs each lock with the prefix of its hold keys. `ARGV` has the TTL,
+/// then the number of readers and their names for each lock.
 const RENEW_READERS: &str = "local renewed, place = {}, 2 \
      for i = 1, #KEYS, 2 do \
      local last, ours = place + tonumber(ARGV[place]), 0 \
@@ -32,22 +33,22 @@ const RENEW_READERS: &str = "local renewed, place = {}, 2 \
 /// Whose holds a watchdog renews.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Renewal {
-    /// Those of owners, each of whom has his lock alone.
+    /// Exclusive holders.
     Owners,
-    /// Those of readers, who share theirs.
+    /// Shared holders.
     Readers,
 }
 
-/// A lock that is to be renewed, and who holds it.
+/// A lock to renew, and its holders.
 #[derive(Clone)]
 pub(crate) struct Due {
     pub(crate) key: Rc<str>,
-    /// One, or all who share it.
+    /// The exclusive owner, or all readers.
     pub(crate) owners: Vec<Rc<str>>,
 }
 
 impl Renewal {
-    /// The script.
+    /// The renewal script.
     pub(crate) fn script(self) -> Script {
         Script::new(match self {
             Self::Owners => RENEW,
@@ -64,7 +65,7 @@ impl Renewal {
         names.collect()
     }
 
-    /// Its arguments, less the new time to live.
+    /// The script's arguments for a batch, without the leading TTL.
     pub(crate) fn arguments(self, batch: &[Due]) -> Vec<String> {
         let named = |owner: &Rc<str>| owner.to_string();
         let arguments = batch.iter().flat_map(|due| match self {

@@ -1,4 +1,4 @@
-//! What a Redisson client does beside each script where its master has replicas: it waits until they have its effect.
+//! Redisson's wait for replica acknowledgements after each script.
 
 use std::time::Duration;
 
@@ -9,11 +9,11 @@ use crate::redis::client::script::Script;
 use crate::redis::client::server_link::ServerLink;
 use crate::redis::line::millis;
 
-/// Runs a script by its hash, together with a `WAIT` of so long for all replicas that the master is known to have.
+/// Runs a script by its hash, pipelined with a `WAIT` of up to `limit` for all known replicas.
 ///
 /// # Errors
 ///
-/// [`LockError::NoQuorum`] when there are replicas and not one of them has it in time; one is enough.
+/// [`LockError::NoQuorum`] if there are replicas and none acknowledges in time. One is enough.
 pub(super) async fn run<T: FromRedisValue>(
     link: &ServerLink,
     script: &Script,
@@ -35,7 +35,7 @@ pub(super) async fn run<T: FromRedisValue>(
     let unknown = || link.unexpected(&Value::SimpleString("NOSCRIPT".to_owned()));
     let (answer, synced) = both.ok_or_else(unknown)?;
     if synced != replicas {
-        // The next one counts them again.
+        // Make the next call count the replicas again.
         link.set_replicas(None);
     }
     if synced == 0 && replicas > 0 {
@@ -49,7 +49,7 @@ pub(super) async fn run<T: FromRedisValue>(
     T::from_redis_value(answer.clone()).map_err(|_| link.unexpected(&answer))
 }
 
-/// How many replicas the master has now.
+/// Queries and caches the master's number of replicas.
 async fn count(link: &ServerLink) -> Result<u32, LockError> {
     let info: String = link.query(redis::cmd("INFO").arg("ALL")).await?;
     let field = info.lines().find_map(|line| line.strip_prefix("connected_slaves:"));
@@ -58,7 +58,8 @@ async fn count(link: &ServerLink) -> Result<u32, LockError> {
     Ok(replicas)
 }
 
-/// The answer of the script, and how many replicas have what it did; `None` when the server does not know it.
+/// Returns the script's reply and the number of acknowledgements, or `None` if the script is not
+/// cached.
 async fn once(
     link: &ServerLink,
     script: &Script,
@@ -84,7 +85,7 @@ async fn once(
             Ok(Some((answer, u32::try_from(synced).unwrap_or_default())))
         }
         Some(Ok(other)) => Err(link.unexpected(&other)),
-        // The script has done its work.
+        // The script has already run.
         Some(Err(error)) => Err(link.refused(&error).after_an_effect(link.server())),
     }
 }

@@ -14,20 +14,20 @@ use crate::lock::{LockError, Mode};
 use crate::probe::Probe;
 use crate::redis::client::links::WorkerLink;
 
-/// What a client owns once, shared by its callers.
+/// Per-client state, shared by its workers.
 pub(super) struct Core<W> {
     pub(super) wire: W,
     pub(super) options: RedissonOptions,
     pub(super) id: String,
     pub(super) probe: Rc<dyn Probe>,
     pub(super) channels: Channels,
-    /// Renews what is held alone.
+    /// Renews exclusive holds.
     pub(super) watchdog: Rc<Watchdog>,
-    /// Renews what is held together with others.
+    /// Renews shared holds.
     pub(super) readers: Rc<Watchdog>,
-    /// What goes on for as long as the client lives.
+    /// Tasks that run for the lifetime of the client.
     pub(super) services: Errands,
-    /// What ends by itself.
+    /// Short tasks, which are awaited on close.
     pub(super) errands: Errands,
 }
 
@@ -45,7 +45,8 @@ impl<W> Core<W> {
         retrying(&self.options, &*self.probe, attempt).await
     }
 
-    /// Agrees to renew leases of this length, or says why not.
+    /// Sets the length of renewed leases. Fails if the lock cannot renew, or already uses another
+    /// length.
     pub(super) fn agree(&self, timeout: Duration, ending: Ending) -> Result<(), LockError> {
         match ending {
             Ending::Watched => {

@@ -1,13 +1,14 @@
-//! The pauses of a waiter that hears no messages.
+//! Backoff for waiters that poll instead of subscribing.
 
 use std::time::Duration;
 
 use rand::RngExt;
 
-/// The longest pause.
+/// The maximum delay.
 pub(crate) const LONGEST: Duration = Duration::from_millis(128);
 
-/// Pauses of one acquire: 1 ms, then twice as long each time and up to so many milliseconds more as there were pauses.
+/// The delays of one acquire. They start at 1 ms and double, plus a jitter of less than 1 ms per
+/// delay so far.
 #[derive(Debug)]
 pub(crate) struct Spin {
     next: Duration,
@@ -21,7 +22,7 @@ impl Default for Spin {
 }
 
 impl Spin {
-    /// How long to sleep now.
+    /// Returns the next delay.
     pub(crate) fn pause(&mut self) -> Duration {
         let pause = self.next;
         self.pauses += 1;
@@ -36,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pauses_grow_to_the_longest_and_stay() {
+    fn delays_grow_to_the_maximum() {
         let mut spin = Spin::default();
         let pauses: Vec<_> = (0..20).map(|_| spin.pause()).collect();
         assert_eq!(pauses[0], Duration::from_millis(1));

@@ -1,4 +1,4 @@
-//! A strategy of the family: a wire and the options of its client.
+//! The strategy type shared by all single-server Redisson locks.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use crate::options;
 use crate::probe::Probe;
 use crate::strategy::{Claims, InstanceSetup, OptionError, Strategy};
 
-/// What every lock of the family promises that serves its waiters in no order.
+/// The guarantees of the Redisson locks that do not order their waiters.
 pub(crate) const CLAIMS: Claims = Claims {
     mutual_exclusion: true,
     no_leak: true,
@@ -24,22 +24,22 @@ pub(crate) const CLAIMS: Claims = Claims {
     tokens: false,
 };
 
-/// A strategy made of a wire and options.
+/// A strategy built from a [`Wire`] and the client's options.
 pub(crate) struct RedissonStrategy<W> {
     wire: W,
     client: RedissonOptions,
-    /// All options, with those of the wire.
+    /// All options, including the lock's own.
     options: Value,
 }
 
 impl<W: Wire> RedissonStrategy<W> {
-    /// The strategy of `wire`, which has no options of its own, with those in `block`.
+    /// Builds a lock that has no options of its own, with the client options in `block`.
     pub(crate) fn build(wire: W, block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
         let client: RedissonOptions = options::read(block)?;
         Self::with(wire, client, options::filled(&client))
     }
 
-    /// The strategy of `wire` with a client like this; `options` are those of both.
+    /// Builds a lock from parsed `client` options. `options` has both the client's and the lock's.
     pub(crate) fn with(
         wire: W,
         client: RedissonOptions,

@@ -1,4 +1,4 @@
-//! What the clock on the wall of this host says: the original tells it to the server.
+//! The host's wall clock, which upstream passes to its scripts.
 
 use nix::time::{ClockId, clock_gettime};
 

@@ -1,4 +1,4 @@
-//! The watchdog of one client: one tick for all its locks.
+//! The watchdog of a Redisson client, with one timer for all its locks.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
@@ -18,23 +18,23 @@ use crate::redis::client::script::Script;
 use crate::redis::client::slot::slot_of;
 use crate::redis::line::millis;
 
-/// Renews what is entered here, all on one tick.
+/// Renews all registered leases on one timer.
 pub(crate) struct Watchdog {
     link: WorkerLink,
     probe: Rc<dyn Probe>,
     options: RedissonOptions,
     renewal: Renewal,
     script: Script,
-    /// The length of all renewed leases; none was asked for so far.
+    /// The length of all renewed leases, or `None` before the first.
     timeout: Cell<Option<Duration>>,
-    /// Whether the tick goes.
+    /// Whether the timer task is running.
     running: Cell<bool>,
     /// Whether the server rejected a batch with `CROSSSLOT`, as a sharding proxy does.
     sharded: Cell<bool>,
     held: RefCell<BTreeMap<Rc<str>, VecDeque<Holder>>>,
 }
 
-/// One grant that is renewed.
+/// One hold that is being renewed.
 struct Holder {
     owner: Rc<str>,
     loss: LossNotice,
@@ -61,11 +61,8 @@ impl Watchdog {
         }
     }
 
-    /// Agrees to renew leases of this length.
-    ///
-    /// # Errors
-    ///
-    /// [`LockError::Unsupported`] when it renews leases of another length already: it has one timeout for all.
+    /// Sets the length of renewed leases. There is only one, so a different length fails with
+    /// [`LockError::Unsupported`].
     pub(crate) fn agree(&self, timeout: Duration) -> Result<(), LockError> {
         match self.timeout.replace(Some(timeout)) {
             Some(before) if before != timeout => {
@@ -83,18 +80,18 @@ impl Watchdog {
         self.timeout.get()
     }
 
-    /// Renews `lease` from now on. The first one starts the tick. Its holder hears that it is lost when the server says so,
-    /// and when the last renewal that succeeded is a whole lease ago.
+    /// Starts renewing `lease`, and starts the timer if needed. The holder is notified of a loss
+    /// when the server reports it, or when no renewal has succeeded for a whole lease.
     pub(crate) fn enter(self: &Rc<Self>, lease: &Lease, errands: &Errands) {
         let holder = Holder { owner: Rc::clone(&lease.owner), loss: lease.loss_notice() };
-        holder.loss.give_at(lease.request_sent + self.agreed());
+        holder.loss.give_at(lease.request_sent + self.lease_length());
         self.held.borrow_mut().entry(Rc::clone(&lease.key)).or_default().push_back(holder);
         if !self.running.replace(true) {
             errands.send(Rc::clone(self).tick());
         }
     }
 
-    /// Renews one grant of `owner` less: the last of those that are inside each other.
+    /// Stops renewing the innermost hold of `owner`.
     pub(crate) fn strike(&self, key: &str, owner: &str) {
         let mut held = self.held.borrow_mut();
         let Some(holders) = held.get_mut(key) else { return };
@@ -106,14 +103,14 @@ impl Watchdog {
         }
     }
 
-    /// The length of renewed leases, once there are some.
-    fn agreed(&self) -> Duration {
+    /// The length of renewed leases, which `agree` must have set.
+    fn lease_length(&self) -> Duration {
         self.timeout.get().expect("it was agreed on before the first grant")
     }
 
     async fn tick(self: Rc<Self>) {
         loop {
-            tokio::time::sleep(self.agreed() / 3).await;
+            tokio::time::sleep(self.lease_length() / 3).await;
             if self.held.borrow().is_empty() {
                 self.running.set(false);
                 return;
@@ -122,12 +119,12 @@ impl Watchdog {
         }
     }
 
-    /// One batch after the other, each after the answer to the one before. One that fails stops none of those after it: if
-    /// that may have been the network's fault it is sent again when they are through, until the next tick is due; else that
-    /// makes it good.
+    /// Renews the batches in sequence. A failed batch does not stop the rest. After a transient
+    /// failure it is retried once the others are done, until the next tick is due. Other failures
+    /// wait for the next tick.
     async fn renew_all(&self) {
         let mut batches = self.batches().await;
-        let next = Moment::now() + self.agreed() / 3;
+        let next = Moment::now() + self.lease_length() / 3;
         for left in (0..=self.options.retry_attempts).rev() {
             let mut unanswered = Vec::new();
             for batch in batches {
@@ -151,7 +148,7 @@ impl Watchdog {
         }
     }
 
-    /// All that is held. Where keys may be apart, a batch has those of one slot.
+    /// Splits the held locks into batches. On a sharded server, each batch has keys of one slot.
     async fn batches(&self) -> Vec<Vec<Due>> {
         let apart = self.sharded.get() || self.link.borrow(&*self.probe).await.parts_keys();
         let slot = |due: &Due| apart.then(|| slot_of(&due.key));
@@ -159,7 +156,10 @@ impl Watchdog {
             .held
             .borrow()
             .iter()
-            .map(|(key, holders)| Due { key: Rc::clone(key), owners: self.asked_about(holders) })
+            .map(|(key, holders)| Due {
+                key: Rc::clone(key),
+                owners: self.owners_to_renew(holders),
+            })
             .collect();
         due.sort_by_key(slot);
         let together = due.chunk_by(|one, next| slot(one) == slot(next));
@@ -167,8 +167,8 @@ impl Watchdog {
         together.flat_map(|due| due.chunks(most)).map(<[Due]>::to_vec).collect()
     }
 
-    /// The first holder of a lock, or each of those who share it, once.
-    fn asked_about(&self, holders: &VecDeque<Holder>) -> Vec<Rc<str>> {
+    /// The owners to renew: the first exclusive holder, or each distinct reader.
+    fn owners_to_renew(&self, holders: &VecDeque<Holder>) -> Vec<Rc<str>> {
         let most = match self.renewal {
             Renewal::Owners => 1,
             Renewal::Readers => usize::MAX,
@@ -184,7 +184,7 @@ impl Watchdog {
 
     /// Sends the renewal of one batch.
     async fn renew(&self, batch: &[Due]) -> Result<(), LockError> {
-        let timeout = self.agreed();
+        let timeout = self.lease_length();
         let (milliseconds, keys) = (millis(timeout).to_string(), self.renewal.keys(batch));
         let keys: Vec<&str> = keys.iter().map(String::as_str).collect();
         let rest = self.renewal.arguments(batch);
@@ -194,14 +194,15 @@ impl Watchdog {
         let call = Call::new(&link, &*self.probe, &self.options);
         let sent = Moment::now();
         let answers: Vec<u8> = call.run(&self.script, &keys, &arguments).await?;
-        for (due, ours) in batch.iter().zip(answers) {
-            self.note(due, (ours != 0).then(|| sent + timeout));
+        for (due, renewed_flag) in batch.iter().zip(answers) {
+            self.record_result(due, (renewed_flag != 0).then(|| sent + timeout));
         }
         Ok(())
     }
 
-    /// What the server said of a lock, unless it was given back meanwhile: until when it is good now, if it is still ours.
-    fn note(&self, due: &Due, until: Option<Moment>) {
+    /// Records the result of a renewal, unless the lock was released meanwhile. `until` is its new
+    /// expiry, or `None` if it was lost.
+    fn record_result(&self, due: &Due, until: Option<Moment>) {
         let mut held = self.held.borrow_mut();
         let Some(holders) = held.get_mut(&due.key) else { return };
         let asked = |holder: &Holder| due.owners.contains(&holder.owner);
@@ -209,7 +210,7 @@ impl Watchdog {
             return;
         }
         self.probe.renewed(until.is_some());
-        // Somebody else of this client may hold it by now, who was not asked about.
+        // Another worker of this client, not included in the renewal, may hold it by now.
         for holder in holders.iter().filter(|holder| asked(holder)) {
             match until {
                 Some(until) => holder.loss.give_at(until),
