@@ -1,4 +1,5 @@
-//! Redlock: one lock on several independent Redis servers, held by who holds a majority of them in time.
+//! Redlock: a lock that must be acquired on a majority of independent Redis servers within its
+//! lease.
 
 pub(crate) mod nodes;
 pub(crate) mod options;
@@ -32,7 +33,7 @@ use crate::strategy::{
     BackendKind, Claims, Entry, InstanceSetup, OptionError, Role, ServerAddress, Strategy,
 };
 
-/// The entry of a Redlock, whatever its recipe.
+/// The catalogue entry of a Redlock variant.
 pub(crate) const fn entry(
     name: &'static str,
     summary: &'static str,
@@ -44,7 +45,7 @@ pub(crate) const fn entry(
         summary,
         page,
         role: Role::Lock,
-        // Callers that divide the nodes among themselves leave all of them without the lock, as often as chance has it.
+        // Clients can split the vote so that none succeeds, any number of times in a row.
         claims: Claims { wake_up: false, ..CLAIMS },
         renews: false,
         needs: &[BackendKind::RedisQuorum],
@@ -56,7 +57,7 @@ pub(crate) const fn entry(
     }
 }
 
-/// A Redlock by this recipe with the options in `block`.
+/// Builds the variant `recipe` with the options in `block`.
 pub(crate) fn build(block: &Value, recipe: Recipe) -> Result<Box<dyn Strategy>, OptionError> {
     let options: RedlockOptions = crate::options::read(block)?;
     options.validate()?;
@@ -154,7 +155,8 @@ impl LockInstance for RedlockInstance {
     }
 }
 
-/// Gives the lock a new time to live if it is ours, or takes it where nobody has it: 1, or 0.
+/// Resets the TTL if the owner matches, or sets the key if it is absent. Returns 1, or 0 if another
+/// client holds it.
 const EXPIRE_OR_SET: &str = "local owner = redis.call('GET', KEYS[1]) \
      if owner == ARGV[1] then return redis.call('PEXPIRE', KEYS[1], ARGV[2]) end \
      if owner == false then redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2]) return 1 end \
@@ -181,17 +183,17 @@ impl LockClient for RedlockClient {
         }
         let (began, mut tries, mut doubt) = (Moment::now(), 0, None);
         loop {
-            let in_vain = match self.attempt(&request.key, ttl).await {
+            let failure = match self.attempt(&request.key, ttl).await {
                 Ok(Some(lease)) => return Ok(Acquisition::Granted(lease)),
                 Ok(None) => Ok(Acquisition::Denied),
                 Err(error) => Err(error),
             };
-            // For want of answers or because of somebody else: the algorithm tries again in both cases.
+            // The algorithm retries after both node failures and contention.
             let Some(pause) = self.pauses.next(tries, began, request.patience) else {
-                return doubt.map_or(in_vain, Err);
+                return doubt.map_or(failure, Err);
             };
-            // What one try may have left behind is not undone by a later one.
-            doubt = doubt.or(in_vain.err().filter(|error| error.certainty() == Certainty::Unknown));
+            // A later attempt does not undo what an earlier one may have left locked.
+            doubt = doubt.or(failure.err().filter(|error| error.certainty() == Certainty::Unknown));
             tokio::time::sleep(pause).await;
             tries += 1;
         }
@@ -223,7 +225,7 @@ impl LockClient for RedlockClient {
     }
 
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
-        let answers = self.delete_ours(&lease).await;
+        let answers = self.delete_if_owner(&lease).await;
         match Votes::of(&answers).decision() {
             Decision::Yes => Ok(Release::Removed),
             Decision::No => Ok(Release::NotHeld),
@@ -233,8 +235,9 @@ impl LockClient for RedlockClient {
 }
 
 impl RedlockClient {
-    /// One try: asks all nodes for the key, and gives back what it got if that is not a majority in time. Each try has an
-    /// owner value of its own, so that what one left behind is not mistaken for the next.
+    /// Makes one attempt on all nodes, and rolls it back unless a majority accepts in time. Each
+    /// attempt has its own owner value, so that leftover keys are not mistaken for those of the
+    /// next.
     async fn attempt(&mut self, key: &Rc<str>, ttl: Duration) -> Result<Option<Lease>, LockError> {
         let started = self.recipe.watch.start();
         let mut lease = Lease::new(Rc::clone(key), self.owners.next(), Moment::now(), ttl);
@@ -251,9 +254,9 @@ impl RedlockClient {
         if enough && in_time {
             return Ok(Some(lease));
         }
-        let given_back = self.take_back(&lease).await;
-        if still_held(&taken, &given_back) >= votes.quorum() {
-            return Err(undecided(&given_back, Certainty::Unknown));
+        let rolled_back = self.roll_back(&lease).await;
+        if still_held(&taken, &rolled_back) >= votes.quorum() {
+            return Err(undecided(&rolled_back, Certainty::Unknown));
         }
         if !votes.is_quorate() {
             return Err(undecided(&taken, Certainty::NotApplied));
@@ -272,10 +275,10 @@ impl RedlockClient {
         command
     }
 
-    /// Undoes a try on all nodes, those that seemed to fail included.
-    async fn take_back(&self, lease: &Lease) -> Vec<Answer> {
+    /// Rolls back an attempt on all nodes, including those that appeared to fail.
+    async fn roll_back(&self, lease: &Lease) -> Vec<Answer> {
         match self.recipe.taking_back {
-            TakingBack::Ours => self.delete_ours(lease).await,
+            TakingBack::Ours => self.delete_if_owner(lease).await,
             TakingBack::Anybodys => {
                 let mut delete = redis::cmd("DEL");
                 delete.arg(&*lease.key);
@@ -284,7 +287,7 @@ impl RedlockClient {
         }
     }
 
-    async fn delete_ours(&self, lease: &Lease) -> Vec<Answer> {
+    async fn delete_if_owner(&self, lease: &Lease) -> Vec<Answer> {
         let script = &self.compare_and_delete;
         self.nodes.ask(async |link| self.line(link).run(script, lease, &[]).await).await
     }
@@ -294,8 +297,8 @@ impl RedlockClient {
     }
 }
 
-/// On how many nodes the key of a try may stand although it was taken back.
-fn still_held(taken: &[Answer], given_back: &[Answer]) -> usize {
-    let both = taken.iter().zip(given_back);
-    both.filter(|(taken, given_back)| may_have_applied(taken) && given_back.is_err()).count()
+/// The number of nodes that may still be locked after a rollback.
+fn still_held(taken: &[Answer], rolled_back: &[Answer]) -> usize {
+    let both = taken.iter().zip(rolled_back);
+    both.filter(|(taken, rolled_back)| may_have_applied(taken) && rolled_back.is_err()).count()
 }

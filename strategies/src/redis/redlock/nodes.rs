@@ -1,7 +1,7 @@
-//! Independent Redis servers that one worker asks the same thing.
+//! Sends the same request to several independent Redis servers.
 //!
-//! A worker has one connection to each node and keeps it when an answer is late: what it sends next arrives after what
-//! it sent before, so that an unlock cannot overtake the request that it takes back.
+//! A worker has one connection to each node and keeps it after a timeout. Its requests therefore
+//! stay in order, and an unlock cannot overtake the request that it undoes.
 
 use std::pin::Pin;
 use std::rc::Rc;
@@ -30,11 +30,12 @@ pub(crate) enum FanOut {
     Sequential,
 }
 
-/// How nodes are asked.
+/// The fan-out and timeout of requests to the nodes.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Asking {
     pub(crate) fan_out: FanOut,
-    /// How long a node may take for one answer. What is left of connecting then is done when it is asked again.
+    /// The response timeout per node. A connection attempt that exceeds it continues with the next
+    /// request.
     pub(crate) node_timeout: Duration,
 }
 
@@ -48,18 +49,15 @@ pub(crate) struct Nodes {
 /// The connection to one node.
 struct Node {
     link: Rc<RedisLink>,
-    /// An attempt to connect that took longer than the node may: whoever asks next goes on with it.
+    /// A connection attempt that outlasted the node timeout. The next request resumes it.
     connecting: Mutex<Option<Connecting>>,
 }
 
 type Connecting = Pin<Box<dyn Future<Output = Result<(), LockError>>>>;
 
 impl Nodes {
-    /// Connects to all nodes at once and makes them know `scripts`. Who does not answer is asked again later.
-    ///
-    /// # Errors
-    ///
-    /// That of the first node, if none can be reached.
+    /// Connects to all nodes concurrently and loads `scripts`. Unreachable nodes are retried later.
+    /// If none is reachable, returns the first node's error.
     pub(crate) async fn open(
         addresses: &[ServerAddress],
         asking: Asking,
@@ -72,7 +70,7 @@ impl Nodes {
             .map(|address| RedisLink::unopened(address, transport).map(RedisLink::counted))
             .collect();
         let links = links?;
-        let greeted = together(links.iter().map(|link| greet(link, scripts))).await;
+        let greeted = together(links.iter().map(|link| load_scripts(link, scripts))).await;
         if greeted.iter().all(Result::is_err) {
             let none = LockError::Unsupported("no Redis node addresses are configured");
             return Err(greeted.into_iter().find_map(Result::err).unwrap_or(none));
@@ -84,12 +82,12 @@ impl Nodes {
         Ok(Self { all: links.into_iter().map(node).collect(), probe, asking })
     }
 
-    /// Puts `question` to every node and waits for all answers, each for at most the time-out of a node. Whoever is too
-    /// late, or rests after a connection that failed, has not answered.
+    /// Sends `question` to every node and waits up to the node timeout for each reply. A node that
+    /// times out or is in reconnect backoff yields an error.
     ///
     /// # Cancellation
     ///
-    /// Dropping the future takes back nothing that was sent.
+    /// Dropping the future does not cancel requests that were already sent.
     pub(crate) async fn ask(
         &self,
         question: impl AsyncFn(&RedisLink) -> Result<bool, LockError>,
@@ -144,14 +142,14 @@ impl Node {
     }
 }
 
-async fn greet(link: &RedisLink, scripts: &[Script]) -> Result<(), LockError> {
+async fn load_scripts(link: &RedisLink, scripts: &[Script]) -> Result<(), LockError> {
     for script in scripts {
         link.load(script).await?;
     }
     Ok(())
 }
 
-/// Runs futures side by side, on this thread, until all have ended; their results in order.
+/// Runs the futures concurrently on this thread, and returns their results in order.
 async fn together<F: Future>(futures: impl Iterator<Item = F>) -> Vec<F::Output> {
     let mut running: Vec<Pin<Box<F>>> = futures.map(Box::pin).collect();
     let mut results: Vec<Option<F::Output>> = running.iter().map(|_| None).collect();
@@ -176,7 +174,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_runs_together_can_wait_for_each_other() {
+    async fn futures_run_concurrently() {
         let barrier = Barrier::new(3);
         let ended = together((0..3).map(async |number| {
             barrier.wait().await;

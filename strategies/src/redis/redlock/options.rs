@@ -66,26 +66,26 @@ impl Default for Drift {
 }
 
 impl RedlockOptions {
-    /// Whether the numbers make sense.
+    /// Checks the retry delay, the timeouts and the drift fraction.
     pub(crate) fn validate(&self) -> Result<(), OptionError> {
         self.retry.validate("retry")?;
-        let complain = |path: &str, message: &str| {
+        let invalid = |path: &str, message: &str| {
             Err(OptionError { path: path.to_owned(), message: message.to_owned() })
         };
         if self.node_timeout.0.is_zero() {
-            return complain(
+            return invalid(
                 "node-timeout",
                 "the node timeout must be greater than 0, for example 50ms",
             );
         }
         if self.connect_timeout.0.is_zero() {
-            return complain(
+            return invalid(
                 "connect-timeout",
                 "the connection timeout must be greater than 0, for example 2s",
             );
         }
         if !(0.0..1.0).contains(&self.drift.share) {
-            return complain(
+            return invalid(
                 "drift.share",
                 "the fraction of the lease must be at least 0 and less than 1",
             );
@@ -93,7 +93,7 @@ impl RedlockOptions {
         Ok(())
     }
 
-    /// Whether a lease of this length leaves any time after the nodes were asked.
+    /// Checks that `lease`, less drift, is longer than the node timeout.
     pub(crate) fn suits(&self, lease: Duration) -> Result<(), OptionError> {
         if self.node_timeout.0 < self.good_for(lease) {
             return Ok(());
@@ -107,17 +107,18 @@ impl RedlockOptions {
         Err(OptionError { path: "node-timeout".to_owned(), message })
     }
 
-    /// How much of a lease its holder may count on.
+    /// The validity of `lease`: its length less the drift allowance.
     pub(crate) fn good_for(&self, lease: Duration) -> Duration {
         lease.saturating_sub(lease.mul_f64(self.drift.share) + self.drift.plus.0)
     }
 
-    /// How nodes are asked.
+    /// The fan-out and timeout of requests to the nodes.
     pub(crate) fn asking(&self) -> Asking {
         Asking { fan_out: self.fan_out, node_timeout: self.node_timeout.0 }
     }
 
-    /// How connections to nodes behave. A node that is late is given up by who asked it; its connection stays.
+    /// The connection settings. The response timeout exceeds the node timeout, so that a slow node
+    /// fails the request but keeps its connection.
     pub(crate) fn transport(&self) -> Transport {
         Transport {
             nodelay: self.nodelay,
@@ -140,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lease_is_good_for_less_than_its_length() {
+    fn validity_is_the_lease_less_drift() {
         let good_for =
             |block, lease| read(&block).unwrap().good_for(Duration::from_millis(lease)).as_micros();
         assert_eq!(good_for(Value::Null, 10_000), 9_898_000);
@@ -150,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_refused_with_its_path() {
+    fn invalid_options_report_their_path() {
         let path = |block| read(&block).unwrap_err().path;
         assert_eq!(path(json!({ "node-timeout": "0ms" })), "node-timeout");
         assert_eq!(path(json!({ "connect-timeout": "0ms" })), "connect-timeout");
@@ -161,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lease_that_one_silent_node_would_use_up_is_refused() {
+    fn lease_must_outlast_the_node_timeout() {
         let options = read(&json!({ "node-timeout": "97ms" })).unwrap();
         assert_eq!(options.suits(Duration::from_millis(101)), Ok(()));
         let error = options.suits(Duration::from_millis(100)).unwrap_err();

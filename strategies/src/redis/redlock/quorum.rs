@@ -1,22 +1,22 @@
-//! What the votes of several independent nodes decide together.
+//! Counts the votes of independent nodes.
 
 use crate::lock::{Certainty, LockError};
 
-/// What one node said to a question of yes or no.
+/// One node's vote, or the error that prevented it.
 pub(crate) type Answer = Result<bool, LockError>;
 
-/// What most nodes say.
+/// The outcome of a vote.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Decision {
     /// A majority of all nodes said yes.
     Yes,
-    /// A majority cannot have said yes, whatever the silent ones did.
+    /// There is no majority, even if all failed nodes said yes.
     No,
-    /// The silent ones would decide.
+    /// The outcome depends on the nodes that failed.
     Open,
 }
 
-/// The votes of all nodes, those that are silent included.
+/// The votes of all nodes. `silent` counts those that failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct Votes {
     yes: usize,
@@ -25,7 +25,7 @@ pub(crate) struct Votes {
 }
 
 impl Votes {
-    /// Counts one answer of each node.
+    /// Counts one reply per node.
     pub(crate) fn of(answers: &[Answer]) -> Self {
         let mut votes = Self::default();
         for answer in answers {
@@ -43,7 +43,7 @@ impl Votes {
         self.yes
     }
 
-    /// How many nodes are a majority: of all that there are, not of those that answered.
+    /// The size of a majority of all nodes, including those that failed.
     pub(crate) const fn quorum(self) -> usize {
         (self.yes + self.no + self.silent) / 2 + 1
     }
@@ -53,7 +53,7 @@ impl Votes {
         self.yes + self.no >= self.quorum()
     }
 
-    /// What they decide.
+    /// The outcome of the vote.
     pub(crate) const fn decision(self) -> Decision {
         if self.yes >= self.quorum() {
             Decision::Yes
@@ -65,7 +65,7 @@ impl Votes {
     }
 }
 
-/// The error for answers that leave the matter open.
+/// The error for a vote with too few replies to decide it.
 pub(crate) fn undecided(answers: &[Answer], certainty: Certainty) -> LockError {
     let errors = || answers.iter().filter_map(|answer| answer.as_ref().err());
     LockError::NoQuorum {
@@ -78,12 +78,12 @@ pub(crate) fn undecided(answers: &[Answer], certainty: Certainty) -> LockError {
     }
 }
 
-/// Whether a question that these are the answers to may have changed anything on any node.
+/// Whether the request may have taken effect on any node.
 pub(crate) fn certainty(answers: &[Answer]) -> Certainty {
     if answers.iter().any(may_have_applied) { Certainty::Unknown } else { Certainty::NotApplied }
 }
 
-/// Whether the node did what it was asked, or may have.
+/// Whether the request took effect on this node, or may have.
 pub(crate) fn may_have_applied(answer: &Answer) -> bool {
     match answer {
         Ok(applied) => *applied,
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn a_majority_is_one_of_all_nodes() {
+    fn majority_counts_failed_nodes() {
         let decide = |signs| Votes::of(&answers(signs)).decision();
         for signs in ["+", "++x", "+++--", "+++xx", "++++??"] {
             assert_eq!(decide(signs), Decision::Yes, "{signs}");
@@ -129,14 +129,14 @@ mod tests {
     }
 
     #[test]
-    fn an_open_matter_names_who_was_silent_and_how_many() {
+    fn no_quorum_error_has_the_count_and_first_failure() {
         let error = undecided(&answers("+xx"), Certainty::NotApplied);
         let words = "1 of 3 nodes answered: could not reach redis://h:1: refused";
         assert_eq!((error.to_string().as_str(), error.class()), (words, "no-quorum"));
     }
 
     #[test]
-    fn what_was_sent_without_an_answer_may_have_applied() {
+    fn unanswered_request_has_an_unknown_outcome() {
         assert_eq!(certainty(&answers("-xx")), Certainty::NotApplied);
         assert_eq!(certainty(&answers("-x?")), Certainty::Unknown);
         assert_eq!(certainty(&answers("+xx")), Certainty::Unknown);

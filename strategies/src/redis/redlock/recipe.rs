@@ -1,4 +1,4 @@
-//! Where one Redlock differs from another: the algorithm leaves these steps to be done right, and articles do them wrong.
+//! The steps in which Redlock variants differ, including mistakes from published articles.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use nix::time::{ClockId, clock_gettime};
 
 use crate::clock::Moment;
 
-/// How one Redlock does the steps that others get wrong.
+/// The behaviour of one Redlock variant.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Recipe {
     pub(crate) keys_live: KeysLive,
@@ -17,7 +17,7 @@ pub(crate) struct Recipe {
 }
 
 impl Recipe {
-    /// As the algorithm is meant.
+    /// The correct algorithm.
     pub(crate) const RIGHT: Self = Self {
         keys_live: KeysLive::Lease,
         taking_back: TakingBack::Ours,
@@ -27,53 +27,53 @@ impl Recipe {
     };
 }
 
-/// How long a node keeps the key of a holder that does not come back.
+/// The TTL of the key on each node.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum KeysLive {
     /// As long as the lease.
     Lease,
-    /// As long as a node may take to answer: much shorter than the holder believes.
+    /// The node timeout, which is much shorter than the holder assumes.
     NodeTimeout,
 }
 
-/// What is deleted on the nodes after a try in vain.
+/// What a failed attempt deletes on the nodes.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum TakingBack {
-    /// The key, if it is of this try.
+    /// The key, if this attempt owns it.
     Ours,
-    /// The key, whose ever it is.
+    /// The key, regardless of its owner.
     Anybodys,
 }
 
-/// How many nodes have to take the key.
+/// How many nodes must be locked.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Enough {
     /// More than half of all.
     Majority,
-    /// Two, however many there are.
+    /// Two, regardless of the number of nodes.
     Two,
 }
 
-/// What becomes of a majority that was only there when the lease was over.
+/// What happens if the majority is reached only after the lease has expired.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Late {
-    /// Nothing: it is given back.
+    /// The attempt fails and is rolled back.
     Refused,
-    /// A grant.
+    /// The attempt succeeds anyway.
     Granted,
 }
 
-/// The clock by which a try is timed.
+/// The clock that times an attempt.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Watch {
-    /// One that nobody sets.
+    /// The monotonic clock.
     Monotonic,
-    /// The time of day, which jumps when it is set.
+    /// The wall clock, which can jump.
     Wall,
 }
 
 impl Watch {
-    /// Begins to time a try.
+    /// Starts timing an attempt.
     pub(crate) fn start(self) -> Started {
         match self {
             Self::Monotonic => Started::Monotonic(Moment::now()),
@@ -82,16 +82,16 @@ impl Watch {
     }
 }
 
-/// A try that is being timed.
+/// The start time of an attempt.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Started {
     Monotonic(Moment),
-    /// Nanoseconds of the time of day.
+    /// Wall-clock time in nanoseconds.
     Wall(i128),
 }
 
 impl Started {
-    /// When `length` after the start will be over, as far as this clock can tell.
+    /// The moment `length` after the start, according to this clock.
     pub(crate) fn end_of(self, length: Duration) -> Moment {
         match self {
             Self::Monotonic(started) => started + length,
@@ -103,7 +103,7 @@ impl Started {
     }
 }
 
-/// The moment so many nanoseconds after `from`, or before it.
+/// Shifts `from` by a signed number of nanoseconds.
 fn moved(from: Moment, by: i128) -> Moment {
     Moment(u64::try_from((i128::from(from.0) + by).max(0)).unwrap_or(u64::MAX))
 }
@@ -124,7 +124,7 @@ mod tests {
     const SECOND: Duration = Duration::from_secs(1);
 
     #[test]
-    fn both_clocks_agree_while_nobody_sets_the_time() {
+    fn clocks_agree_without_a_jump() {
         let before = Moment::now();
         let (monotonic, wall) = (Watch::Monotonic.start(), Watch::Wall.start());
         let after = Moment::now();
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn a_time_of_day_that_was_set_back_makes_a_lease_longer_than_it_is() {
+    fn backward_clock_jump_overestimates_the_lease() {
         let hour: i128 = 3600 * 1_000_000_000;
         let set_back = Started::Wall(time_of_day() + hour);
         assert!(set_back.end_of(SECOND) > Moment::now() + 3500 * SECOND);
