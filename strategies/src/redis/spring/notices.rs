@@ -1,4 +1,4 @@
-//! One subscription to a pattern of channels, whose messages each name the lock that was given back.
+//! A pattern subscription for release notifications, each of which names its lock.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -13,10 +13,11 @@ use tokio::task::JoinSet;
 use crate::lock::LockError;
 use crate::redis::client::messages::Messages;
 
-/// The pause between two attempts to connect again.
+/// The delay between reconnect attempts.
 const RECONNECT: Duration = Duration::from_millis(100);
 
-/// What one instance hears. The connection opens when somebody waits for the first time, and stays.
+/// The release notifications of one instance. The connection opens on the first wait and stays
+/// open.
 pub(crate) struct Notices {
     hub: Rc<Hub>,
     listening: OnceCell<JoinSet<()>>,
@@ -25,47 +26,48 @@ pub(crate) struct Notices {
 struct Hub {
     messages: Messages,
     pattern: String,
-    /// Who waits for the release of which lock.
+    /// The waiter for each lock.
     waiting: RefCell<HashMap<Rc<str>, Rc<Notify>>>,
 }
 
 impl Notices {
-    /// Messages on channels of this pattern; none is heard yet.
+    /// Prepares a subscription to `pattern`, without connecting.
     pub(crate) fn new(messages: Messages, pattern: String) -> Self {
         let hub = Hub { messages, pattern, waiting: RefCell::default() };
         Self { hub: Rc::new(hub), listening: OnceCell::new() }
     }
 
-    /// Sees to it that messages are heard. Must be called within a `LocalSet`.
+    /// Subscribes, unless already subscribed. Must be called within a `LocalSet`.
     pub(crate) async fn listen(&self) -> Result<(), LockError> {
         let listening = self.listening.get_or_try_init(async || {
             let connection = self.hub.subscribe().await?;
             let mut task = JoinSet::new();
-            task.spawn_local(Rc::clone(&self.hub).hear(connection));
+            task.spawn_local(Rc::clone(&self.hub).dispatch(connection));
             Ok(task)
         });
         listening.await.map(|_| ())
     }
 
-    /// From now on a message about `key` is kept for its only waiter.
+    /// Registers the single waiter for `key`. A notification from now on is kept until it is
+    /// awaited.
     pub(crate) fn about(&self, key: &Rc<str>) -> Notice {
-        let told = Rc::new(Notify::new());
-        self.hub.waiting.borrow_mut().insert(Rc::clone(key), Rc::clone(&told));
-        Notice { hub: Rc::clone(&self.hub), key: Rc::clone(key), told }
+        let released = Rc::new(Notify::new());
+        self.hub.waiting.borrow_mut().insert(Rc::clone(key), Rc::clone(&released));
+        Notice { hub: Rc::clone(&self.hub), key: Rc::clone(key), released }
     }
 }
 
-/// The next message about one lock; dropping it ends the wait.
+/// A registration for the next release of one lock. Dropping it unregisters the waiter.
 pub(crate) struct Notice {
     hub: Rc<Hub>,
     key: Rc<str>,
-    told: Rc<Notify>,
+    released: Rc<Notify>,
 }
 
 impl Notice {
-    /// Sleeps until the message is here, or for so long; whether it is.
+    /// Waits up to `patience` for the notification, and returns whether it arrived.
     pub(crate) async fn within(&self, patience: Duration) -> bool {
-        tokio::time::timeout(patience, self.told.notified()).await.is_ok()
+        tokio::time::timeout(patience, self.released.notified()).await.is_ok()
     }
 }
 
@@ -82,14 +84,15 @@ impl Hub {
         Ok((sink, stream))
     }
 
-    /// Hears messages for as long as the instance lives. Those sent while there is no connection are lost.
-    async fn hear(self: Rc<Self>, mut connection: (PubSubSink, PubSubStream)) {
+    /// Dispatches messages for the lifetime of the instance. Those sent while disconnected are
+    /// lost.
+    async fn dispatch(self: Rc<Self>, mut connection: (PubSubSink, PubSubStream)) {
         loop {
             while let Some(message) = connection.1.next().await {
                 let waiting = self.waiting.borrow();
                 let key = str::from_utf8(message.get_payload_bytes()).unwrap_or_default();
-                if let Some(told) = waiting.get(key) {
-                    told.notify_one();
+                if let Some(released) = waiting.get(key) {
+                    released.notify_one();
                 }
             }
             connection = loop {

@@ -1,4 +1,5 @@
-//! What an instance of Spring's lock registry is made of: one name on the server, and turns among its workers.
+//! An instance of Spring's lock registry: one owner ID on the server, and local locks among its
+//! workers.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
@@ -25,47 +26,48 @@ use crate::redis::polling::lease_of;
 use crate::redis::spring::notices::Notices;
 use crate::strategy::ServerAddress;
 
-/// The channel on which a registry tells of the release of `key`.
+/// The channel on which a registry publishes the release of `key`.
 pub(crate) fn channel(registry_key: &str, key: &str) -> String {
     format!("{registry_key}-channel:{key}")
 }
 
-/// Takes the key, or sets its time to live if this instance has it: 1; or 0.
+/// Sets a free key, or resets its TTL if this instance owns it. Returns 1, or 0 if another instance
+/// owns it.
 const TAKE: &str = "local holder = redis.call('GET', KEYS[1]) \
      if holder == ARGV[1] then redis.call('PEXPIRE', KEYS[1], ARGV[2]) return 1 end \
      if holder == false then redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2]) return 1 end \
      return 0";
 
-/// Unlinks the key and says so if this instance has it: 1; or 0.
-const GIVE_BACK: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('UNLINK', KEYS[1]) == 1 then \
+/// Unlinks the key, publishes its name and returns 1 if this instance owns it, otherwise returns 0.
+const RELEASE: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('UNLINK', KEYS[1]) == 1 then \
      redis.call('PUBLISH', ARGV[2], KEYS[1]) return 1 end \
      return 0";
 
-/// What an instance owns once.
+/// State shared by the workers of an instance.
 struct Registry {
-    /// The value of all its keys.
+    /// The owner value of all its keys.
     id: Rc<str>,
     notices: Notices,
-    /// Which worker asks the server for which key.
-    turns: RefCell<HashMap<Rc<str>, Arc<Mutex<()>>>>,
-    /// What its channel is named after.
+    /// The local lock of each key. Only its holder contacts the server.
+    local_locks: RefCell<HashMap<Rc<str>, Arc<Mutex<()>>>>,
+    /// The registry key, which prefixes its channels.
     name: String,
-    /// Whether the server may know how to set a key only if it has a certain value, which came with Redis 8.4.
-    compares: Cell<bool>,
+    /// Whether to try `SET ... IFEQ` (Redis 8.4). Cleared when the server rejects it.
+    supports_ifeq: Cell<bool>,
     probe: Rc<dyn Probe>,
     take: Script,
     renew: Script,
-    give_back: Script,
+    release_script: Script,
 }
 
-/// One registry, as an application has one.
+/// The registry of one application instance.
 pub(crate) struct RegistryInstance {
     links: Links,
     registry: Rc<Registry>,
 }
 
 impl RegistryInstance {
-    /// Connects; messages are heard when somebody waits.
+    /// Opens the command connections. The subscription starts with the first wait.
     pub(crate) async fn open(
         address: &ServerAddress,
         registry_key: &str,
@@ -77,12 +79,12 @@ impl RegistryInstance {
             id: Uuid::new_v4().to_string().into(),
             name: registry_key.to_owned(),
             notices: Notices::new(messages, channel(registry_key, "*")),
-            turns: RefCell::default(),
-            compares: Cell::new(true),
+            local_locks: RefCell::default(),
+            supports_ifeq: Cell::new(true),
             probe,
             take: Script::new(TAKE),
             renew: compare_and_expire(),
-            give_back: Script::new(GIVE_BACK),
+            release_script: Script::new(RELEASE),
         };
         let links = Links::open(address, options, Vec::new()).await?;
         Ok(Self { links, registry: Rc::new(registry) })
@@ -97,7 +99,7 @@ impl LockInstance for RegistryInstance {
     }
 
     async fn close(self: Box<Self>) -> Result<(), LockError> {
-        // Connections end when their last user drops them; there is nobody to say goodbye to.
+        // Connections close when their last user drops them, and need no shutdown command.
         Ok(())
     }
 }
@@ -114,7 +116,7 @@ struct Held {
     loss: LossNotice,
     /// Empty for a fixed lease.
     renewal: JoinSet<()>,
-    _turn: OwnedMutexGuard<()>,
+    _local_lock: OwnedMutexGuard<()>,
 }
 
 #[async_trait(?Send)]
@@ -123,21 +125,21 @@ impl LockClient for RegistryClient {
         Modes::EXCLUSIVE.admit(request.mode)?;
         let ttl = lease_of(request, false)?;
         let give_up = Moment::now() + request.patience;
-        let inside = self.held.contains_key(&request.key);
-        let turn = if inside { None } else { self.registry.turn(request).await };
-        if !inside && turn.is_none() {
+        let reentrant = self.held.contains_key(&request.key);
+        let local_lock = if reentrant { None } else { self.registry.local_lock(request).await };
+        if !reentrant && local_lock.is_none() {
             return Ok(Acquisition::Denied);
         }
         let Some(lease) = self.take(&request.key, ttl, give_up).await? else {
-            drop(turn);
-            self.registry.tidy(&request.key);
+            drop(local_lock);
+            self.registry.remove_if_unused(&request.key);
             return Ok(Acquisition::Denied);
         };
         let renewed = matches!(request.lease, LeasePolicy::Renewed(_));
-        if let Some(turn) = turn {
+        if let Some(local_lock) = local_lock {
             let loss = lease.loss_notice();
             let renewal = if renewed { self.renewal(&lease, ttl) } else { JoinSet::new() };
-            let held = Held { times: 0, loss, renewal, _turn: turn };
+            let held = Held { times: 0, loss, renewal, _local_lock: local_lock };
             self.held.insert(Rc::clone(&request.key), held);
         }
         let held = self.held.get_mut(&request.key).expect("it was there or was put there");
@@ -162,21 +164,21 @@ impl LockClient for RegistryClient {
         if held.times > 0 {
             return Ok(Release::Removed);
         }
-        // The turn ends with the answer, whatever it is.
+        // The local lock is released after the reply, even an error.
         let mut held = self.held.remove(&lease.key).expect("it was there");
         held.renewal.abort_all();
         let borrowed = self.link.borrow(&*self.registry.probe).await;
         let line = Line { link: &borrowed, probe: &*self.registry.probe };
         let channel = channel(&self.registry.name, &lease.key);
-        let removed = line.run(&self.registry.give_back, &lease, &[&channel]).await;
+        let removed = line.run(&self.registry.release_script, &lease, &[&channel]).await;
         drop(held);
-        self.registry.tidy(&lease.key);
+        self.registry.remove_if_unused(&lease.key);
         Ok(if removed? { Release::Removed } else { Release::NotHeld })
     }
 }
 
 impl RegistryClient {
-    /// One try.
+    /// Makes one acquire attempt.
     async fn attempt(&self, key: &Rc<str>, ttl: Duration) -> Result<Option<Lease>, LockError> {
         let borrowed = self.link.borrow(&*self.registry.probe).await;
         let line = Line { link: &borrowed, probe: &*self.registry.probe };
@@ -185,7 +187,7 @@ impl RegistryClient {
         Ok(taken.then_some(lease))
     }
 
-    /// Tries, and sleeps until a message or the end of a lease, until `give_up`.
+    /// Retries after each notification or lease length, until the deadline `give_up`.
     async fn take(
         &self,
         key: &Rc<str>,
@@ -206,7 +208,7 @@ impl RegistryClient {
         }
         while !left().is_zero() {
             let notice = notices.about(key);
-            // It may have been given back before anybody listened.
+            // The lock may have been released before this waiter registered.
             if let Some(lease) = self.attempt(key, ttl).await? {
                 return Ok(Some(lease));
             }
@@ -222,22 +224,23 @@ impl RegistryClient {
 
     /// Renews `lease` at once, and then every third of its length.
     fn renewal(&self, lease: &Lease, ttl: Duration) -> JoinSet<()> {
-        let (way, registry) = (self.link.clone(), Rc::clone(&self.registry));
-        let ours = Lease::endless(Rc::clone(&lease.key), Rc::clone(&lease.owner), Moment::now())
-            .watched_by(lease.loss_notice());
+        let (worker_link, registry) = (self.link.clone(), Rc::clone(&self.registry));
+        let held_lease =
+            Lease::endless(Rc::clone(&lease.key), Rc::clone(&lease.owner), Moment::now())
+                .watched_by(lease.loss_notice());
         let mut task = JoinSet::new();
         task.spawn_local(async move {
             let milliseconds = millis(ttl).to_string();
             loop {
-                let borrowed = way.borrow(&*registry.probe).await;
+                let borrowed = worker_link.borrow(&*registry.probe).await;
                 let line = Line { link: &borrowed, probe: &*registry.probe };
-                // A failure is for the next time to make good.
-                let renewal = registry.renew(&line, &ours, &milliseconds).await;
+                // After a failure, the next renewal tries again.
+                let renewal = registry.renew(&line, &held_lease, &milliseconds).await;
                 Request::Renewal.report(&*registry.probe, &renewal);
                 if let Ok(renewed) = renewal {
                     registry.probe.renewed(renewed);
                     if !renewed {
-                        return ours.loss_notice().give();
+                        return held_lease.loss_notice().give();
                     }
                 }
                 drop(borrowed);
@@ -249,36 +252,43 @@ impl RegistryClient {
 }
 
 impl Registry {
-    /// Gives our key a new time to live, by a plain command where the server has one; whether it is still ours.
-    async fn renew(&self, line: &Line<'_>, ours: &Lease, ttl: &str) -> Result<bool, LockError> {
-        if self.compares.get() {
-            // The original tells whole seconds as such.
+    /// Resets the TTL, without a script if the server supports it. Returns whether the lock is
+    /// still held.
+    async fn renew(
+        &self,
+        line: &Line<'_>,
+        held_lease: &Lease,
+        ttl: &str,
+    ) -> Result<bool, LockError> {
+        if self.supports_ifeq.get() {
+            // Upstream uses `EX` for whole seconds.
             let seconds = ttl.strip_suffix("000").map(|seconds| ["EX", seconds]);
             let mut set = redis::cmd("SET");
-            set.arg(&*ours.key).arg(&*ours.owner).arg(&seconds.unwrap_or(["PX", ttl]));
-            set.arg("IFEQ").arg(&*ours.owner);
+            set.arg(&*held_lease.key).arg(&*held_lease.owner).arg(&seconds.unwrap_or(["PX", ttl]));
+            set.arg("IFEQ").arg(&*held_lease.owner);
             match line.set(&set).await {
-                Err(LockError::Refused { .. }) => self.compares.set(false),
+                Err(LockError::Refused { .. }) => self.supports_ifeq.set(false),
                 answer => return answer,
             }
         }
-        line.run(&self.renew, ours, &[ttl]).await
+        line.run(&self.renew, held_lease, &[ttl]).await
     }
 
-    /// The right to ask the server for a lock, which one worker has at a time; `None` if patience ends first.
-    async fn turn(&self, request: &AcquireRequest) -> Option<OwnedMutexGuard<()>> {
-        let turn = Arc::clone(self.turns.borrow_mut().entry(Rc::clone(&request.key)).or_default());
+    /// Acquires the local lock of the key. Returns `None` on timeout.
+    async fn local_lock(&self, request: &AcquireRequest) -> Option<OwnedMutexGuard<()>> {
+        let local_lock =
+            Arc::clone(self.local_locks.borrow_mut().entry(Rc::clone(&request.key)).or_default());
         if request.patience.is_zero() {
-            return turn.try_lock_owned().ok();
+            return local_lock.try_lock_owned().ok();
         }
-        tokio::time::timeout(request.patience, turn.lock_owned()).await.ok()
+        tokio::time::timeout(request.patience, local_lock.lock_owned()).await.ok()
     }
 
-    /// Forgets a lock that no worker holds or waits for.
-    fn tidy(&self, key: &str) {
-        let mut turns = self.turns.borrow_mut();
-        if turns.get(key).is_some_and(|turn| Arc::strong_count(turn) == 1) {
-            turns.remove(key);
+    /// Removes the local lock of `key` if no worker holds or awaits it.
+    fn remove_if_unused(&self, key: &str) {
+        let mut local_locks = self.local_locks.borrow_mut();
+        if local_locks.get(key).is_some_and(|local_lock| Arc::strong_count(local_lock) == 1) {
+            local_locks.remove(key);
         }
     }
 }
