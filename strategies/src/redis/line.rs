@@ -1,4 +1,4 @@
-//! One round trip of a lock that keeps a key of its own on a Redis server, and the scripts that such locks share.
+//! Commands and scripts shared by the locks that use a plain Redis key.
 
 use std::time::Duration;
 
@@ -8,14 +8,15 @@ use crate::probe::Probe;
 use crate::redis::client::link::RedisLink;
 use crate::redis::client::script::Script;
 
-/// A connection for the next commands, and who hears of them.
+/// A borrowed connection, and the probe that its events are reported to.
 pub(crate) struct Line<'a> {
     pub(crate) link: &'a RedisLink,
     pub(crate) probe: &'a dyn Probe,
 }
 
 impl Line<'_> {
-    /// Runs a script that answers 1 for done and 0 for "not ours".
+    /// Runs a script with the key and owner of `lease`. Returns `true` for 1 (done) and `false` for
+    /// 0 (not the owner).
     pub(crate) async fn run(
         &self,
         script: &Script,
@@ -25,7 +26,7 @@ impl Line<'_> {
         self.ask(script, &lease.key, &[&[&*lease.owner], rest].concat()).await
     }
 
-    /// Runs a script on `key` that answers 1 or 0.
+    /// Runs a script on `key`, and returns its reply of 1 or 0 as a `bool`.
     pub(crate) async fn ask(
         &self,
         script: &Script,
@@ -34,16 +35,16 @@ impl Line<'_> {
     ) -> Result<bool, LockError> {
         let reloaded = || self.probe.script_reloaded();
         let answer = self.link.run(script, &[key], arguments, reloaded).await?;
-        self.yes(&answer)
+        self.parse_bool(&answer)
     }
 
-    /// Sends a command that answers 1 or 0.
+    /// Sends a command, and returns its reply of 1 or 0 as a `bool`.
     pub(crate) async fn done(&self, command: &redis::Cmd) -> Result<bool, LockError> {
         let answer = self.link.query(command).await?;
-        self.yes(&answer)
+        self.parse_bool(&answer)
     }
 
-    /// Sends a SET that answers OK or nil.
+    /// Sends a `SET`, and returns `true` for OK and `false` for nil.
     pub(crate) async fn set(&self, command: &redis::Cmd) -> Result<bool, LockError> {
         match self.link.query(command).await? {
             redis::Value::Okay => Ok(true),
@@ -52,7 +53,7 @@ impl Line<'_> {
         }
     }
 
-    fn yes(&self, answer: &redis::Value) -> Result<bool, LockError> {
+    fn parse_bool(&self, answer: &redis::Value) -> Result<bool, LockError> {
         match answer {
             redis::Value::Int(0) => Ok(false),
             redis::Value::Int(1) => Ok(true),
@@ -61,25 +62,25 @@ impl Line<'_> {
     }
 }
 
-/// Deletes the lock if it is ours: 1, or 0.
+/// Deletes the lock and returns 1 if the owner matches, otherwise 0.
 const COMPARE_AND_DELETE: &str =
     "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
 
-/// The script by which most locks are given back.
+/// The release script of most locks.
 pub(crate) fn compare_and_delete() -> Script {
     Script::new(COMPARE_AND_DELETE)
 }
 
-/// Gives the lock a new time to live if it is ours: 1, or 0.
+/// Resets the TTL and returns 1 if the owner matches, otherwise 0.
 const COMPARE_AND_EXPIRE: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then \
      return redis.call('PEXPIRE', KEYS[1], ARGV[2]) end return 0";
 
-/// The script by which most locks are held longer.
+/// The extend script of most locks.
 pub(crate) fn compare_and_expire() -> Script {
     Script::new(COMPARE_AND_EXPIRE)
 }
 
-/// Makes the lease last `ttl` from now by `script`, which is that of [`compare_and_expire`].
+/// Extends `lease` to `ttl` from now with `script`, which must be [`compare_and_expire`].
 pub(crate) async fn extend(
     line: &Line<'_>,
     script: &Script,
@@ -95,7 +96,8 @@ pub(crate) async fn extend(
     Ok(Extension::Extended)
 }
 
-/// The length of a lease in milliseconds, rounded up: the server must not forget it before the holder does.
+/// `ttl` in milliseconds, rounded up so that the lock does not expire on the server before the
+/// holder expects it.
 pub(crate) fn millis(ttl: Duration) -> u64 {
     u64::try_from(ttl.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
 }

@@ -1,6 +1,6 @@
-//! What all locks of one Redis server that poll have in common: options, the waiting loop, owner values.
+//! Shared code of the locks that poll one Redis server: options, the retry loop and owner values.
 //!
-//! A lock of this kind is a [`Wire`]: which commands take, extend and release it. The rest is here.
+//! Each lock implements [`Wire`] with its acquire, extend and release commands.
 
 use std::cell::Cell;
 use std::fmt::Write;
@@ -26,8 +26,8 @@ use crate::retry::{Pauses, Retry};
 use crate::strategy::{BackendKind, Claims, InstanceSetup, OptionError, Strategy};
 use crate::units::Period;
 
-/// What every lock of the ladder promises: exclusion, an end of every lease, and a look at the lock every so often. The
-/// order of waiters is left to chance.
+/// The guarantees of the polling locks: mutual exclusion, expiring leases and regular retries.
+/// Waiters are served in arbitrary order.
 pub(crate) const CLAIMS: Claims = Claims {
     mutual_exclusion: true,
     no_leak: true,
@@ -67,7 +67,7 @@ impl Default for PollingOptions {
 }
 
 impl PollingOptions {
-    /// Whether the numbers make sense.
+    /// Checks the retry delay, and rejects zero timeouts.
     pub(crate) fn validate(&self) -> Result<(), OptionError> {
         self.retry.validate("retry")?;
         let timeouts = [
@@ -96,7 +96,7 @@ impl PollingOptions {
     }
 }
 
-/// What one try wants.
+/// The parameters of one acquire attempt.
 pub(crate) struct Ask {
     pub(crate) key: Rc<str>,
     pub(crate) owner: Rc<str>,
@@ -106,42 +106,42 @@ pub(crate) struct Ask {
 
 /// The commands of one lock.
 pub(crate) trait Wire: Clone + 'static {
-    /// Where its server is found.
+    /// The backend that stores the lock.
     const BACKEND: BackendKind;
 
-    /// Whether a lease ends by itself, so that nothing but a fixed one can be had.
+    /// Whether the lock expires without renewal, so that only fixed leases are supported.
     const NEEDS_FIXED_LEASE: bool = true;
 
-    /// The modes in which it can be had.
+    /// The supported modes.
     const MODES: Modes = Modes::EXCLUSIVE;
 
     /// The fault points inside its protocol.
     const POINTS: &'static [Point] = &[];
 
-    /// Scripts that the server is made to know when a connection opens.
+    /// Scripts to load when a connection opens.
     fn scripts(&self) -> Vec<Script> {
         Vec::new()
     }
 
-    /// Whether the server can do what this lock needs.
+    /// Checks that the server supports this lock.
     async fn check(&self, _link: &RedisLink) -> Result<(), LockError> {
         Ok(())
     }
 
-    /// The names of what a grant of `key` may leave on the server.
+    /// The keys that acquiring `key` may create on the server.
     fn objects(&self, key: &str) -> Vec<String> {
         vec![key.to_owned()]
     }
 
-    /// Of these, what stays by design.
+    /// Those `objects` that remain after a release by design.
     fn keeps(&self, _key: &str) -> Vec<String> {
         Vec::new()
     }
 
-    /// One try; `None` if the lock is somebody else's.
+    /// Makes one attempt. Returns `None` if another client holds the lock.
     async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError>;
 
-    /// Makes the lease last `ttl` from now.
+    /// Extends the lease to `ttl` from now.
     async fn extend(
         &self,
         line: &Line<'_>,
@@ -149,15 +149,15 @@ pub(crate) trait Wire: Clone + 'static {
         ttl: Duration,
     ) -> Result<Extension, LockError>;
 
-    /// Gives the lock back.
+    /// Releases the lock.
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError>;
 }
 
-/// A strategy made of a wire and options.
+/// A polling strategy built from a [`Wire`] and its options.
 pub(crate) struct PollingStrategy<W> {
     pub(crate) wire: W,
     pub(crate) polling: PollingOptions,
-    /// All options, with those of the wire.
+    /// All options, including the lock's own.
     pub(crate) options: Value,
 }
 
@@ -243,7 +243,7 @@ impl<W: Wire> LockInstance for PollingInstance<W> {
     }
 
     async fn close(self: Box<Self>) -> Result<(), LockError> {
-        // Connections end when their last user drops them; there is nobody to say goodbye to.
+        // Connections close when their last user drops them, and need no shutdown command.
         Ok(())
     }
 }
@@ -256,7 +256,7 @@ struct PollingClient<W> {
     owners: Owners,
 }
 
-/// Owner values of one worker: its name and a number.
+/// Generates owner values for one worker: its name and a counter.
 pub(crate) struct Owners {
     text: String,
     name: usize,
@@ -286,7 +286,7 @@ impl<W: Wire> LockClient for PollingClient<W> {
         let ask = Ask { key, owner, ttl, mode: request.mode };
         let began = Moment::now();
         for tries in 0.. {
-            // Lent for one try only: nobody keeps a connection while it sleeps.
+            // Borrow for one attempt only, so that a sleeping waiter does not hold a connection.
             let borrowed = self.link.borrow(&*self.probe).await;
             let line = Line { link: &borrowed, probe: &*self.probe };
             if let Some(lease) = self.wire.take(&line, &ask).await? {
@@ -314,7 +314,7 @@ impl<W: Wire> LockClient for PollingClient<W> {
     }
 }
 
-/// One try with `SET key owner NX PX ms`: the way in of most locks.
+/// Makes one attempt with `SET key owner NX PX ms`, as most locks do.
 pub(crate) async fn set_nx(line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
     let mut command = redis::Cmd::with_capacity(6, 32 + ask.key.len() + ask.owner.len());
     command.arg("SET").arg(&*ask.key).arg(&*ask.owner).arg("NX").arg("PX").arg(millis(ask.ttl));
@@ -323,7 +323,7 @@ pub(crate) async fn set_nx(line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, 
     Ok(won.then(|| Lease::new(ask.key.clone(), ask.owner.clone(), sent, ask.ttl)))
 }
 
-/// The length of the lease, if it is one that the lock knows.
+/// Returns the lease duration. Fails for a renewed lease if `needs_fixed`.
 pub(crate) fn lease_of(request: &AcquireRequest, needs_fixed: bool) -> Result<Duration, LockError> {
     match request.lease {
         LeasePolicy::Renewed(_) if needs_fixed => {
