@@ -1,17 +1,19 @@
-//! How fast a lock of ours is beside its original, so that nobody takes the figures of one for those of the other.
+//! Throughput of lockbench's clients relative to their upstream libraries, so that results for one
+//! are not mistaken for the other's.
 
 use std::fmt::{self, Display, Formatter};
 
-/// What `scripts/perf/original.sh` measured of a strategy and its original, on the same server.
+/// A comparison of a strategy with its upstream library on the same server, measured by
+/// `scripts/perf/original.sh`.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Calibration {
-    /// The original with its version.
+    /// Name and version of the upstream library.
     pub original: &'static str,
-    /// Grants per second of ours for each of the original's, 16 workers of one instance on a lock each.
+    /// Throughput relative to upstream, with 16 workers in one instance, each on its own lock.
     pub own_locks: f64,
-    /// The same, 4 instances of 4 workers on one lock.
+    /// Throughput relative to upstream, with 4 instances of 4 workers on one lock.
     pub one_lock: f64,
-    /// When, and on what machine.
+    /// Date and machine of the measurement.
     pub measured: &'static str,
 }
 
@@ -31,7 +33,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_names_the_original_and_both_factors() {
+    fn display_names_the_library_and_both_ratios() {
         let calibration = Calibration {
             original: "Redisson 4.8.0",
             own_locks: 1.5,

@@ -1,31 +1,31 @@
-//! The one clock that leases are counted on.
+//! The monotonic clock used for all leases.
 
 use std::ops::Add;
 use std::time::Duration;
 
 use rustix::time::{ClockId, clock_gettime};
 
-/// A point on `CLOCK_MONOTONIC` of this host, in nanoseconds.
+/// A point on this host's `CLOCK_MONOTONIC`, in nanoseconds.
 ///
-/// Unlike [`std::time::Instant`] it can be written down and compared with the points of other
-/// processes of the same boot and time namespace.
+/// Unlike [`std::time::Instant`], it can be saved and compared with readings from other processes
+/// in the same boot and time namespace.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Moment(pub u64);
 
 impl Moment {
-    /// When the clock began to count, before anything was done: for a request that nobody had to send.
+    /// The clock's origin. Used as the send time when no request was needed.
     pub const BEGINNING: Self = Self(0);
-    /// A moment that never comes: the valid-until of a lease without end.
+    /// The end of time. Used as `valid_until` of a lease that never expires.
     pub const NEVER: Self = Self(u64::MAX);
 
-    /// Reads the clock (about 25 ns: `rustix` asks the vDSO itself, without the C library between).
+    /// Reads the clock. This takes about 25 ns, because `rustix` calls the vDSO without libc.
     #[inline]
     pub fn now() -> Self {
         let time = clock_gettime(ClockId::Monotonic);
         Self(time.tv_sec.unsigned_abs() * 1_000_000_000 + time.tv_nsec.unsigned_abs())
     }
 
-    /// How long after `earlier` this moment is; zero if it is not after it.
+    /// The time elapsed since `earlier`, or zero if `earlier` is later.
     pub const fn since(self, earlier: Self) -> Duration {
         Duration::from_nanos(self.0.saturating_sub(earlier.0))
     }

@@ -1,4 +1,4 @@
-//! Connections that are opened at the same time: far away, each takes several round trips.
+//! Opens connections concurrently, because each takes several round trips.
 
 use std::ops::Range;
 
@@ -6,19 +6,17 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 
 use crate::lock::LockError;
 
-/// How many at most: a server queues only so many that are new.
-const AT_ONCE: usize = 16;
+/// The concurrency limit, because a server's accept backlog is limited.
+const MAX_CONCURRENT: usize = 16;
 
-/// What `open` makes for each number of `range`, in this order.
+/// Calls `open` concurrently for each number in `range`, and returns the results in order.
 ///
-/// # Errors
-///
-/// The first one; what is open by then is closed again.
+/// On the first error, closes the connections opened so far and returns that error.
 pub async fn together<T, O>(range: Range<u32>, open: impl Fn(u32) -> O) -> Result<Vec<T>, LockError>
 where
     O: Future<Output = Result<T, LockError>>,
 {
-    stream::iter(range).map(open).buffered(AT_ONCE).try_collect().await
+    stream::iter(range).map(open).buffered(MAX_CONCURRENT).try_collect().await
 }
 
 #[cfg(test)]
@@ -32,14 +30,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn those_who_connect_do_not_wait_for_each_other() {
+    fn connections_open_concurrently() {
         let runtime = Builder::new_current_thread().enable_time().build().expect("a runtime");
-        let all = Barrier::new(AT_ONCE);
+        let all = Barrier::new(MAX_CONCURRENT);
         let open = async |number| {
             all.wait().await;
             Ok(number)
         };
-        let most = u32::try_from(AT_ONCE).expect("a small number");
+        let most = u32::try_from(MAX_CONCURRENT).expect("a small number");
         let opened = runtime
             .block_on(async { timeout(Duration::from_mins(1), together(0..2 * most, open)).await });
         let opened = opened.expect("all are under way at the same time").expect("nobody fails");

@@ -1,7 +1,7 @@
-//! Which cryptography TLS is made of: the client libraries bring two between them, and leave the choice to the program.
+//! Selects the TLS crypto provider. The client libraries enable two, so `rustls` has no default.
 
-/// Chooses one for the whole process, unless that was done already. Nothing can be encrypted before.
+/// Installs `ring` as the process-wide provider, unless one is installed. Call it before using TLS.
 pub fn choose() {
-    // An error says that there is one.
+    // An error means that a provider is already installed.
     let _ = rustls::crypto::ring::default_provider().install_default();
 }

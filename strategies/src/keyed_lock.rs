@@ -1,7 +1,8 @@
-//! A fair lock per key, shared by all threads of this process: for one alone, for readers, or for so many at once.
+//! A fair per-key lock shared by all threads of this process, with exclusive, shared and semaphore
+//! modes.
 //!
-//! A release lets in whoever has waited longest without ever showing the lock as free, so nobody barges in. Only keys
-//! that are held take memory.
+//! A release hands the lock directly to the longest waiter, so new clients cannot barge in. Only
+//! held keys use memory.
 
 use std::collections::hash_map::DefaultHasher;
 use std::collections::{HashMap, VecDeque};
@@ -13,44 +14,45 @@ use tokio::sync::oneshot;
 
 use crate::lock::Mode;
 
-/// Shards of the key map: more than threads that load a machine, so that they seldom meet.
+/// Shards of the key map. There are more than load threads, so they are rarely contended.
 const SHARDS: usize = 64;
 
 /// Held keys.
-type Shard = HashMap<Arc<str>, Crowd>;
+type Shard = HashMap<Arc<str>, KeyState>;
 
 static KEYS: LazyLock<[Mutex<Shard>; SHARDS]> =
     LazyLock::new(|| std::array::from_fn(|_| Mutex::default()));
 
-/// Who holds a key, and who waits for it.
-struct Crowd {
-    inside: u32,
-    /// How those inside have it.
+/// The holders and waiters of one key.
+struct KeyState {
+    holders: u32,
+    /// The mode of the current holders.
     mode: Mode,
     waiters: VecDeque<(Mode, oneshot::Sender<()>)>,
 }
 
-impl Crowd {
-    const fn nobody() -> Self {
-        Self { inside: 0, mode: Mode::Exclusive, waiters: VecDeque::new() }
+impl KeyState {
+    const fn empty() -> Self {
+        Self { holders: 0, mode: Mode::Exclusive, waiters: VecDeque::new() }
     }
 
     const fn admits(&self, mode: Mode) -> bool {
         match (self.mode, mode) {
-            _ if self.inside == 0 => true,
+            _ if self.holders == 0 => true,
             (Mode::Shared, Mode::Shared) => true,
-            (Mode::Permit { .. }, Mode::Permit { of }) => self.inside < of.get(),
+            (Mode::Permit { .. }, Mode::Permit { of }) => self.holders < of.get(),
             _ => false,
         }
     }
 
     const fn enter(&mut self, mode: Mode) {
-        self.inside += 1;
+        self.holders += 1;
         self.mode = mode;
     }
 
-    /// Lets in those at the front of the queue, as far as there is room. Waiters that have gone are taken out.
-    fn let_in(&mut self) {
+    /// Admits waiters from the front of the queue while their mode allows it, and drops cancelled
+    /// ones.
+    fn admit_waiters(&mut self) {
         while let Some((mode, turn)) = self.waiters.front() {
             let mode = *mode;
             if !turn.is_closed() && !self.admits(mode) {
@@ -64,7 +66,7 @@ impl Crowd {
     }
 }
 
-/// A key that is held; dropping it lets in whoever waits, or frees it.
+/// A held key. Dropping it releases the hold and admits waiters.
 #[derive(Debug)]
 pub(crate) struct Held {
     key: Arc<str>,
@@ -72,7 +74,7 @@ pub(crate) struct Held {
 }
 
 impl Held {
-    /// Whether this is `key`, held alone.
+    /// Whether this is an exclusive hold of `key`.
     pub(crate) fn is_alone(&self, key: &str) -> bool {
         &*self.key == key && self.mode == Mode::Exclusive
     }
@@ -84,22 +86,22 @@ impl Drop for Held {
     }
 }
 
-/// Takes note that `left` holders of `key` have gone, and lets in whoever has room now.
+/// Removes `left` holders from `key` and admits any waiters that can now enter.
 fn settle(key: &Arc<str>, left: u32) {
     let mut shard = shard(key);
-    let Some(crowd) = shard.get_mut(key) else { return };
-    crowd.inside -= left;
-    crowd.let_in();
-    if crowd.inside == 0 {
+    let Some(state) = shard.get_mut(key) else { return };
+    state.holders -= left;
+    state.admit_waiters();
+    if state.holders == 0 {
         shard.remove(key);
     }
 }
 
-/// Takes `key` in this `mode`, waiting at most `patience`; `None` if there was no room all the time.
+/// Acquires `key` in `mode`. Returns `None` after the timeout `patience`.
 ///
 /// # Cancellation
 ///
-/// A dropped future holds nothing and waits for nothing.
+/// Dropping the future leaves the queue and holds nothing.
 pub(crate) async fn lock(key: &str, mode: Mode, patience: Duration) -> Option<Held> {
     let mut waiting = match enter(key, mode, patience) {
         Attempt::Held(held) => return Some(held),
@@ -109,7 +111,7 @@ pub(crate) async fn lock(key: &str, mode: Mode, patience: Duration) -> Option<He
     let handed_over = tokio::time::timeout(patience, &mut waiting.turn).await;
     match handed_over {
         Ok(Ok(())) => Some(Held { key: Arc::clone(&waiting.key), mode }),
-        // Dropping `waiting` passes on a turn that came just now.
+        // If the lock was handed over just now, dropping `waiting` passes it on.
         Ok(Err(_)) | Err(_) => None,
     }
 }
@@ -123,9 +125,9 @@ enum Attempt {
 fn enter(key: &str, mode: Mode, patience: Duration) -> Attempt {
     let key: Arc<str> = key.into();
     let mut shard = shard(&key);
-    let crowd = shard.entry(Arc::clone(&key)).or_insert_with(Crowd::nobody);
-    if crowd.waiters.is_empty() && crowd.admits(mode) {
-        crowd.enter(mode);
+    let state = shard.entry(Arc::clone(&key)).or_insert_with(KeyState::empty);
+    if state.waiters.is_empty() && state.admits(mode) {
+        state.enter(mode);
         drop(shard);
         return Attempt::Held(Held { key, mode });
     }
@@ -133,7 +135,7 @@ fn enter(key: &str, mode: Mode, patience: Duration) -> Attempt {
         return Attempt::Denied;
     }
     let (sender, turn) = oneshot::channel();
-    crowd.waiters.push_back((mode, sender));
+    state.waiters.push_back((mode, sender));
     drop(shard);
     Attempt::Queued(Waiting { key, turn })
 }
@@ -146,8 +148,8 @@ struct Waiting {
 
 impl Drop for Waiting {
     fn drop(&mut self) {
-        // After `close` no turn can come; one that came before and was not taken is passed on. Without one, those behind
-        // may have been waiting for us alone.
+        // No handoff can arrive after `close`, and an unclaimed one is passed on. Settle even
+        // without one, because this waiter may have been blocking those behind it.
         self.turn.close();
         let came = self.turn.try_recv().is_ok();
         settle(&self.key, u32::from(came));
@@ -196,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn readers_behind_a_writer_that_gave_up_are_let_in() {
+    fn readers_behind_a_cancelled_writer_are_admitted() {
         runtime().block_on(async {
             let reading = super::lock("gone-writer", Mode::Shared, LONG).await.unwrap();
             let mut writer = Box::pin(lock("gone-writer", LONG));
@@ -233,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn a_turn_that_nobody_took_is_passed_on() {
+    fn unclaimed_handoff_goes_to_the_next_waiter() {
         runtime().block_on(async {
             let held = lock("passed-on", Duration::ZERO).await.unwrap();
             let mut first = Box::pin(lock("passed-on", LONG));

@@ -1,9 +1,10 @@
-//! Distributed lock strategies, true to the real clients on the wire.
+//! Distributed lock strategies that send the same requests as the real client libraries.
 //!
-//! A [`strategy::Strategy`] is a lock algorithm with its options. It opens [`lock::LockInstance`]s, one for each
-//! application instance, which own what a client library owns once per process; an instance hands out
-//! [`lock::LockClient`]s, one for each sequential caller. A client acquires, extends and releases; in between stands a
-//! [`lock::Lease`], which cannot release on drop, because releasing needs the network.
+//! A [`strategy::Strategy`] is a lock algorithm with its options. It opens one
+//! [`lock::LockInstance`] per application instance, which owns the per-process state of a client
+//! library. An instance creates one [`lock::LockClient`] per sequential caller. A client acquires,
+//! extends and releases a [`lock::Lease`]. A lease is not released on drop, because releasing needs
+//! the network.
 //!
 //! [`catalog`] has one file for each strategy, built from the parts in the folder of its server.
 //!
@@ -49,9 +50,10 @@
 //!
 //! # What it does not do
 //!
-//! It prints nothing and measures nothing. It reads the clock only to count leases, to keep to a caller's patience and to
-//! space attempts to connect. It never carries out a command twice and never hides an outage: errors stay errors, and each
-//! says whether it may have had an effect. It knows no workload and no judge.
+//! This crate prints nothing and measures nothing. It reads the clock only for leases, acquire
+//! timeouts and reconnect delays. It never executes a command twice and never hides an outage:
+//! every error is reported, and says whether the request may have taken effect. It does not depend
+//! on workloads or checkers.
 
 pub mod calibration;
 pub mod catalog;

@@ -1,4 +1,4 @@
-//! The contract of a lock: acquire, extend, release, and the lease in between.
+//! The lock interface: acquire, extend, release, and leases.
 
 use std::cell::{Cell, OnceCell};
 use std::num::NonZeroU32;
@@ -9,21 +9,21 @@ use async_trait::async_trait;
 
 use crate::clock::Moment;
 
-/// How a lock is wanted.
+/// The mode in which a lock is requested.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mode {
-    /// Alone.
+    /// A single holder.
     Exclusive,
-    /// Together with other readers, and with nobody who has it alone.
+    /// Shared with other readers, excluding any exclusive holder.
     Shared,
-    /// As one of at most so many at once.
+    /// One permit of a semaphore.
     Permit {
-        /// How many permits there are. Whoever asks for a lock of this name says the same number.
+        /// The total number of permits. All clients of a lock must pass the same number.
         of: NonZeroU32,
     },
 }
 
-/// The modes in which a lock can be had. What its strategy declares here is what it serves, and nothing else.
+/// The modes that a lock supports. Requests in any other mode are rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Modes {
     /// [`Mode::Exclusive`].
@@ -37,14 +37,14 @@ pub struct Modes {
 impl Modes {
     /// A plain lock.
     pub const EXCLUSIVE: Self = Self { exclusive: true, shared: false, permits: false };
-    /// A lock for writers and readers.
+    /// A read-write lock.
     pub const READ_WRITE: Self = Self { shared: true, ..Self::EXCLUSIVE };
-    /// A semaphore; one that has it alone has the only permit.
+    /// A semaphore. An exclusive request treats it as having one permit.
     pub const PERMITS: Self = Self { permits: true, ..Self::EXCLUSIVE };
-    /// Every mode there is.
+    /// All modes.
     pub const ALL: Self = Self { exclusive: true, shared: true, permits: true };
 
-    /// Why the lock cannot be had in this mode, if it cannot.
+    /// Returns the reason if `mode` is not supported.
     pub const fn lack(self, mode: Mode) -> Option<&'static str> {
         match mode {
             Mode::Exclusive if !self.exclusive => Some("this lock does not support exclusive mode"),
@@ -54,23 +54,23 @@ impl Modes {
         }
     }
 
-    /// Refuses what the lock does not have.
+    /// Fails if `mode` is not supported.
     pub(crate) fn admit(self, mode: Mode) -> Result<(), LockError> {
         self.lack(mode).map_or(Ok(()), |why| Err(LockError::Unsupported(why)))
     }
 }
 
-/// How long a grant is good.
+/// How long an acquired lock stays valid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LeasePolicy {
-    /// For this long, whatever happens.
+    /// Expires after this duration.
     Fixed(Duration),
-    /// For this long after each renewal; the client renews while its process lives.
+    /// Expires this long after the last renewal. The client renews it while its process is alive.
     Renewed(Duration),
 }
 
 impl LeasePolicy {
-    /// The length of the lease, fixed or from one renewal to its end.
+    /// The lease duration, counted from the acquisition or the last renewal.
     pub const fn ttl(self) -> Duration {
         match self {
             Self::Fixed(ttl) | Self::Renewed(ttl) => ttl,
@@ -78,82 +78,85 @@ impl LeasePolicy {
     }
 }
 
-/// What is asked of a lock.
+/// A request to acquire a lock.
 #[derive(Debug, Clone)]
 pub struct AcquireRequest {
     /// Full name of the lock on its server, prefix included.
     pub key: Rc<str>,
-    /// Alone, with other readers, or as one of so many.
+    /// Exclusive, shared or semaphore mode.
     pub mode: Mode,
-    /// How long to wait for it; zero is one try.
+    /// The acquire timeout. Zero makes a single attempt.
     pub patience: Duration,
-    /// How long the grant is to last.
+    /// The lease duration, and whether it is renewed.
     pub lease: LeasePolicy,
 }
 
-/// The answer to an acquire.
+/// The result of an acquire.
 #[derive(Debug)]
 pub enum Acquisition {
-    /// The lock is ours.
+    /// The lock was acquired.
     Granted(Lease),
-    /// The lock is certainly not ours; patience ran out.
+    /// The acquire timed out, and the lock is certainly not held.
     Denied,
 }
 
-/// Proof of a grant. It cannot release on drop: releasing needs the network, so [`LockClient::release`] consumes it.
+/// An acquired lock. Releasing needs the network, so it does not happen on drop: pass the lease to
+/// [`LockClient::release`].
 #[derive(Debug)]
 #[must_use = "a dropped lease is a lock that stays taken until its lease ends"]
 pub struct Lease {
-    /// The key it stands for.
+    /// The lock's key.
     pub key: Rc<str>,
-    /// The value that marks the grant as ours on the server.
+    /// The value that identifies this holder on the server.
     pub owner: Rc<str>,
     /// Fencing token, where the lock has one.
     pub token: Option<u64>,
-    /// When the request that won was sent; [`Moment::BEGINNING`] if none was needed.
+    /// When the successful request was sent, or [`Moment::BEGINNING`] if none was needed.
     pub request_sent: Moment,
-    /// Until when the grant is good, counted from *before* the request left: trust this, not the TTL.
+    /// When the lease expires, counted from *before* the request was sent. Use this instead of the
+    /// TTL.
     pub valid_until: Moment,
-    /// How often it was extended, where the lock limits that.
+    /// The number of extensions so far, for locks that limit it.
     pub(crate) extensions: u32,
-    /// Made when somebody asks for it: most leases have nobody who could give it.
+    /// Created on demand, because most locks cannot detect a lost lease.
     loss: OnceCell<LossNotice>,
 }
 
-/// How the holder of a lease hears that it is gone; clones are the same notice.
+/// Notifies a holder that its lease was lost. Clones share the same state.
 #[derive(Debug, Clone, Default)]
 pub struct LossNotice(Rc<Notice>);
 
 #[derive(Debug, Default)]
 struct Notice {
     given: Cell<Option<Moment>>,
-    /// When it gives itself, unless that is put off before.
+    /// When the notice fires automatically, unless postponed.
     due: Cell<Option<Moment>>,
-    /// For a lease that stands on several: their notices.
+    /// For a lease made of several leases, their notices.
     parts: Vec<LossNotice>,
-    /// How many of these can be lost without harm.
+    /// How many `parts` can be lost without losing the lease.
     spare: usize,
 }
 
 impl LossNotice {
-    /// The notice for a lease that is gone when more than `spare` of these were given.
+    /// A notice that fires when more than `spare` of `parts` have fired.
     pub(crate) fn of(parts: Vec<Self>, spare: usize) -> Self {
         Self(Rc::new(Notice { parts, spare, ..Notice::default() }))
     }
 
-    /// Gives notice, now. Only the first counts.
+    /// Fires the notice. Later calls have no effect.
     pub fn give(&self) {
         self.0.given.set(self.own().or_else(|| Some(Moment::now())));
     }
 
-    /// Has the notice give itself at `due`. A later one puts that off, unless it has happened.
+    /// Schedules the notice to fire at `due`. A later time postpones it, unless it has already
+    /// fired.
     pub(crate) fn give_at(&self, due: Moment) {
         if self.own().is_none() {
             self.0.due.set(self.0.due.get().max(Some(due)));
         }
     }
 
-    /// When it was given, if it was.
+    /// When the notice fired, if it has.
     pub fn given(&self) -> Option<Moment> {
         let Notice { parts, spare, .. } = &*self.0;
         let own = self.own();
@@ -165,7 +168,7 @@ impl LossNotice {
         lost.get(*spare).copied()
     }
 
-    /// The same without its parts.
+    /// Like `given`, but ignores `parts`.
     fn own(&self) -> Option<Moment> {
         let overdue = || self.0.due.get().filter(|due| *due <= Moment::now());
         self.0.given.get().or_else(overdue)
@@ -173,19 +176,19 @@ impl LossNotice {
 }
 
 impl Lease {
-    /// A lease on `key`, good for `ttl` after `request_sent`.
+    /// A lease on `key` that is valid for `ttl` after `request_sent`.
     pub fn new(key: Rc<str>, owner: Rc<str>, request_sent: Moment, ttl: Duration) -> Self {
         let valid_until = request_sent + ttl;
         let loss = OnceCell::new();
         Self { key, owner, token: None, request_sent, valid_until, extensions: 0, loss }
     }
 
-    /// A lease that never ends.
+    /// A lease that never expires.
     pub fn endless(key: Rc<str>, owner: Rc<str>, request_sent: Moment) -> Self {
         Self { valid_until: Moment::NEVER, ..Self::new(key, owner, request_sent, Duration::ZERO) }
     }
 
-    /// The same lease, lost as soon as whoever watches over it gives `notice`.
+    /// Attaches `notice`, so that the lease is lost when it fires.
     pub fn watched_by(self, notice: LossNotice) -> Self {
         Self { loss: notice.into(), ..self }
     }
@@ -200,46 +203,47 @@ impl Lease {
         self.loss.get()?.given()
     }
 
-    /// The notice behind [`Lease::lost`], for the renewal task that may give it.
+    /// The notice behind [`Lease::lost`], for a renewal task to fire.
     pub fn loss_notice(&self) -> LossNotice {
         self.loss.get_or_init(LossNotice::default).clone()
     }
 }
 
-/// The answer to an extend.
+/// The result of an extend.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Extension {
-    /// The lease is good for the new length, and its valid-until moved.
+    /// The lease was extended, and its `valid_until` updated.
     Extended,
-    /// The lock was not ours any more.
+    /// The lock was no longer held.
     Gone,
 }
 
-/// The answer to a release.
+/// The result of a release.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Release {
-    /// The server removed a grant (ours, if the release checks the owner).
+    /// The server removed a hold. It may be another client's if the release does not check the
+    /// owner.
     Removed,
-    /// There was nothing of ours to remove: the lease had ended.
+    /// The lock was no longer held, because the lease had expired.
     NotHeld,
-    /// This lock has no way to tell.
+    /// This lock does not report the result.
     Unverified,
 }
 
 /// Whether an operation that failed may have had an effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Certainty {
-    /// Certainly not.
+    /// It had no effect.
     NotApplied,
-    /// Perhaps: the lock may be held.
+    /// It may have taken effect, so the lock may be held.
     Unknown,
 }
 
-/// Why a lock operation could not be carried out. A denial is not an error.
+/// A failed lock operation. An acquire timeout is not an error.
 #[derive(Debug, Clone, thiserror::Error)]
 #[non_exhaustive]
 pub enum LockError {
-    /// No request left this machine.
+    /// No request was sent.
     #[error("could not reach {server}: {reason}")]
     Unreachable {
         /// Which server, without credentials.
@@ -247,7 +251,7 @@ pub enum LockError {
         /// What went wrong.
         reason: String,
     },
-    /// A request left and no answer came back in time, or the connection broke.
+    /// A request was sent, but the response timed out or the connection broke.
     #[error("no response from {server}: {reason}")]
     Lost {
         /// Which server, without credentials.
@@ -255,32 +259,32 @@ pub enum LockError {
         /// What went wrong.
         reason: String,
     },
-    /// The server understood and refused: it had no effect.
+    /// The server rejected the request, so it had no effect.
     #[error("{server} refused: {reason}")]
     Refused {
         /// Which server, without credentials.
         server: String,
-        /// The server's words.
+        /// The server's error message.
         reason: String,
     },
-    /// The server answered something that the protocol of this lock does not know.
+    /// The response is not valid in this lock's protocol.
     #[error("unexpected response from {server}: {answer}")]
     Unexpected {
         /// Which server, without credentials.
         server: String,
-        /// What it said, shortened.
+        /// The response, truncated.
         answer: String,
     },
-    /// Too few of several independent servers answered to decide the matter.
+    /// Too few of several independent servers responded to decide the outcome.
     #[error("{answered} of {nodes} nodes answered: {reason}")]
     NoQuorum {
-        /// How many answered.
+        /// The number of nodes that responded.
         answered: usize,
-        /// How many there are.
+        /// The total number of nodes.
         nodes: usize,
-        /// What was wrong with the first of the others, without credentials.
+        /// The error of the first node that failed, without credentials.
         reason: String,
-        /// Whether those that were asked may have been enough.
+        /// Whether the operation may still have reached a quorum.
         certainty: Certainty,
     },
     /// The strategy does not support what was asked.
@@ -303,7 +307,7 @@ impl LockError {
         }
     }
 
-    /// The same error of a later step, after an earlier one was carried out: what became of the whole is not known.
+    /// Makes the outcome unknown, for an error that follows a step that was already applied.
     pub(crate) fn after_an_effect(self, server: &str) -> Self {
         match self.certainty() {
             Certainty::Unknown => self,
@@ -328,51 +332,53 @@ impl LockError {
     }
 }
 
-/// One caller of a lock (a "thread"). Locks are owned by callers.
+/// One sequential user of a lock, like a thread in Java. Locks are owned by clients.
 #[async_trait(?Send)]
 pub trait LockClient {
-    /// Tries to take `request.key`, waiting at most `request.patience`.
+    /// Tries to acquire `request.key`, waiting at most `request.patience`.
     ///
     /// # Outcome
     ///
-    /// | returned                      | the lock is                 |
-    /// | ----------------------------- | --------------------------- |
-    /// | `Ok(Granted(lease))`          | ours until `valid_until`    |
-    /// | `Ok(Denied)`                  | someone else's              |
-    /// | `Err`, certainty `NotApplied` | certainly not ours          |
-    /// | `Err`, certainty `Unknown`    | perhaps ours, until its TTL |
+    /// | result | state of the lock |
+    /// | --- | --- |
+    /// | `Ok(Granted(lease))` | held until `valid_until` |
+    /// | `Ok(Denied)` | held by another client |
+    /// | `Err`, certainty `NotApplied` | not held |
+    /// | `Err`, certainty `Unknown` | may be held until its TTL expires |
     ///
     /// # Errors
     ///
-    /// [`LockError::Unreachable`] when no request left this machine, [`LockError::Lost`] when one did and no
-    /// answer came back in time.
+    /// [`LockError::Unreachable`] if no request was sent, and [`LockError::Lost`] if one was sent
+    /// but not answered in time.
     ///
     /// # Cancellation
     ///
-    /// Dropping the future after its first poll is an `Unknown`: the key may stay taken for one TTL.
+    /// If the future is dropped after its first poll, the outcome is unknown: the key may stay
+    /// locked for one TTL.
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError>;
 
-    /// Makes `lease` last `ttl` from now; its `valid_until` moves only when the server agreed.
+    /// Extends `lease` to `ttl` from now. Updates `valid_until` only if the server confirms.
     async fn extend(&mut self, lease: &mut Lease, ttl: Duration) -> Result<Extension, LockError>;
 
-    /// Gives the lock back.
+    /// Releases the lock.
     ///
     /// # Cancellation
     ///
-    /// Dropping the future after its first poll leaves the lock released or not; its lease ends it.
+    /// If the future is dropped after its first poll, the lock may stay held until its lease
+    /// expires.
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError>;
 }
 
-/// What a real client library owns once per process: connections, subscriptions, watchdog, session.
+/// The per-process state of a client library: connections, subscriptions, watchdog and session.
 ///
-/// Lives on one thread together with its clients.
+/// An instance and its clients run on one thread.
 #[async_trait(?Send)]
 pub trait LockInstance {
-    /// A caller of its own; `worker` is unique within the trial. Several may be asked for at the same time.
+    /// Creates a client. `worker` is unique within the trial. May be called concurrently.
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError>;
 
-    /// How long its servers wait for a sign of life before they free what it holds, as they granted it; `None` where
-    /// no server watches over it.
+    /// The session timeout that the server granted, after which it releases an unresponsive
+    /// instance's locks. `None` if the lock has no sessions.
     fn session_timeout(&self) -> Option<Duration> {
         None
     }

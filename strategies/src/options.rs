@@ -1,4 +1,4 @@
-//! From an option block of a scenario to an options struct, with the path of what is wrong.
+//! Parses the option block of a strategy, and reports errors with their path.
 
 use schemars::{JsonSchema, schema_for};
 use serde::Serialize;
@@ -7,12 +7,12 @@ use serde_json::Value;
 
 use crate::strategy::OptionError;
 
-/// The options in `block`: `null` means all defaults, an object overrides them.
+/// Parses `block`. `null` selects all defaults, and an object overrides them.
 ///
 /// # Errors
 ///
-/// An [`OptionError`] with the path inside the block (`retry.fixed`) and serde's words for what is wrong. Words for an
-/// unknown field name the known ones.
+/// An [`OptionError`] with the path inside the block (`retry.fixed`) and serde's message, which
+/// lists the valid fields if one is unknown.
 pub fn read<T: DeserializeOwned + Default>(block: &Value) -> Result<T, OptionError> {
     match block {
         Value::Null => Ok(T::default()),
@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bare_number_is_told_to_carry_a_unit() {
+    fn error_for_a_bare_number_suggests_a_unit() {
         let error = read::<Sample>(&json!({ "retry": { "fixed": 5 } })).unwrap_err();
         assert!(error.message.contains("5ms"), "{error}");
     }

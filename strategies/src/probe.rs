@@ -1,4 +1,4 @@
-//! What a strategy tells that no return value can.
+//! Hooks through which a strategy reports events that its return values cannot carry.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -6,16 +6,16 @@ use std::time::Duration;
 
 use crate::lock::LockError;
 
-/// A named place in the code of a strategy or a caller, where a crash or a pause shows what it is worth.
+/// A named point in a strategy or workload at which a crash or pause can be injected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Point {
     /// Between SETNX and EXPIRE.
     AfterSetnx,
     /// Between the GET that compares the owner and the DEL.
     BetweenGetAndDel,
-    /// The grant is here, the caller has not begun.
+    /// The lock is acquired, and the work has not started.
     AfterGrant,
-    /// The caller looked at its lease and is about to write.
+    /// The client has checked its lease and is about to write.
     BeforeWrite,
     /// The work is done, release not yet sent.
     BeforeRelease,
@@ -43,12 +43,12 @@ impl Point {
     }
 }
 
-/// What woke a waiter that was then granted the lock.
+/// What woke a waiter that then acquired the lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum WakeUp {
-    /// A message that the lock was given back.
+    /// A release notification.
     Message,
-    /// The end of the lease that it had seen.
+    /// Expiry of the lease that the waiter had observed.
     LeaseEnd,
 }
 
@@ -88,15 +88,15 @@ impl Request {
     }
 }
 
-/// What a caller has to wait for at a point; almost always nothing, which costs nothing.
+/// A future that pauses the caller at a fault point. It is usually ready at once, at no cost.
 #[must_use = "a halt holds up nobody who does not await it"]
 pub struct Halt<'a>(Option<Pin<Box<dyn Future<Output = ()> + 'a>>>);
 
 impl<'a> Halt<'a> {
-    /// Nobody has to wait.
+    /// No pause.
     pub const NONE: Self = Self(None);
 
-    /// Until `over` is ready.
+    /// Pauses until `over` completes.
     pub fn until(over: impl Future<Output = ()> + 'a) -> Self {
         Self(Some(Box::pin(over)))
     }
@@ -111,17 +111,17 @@ impl Future for Halt<'_> {
     }
 }
 
-/// Listens to a strategy. Outside lockbench every method does nothing.
+/// Receives events from a strategy. Every method does nothing by default.
 pub trait Probe {
-    /// A named point was reached; the probe may crash the process here, or have the caller wait.
+    /// A fault point was reached. The probe may crash the process or pause the caller.
     fn point(&self, _point: Point) -> Halt<'_> {
         Halt::NONE
     }
 
-    /// A connection had to be waited for.
+    /// A worker waited for a pooled connection.
     fn pool_wait(&self, _waited: Duration) {}
 
-    /// The waiter got this place in the lock's own queue.
+    /// The waiter entered the lock's queue at this position.
     fn enqueued(&self, _place: u64) {}
 
     /// The waiter lost its place in the queue and starts over.
@@ -133,13 +133,13 @@ pub trait Probe {
     /// A request failed, and no return value reports it.
     fn failed(&self, _request: Request, _error: &LockError) {}
 
-    /// A waiter was granted the lock after this had woken it. Nothing is told of grants without sleep.
+    /// A waiter acquired the lock after this wake-up. Not called if it never slept.
     fn woken(&self, _by: WakeUp) {}
 
-    /// A renewal was answered; `false` if the lock was not ours any more.
+    /// A renewal was answered. The argument is `false` if the lock was no longer held.
     fn renewed(&self, _ours: bool) {}
 
-    /// A script had to be loaded again because the server did not know it.
+    /// A script was reloaded because it was missing from the server's cache.
     fn script_reloaded(&self) {}
 }
 

@@ -1,4 +1,4 @@
-//! How a waiter polls: the pauses between two looks at a lock that is taken.
+//! Retry delays of waiters that poll a held lock.
 
 use std::time::Duration;
 
@@ -53,14 +53,15 @@ impl BackOff {
 }
 
 impl Default for Retry {
-    /// `fixed: 5ms`: short enough that the pause does not hide the lock, long enough that waiters do not become the load.
+    /// `fixed: 5ms`: short enough not to dominate the latency, and long enough that polling does
+    /// not dominate the load.
     fn default() -> Self {
         Self::Fixed(Period::millis(5))
     }
 }
 
 impl Retry {
-    /// The longest pause it can give.
+    /// The maximum delay.
     pub const fn longest(&self) -> Duration {
         match self {
             Self::Fixed(every) => every.0,
@@ -69,7 +70,7 @@ impl Retry {
         }
     }
 
-    /// The shortest pause that callers make on average.
+    /// The shortest average delay between attempts.
     pub fn shortest(&self) -> Duration {
         match self {
             Self::Fixed(every) => every.0,
@@ -78,31 +79,31 @@ impl Retry {
         }
     }
 
-    /// Whether its numbers make sense; `path` is where it stands in the option block.
+    /// Checks the bounds and the factor. `path` is this option's path in its block.
     pub fn validate(&self, path: &str) -> Result<(), OptionError> {
-        let complain = |form: &str, message: &str| {
+        let invalid = |form: &str, message: &str| {
             Err(OptionError { path: format!("{path}.{form}"), message: message.to_owned() })
         };
         match self {
             Self::Fixed(every) if every.0.is_zero() => {
-                complain("fixed", "a delay of 0 would be a busy loop: use at least 1ms")
+                invalid("fixed", "a delay of 0 would be a busy loop: use at least 1ms")
             }
-            Self::Jitter(Jitter { from, to }) if from > to || to.0.is_zero() => complain(
+            Self::Jitter(Jitter { from, to }) if from > to || to.0.is_zero() => invalid(
                 "jitter",
                 "`from` must not be longer than `to`, and `to` must be greater than 0",
             ),
             Self::BackOff(BackOff { from, to, .. }) if from > to || from.0.is_zero() => {
-                complain("back-off", "`from` must be greater than 0 and no longer than `to`")
+                invalid("back-off", "`from` must be greater than 0 and no longer than `to`")
             }
             Self::BackOff(BackOff { factor, .. }) if !(*factor >= 1.0 && factor.is_finite()) => {
-                complain("back-off.factor", "the factor must be 1 or more")
+                invalid("back-off.factor", "the factor must be 1 or more")
             }
             _ => Ok(()),
         }
     }
 }
 
-/// The pauses of one caller, reproducible from a seed.
+/// The retry delays of one worker, reproducible from a seed.
 #[derive(Debug)]
 pub struct Pauses {
     retry: Retry,
@@ -110,13 +111,13 @@ pub struct Pauses {
 }
 
 impl Pauses {
-    /// Pauses for caller `worker` of an instance with `seed`.
+    /// The delays for `worker` of an instance with `seed`.
     pub fn new(retry: Retry, seed: u64, worker: u32) -> Self {
         let seed = seed ^ u64::from(worker).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         Self { retry, rng: Xoshiro256PlusPlus::seed_from_u64(seed) }
     }
 
-    /// The pause after try `tries` (from 0) of one acquire.
+    /// The delay after attempt `tries` (from 0) of one acquire.
     pub fn pause(&mut self, tries: u32) -> Duration {
         match self.retry {
             Retry::Fixed(every) => every.0,
@@ -128,8 +129,8 @@ impl Pauses {
         }
     }
 
-    /// The pause before another try of an acquire that began at `began`, after try `tries` (from 0); `None` when patience
-    /// would end before it. Without patience there is never another try.
+    /// The delay after attempt `tries` (from 0) of an acquire that started at `began`. Returns
+    /// `None` if it would exceed the acquire timeout `patience`, or if that is zero.
     pub fn next(&mut self, tries: u32, began: Moment, patience: Duration) -> Option<Duration> {
         let pause = self.pause(tries);
         let in_time = !patience.is_zero() && Moment::now().since(began) + pause <= patience;
@@ -180,8 +181,8 @@ mod tests {
     }
 
     #[test]
-    fn without_patience_there_is_one_try() {
-        // A drawn pause may be next to nothing.
+    fn zero_timeout_makes_one_attempt() {
+        // A random delay can be close to zero.
         let form = retry(json!({ "jitter": { "from": "0ms", "to": "1us" } }));
         let mut pauses = Pauses::new(form, 1, 1);
         assert!((0..1000).all(|tries| pauses.next(tries, Moment::now(), Duration::ZERO).is_none()));
@@ -191,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_refused_with_its_path() {
+    fn invalid_options_report_their_path() {
         let path = |block| retry(block).validate("retry").unwrap_err().path;
         assert_eq!(path(json!({ "fixed": "0ms" })), "retry.fixed");
         assert_eq!(path(json!({ "jitter": { "from": "9ms", "to": "2ms" } })), "retry.jitter");

@@ -1,4 +1,5 @@
-//! What a strategy is: an entry in the catalogue, its claims and needs, and how it opens.
+//! The strategy interface: catalogue entries, their guarantees and requirements, and how they are
+//! opened.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -22,20 +23,20 @@ use crate::program::Driver;
 pub enum BackendKind {
     /// One Redis (or Valkey) server.
     Redis,
-    /// A Redis master with replicas, one of which can take its place.
+    /// A Redis master with replicas, one of which can be promoted.
     RedisReplicated,
-    /// A Redis Cluster: masters among whom the keys are dealt out, each with replicas.
+    /// A Redis Cluster: keys are sharded over several masters, each with replicas.
     RedisCluster,
-    /// Several Redis servers that know nothing of each other.
+    /// Several independent Redis servers.
     RedisQuorum,
-    /// The witness itself.
+    /// The resource store.
     Witness,
     /// A folder on this host.
     Folder,
     /// A ZooKeeper server or ensemble.
     #[serde(rename = "zookeeper")]
     ZooKeeper,
-    /// A cluster of etcd.
+    /// An etcd cluster.
     Etcd,
     /// A PostgreSQL server.
     Postgres,
@@ -57,52 +58,52 @@ impl BackendKind {
         }
     }
 
-    /// Whether it is a server of locks, and not a yardstick of ours.
+    /// Whether it is a lock server under test, rather than infrastructure used by a control.
     pub const fn under_test(self) -> bool {
         !matches!(self, Self::Witness | Self::Folder)
     }
 }
 
-/// What a strategy promises. Liveness and hygiene are judged only where they are claimed.
+/// The guarantees of a strategy. Liveness and leaks are checked only if they are claimed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[allow(clippy::struct_excessive_bools, reason = "each promise stands on its own")]
 pub struct Claims {
-    /// It is a lock at all: `false` only for `no-lock` and `control-none`.
+    /// It provides mutual exclusion. `false` only for `no-lock` and `control-none`.
     pub mutual_exclusion: bool,
-    /// Nothing is left behind for ever when a holder dies.
+    /// A crashed holder leaves nothing behind permanently.
     pub no_leak: bool,
     /// Waiters are served in order.
     pub fifo: bool,
-    /// Every waiter is served in the end.
+    /// Every waiter eventually acquires the lock.
     pub no_starvation: bool,
     /// A free lock wakes a waiter.
     pub wake_up: bool,
-    /// Grants carry rising fencing tokens.
+    /// Acquisitions carry increasing fencing tokens.
     pub tokens: bool,
 }
 
-/// What kind of thing a strategy is.
+/// The purpose of a strategy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
-    /// A lock that people choose.
+    /// A real lock to evaluate.
     Lock,
-    /// The business case without any lock (`no-lock`): needs the guard `cas` or `atomic`.
+    /// The lock-free baseline (`no-lock`), which requires the guard `cas` or `atomic`.
     NoLock,
-    /// A control with a known answer.
+    /// A control with a known verdict.
     Control {
-        /// Whether its histories must be found violated.
+        /// Whether the checkers must detect violations.
         guilty: bool,
     },
 }
 
-/// Where the servers of a trial are. Addresses carry credentials and print none.
+/// The server addresses of a trial. Their credentials are never printed.
 #[derive(Debug, Clone, Default)]
 pub struct Endpoints {
-    /// The Redis under test: one server, whoever is the master of several, or a Cluster.
+    /// The Redis under test: one server, the current master of a replicated set, or a Cluster.
     pub redis: Option<ServerAddress>,
     /// The independent Redis servers under test, in the order in which they were given.
     pub redis_quorum: Vec<ServerAddress>,
-    /// The witness.
+    /// The resource store.
     pub witness: Option<ServerAddress>,
     /// A private folder on this host.
     pub folder: Option<PathBuf>,
@@ -111,31 +112,28 @@ pub struct Endpoints {
 }
 
 impl Endpoints {
-    /// Those of servers of a kind that is no Redis, and no others.
+    /// Endpoints with only one service, which is not Redis.
     pub fn of_service(kind: BackendKind, url: impl Into<String>) -> Self {
         let services = [(kind, ServerAddress::new(url))].into();
         Self { services, ..Self::default() }
     }
 
-    /// Where the servers of a kind are that is no Redis.
-    ///
-    /// # Errors
-    ///
-    /// [`LockError::Unsupported`] when nobody said so.
+    /// The address of a service other than Redis. Fails with [`LockError::Unsupported`] if none is
+    /// configured.
     pub fn service(&self, kind: BackendKind) -> Result<&ServerAddress, LockError> {
         let missing = LockError::Unsupported("no address is configured for the required servers");
         self.services.get(&kind).ok_or(missing)
     }
 }
 
-/// What one instance gets to open itself with.
+/// The parameters for opening one instance.
 #[derive(Debug, Clone)]
 pub struct InstanceSetup {
     /// Where the servers are.
     pub endpoints: Endpoints,
-    /// Unique among all instances of all runs; owner values are made of it.
+    /// Unique among all instances of all runs. Owner values are derived from it.
     pub identity: Rc<str>,
-    /// How many clients will be asked of it.
+    /// The number of clients that will be created.
     pub workers: u32,
     /// For jitter; the same seed gives the same waits.
     pub seed: u64,
@@ -154,45 +152,45 @@ pub trait Strategy {
     /// Its options with every default filled in, as they are stored with each result.
     fn options(&self) -> Value;
 
-    /// The modes in which its locks can be had. Plans leave out what a workload asks in vain.
+    /// The supported modes. The planner omits workloads that need another.
     fn modes(&self) -> Modes {
         Modes::EXCLUSIVE
     }
 
-    /// The names of all objects that a grant of `key` may leave on the server: what is deleted after a run, and nothing else.
+    /// All objects that acquiring `key` may create on the server. Clean-up deletes these and
+    /// nothing else.
     fn objects(&self, key: &str) -> Vec<String>;
 
-    /// Of these, what stays on the server by design when nobody holds the lock, and is no leak.
+    /// Those `objects` that remain by design while the lock is free, and are not leaks.
     fn keeps(&self, _key: &str) -> Vec<String> {
         Vec::new()
     }
 
-    /// The option that says how long its sessions last, for a lock that lives by a session: the lease of a scenario goes
-    /// there unless the option is given.
+    /// The name of the session timeout option, for a session-based lock. It defaults to the
+    /// scenario's lease.
     fn session_option(&self) -> Option<&'static str> {
         None
     }
 
-    /// Whether its options go together with leases like this.
-    ///
-    /// # Errors
-    ///
-    /// The option that does not, and what to do about it.
+    /// Checks that the options are compatible with this lease policy. An error names the option and
+    /// suggests a fix.
     fn suits(&self, _lease: LeasePolicy) -> Result<(), OptionError> {
         Ok(())
     }
 
-    /// What it sets beside these in passing, and what ends by itself: patterns, as `key` may be one.
+    /// Patterns of the temporary objects that expire by themselves. `key` may itself be a pattern.
     fn passing(&self, _key: &str) -> Vec<String> {
         Vec::new()
     }
 
-    /// The channels on which the release of `key` is told: patterns, as `key` may be one.
+    /// Patterns of the channels on which releases of `key` are published. `key` may itself be a
+    /// pattern.
     fn channels(&self, _key: &str) -> Vec<String> {
         Vec::new()
     }
 
-    /// How many connections an instance opens to each server besides those of its workers: for messages, for renewals.
+    /// The number of connections per server that an instance opens in addition to its workers', for
+    /// pub/sub and renewals.
     fn connections_aside(&self) -> u32 {
         0
     }
@@ -202,7 +200,7 @@ pub trait Strategy {
         None
     }
 
-    /// How long each of its servers has to answer before it does not count, for a lock that asks several.
+    /// The response timeout per node, for a quorum lock.
     fn node_patience(&self) -> Option<Duration> {
         None
     }
@@ -227,52 +225,53 @@ pub trait Strategy {
         false
     }
 
-    /// Whether a grant of a fixed lease ends by itself when nobody gives it back.
+    /// Whether a fixed lease expires if it is not released.
     fn lapses(&self) -> bool {
         true
     }
 
-    /// The longest time that a waiter of this lock may sleep although the lock is free, by its own rules; `None` if it has none.
+    /// The longest time that a waiter may sleep by design while the lock is free, or `None` if
+    /// there is no bound.
     fn wake_bound(&self, lease: LeasePolicy) -> Option<Duration>;
 }
 
-/// A bad option: where in the block it stands, and what is wrong with it.
+/// An invalid option, with its path.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct OptionError {
     /// Path inside the option block, such as `retry.every`; empty for the block itself.
     pub path: String,
-    /// What is wrong, in words for the author of the scenario.
+    /// A message for the author of the scenario.
     pub message: String,
 }
 
 /// An entry of the catalogue.
 #[derive(Clone)]
 pub struct Entry {
-    /// Kebab-case, unique, the name of its file.
+    /// The unique kebab-case name, which matches its source file.
     pub name: &'static str,
     /// One line, for `lockbench list`.
     pub summary: &'static str,
-    /// For `lockbench explain` and the docs (Markdown): what it follows, what it does not promise.
+    /// Markdown for `lockbench explain` and the docs: what it is based on, and its limitations.
     pub page: &'static str,
     /// Lock, no lock, or control.
     pub role: Role,
-    /// What it promises.
+    /// Its guarantees.
     pub claims: Claims,
-    /// Whether a renewed lease can be asked of it: its client renews, or its leases never end.
+    /// Whether it accepts a renewed lease, because it either renews or never expires.
     pub renews: bool,
     /// Which servers it needs.
     pub needs: &'static [BackendKind],
-    /// The commands that it sends with these options, those in its scripts included, in upper case; `SCRIPT|LOAD` is a
-    /// command with its subcommand.
+    /// The commands that it sends with these options, including those in scripts, in upper case. A
+    /// subcommand is written as in `SCRIPT|LOAD`.
     pub commands: fn(&Value) -> &'static [&'static str],
     /// Whether it works only among callers of one process.
     pub one_process: bool,
-    /// How fast it is beside its original, where that was measured.
+    /// Its throughput relative to the upstream library, if measured.
     pub calibration: Option<Calibration>,
     /// JSON Schema of its option block.
     pub schema: fn() -> Value,
-    /// Makes it from its option block (`null` or an object); called when the plan is made.
+    /// Builds the strategy from its option block (`null` or an object). Called during planning.
     pub build: fn(&Value) -> Result<Box<dyn Strategy>, OptionError>,
 }
 
