@@ -1,4 +1,4 @@
-//! What every entry of the catalogue must keep, against real servers.
+//! The contract that every catalogue entry must satisfy, tested against real servers.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -17,7 +17,7 @@ use strategies::strategy::{BackendKind, Endpoints, Entry, Role};
 use crate::support;
 use crate::support::{World, block_on, granted, is_denied, open, request, until};
 
-/// Locks that people may choose in order to see them fail: whoever holds one for a while, or wants one that is held, breaks it.
+/// Negative controls, which violate mutual exclusion under long holds or contention.
 const FAIL_BY_DESIGN: [&str; 2] = ["redlock-sketch", "redlock-plain-del"];
 
 fn sound() -> impl Iterator<Item = &'static Entry> {
@@ -52,7 +52,7 @@ fn every_entry_is_named_like_its_file_and_has_a_page() {
 }
 
 #[test]
-fn options_are_complete_and_build_the_same_again() {
+fn options_match_the_schema_and_round_trip() {
     for entry in STRATEGIES {
         let options = (entry.build)(&Value::Null).unwrap().options();
         assert!(options.is_object(), "{}: {options}", entry.name);
@@ -66,14 +66,14 @@ fn options_are_complete_and_build_the_same_again() {
     }
 }
 
-/// Whether `name` is `object`, or in a tree below it.
-fn below(object: &str, name: &str) -> bool {
+/// Whether `name` is `object` or one of its descendants.
+fn is_within(object: &str, name: &str) -> bool {
     name.strip_prefix(object).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
-/// Waits until there is nothing but what locks of these names keep by design, which is taken away so that the next lock
-/// finds nothing.
-async fn nothing_is_left(world: &World, entry: &Entry, names: &[&str]) {
+/// Waits until only the objects that these locks keep by design remain, then deletes them for the
+/// next strategy.
+async fn assert_no_leaks(world: &World, entry: &Entry, names: &[&str]) {
     let strategy = (entry.build)(&Value::Null).unwrap();
     let kept: Vec<_> = names.iter().flat_map(|name| strategy.keeps(name)).collect();
     until(&format!("{} leaves nothing", entry.name), || {
@@ -104,7 +104,7 @@ fn bad_options_are_refused_with_their_path() {
 }
 
 #[test]
-fn a_missing_endpoint_is_an_error_that_did_nothing() {
+fn missing_endpoint_fails_without_effect() {
     for entry in STRATEGIES.iter().filter(|entry| !entry.needs.is_empty()) {
         let nowhere = Endpoints::default();
         let opened = block_on(open(entry, &Value::Null, nowhere, "i", Rc::new(Silent)));
@@ -114,7 +114,7 @@ fn a_missing_endpoint_is_an_error_that_did_nothing() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_free_lock_is_granted_and_given_back_without_a_trace() {
+async fn acquire_and_release_leave_nothing_behind() {
     let world = World::new();
     for entry in sound() {
         let mut client = world.client(entry).await;
@@ -124,16 +124,16 @@ async fn a_free_lock_is_granted_and_given_back_without_a_trace() {
         assert_eq!(lease.token.is_some(), entry.claims.tokens, "{}", entry.name);
         let objects = (entry.build)(&Value::Null).unwrap().objects("free");
         let there = world.names(entry);
-        // What lives in a tree is below its object.
-        let one_of = |name: &String| objects.iter().any(|object| below(object, name));
+        // In a hierarchical store, nodes are descendants of the declared object.
+        let one_of = |name: &String| objects.iter().any(|object| is_within(object, name));
         assert!(there.iter().all(one_of), "{}: {there:?}", entry.name);
-        let first = |object: &String| there.iter().any(|name| below(object, name));
+        let first = |object: &String| there.iter().any(|name| is_within(object, name));
         assert!(objects.first().is_none_or(first), "{}: {there:?}", entry.name);
         let released = client.release(lease).await.unwrap();
         let expected =
             if entry.claims.mutual_exclusion { Release::Removed } else { Release::Unverified };
         assert_eq!(released, expected, "{}", entry.name);
-        nothing_is_left(&world, entry, &["free"]).await;
+        assert_no_leaks(&world, entry, &["free"]).await;
     }
 }
 
@@ -148,12 +148,12 @@ async fn a_taken_lock_is_denied_and_other_keys_are_free() {
         let elsewhere = granted(other.acquire(&request("elsewhere", 0, 60_000)).await);
         other.release(elsewhere).await.unwrap();
         holder.release(lease).await.unwrap();
-        nothing_is_left(&world, entry, &["taken", "elsewhere"]).await;
+        assert_no_leaks(&world, entry, &["taken", "elsewhere"]).await;
     }
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_waiter_gets_the_lock_when_it_is_given_back() {
+async fn waiter_acquires_after_release() {
     let world = World::new();
     for entry in locks() {
         let (mut holder, mut waiter) = (world.client(entry).await, world.client(entry).await);
@@ -165,12 +165,12 @@ async fn a_waiter_gets_the_lock_when_it_is_given_back() {
         holder.release(lease).await.unwrap();
         let lease = granted(waiting.await);
         assert_eq!(waiter.release(lease).await.unwrap(), Release::Removed, "{}", entry.name);
-        nothing_is_left(&world, entry, &["waited-for"]).await;
+        assert_no_leaks(&world, entry, &["waited-for"]).await;
     }
 }
 
 #[tokio::test(flavor = "local")]
-async fn patience_bounds_the_wait() {
+async fn acquire_timeout_bounds_the_wait() {
     let world = World::new();
     for entry in locks() {
         let (mut holder, mut waiter) = (world.client(entry).await, world.client(entry).await);
@@ -178,24 +178,25 @@ async fn patience_bounds_the_wait() {
         let began = Instant::now();
         assert!(is_denied(&waiter.acquire(&request("patience", 600, 60_000)).await));
         let lasted = began.elapsed();
-        // At least all but the last pause; at most patience, a round trip, and a busy machine.
+        // Lower bound: the timeout less the last retry delay. Upper bound: the timeout, a round
+        // trip and slack for a busy machine.
         assert!(lasted >= Duration::from_millis(500), "{}: {lasted:?}", entry.name);
         assert!(lasted < Duration::from_millis(1_800), "{}: {lasted:?}", entry.name);
         holder.release(lease).await.unwrap();
-        nothing_is_left(&world, entry, &["patience"]).await;
+        assert_no_leaks(&world, entry, &["patience"]).await;
     }
 }
 
 #[tokio::test(flavor = "local")]
-async fn without_patience_there_is_exactly_one_attempt() {
+async fn zero_timeout_makes_one_attempt() {
     let world = World::new();
     let commands = |entry| -> Vec<String> {
         let told = world.servers(entry).into_iter().map(|server| {
             let calls = server.calls();
             server.forget_calls();
-            // Replicas say once a second how far they are.
-            let ours = calls.split(' ').filter(|call| !call.starts_with("replconf"));
-            ours.collect::<Vec<_>>().join(" ")
+            // Replicas report their offset once per second.
+            let from_client = calls.split(' ').filter(|call| !call.starts_with("replconf"));
+            from_client.collect::<Vec<_>>().join(" ")
         });
         told.collect()
     };
@@ -210,7 +211,7 @@ async fn without_patience_there_is_exactly_one_attempt() {
             shortest = shortest.min(began.elapsed());
             sent.push(commands(entry));
         }
-        // The first may have to teach the server a script.
+        // The first attempt may have to load a script.
         assert!(sent[1..].iter().all(|calls| *calls == sent[1]), "{}: {sent:?}", entry.name);
         // Redis counts commands, so a second attempt shows as a second SET or script call.
         // The fair lock calls one more script to leave the queue.
@@ -221,15 +222,15 @@ async fn without_patience_there_is_exactly_one_attempt() {
                 assert!(count.parse::<u32>().unwrap() <= limit, "{}: {sent:?}", entry.name);
             }
         }
-        // A busy machine holds up some of them, and not each.
+        // Use the fastest attempt, because a busy machine may delay some.
         assert!(shortest < Duration::from_secs(1), "{}: it waited", entry.name);
         holder.release(lease).await.unwrap();
-        nothing_is_left(&world, entry, &["once"]).await;
+        assert_no_leaks(&world, entry, &["once"]).await;
     }
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_renewed_lease_is_granted_or_refused_as_the_entry_says() {
+async fn renewed_lease_support_matches_the_entry() {
     let world = World::new();
     for entry in STRATEGIES {
         let mut client = world.client(entry).await;
@@ -246,12 +247,12 @@ async fn a_renewed_lease_is_granted_or_refused_as_the_entry_says() {
                 assert_eq!(error.certainty(), Certainty::NotApplied);
             }
         }
-        nothing_is_left(&world, entry, &["renewed"]).await;
+        assert_no_leaks(&world, entry, &["renewed"]).await;
     }
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_control_with_endless_leases_says_whether_it_still_holds() {
+async fn extending_a_held_control_lock_succeeds() {
     use strategies::clock::Moment;
     use strategies::lock::Extension;
 
@@ -269,7 +270,7 @@ async fn a_control_with_endless_leases_says_whether_it_still_holds() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_control_frees_what_a_caller_that_went_away_held() {
+async fn dropping_a_control_client_releases_its_locks() {
     let world = World::new();
     for name in ["control-in-process", "control-flock"] {
         let entry = support::entry(name);
@@ -309,7 +310,7 @@ fn overlaps(entry: &'static Entry, endpoints: &Endpoints) -> u32 {
         for instance in 0..3_u32 {
             let (inside, overlaps) = (Arc::clone(&inside), Arc::clone(&overlaps));
             scope.spawn(move || {
-                let work = crowd(entry, endpoints, instance, &inside, &overlaps);
+                let work = contend(entry, endpoints, instance, &inside, &overlaps);
                 block_on(tokio::task::LocalSet::new().run_until(work));
             });
         }
@@ -317,7 +318,7 @@ fn overlaps(entry: &'static Entry, endpoints: &Endpoints) -> u32 {
     overlaps.load(Ordering::SeqCst)
 }
 
-async fn crowd(
+async fn contend(
     entry: &'static Entry,
     endpoints: &Endpoints,
     number: u32,
@@ -351,17 +352,17 @@ async fn crowd(
 }
 
 #[test]
-fn a_crowd_overlaps_exactly_where_there_is_no_lock() {
+fn holders_overlap_only_without_a_lock() {
     let world = World::new();
     for entry in sound() {
         let seen = overlaps(entry, &world.endpoints(entry));
         assert_eq!(seen == 0, entry.claims.mutual_exclusion, "{}: {seen}", entry.name);
-        block_on(nothing_is_left(&world, entry, &["crowd"]));
+        block_on(assert_no_leaks(&world, entry, &["crowd"]));
     }
 }
 
 #[test]
-fn mutants_stand_apart_and_name_what_shows_them() {
+fn mutants_are_separate_and_name_their_violation() {
     let mut names = BTreeSet::new();
     for mutant in MUTANTS {
         let name = mutant.entry.name;
@@ -396,6 +397,6 @@ async fn an_acquire_that_times_out_as_the_lock_is_released_holds_nothing() {
                 waiter.release(lease).await.unwrap();
             }
         }
-        nothing_is_left(&world, entry, &["race"]).await;
+        assert_no_leaks(&world, entry, &["race"]).await;
     }
 }

@@ -1,5 +1,5 @@
-//! `etcd-mutex` against real members of etcd: what it asks, whom it wakes, what it does when a session ends, and that
-//! it is the same lock as that of etcd's own client.
+//! Tests `etcd-mutex` against a real cluster: requests, wake-ups, session expiry and
+//! interoperability with etcd's own client.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -19,7 +19,7 @@ use crate::cable::{Cable, Cut};
 use crate::support;
 use crate::support::{entry, granted, is_denied, request, until};
 
-/// Counts those who queue.
+/// Records the queue positions of waiters.
 #[derive(Default)]
 struct Queued {
     places: RefCell<Vec<u64>>,
@@ -40,13 +40,13 @@ async fn open(
 }
 
 /// One worker in an instance of its own.
-async fn alone(cluster: &EtcdCluster) -> (Box<dyn LockInstance>, Box<dyn LockClient>) {
+async fn single_client(cluster: &EtcdCluster) -> (Box<dyn LockInstance>, Box<dyn LockClient>) {
     let instance = open(cluster, Value::Null, Rc::new(Silent)).await;
     let client = instance.client(0).await.unwrap();
     (instance, client)
 }
 
-/// What the members received while `work` went on, without signs of life.
+/// The requests that the cluster received during `work`, excluding keep-alives.
 async fn asked(cluster: &EtcdCluster, work: impl AsyncFnOnce()) -> String {
     let before = cluster.received();
     work().await;
@@ -57,12 +57,12 @@ async fn asked(cluster: &EtcdCluster, work: impl AsyncFnOnce()) -> String {
     cluster.received().into_iter().filter_map(since).collect::<Vec<_>>().join(" ")
 }
 
-/// How many watches the cluster was told to begin or to end.
-fn watches_told(cluster: &EtcdCluster) -> u64 {
+/// The number of watch create and cancel requests so far.
+fn watch_requests(cluster: &EtcdCluster) -> u64 {
     cluster.received().get("Watch").copied().unwrap_or_default()
 }
 
-/// The only lease of a key below `queue` that is not `other`.
+/// The only lease with a key, apart from `other`.
 fn lease_of(cluster: &EtcdCluster, other: Option<i64>) -> i64 {
     let keys: BTreeMap<i64, String> =
         cluster.keys().into_iter().map(|(key, lease)| (lease, key)).collect();
@@ -75,7 +75,8 @@ fn lease_of(cluster: &EtcdCluster, other: Option<i64>) -> i64 {
 #[tokio::test(flavor = "local")]
 async fn a_free_lock_costs_two_requests_and_a_taken_one_four_more() {
     let cluster = EtcdCluster::start(1);
-    let ((_one, mut holder), (_two, mut waiter)) = (alone(&cluster).await, alone(&cluster).await);
+    let ((_one, mut holder), (_two, mut waiter)) =
+        (single_client(&cluster).await, single_client(&cluster).await);
     let free = asked(&cluster, async || {
         let lease = granted(holder.acquire(&request("k", 0, 1)).await);
         assert_eq!(holder.release(lease).await.unwrap(), Release::Removed);
@@ -91,12 +92,12 @@ async fn a_free_lock_costs_two_requests_and_a_taken_one_four_more() {
     let contended = asked(&cluster, async || {
         let asked = request("k", 60_000, 1);
         let release = async {
-            until("it watches", || watches_told(&cluster) == 1).await;
+            until("it watches", || watch_requests(&cluster) == 1).await;
             holder.release(lease).await.unwrap();
         };
         let (answer, ()) = tokio::join!(waiter.acquire(&asked), release);
         drop(granted(answer));
-        until("the end of the watch is told aside", || watches_told(&cluster) == 2).await;
+        until("the end of the watch is told aside", || watch_requests(&cluster) == 2).await;
     });
     assert_eq!(contended.await, "DeleteRange=1 Range=3 Txn=1 Watch=2");
 }
@@ -104,7 +105,7 @@ async fn a_free_lock_costs_two_requests_and_a_taken_one_four_more() {
 #[tokio::test(flavor = "local")]
 async fn waiters_are_served_in_order_and_one_release_wakes_one() {
     let cluster = EtcdCluster::start(1);
-    let (_instance, mut holder) = alone(&cluster).await;
+    let (_instance, mut holder) = single_client(&cluster).await;
     let lease = granted(holder.acquire(&request("order", 0, 1)).await);
     let (queued, served) = (Rc::new(Queued::default()), Rc::new(RefCell::new(Vec::new())));
     let mut waiting = JoinSet::new();
@@ -123,11 +124,11 @@ async fn waiters_are_served_in_order_and_one_release_wakes_one() {
         let place = u64::from(number) + 1;
         until("the next one queues", || queued.places.borrow().last() == Some(&place)).await;
     }
-    until("each of them watches", || watches_told(&cluster) == 20).await;
+    until("each of them watches", || watch_requests(&cluster) == 20).await;
     let woken = asked(&cluster, async || {
         holder.release(lease).await.unwrap();
         until("the first is served", || served.borrow().len() == 1).await;
-        until("the end of its watch is told", || watches_told(&cluster) == 21).await;
+        until("the end of its watch is told", || watch_requests(&cluster) == 21).await;
     });
     assert_eq!(woken.await, "DeleteRange=1 Range=2 Watch=1", "the others sleep on");
     go.set(20);
@@ -144,7 +145,8 @@ async fn waiters_are_served_in_order_and_one_release_wakes_one() {
 #[tokio::test(flavor = "local")]
 async fn a_waiter_whose_session_ended_is_not_granted_the_lock() {
     let cluster = EtcdCluster::start(1);
-    let ((_one, mut holder), (_two, mut waiter)) = (alone(&cluster).await, alone(&cluster).await);
+    let ((_one, mut holder), (_two, mut waiter)) =
+        (single_client(&cluster).await, single_client(&cluster).await);
     let lease = granted(holder.acquire(&request("k", 0, 1)).await);
     let held = lease_of(&cluster, None);
     let asked = request("k", 60_000, 1);
@@ -160,13 +162,13 @@ async fn a_waiter_whose_session_ended_is_not_granted_the_lock() {
     assert!(error.to_string().contains("session is expired"), "{error}");
     assert_eq!(error.certainty(), Certainty::NotApplied);
     assert_eq!(cluster.keys(), []);
-    // It comes back with a new session, at the latest when the old one must have ended.
+    // The client recovers with a new session, at the latest when the old one has expired.
     let came_back = async { while waiter.acquire(&request("k", 0, 1)).await.is_err() {} };
     tokio::time::timeout(support::DEADLINE, came_back).await.unwrap();
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_holder_is_told_when_its_session_ends() {
+async fn holder_is_notified_of_session_expiry() {
     let cluster = EtcdCluster::start(1);
     let instance = open(&cluster, json!({ "session-ttl": "9500ms" }), Rc::new(Silent)).await;
     assert_eq!(instance.session_timeout(), Some(Duration::from_secs(10)), "whole seconds");
@@ -182,7 +184,7 @@ async fn a_holder_is_told_when_its_session_ends() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_holder_behind_a_silent_link_is_told_and_comes_back() {
+async fn partitioned_holder_is_notified_and_recovers() {
     let cluster = EtcdCluster::start(1);
     let port = cluster.url().rsplit_once(':').unwrap().1.parse().unwrap();
     let cable = Cable::to(port);
@@ -195,9 +197,9 @@ async fn a_holder_behind_a_silent_link_is_told_and_comes_back() {
     let lease = granted(client.acquire(&request("k", 0, 1)).await);
     assert!(!lease.lost());
     cable.cut(Cut::Silent);
-    // Nothing says that the connection is gone.
+    // The client gets no signal that the connection is gone.
     until("the holder is told", || lease.lost()).await;
-    let (_other, mut next) = alone(&cluster).await;
+    let (_other, mut next) = single_client(&cluster).await;
     let theirs = granted(next.acquire(&request("k", 30_000, 1)).await);
     cable.cut(Cut::None);
     assert_ne!(client.release(lease).await.ok(), Some(Release::Removed), "it is another's now");
@@ -209,9 +211,10 @@ async fn a_holder_behind_a_silent_link_is_told_and_comes_back() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_caller_that_takes_the_lock_again_loses_it_with_its_first_release() {
+async fn first_release_frees_a_nested_lock() {
     let cluster = EtcdCluster::start(1);
-    let ((_one, mut holder), (_two, mut next)) = (alone(&cluster).await, alone(&cluster).await);
+    let ((_one, mut holder), (_two, mut next)) =
+        (single_client(&cluster).await, single_client(&cluster).await);
     let outer = granted(holder.acquire(&request("k", 0, 1)).await);
     let inner = granted(holder.acquire(&request("k", 0, 1)).await);
     assert_eq!(cluster.keys().len(), 1);
@@ -223,14 +226,14 @@ async fn a_caller_that_takes_the_lock_again_loses_it_with_its_first_release() {
 
 /// etcd-io/etcd#17470.
 #[tokio::test(flavor = "local")]
-async fn a_caller_that_went_away_keeps_the_lock_for_as_long_as_its_instance_lives() {
+async fn dropped_client_keeps_the_lock_until_its_instance_closes() {
     let cluster = EtcdCluster::start(1);
     let instance = open(&cluster, json!({ "session-ttl": "6s" }), Rc::new(Silent)).await;
     let mut gone = instance.client(0).await.unwrap();
     drop(granted(gone.acquire(&request("k", 0, 1)).await));
     drop(gone);
-    let (_other, mut next) = alone(&cluster).await;
-    // Longer than its session, and than the server may take to notice.
+    let (_other, mut next) = single_client(&cluster).await;
+    // Longer than the session TTL plus the server's delay in expiring it.
     assert!(is_denied(&next.acquire(&request("k", 10_000, 1)).await));
     instance.close().await.unwrap();
     let lease = granted(next.acquire(&request("k", 0, 1)).await);
@@ -253,14 +256,15 @@ async fn callers_that_share_a_session_share_the_lock() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_caller_that_is_cut_short_leaves_nothing_in_the_queue() {
+async fn cancelled_acquire_leaves_the_queue() {
     let cluster = EtcdCluster::start(1);
-    let ((_one, mut holder), (_two, mut waiter)) = (alone(&cluster).await, alone(&cluster).await);
+    let ((_one, mut holder), (_two, mut waiter)) =
+        (single_client(&cluster).await, single_client(&cluster).await);
     let lease = granted(holder.acquire(&request("k", 0, 1)).await);
     let asked = request("k", 60_000, 1);
     let cut = tokio::time::timeout(Duration::from_millis(50), waiter.acquire(&asked)).await;
     assert!(cut.is_err());
-    // It may come again at once, whatever is still being cleared away.
+    // It can retry immediately, even while the background deletion is pending.
     assert!(is_denied(&waiter.acquire(&request("k", 0, 1)).await));
     until("only the holder is there", || cluster.keys().len() == 1).await;
     holder.release(lease).await.unwrap();
@@ -269,7 +273,7 @@ async fn a_caller_that_is_cut_short_leaves_nothing_in_the_queue() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn members_that_refuse_connections_are_passed_over() {
+async fn unreachable_members_are_skipped() {
     let cluster = EtcdCluster::start(1);
     let dead = || format!("127.0.0.1:{}", free_port());
     let address = format!("{},{},{}", cluster.url(), dead(), dead());
@@ -286,13 +290,13 @@ async fn members_that_refuse_connections_are_passed_over() {
 }
 
 /// `etcdctl lock`: `concurrency.Mutex` itself, held until it is interrupted.
-struct Original {
+struct Etcdctl {
     child: Child,
     lines: BufReader<std::process::ChildStdout>,
 }
 
-impl Original {
-    fn wants(cluster: &EtcdCluster, name: &str) -> Self {
+impl Etcdctl {
+    fn start_lock(cluster: &EtcdCluster, name: &str) -> Self {
         let endpoints = cluster.url().replace("etcd://", "");
         let mut child = Command::new("etcdctl")
             .args(["--endpoints", &endpoints, "lock", name])
@@ -304,21 +308,21 @@ impl Original {
         Self { child, lines }
     }
 
-    /// Waits until it holds; the name of its key.
+    /// Waits until it holds the lock, and returns its key.
     fn holds(&mut self) -> String {
         let mut line = String::new();
         self.lines.read_line(&mut line).unwrap();
         line.trim().to_owned()
     }
 
-    fn gives_back(mut self) {
+    fn unlock(mut self) {
         let pid = nix::unistd::Pid::from_raw(i32::try_from(self.child.id()).unwrap());
         nix::sys::signal::kill(pid, nix::sys::signal::Signal::SIGINT).unwrap();
         self.child.wait().unwrap();
     }
 }
 
-impl Drop for Original {
+impl Drop for Etcdctl {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
@@ -326,12 +330,12 @@ impl Drop for Original {
 }
 
 #[tokio::test(flavor = "local")]
-async fn ours_and_the_original_keep_each_other_out_and_wake_each_other() {
+async fn excludes_and_wakes_etcdctl() {
     let cluster = EtcdCluster::start(1);
-    let (_instance, mut client) = alone(&cluster).await;
+    let (_instance, mut client) = single_client(&cluster).await;
     let lease = granted(client.acquire(&request("shared", 0, 1)).await);
     assert_eq!(cluster.keys().len(), 1);
-    let mut original = Original::wants(&cluster, "shared");
+    let mut original = Etcdctl::start_lock(&cluster, "shared");
     until("the original queues", || cluster.keys().len() == 2).await;
     client.release(lease).await.unwrap();
     let key = original.holds();
@@ -341,7 +345,7 @@ async fn ours_and_the_original_keep_each_other_out_and_wake_each_other() {
     let asked = request("shared", 60_000, 1);
     let mut waiting = client.acquire(&asked);
     assert!(tokio::time::timeout(Duration::from_millis(50), &mut waiting).await.is_err());
-    original.gives_back();
+    original.unlock();
     let lease = granted(waiting.await);
     assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
 }

@@ -1,4 +1,4 @@
-//! In which modes the locks of the catalogue can be had, against real servers: what an entry declares is what it serves.
+//! Tests against real servers that each lock supports exactly the modes that it declares.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -18,7 +18,7 @@ fn modes(entry: &Entry) -> Modes {
     (entry.build)(&Value::Null).unwrap().modes()
 }
 
-/// The locks that can be had in this mode.
+/// The locks that support `mode`.
 fn with(mode: Mode) -> impl Iterator<Item = &'static Entry> {
     let locks = STRATEGIES.iter().copied().filter(|entry| entry.claims.mutual_exclusion);
     locks.filter(move |entry| modes(entry).lack(mode).is_none())
@@ -29,14 +29,14 @@ fn wanted(key: &str, mode: Mode, patience: u64) -> AcquireRequest {
 }
 
 /// Three workers of two instances.
-async fn three(world: &World, entry: &Entry) -> [Box<dyn LockClient>; 3] {
+async fn three_clients(world: &World, entry: &Entry) -> [Box<dyn LockClient>; 3] {
     let instance = world.instance(entry, &support::patient(entry), std::rc::Rc::new(Silent)).await;
     let (one, two) = (instance.client(1).await.unwrap(), instance.client(2).await.unwrap());
     [one, two, world.client(entry).await]
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_lock_is_had_in_the_modes_that_it_declares_and_in_no_others() {
+async fn locks_support_exactly_their_declared_modes() {
     let world = World::new();
     for entry in STRATEGIES {
         let mut client = world.client(entry).await;
@@ -61,7 +61,7 @@ async fn a_lock_is_had_in_the_modes_that_it_declares_and_in_no_others() {
 async fn readers_share_a_lock_and_a_writer_has_it_alone() {
     let world = World::new();
     for entry in with(Mode::Shared) {
-        let [mut one, mut two, mut writer] = three(&world, entry).await;
+        let [mut one, mut two, mut writer] = three_clients(&world, entry).await;
         let read = wanted("shared", Mode::Shared, 0);
         let write = wanted("shared", Mode::Exclusive, 0);
         let first = granted(one.acquire(&read).await);
@@ -79,10 +79,10 @@ async fn readers_share_a_lock_and_a_writer_has_it_alone() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_writer_that_waits_comes_when_the_last_reader_has_gone() {
+async fn waiting_writer_acquires_after_the_last_reader() {
     let world = World::new();
     for entry in with(Mode::Shared) {
-        let [mut one, mut two, mut writer] = three(&world, entry).await;
+        let [mut one, mut two, mut writer] = three_clients(&world, entry).await;
         let read = wanted("awaited", Mode::Shared, 0);
         let first = granted(one.acquire(&read).await);
         let second = granted(two.acquire(&read).await);
@@ -102,7 +102,7 @@ async fn a_writer_that_waits_comes_when_the_last_reader_has_gone() {
 async fn there_are_as_many_permits_as_are_asked_for() {
     let world = World::new();
     for entry in with(OF_TWO) {
-        let [mut one, mut two, mut other] = three(&world, entry).await;
+        let [mut one, mut two, mut other] = three_clients(&world, entry).await;
         let take = wanted("permits", OF_TWO, 0);
         let first = granted(one.acquire(&take).await);
         let second = granted(two.acquire(&take).await);

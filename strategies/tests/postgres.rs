@@ -1,5 +1,5 @@
-//! `postgres-advisory-lock` against a real PostgreSQL: who waits where, what a lost connection frees, and that it is the
-//! lock that everybody else can take by hand.
+//! Tests `postgres-advisory-lock` against a real server: queueing, lost connections and
+//! interoperability with plain SQL.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -16,7 +16,7 @@ use crate::support::{entry, granted, is_denied, locked_numbers, request, until};
 
 const LEVELS: [&str; 2] = ["session", "transaction"];
 
-/// A database of one test alone.
+/// Creates a private database for one test.
 fn database(name: &str) -> (&'static PostgresServer, &str) {
     let server = PostgresServer::shared();
     server.ask("postgres", &format!("CREATE DATABASE {name}"));
@@ -31,7 +31,7 @@ async fn caller(at: (&PostgresServer, &str), options: Value) -> Box<dyn LockClie
     opened.unwrap().client(0).await.unwrap()
 }
 
-/// How many wait in the server for a lock.
+/// The number of sessions waiting for an advisory lock.
 fn waiting(server: &PostgresServer, database: &str) -> usize {
     let waiting = "SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND NOT granted
         AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
@@ -67,7 +67,7 @@ async fn waiters_queue_in_the_server_and_are_served_in_order() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn what_others_lock_by_hand_is_locked_for_us() {
+async fn lock_conflicts_with_plain_advisory_locks() {
     let (server, name) = database("by_hand");
     let number = (entry("postgres-advisory-lock").build)(&Value::Null).unwrap().objects("k");
     for level in LEVELS {
@@ -83,7 +83,7 @@ async fn what_others_lock_by_hand_is_locked_for_us() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_holder_whose_connection_ends_is_told_and_its_lock_is_free() {
+async fn terminated_holder_is_notified_and_its_lock_is_freed() {
     let (server, name) = database("ended");
     for level in LEVELS {
         let mut client = caller((server, name), json!({ "level": level })).await;
@@ -101,7 +101,7 @@ async fn a_holder_whose_connection_ends_is_told_and_its_lock_is_free() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_caller_that_is_cut_short_holds_nothing() {
+async fn cancelled_acquire_holds_nothing() {
     let (server, name) = database("cut");
     for level in LEVELS {
         let mut holder = caller((server, name), json!({ "level": level })).await;
@@ -118,12 +118,12 @@ async fn a_caller_that_is_cut_short_holds_nothing() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_lock_that_is_not_had_costs_none_that_is_held() {
+async fn failed_acquire_keeps_other_locks() {
     let (server, name) = database("two");
     for level in LEVELS {
         let mut one = caller((server, name), json!({ "level": level })).await;
         let mut two = caller((server, name), json!({ "level": level })).await;
-        // The patience for one lock is not that for the next.
+        // The timeout of one acquire must not carry over to the next.
         let first = granted(one.acquire(&request("a", 60_000, 1)).await);
         let taken = granted(two.acquire(&request("b", 60_000, 1)).await);
         for patience in [0, 100] {
@@ -140,7 +140,7 @@ async fn a_lock_that_is_not_had_costs_none_that_is_held() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_server_that_cannot_be_reached_is_an_error_that_did_nothing() {
+async fn unreachable_server_fails_without_effect() {
     let endpoints =
         support::postgres(&format!("postgres://me@127.0.0.1:{}/x", test_servers::free_port()));
     let entry = entry("postgres-advisory-lock");

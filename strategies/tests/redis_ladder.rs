@@ -1,4 +1,4 @@
-//! What sets the native Redis locks apart, each shown on a real server.
+//! Shows how the plain Redis locks differ, on a real server.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -15,33 +15,33 @@ use crate::support::{World, entry, granted, is_denied, request, until};
 
 const LADDER: [&str; 4] = ["redis-setnx-expire", "redis-set-nx", "redis-owner-check", "redis-lua"];
 
-/// Stops at one point until it is told to go on, and counts what else it hears.
+/// A probe that pauses at one fault point until resumed, and records other events.
 #[derive(Default)]
-struct Ear {
+struct PausingProbe {
     stop_at: Cell<Option<Point>>,
     reached: Notify,
-    go_on: Notify,
+    resume: Notify,
     points: RefCell<Vec<Point>>,
     reloads: Cell<u32>,
     waits: RefCell<Vec<Duration>>,
 }
 
-impl Ear {
+impl PausingProbe {
     fn stopping_at(point: Point) -> Rc<Self> {
-        let ear = Self::default();
-        ear.stop_at.set(Some(point));
-        Rc::new(ear)
+        let listener = Self::default();
+        listener.stop_at.set(Some(point));
+        Rc::new(listener)
     }
 }
 
-impl Probe for Ear {
+impl Probe for PausingProbe {
     fn point(&self, point: Point) -> Halt<'_> {
         self.points.borrow_mut().push(point);
         if self.stop_at.get() != Some(point) {
             return Halt::NONE;
         }
         self.reached.notify_one();
-        Halt::until(self.go_on.notified())
+        Halt::until(self.resume.notified())
     }
 
     fn pool_wait(&self, waited: Duration) {
@@ -57,7 +57,7 @@ fn pttl(server: &RedisServer, key: &str) -> i64 {
     server.ask(&["PTTL", key])
 }
 
-/// A lease of 30 ms that has ended, and the lease of its successor.
+/// Returns an expired 30 ms lease and its successor's lease.
 async fn expired_and_succeeded(
     world: &World,
     holder: &mut dyn LockClient,
@@ -70,7 +70,7 @@ async fn expired_and_succeeded(
 }
 
 #[tokio::test]
-async fn a_lease_ends_by_itself_and_its_waiter_gets_the_lock() {
+async fn waiter_acquires_after_the_lease_expires() {
     let world = World::new();
     for name in LADDER {
         let mut holder = world.client(entry(name)).await;
@@ -84,9 +84,10 @@ async fn a_lease_ends_by_itself_and_its_waiter_gets_the_lock() {
 }
 
 #[tokio::test]
-async fn the_server_never_forgets_a_lease_before_its_holder_does() {
+async fn key_outlives_the_clients_lease() {
     let world = World::new();
-    // Fractions of a millisecond are rounded up; whole seconds and others take different commands in one of them.
+    // Fractions of a millisecond are rounded up. `redis-setnx-expire` uses a different command for
+    // whole seconds.
     for (name, lease) in LADDER.iter().flat_map(|name| {
         [Duration::from_micros(20_000_700), Duration::from_secs(30), Duration::from_millis(25_500)]
             .map(|lease| (*name, lease))
@@ -98,7 +99,7 @@ async fn the_server_never_forgets_a_lease_before_its_holder_does() {
         let before = Moment::now();
         let left = pttl(&world.server, "k");
         assert!(left > 0, "{name}: {left}");
-        // PTTL itself rounds by up to a millisecond, and was taken somewhat after `before`.
+        // PTTL is rounded by up to a millisecond, and was read shortly after `before`.
         let ends = Moment::now() + Duration::from_millis(left.unsigned_abs() + 1);
         assert!(ends >= lease.valid_until, "{name}: the key ends before the lease");
         assert!(lease.valid_until.since(before) <= Duration::from_secs(30), "{name}");
@@ -107,7 +108,7 @@ async fn the_server_never_forgets_a_lease_before_its_holder_does() {
 }
 
 #[tokio::test]
-async fn owners_are_unique_and_stand_in_the_key() {
+async fn owner_values_are_unique_and_stored_in_the_key() {
     let world = World::new();
     for name in LADDER {
         let mut client = world.client(entry(name)).await;
@@ -126,14 +127,14 @@ async fn owners_are_unique_and_stand_in_the_key() {
 #[tokio::test]
 async fn setnx_then_crash_leaves_a_key_for_ever() {
     let world = World::new();
-    let ear = Ear::stopping_at(Point::AfterSetnx);
+    let listener = PausingProbe::stopping_at(Point::AfterSetnx);
     let mut crashing =
-        world.client_with(entry("redis-setnx-expire"), &Value::Null, ear.clone()).await;
+        world.client_with(entry("redis-setnx-expire"), &Value::Null, listener.clone()).await;
     let asked = request("k", 0, 30);
     let acquire = crashing.acquire(&asked);
     tokio::select! {
         answer = acquire => panic!("went past the point: {answer:?}"),
-        () = ear.reached.notified() => {}
+        () = listener.reached.notified() => {}
     }
     // The future is gone, as after a crash.
     assert_eq!(pttl(&world.server, "k"), -1);
@@ -145,15 +146,15 @@ async fn setnx_then_crash_leaves_a_key_for_ever() {
 #[tokio::test]
 async fn a_lost_expire_leaves_the_outcome_of_setnx_unknown() {
     let world = World::new();
-    let ear = Ear::stopping_at(Point::AfterSetnx);
+    let listener = PausingProbe::stopping_at(Point::AfterSetnx);
     let mut client =
-        world.client_with(entry("redis-setnx-expire"), &Value::Null, ear.clone()).await;
+        world.client_with(entry("redis-setnx-expire"), &Value::Null, listener.clone()).await;
     let asked = request("k", 0, 1000);
     let (answer, ()) = tokio::join!(client.acquire(&asked), async {
-        ear.reached.notified().await;
-        // A key of another kind would do as well: what counts is that the server refuses.
+        listener.reached.notified().await;
+        // Any error reply to EXPIRE would do.
         world.server.ask::<()>(&["ACL", "SETUSER", "default", "-expire"]);
-        ear.go_on.notify_one();
+        listener.resume.notify_one();
     });
     let error = answer.unwrap_err();
     assert!(error.to_string().contains("NOPERM"), "{error}");
@@ -180,16 +181,16 @@ async fn a_plain_del_removes_the_lock_of_the_successor() {
 async fn a_pause_between_get_and_del_removes_the_lock_of_the_successor() {
     let world = World::new();
     let name = "redis-owner-check";
-    let ear = Ear::stopping_at(Point::BetweenGetAndDel);
-    let mut holder = world.client_with(entry(name), &Value::Null, ear.clone()).await;
+    let listener = PausingProbe::stopping_at(Point::BetweenGetAndDel);
+    let mut holder = world.client_with(entry(name), &Value::Null, listener.clone()).await;
     let mut successor = world.client(entry(name)).await;
     let lease = granted(holder.acquire(&request("k", 0, 60_000)).await);
     let (released, current) = tokio::join!(holder.release(lease), async {
-        ear.reached.notified().await;
-        // Its lease ends meanwhile.
+        listener.reached.notified().await;
+        // Expire the lease during the pause.
         world.server.ask::<()>(&["PEXPIRE", "k", "1"]);
         let current = granted(successor.acquire(&request("k", 10_000, 60_000)).await);
-        ear.go_on.notify_one();
+        listener.resume.notify_one();
         current
     });
     assert_eq!(released.unwrap(), Release::Removed);
@@ -199,7 +200,7 @@ async fn a_pause_between_get_and_del_removes_the_lock_of_the_successor() {
 }
 
 #[tokio::test]
-async fn a_check_of_the_owner_spares_the_successor() {
+async fn owner_check_protects_the_successor() {
     for name in ["redis-owner-check", "redis-lua"] {
         let world = World::new();
         let mut holder = world.client(entry(name)).await;
@@ -211,7 +212,7 @@ async fn a_check_of_the_owner_spares_the_successor() {
 }
 
 #[tokio::test]
-async fn lua_extends_what_is_ours_and_nothing_else() {
+async fn lua_extends_only_its_own_lock() {
     let world = World::new();
     let mut holder = world.client(entry("redis-lua")).await;
     let mut successor = world.client(entry("redis-lua")).await;
@@ -232,7 +233,7 @@ async fn lua_extends_what_is_ours_and_nothing_else() {
 }
 
 #[tokio::test]
-async fn set_xx_extends_a_stranger_but_not_nothing() {
+async fn set_xx_extends_any_owners_key_but_creates_none() {
     let world = World::new();
     let mut holder = world.client(entry("redis-set-nx")).await;
     let mut successor = world.client(entry("redis-set-nx")).await;
@@ -246,7 +247,7 @@ async fn set_xx_extends_a_stranger_but_not_nothing() {
 }
 
 #[tokio::test]
-async fn the_others_cannot_extend() {
+async fn setnx_and_owner_check_cannot_extend() {
     let world = World::new();
     for name in ["redis-setnx-expire", "redis-owner-check"] {
         let mut client = world.client(entry(name)).await;
@@ -257,7 +258,7 @@ async fn the_others_cannot_extend() {
     }
 }
 
-/// The round trips that each page documents, as the server counted them.
+/// Checks the documented round trips against the server's command counts.
 #[tokio::test]
 async fn commands_on_the_wire_are_the_documented_ones() {
     let world = World::new();
@@ -265,7 +266,7 @@ async fn commands_on_the_wire_are_the_documented_ones() {
         ("redis-setnx-expire", "expire=1 setnx=1", "del=1", "setnx=1"),
         ("redis-set-nx", "set=1", "del=1", "set=1"),
         ("redis-owner-check", "set=1", "del=1 get=1", "set=1"),
-        // What a script does inside is counted as well, but is no round trip.
+        // Commands inside scripts are counted too, but are not round trips.
         ("redis-lua", "set=1", "del=1 evalsha=1 get=1", "set=1"),
         ("control-witness", "evalsha=1 hlen=1 hset=1", "hdel=1", "evalsha=1 hgetall=1 hlen=1"),
     ];
@@ -302,10 +303,10 @@ async fn extending_takes_one_round_trip() {
 }
 
 #[tokio::test]
-async fn a_forgotten_script_costs_one_more_round_trip_once() {
+async fn flushed_script_is_reloaded_once() {
     let world = World::new();
-    let ear = Rc::new(Ear::default());
-    let mut client = world.client_with(entry("redis-lua"), &Value::Null, ear.clone()).await;
+    let listener = Rc::new(PausingProbe::default());
+    let mut client = world.client_with(entry("redis-lua"), &Value::Null, listener.clone()).await;
     for (round, calls) in
         ["del=1 eval=1 evalsha=1 get=1", "del=1 evalsha=1 get=1"].iter().enumerate()
     {
@@ -316,7 +317,7 @@ async fn a_forgotten_script_costs_one_more_round_trip_once() {
         world.server.forget_calls();
         assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
         assert_eq!(&world.server.calls(), calls, "round {round}");
-        assert_eq!(ear.reloads.get(), 1, "round {round}");
+        assert_eq!(listener.reloads.get(), 1, "round {round}");
     }
 }
 
@@ -364,11 +365,11 @@ async fn an_instance_opens_as_many_connections_as_its_option_says() {
 }
 
 #[tokio::test]
-async fn workers_of_a_pool_wait_for_a_connection_and_tell() {
+async fn pool_wait_is_reported() {
     let world = World::new();
-    let ear = Ear::stopping_at(Point::AfterSetnx);
+    let listener = PausingProbe::stopping_at(Point::AfterSetnx);
     let options = json!({ "connections": { "pool": 1 } });
-    let probe: Rc<dyn Probe> = ear.clone();
+    let probe: Rc<dyn Probe> = listener.clone();
     let instance = world.instance(entry("redis-setnx-expire"), &options, probe).await;
     let mut first = instance.client(1).await.unwrap();
     let mut second = instance.client(2).await.unwrap();
@@ -377,16 +378,16 @@ async fn workers_of_a_pool_wait_for_a_connection_and_tell() {
     let start = std::time::Instant::now();
     let (first_answer, second_answer, ()) =
         tokio::join!(first.acquire(&asked), second.acquire(&other), async {
-            // The first holds the only connection while it stands at the point.
-            ear.reached.notified().await;
+            // The first worker holds the only connection while it is paused.
+            listener.reached.notified().await;
             tokio::time::sleep(waited).await;
             assert!(!world.server.exists("b"), "the second had a connection of its own");
-            ear.stop_at.set(None);
-            ear.go_on.notify_one();
+            listener.stop_at.set(None);
+            listener.resume.notify_one();
         });
     drop(granted(first_answer));
     drop(granted(second_answer));
-    let waits = ear.waits.borrow();
+    let waits = listener.waits.borrow();
     assert_eq!(waits.len(), 1, "only the second had to wait: {waits:?}");
     assert!(waits[0] >= waited && waits[0] <= start.elapsed(), "{waits:?}");
 }
@@ -394,9 +395,9 @@ async fn workers_of_a_pool_wait_for_a_connection_and_tell() {
 #[tokio::test]
 async fn a_sleeping_waiter_holds_no_connection() {
     let world = World::new();
-    let ear = Rc::new(Ear::default());
+    let listener = Rc::new(PausingProbe::default());
     let options = json!({ "connections": { "pool": 1 }, "retry": { "fixed": "60s" } });
-    let instance = world.instance(entry("redis-lua"), &options, ear.clone()).await;
+    let instance = world.instance(entry("redis-lua"), &options, listener.clone()).await;
     let mut holder = instance.client(1).await.unwrap();
     let mut waiter = instance.client(2).await.unwrap();
     let lease = granted(holder.acquire(&request("k", 0, 60_000)).await);

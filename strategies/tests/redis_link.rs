@@ -1,4 +1,4 @@
-//! What a Redis connection says when something is wrong, and whether it recovers.
+//! Tests the errors of a Redis connection, and its recovery from them.
 
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -24,7 +24,7 @@ fn ping() -> redis::Cmd {
     redis::cmd("PING")
 }
 
-async fn refused_words(url: String, command: &redis::Cmd) -> String {
+async fn refusal_message(url: String, command: &redis::Cmd) -> String {
     let error = match RedisLink::open(&ServerAddress::new(url), Transport::default()).await {
         Ok(link) => link.query::<redis::Value>(command).await.unwrap_err(),
         Err(error) => error,
@@ -45,7 +45,7 @@ async fn a_closed_port_is_unreachable() {
 }
 
 #[tokio::test]
-async fn what_is_no_url_is_an_error_without_its_secrets() {
+async fn invalid_url_error_hides_secrets() {
     for url in ["", "redis", "http://u:correct-horse@h", "redis://u:correct-horse@:x/9"] {
         let error = RedisLink::open(&ServerAddress::new(url), quick()).await.unwrap_err();
         assert_eq!(error.class(), "unreachable", "{url}: {error}");
@@ -54,7 +54,7 @@ async fn what_is_no_url_is_an_error_without_its_secrets() {
 }
 
 #[tokio::test]
-async fn a_server_that_stands_still_leaves_the_outcome_unknown() {
+async fn paused_server_leaves_the_outcome_unknown() {
     let world = World::new();
     let options = json!({ "response-timeout": "3s", "connect-timeout": "3s" });
     let mut client = world.client_with(entry("redis-lua"), &options, Rc::new(Silent)).await;
@@ -64,7 +64,8 @@ async fn a_server_that_stands_still_leaves_the_outcome_unknown() {
     assert_eq!(error.class(), "lost", "{error}");
     assert_eq!(error.certainty(), Certainty::Unknown);
     assert!((3..6).contains(&began.elapsed().as_secs()), "{:?}", began.elapsed());
-    // The connection is gone, and a new one is not answered either: nothing is sent any more.
+    // The connection was dropped and the new one gets no reply either, so the request is never
+    // sent.
     let error = client.acquire(&request("k", 0, 60_000)).await.unwrap_err();
     assert_eq!(error.class(), "unreachable", "{error}");
     world.server.signal(Signal::SIGCONT);
@@ -75,12 +76,12 @@ async fn a_server_that_stands_still_leaves_the_outcome_unknown() {
         }
     };
     client.release(lease).await.unwrap();
-    // The request that timed out was carried out in the end: this is why it had to be unknown.
+    // The request that timed out was executed after all, which is why its outcome is unknown.
     support::until("the lost request took the lock", || world.server.exists("k")).await;
 }
 
 #[tokio::test]
-async fn a_restarted_server_is_found_again_without_a_storm() {
+async fn reconnects_with_backoff_after_a_restart() {
     let mut server = RedisServer::start(&[]);
     let link = RedisLink::open(&address(&server), quick()).await.unwrap();
     server.stop();
@@ -88,7 +89,8 @@ async fn a_restarted_server_is_found_again_without_a_storm() {
     for _ in 0..12 {
         link.query::<String>(&ping()).await.unwrap_err();
     }
-    // The first finds the connection broken, the second connects at once, and the others after 10, 20, 40, 80, 100, 100 ms...
+    // The first call finds the connection broken, the second reconnects at once, and later ones
+    // back off by 10, 20, 40, 80, 100, 100 ms and so on.
     assert!(began.elapsed() >= Duration::from_millis(750), "{:?}", began.elapsed());
     server.restart();
     support::until("the server is up", || server.ask::<String>(&["PING"]) == "PONG").await;
@@ -97,7 +99,7 @@ async fn a_restarted_server_is_found_again_without_a_storm() {
 }
 
 #[tokio::test]
-async fn those_who_share_a_broken_connection_make_one_attempt_together() {
+async fn callers_of_a_broken_link_share_one_reconnect() {
     let mut server = RedisServer::start(&[]);
     let link = RedisLink::open(&address(&server), quick()).await.unwrap();
     server.stop();
@@ -134,7 +136,7 @@ async fn a_server_killed_under_a_command_leaves_the_outcome_unknown() {
 }
 
 #[tokio::test]
-async fn logins_are_judged_in_the_words_of_the_server() {
+async fn login_errors_carry_the_server_message_without_secrets() {
     let server = RedisServer::start(&[]);
     server.ask::<()>(&["ACL", "SETUSER", "ada", "on", &format!(">{PASSWORD}"), "~lock:*", "+set"]);
     server.ask::<()>(&["CONFIG", "SET", "requirepass", PASSWORD]);
@@ -142,12 +144,12 @@ async fn logins_are_judged_in_the_words_of_the_server() {
     let mut set = redis::cmd("SET");
     set.arg("elsewhere").arg(1);
 
-    assert!(refused_words(server.url(), &set).await.contains("NOAUTH"));
-    let wrong = refused_words(format!("redis://:battery-staple@{host}"), &set).await;
+    assert!(refusal_message(server.url(), &set).await.contains("NOAUTH"));
+    let wrong = refusal_message(format!("redis://:battery-staple@{host}"), &set).await;
     assert!(wrong.contains("WRONGPASS") && !wrong.contains("battery"), "{wrong}");
     let ada = format!("redis://ada:{PASSWORD}@{host}");
-    // She may neither ping nor touch other keys, and may lock all the same.
-    assert!(refused_words(ada.clone(), &set).await.contains("NOPERM"));
+    // This user can lock, although it may neither ping nor access other keys.
+    assert!(refusal_message(ada.clone(), &set).await.contains("NOPERM"));
     let link = RedisLink::open(&ServerAddress::new(ada), Transport::default()).await.unwrap();
     assert!(!format!("{link:?}").contains(PASSWORD), "{link:?}");
     assert!(!link.server().contains("ada"), "{}", link.server());
@@ -157,14 +159,14 @@ async fn logins_are_judged_in_the_words_of_the_server() {
     link.query::<()>(&set).await.unwrap();
     let info: String = link.query(redis::cmd("INFO").arg("keyspace")).await.unwrap();
     assert!(info.contains("db3:keys=1"), "{info}");
-    // A server that repeats what it was sent must not make us print it.
+    // The password must be redacted even if the server echoes it.
     let error = link.query::<()>(redis::cmd("NONSENSE").arg(PASSWORD)).await.unwrap_err();
     assert_eq!(error.class(), "refused");
     assert!(!error.to_string().contains(PASSWORD), "{error}");
 }
 
 #[tokio::test]
-async fn servers_that_cannot_write_refuse_and_nothing_happens() {
+async fn rejected_writes_have_no_effect() {
     let world = World::new();
     let cases: [(&[&str], &str); 3] = [
         (&["CONFIG", "SET", "maxmemory", "1"], "OOM"),
@@ -178,7 +180,7 @@ async fn servers_that_cannot_write_refuse_and_nothing_happens() {
         }
         let mut set = redis::cmd("SET");
         set.arg("k").arg(1);
-        let words = refused_words(world.server.url(), &set).await;
+        let words = refusal_message(world.server.url(), &set).await;
         assert!(words.contains(word), "{words}");
     }
     world.server.ask::<()>(&["REPLICAOF", "NO", "ONE"]);
@@ -190,7 +192,7 @@ async fn a_cluster_node_without_slots_refuses() {
     let server = RedisServer::start_in_cluster_mode();
     let mut set = redis::cmd("SET");
     set.arg("k").arg(1);
-    assert!(refused_words(server.url(), &set).await.contains("CLUSTERDOWN"));
+    assert!(refusal_message(server.url(), &set).await.contains("CLUSTERDOWN"));
 }
 
 #[tokio::test]
@@ -202,13 +204,13 @@ async fn a_script_that_never_ends_makes_the_server_busy() {
     assert_eq!(link.query::<redis::Value>(&endless).await.unwrap_err().class(), "lost");
     let mut set = redis::cmd("SET");
     set.arg("k").arg(1);
-    assert!(refused_words(server.url(), &set).await.contains("BUSY"));
+    assert!(refusal_message(server.url(), &set).await.contains("BUSY"));
 }
 
 #[tokio::test]
-async fn a_server_that_is_full_refuses_in_its_words() {
+async fn maxclients_error_is_reported() {
     let server = RedisServer::start(&["--maxclients", "1"]);
-    // Whoever found it up may not be gone yet.
+    // The readiness probe's connection may still be open.
     let alone = async {
         loop {
             if let Ok(link) = RedisLink::open(&address(&server), Transport::default()).await {
@@ -217,7 +219,7 @@ async fn a_server_that_is_full_refuses_in_its_words() {
         }
     };
     let _first = tokio::time::timeout(DEADLINE, alone).await.unwrap();
-    let words = refused_words(server.url(), &ping()).await;
+    let words = refusal_message(server.url(), &ping()).await;
     assert!(words.contains("max number of clients"), "{words}");
 }
 
@@ -240,7 +242,7 @@ async fn a_pipeline_that_was_refused_in_part_is_unknown() {
 }
 
 #[tokio::test]
-async fn an_answer_of_another_kind_is_unexpected() {
+async fn reply_of_the_wrong_type_is_an_error() {
     let world = World::new();
     let mut client = world.client(entry("redis-owner-check")).await;
     let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
@@ -255,7 +257,7 @@ async fn an_answer_of_another_kind_is_unexpected() {
 }
 
 #[tokio::test]
-async fn an_instance_on_a_closed_port_says_so() {
+async fn instance_on_a_closed_port_is_unreachable() {
     let mut server = RedisServer::start(&[]);
     server.stop();
     let endpoints = Endpoints { redis: Some(address(&server)), ..Endpoints::default() };

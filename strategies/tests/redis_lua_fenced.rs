@@ -1,4 +1,4 @@
-//! What sets `redis-lua-fenced` apart: its tokens, and what becomes of them when the server loses its data.
+//! Tests the tokens of `redis-lua-fenced`, including after the server loses its data.
 
 use strategies::lock::{LockClient, Release};
 
@@ -26,7 +26,7 @@ async fn tokens_of_a_lock_rise_from_client_to_client() {
 }
 
 #[tokio::test]
-async fn who_is_denied_draws_no_token() {
+async fn denied_acquire_consumes_no_token() {
     let world = World::new();
     let fenced = entry("redis-lua-fenced");
     let (mut holder, mut other) = (world.client(fenced).await, world.client(fenced).await);
@@ -37,7 +37,7 @@ async fn who_is_denied_draws_no_token() {
 }
 
 #[tokio::test]
-async fn whose_lease_ran_out_has_the_lower_token() {
+async fn expired_holder_has_the_lower_token() {
     let world = World::new();
     let fenced = entry("redis-lua-fenced");
     let (mut late, mut next) = (world.client(fenced).await, world.client(fenced).await);

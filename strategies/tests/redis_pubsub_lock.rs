@@ -1,4 +1,4 @@
-//! `redis-pubsub-lock` against a real server: who asks it, who is woken, and what is renewed.
+//! Tests `redis-pubsub-lock` against a real server: local locking, wake-ups and renewal.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -19,13 +19,13 @@ async fn instance(world: &World, heard: &Rc<Heard>) -> Box<dyn LockInstance> {
     world.instance(lock(), &Value::Null, Rc::clone(heard) as _).await
 }
 
-/// How many patterns are subscribed to.
+/// The number of pattern subscriptions.
 fn patterns(world: &World) -> u64 {
     world.server.ask(&["PUBSUB", "NUMPAT"])
 }
 
 #[tokio::test(flavor = "local")]
-async fn workers_of_an_instance_settle_among_themselves_who_asks() {
+async fn only_one_worker_per_instance_contacts_the_server() {
     let (world, heard) = (World::new(), Rc::new(Heard::default()));
     let instance = instance(&world, &heard).await;
     let mut holder = instance.client(0).await.unwrap();
@@ -50,7 +50,7 @@ async fn workers_of_an_instance_settle_among_themselves_who_asks() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_waiter_is_woken_by_the_message_about_its_lock_alone() {
+async fn waiter_wakes_only_for_its_own_lock() {
     let (world, heard) = (World::new(), Rc::new(Heard::default()));
     let mut holder = world.client(lock()).await;
     let mut waiter = instance(&world, &heard).await.client(0).await.unwrap();
@@ -74,13 +74,13 @@ async fn a_waiter_is_woken_by_the_message_about_its_lock_alone() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_waiter_looks_again_when_the_holder_died_without_a_message() {
+async fn waiter_retries_after_a_lease_without_a_message() {
     let (world, heard) = (World::new(), Rc::new(Heard::default()));
     drop(granted(world.client(lock()).await.acquire(&request("died", 0, 60_000)).await));
     let mut waiter = instance(&world, &heard).await.client(0).await.unwrap();
     let wanted = request("died", 60_000, 2_000);
     let ends = async {
-        // The holder looked once, and the waiter before it listened and after.
+        // One attempt by the holder, and the waiter's attempts before and after subscribing.
         until("it sleeps", || world.server.calls_of("get") >= 3).await;
         world.server.ask::<()>(&["DEL", "died"]);
     };
@@ -92,7 +92,7 @@ async fn a_waiter_looks_again_when_the_holder_died_without_a_message() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_lock_that_expired_is_said_to_be_gone_and_can_be_taken_again() {
+async fn expired_lock_is_not_held_and_can_be_reacquired() {
     let world = World::new();
     let (mut late, mut next) = (world.client(lock()).await, world.client(lock()).await);
     let lease = granted(late.acquire(&request("expired", 0, 50)).await);
@@ -106,7 +106,7 @@ async fn a_lock_that_expired_is_said_to_be_gone_and_can_be_taken_again() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_lock_is_renewed_until_it_is_given_back_for_the_last_time() {
+async fn renewal_continues_until_the_last_release() {
     let (world, heard) = (World::new(), Rc::new(Heard::default()));
     let mut holder = instance(&world, &heard).await.client(0).await.unwrap();
     let outer = granted(holder.acquire(&renewed("renewed", 0, 4_000)).await);
@@ -126,7 +126,7 @@ async fn a_lock_is_renewed_until_it_is_given_back_for_the_last_time() {
 }
 
 #[test]
-fn the_name_of_a_registry_is_no_pattern() {
+fn registry_key_rejects_patterns() {
     for name in ["", "a*", "a?"] {
         let error = (lock().build)(&json!({ "registry-key": name })).err().unwrap();
         assert_eq!(error.path, "registry-key", "{error}");

@@ -1,4 +1,4 @@
-//! Locks on a Redis master with replicas: who waits for them, and who finds the next master.
+//! Tests locks on a Redis master with replicas: acknowledgements and failover.
 
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -22,13 +22,13 @@ async fn client(strategy: &str, options: Value, redis: &ReplicatedRedis) -> Box<
     instance.client(0).await.unwrap()
 }
 
-/// Options for a lock that waits for so many replicas, which a busy machine may hold up.
+/// Options that wait for `replicas` replicas, with timeouts long enough for a busy machine.
 fn confirmed_by(replicas: u32) -> Value {
     json!({ "replicas": replicas, "replicas-timeout": "3s", "response-timeout": "6s" })
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_lock_that_replicas_confirmed_is_on_them() {
+async fn acknowledged_lock_is_on_the_replicas() {
     let redis = ReplicatedRedis::start(2);
     let mut client = client("redis-lua-wait", confirmed_by(2), &redis).await;
     let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
@@ -39,7 +39,7 @@ async fn a_lock_that_replicas_confirmed_is_on_them() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_lock_that_too_few_replicas_confirmed_is_given_back_and_an_error() {
+async fn too_few_acknowledgements_roll_back_and_fail() {
     let redis = ReplicatedRedis::start(1);
     let mut client = client("redis-lua-wait", confirmed_by(1), &redis).await;
     redis.replicas[0].signal(Signal::SIGSTOP);
@@ -49,7 +49,7 @@ async fn a_lock_that_too_few_replicas_confirmed_is_given_back_and_an_error() {
     assert!(!redis.master.exists("k"));
     redis.replicas[0].signal(Signal::SIGCONT);
     let mut lease = granted(client.acquire(&request("k", 1_000, 60_000)).await);
-    // An extension that no replica knows of would end with the master.
+    // An unreplicated extension would be lost in a failover.
     redis.replicas[0].signal(Signal::SIGSTOP);
     let until = lease.valid_until;
     let error = client.extend(&mut lease, Duration::from_secs(90)).await.unwrap_err();
@@ -59,7 +59,7 @@ async fn a_lock_that_too_few_replicas_confirmed_is_given_back_and_an_error() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_client_finds_the_replica_that_took_the_place_of_its_master() {
+async fn client_finds_the_promoted_replica() {
     for strategy in ["redis-lua", "redisson-lock"] {
         let mut redis = ReplicatedRedis::start(1);
         let mut client = client(strategy, Value::Null, &redis).await;
@@ -76,7 +76,7 @@ async fn a_client_finds_the_replica_that_took_the_place_of_its_master() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_client_leaves_a_master_that_is_none_any_more() {
+async fn client_leaves_a_demoted_master() {
     let redis = ReplicatedRedis::start(1);
     let mut client = client("redis-lua", Value::Null, &redis).await;
     let replica = &redis.replicas[0];
@@ -92,7 +92,7 @@ async fn a_client_leaves_a_master_that_is_none_any_more() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn redisson_waits_for_all_replicas_and_is_content_with_one() {
+async fn redisson_waits_for_all_replicas_but_accepts_one() {
     let redis = ReplicatedRedis::start(2);
     let mut client = client("redisson-lock", json!({ "slaves-sync-timeout": "3s" }), &redis).await;
     let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
@@ -106,7 +106,7 @@ async fn redisson_waits_for_all_replicas_and_is_content_with_one() {
     assert!(redis.replicas[1].exists("k"));
     assert_eq!((redis.master.calls_of("evalsha"), redis.master.calls_of("wait")), (1, 1));
     client.release(lease).await.unwrap();
-    // Whoever allows replicas more time waits longer for the one that stands still.
+    // A longer timeout waits longer for the paused replica.
     let patient = json!({ "slaves-sync-timeout": "4s" });
     let mut client = self::client("redisson-lock", patient, &redis).await;
     let began = Instant::now();
@@ -117,10 +117,10 @@ async fn redisson_waits_for_all_replicas_and_is_content_with_one() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_release_that_no_replica_confirmed_is_repeated_and_answered_as_the_first_time() {
+async fn unacknowledged_release_is_retried_idempotently() {
     let redis = ReplicatedRedis::start(1);
     let mut client = client("redisson-lock", Value::Null, &redis).await;
-    // The master learns the scripts.
+    // This loads the scripts.
     let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
     assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
     until("nothing is left", || redis.master.keys().is_empty()).await;
@@ -129,7 +129,7 @@ async fn a_release_that_no_replica_confirmed_is_repeated_and_answered_as_the_fir
     redis.replicas[0].signal(Signal::SIGSTOP);
     let thawing = async {
         until("it was asked again", || redis.master.calls_of("evalsha") >= 2).await;
-        // The lock is gone, and what was answered the first time is kept for a while.
+        // The lock is gone, and the latch still holds the first result.
         let latches = redis.master.keys();
         assert!(latches.len() == 1 && latches[0].contains("latch"), "{latches:?}");
         assert!((1..=20_000).contains(&redis.master.ask::<i64>(&["PTTL", &latches[0]])));
@@ -141,11 +141,11 @@ async fn a_release_that_no_replica_confirmed_is_repeated_and_answered_as_the_fir
 }
 
 #[tokio::test(flavor = "local")]
-async fn redisson_gives_back_what_no_replica_has() {
+async fn redisson_rolls_back_an_unacknowledged_acquire() {
     let redis = ReplicatedRedis::start(1);
-    let mut hasty = client("redisson-lock", json!({ "retry-attempts": 0 }), &redis).await;
+    let mut no_retries = client("redisson-lock", json!({ "retry-attempts": 0 }), &redis).await;
     redis.replicas[0].signal(Signal::SIGSTOP);
-    let error = hasty.acquire(&request("k", 0, 60_000)).await.unwrap_err();
+    let error = no_retries.acquire(&request("k", 0, 60_000)).await.unwrap_err();
     assert!(matches!(error, LockError::NoQuorum { answered: 0, nodes: 1, .. }), "{error}");
     assert!(!redis.master.exists("k"));
     redis.replicas[0].signal(Signal::SIGCONT);

@@ -1,4 +1,5 @@
-//! Several callers on one connection to Redis: whatever happens to one, the others get their own answers.
+//! Tests that callers on a shared Redis connection get their own replies, whatever happens to the
+//! others.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -18,7 +19,7 @@ fn echo(text: &str) -> Cmd {
     command
 }
 
-/// Waits on the server until somebody pushes to `list`.
+/// A command that blocks until an element is pushed to `list`.
 fn pop(list: &str) -> Cmd {
     let mut command = redis::cmd("BLPOP");
     command.arg(list).arg(0);
@@ -31,7 +32,7 @@ async fn open(server: &RedisServer) -> RedisLink {
 }
 
 #[tokio::test]
-async fn everybody_gets_his_own_answers() {
+async fn each_caller_gets_its_own_replies() {
     let server = RedisServer::start(&[]);
     let link = Rc::new(open(&server).await);
     let caller = |number: u32| {
@@ -57,7 +58,7 @@ async fn everybody_gets_his_own_answers() {
 }
 
 #[tokio::test]
-async fn an_answer_that_nobody_waits_for_any_more_goes_to_nobody() {
+async fn reply_to_a_cancelled_command_is_discarded() {
     let server = RedisServer::start(&[]);
     let link = open(&server).await;
     let given_up = timeout(Duration::from_millis(20), link.query::<Value>(&pop("list"))).await;
@@ -71,13 +72,13 @@ async fn an_answer_that_nobody_waits_for_any_more_goes_to_nobody() {
 }
 
 #[tokio::test]
-async fn who_reads_for_all_may_leave() {
+async fn cancelling_the_reading_task_does_not_stall_others() {
     let server = RedisServer::start(&[]);
     let link = Rc::new(open(&server).await);
     let local = LocalSet::new();
     let (first, second) = (Rc::clone(&link), Rc::clone(&link));
     let waits = local.spawn_local(async move { first.query::<Value>(&pop("list")).await.unwrap() });
-    // The last to ask is the one whom the socket wakes.
+    // The socket wakes the task that polled it last.
     let leaves = local.spawn_local(async move { second.query::<Value>(&echo("")).await });
     let end = local.run_until(async {
         yield_now().await;
@@ -91,7 +92,7 @@ async fn who_reads_for_all_may_leave() {
 }
 
 #[tokio::test]
-async fn what_does_not_fit_the_socket_is_sent_and_read_piece_by_piece() {
+async fn large_commands_and_replies_span_several_writes() {
     let server = RedisServer::start(&[]);
     let link = open(&server).await;
     let text = "x".repeat(15_000_000);
@@ -117,7 +118,7 @@ async fn an_atomic_pipeline_is_atomic() {
 }
 
 #[tokio::test]
-async fn each_waits_for_its_own_time() {
+async fn each_command_has_its_own_timeout() {
     let server = RedisServer::start(&[]);
     let patience = Duration::from_secs(3);
     let transport = Transport { response_timeout: patience, ..Transport::default() };

@@ -1,4 +1,4 @@
-//! `redisson-fair-lock` against a real server: who is served when, and what becomes of those who stop waiting.
+//! Tests `redisson-fair-lock` against a real server: ordering, and waiters that time out or crash.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -24,7 +24,7 @@ async fn fair(world: &World) -> Box<dyn LockClient> {
     world.client(entry("redisson-fair-lock")).await
 }
 
-/// Begins to wait in the queue of `wanted`, and comes back when it stands there.
+/// Starts an acquire of `wanted`, and returns once it is queued.
 async fn queued<T: 'static>(
     world: &World,
     wanted: AcquireRequest,
@@ -47,7 +47,7 @@ async fn all_end<T: 'static>(mut tasks: JoinSet<T>) {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_fair_lock_serves_its_waiters_in_the_order_of_their_asking() {
+async fn waiters_are_served_in_fifo_order() {
     let world = World::new();
     let mut holder = fair(&world).await;
     let lease = granted(holder.acquire(&request("in-order", 0, 60_000)).await);
@@ -62,7 +62,7 @@ async fn a_fair_lock_serves_its_waiters_in_the_order_of_their_asking() {
         })
         .await;
     }
-    // Each hears of its own turn only.
+    // Each waiter has its own channel.
     until("each listens", || world.server.ask::<Vec<String>>(&["PUBSUB", "CHANNELS"]).len() == 8)
         .await;
     assert_eq!(holder.release(lease).await.unwrap(), Release::Removed);
@@ -72,7 +72,7 @@ async fn a_fair_lock_serves_its_waiters_in_the_order_of_their_asking() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_fair_lock_that_nobody_gives_back_serves_in_order_lease_after_lease() {
+async fn order_is_kept_when_leases_expire() {
     let world = World::new();
     let mut holder = fair(&world).await;
     drop(granted(holder.acquire(&request("lapsing", 0, 5_000)).await));
@@ -92,7 +92,7 @@ async fn a_fair_lock_that_nobody_gives_back_serves_in_order_lease_after_lease() 
 }
 
 #[tokio::test(flavor = "local")]
-async fn waiters_that_give_up_over_and_over_leave_a_fair_lock_as_it_was() {
+async fn repeated_timeouts_leave_the_queue_empty() {
     let world = World::new();
     let mut holder = fair(&world).await;
     let lease = granted(holder.acquire(&request("given-up", 0, 60_000)).await);
@@ -114,7 +114,7 @@ async fn waiters_that_give_up_over_and_over_leave_a_fair_lock_as_it_was() {
     assert_eq!(lease.token, None);
 }
 
-/// By how many milliseconds the time of each waiter goes beyond the end of the lease, in their order.
+/// Returns each waiter's deadline in queue order, in milliseconds after the lease's expiry.
 const BEYOND: &str = "local time = redis.call('TIME') \
      local ends = time[1] * 1000 + math.floor(time[2] / 1000) + redis.call('PTTL', KEYS[1]) \
      local beyond = {} \
@@ -123,11 +123,11 @@ const BEYOND: &str = "local time = redis.call('TIME') \
      return beyond";
 
 #[tokio::test(flavor = "local")]
-async fn waiters_that_give_up_over_and_over_push_nobody_back() {
+async fn repeated_timeouts_do_not_extend_deadlines() {
     let world = World::new();
     let mut holder = fair(&world).await;
     let lease = granted(holder.acquire(&request("pushed", 0, 60_000)).await);
-    let (mut patient, mut hasty) = (JoinSet::new(), JoinSet::new());
+    let (mut patient, mut short_waiters) = (JoinSet::new(), JoinSet::new());
     let wanted = request("pushed", 50_000, 60_000);
     queued(&world, wanted, fair(&world).await, &mut patient, async |mut client, lease| {
         client.release(lease).await.unwrap();
@@ -135,7 +135,7 @@ async fn waiters_that_give_up_over_and_over_push_nobody_back() {
     .await;
     for _ in 0..4 {
         let mut client = fair(&world).await;
-        hasty.spawn_local(async move {
+        short_waiters.spawn_local(async move {
             for _ in 0..8 {
                 assert!(is_denied(&client.acquire(&request("pushed", 500, 60_000)).await));
             }
@@ -144,15 +144,15 @@ async fn waiters_that_give_up_over_and_over_push_nobody_back() {
     let keys = ["pushed", "redisson_lock_queue:{pushed}", "redisson_lock_timeout:{pushed}"];
     let look = [&["EVAL", BEYOND, "3"][..], &keys].concat();
     let mut most = 0;
-    while !hasty.is_empty() {
+    while !short_waiters.is_empty() {
         let beyond: Vec<i64> = world.server.ask(&look);
         for (place, beyond) in (0..).zip(&beyond) {
-            // His own patience, and that of each before him; clocks are read to the millisecond.
+            // Its own timeout plus those of its predecessors, with slack for clock rounding.
             assert!(*beyond <= 50_000 + place * 500 + 10, "waiter {place}: {beyond} ms");
         }
         most = most.max(beyond.len());
         tokio::time::sleep(Duration::from_millis(20)).await;
-        while let Some(ended) = hasty.try_join_next() {
+        while let Some(ended) = short_waiters.try_join_next() {
             ended.unwrap();
         }
     }
@@ -162,7 +162,7 @@ async fn waiters_that_give_up_over_and_over_push_nobody_back() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_head_that_died_blocks_a_fair_lock_until_its_time_is_up() {
+async fn crashed_head_blocks_the_queue_until_its_deadline() {
     let world = World::new();
     let (mut holder, mut head) = (fair(&world).await, fair(&world).await);
     let lease = granted(holder.acquire(&request("dead-head", 0, 2_000)).await);
@@ -184,13 +184,13 @@ async fn a_head_that_died_blocks_a_fair_lock_until_its_time_is_up() {
     let mut next = fair(&world).await;
     assert!(is_denied(&next.acquire(&renewed("dead-head", 0, 60_000)).await), "free, but not ours");
     let lease = granted(next.acquire(&request("dead-head", 20_000, 60_000)).await);
-    // What was left of the lease when it asked, and its patience.
+    // The head's deadline is the remaining lease plus its acquire timeout.
     assert!(began.elapsed() >= Duration::from_millis(1_500), "{:?}", began.elapsed());
     next.release(lease).await.unwrap();
 }
 
 #[tokio::test(flavor = "local")]
-async fn waiters_behind_a_dead_head_pause_unless_they_are_to_spin() {
+async fn waiters_behind_a_crashed_head_spin_only_with_hot_spin() {
     for (options, spins) in [(Value::Null, false), (json!({ "hot-spin": true }), true)] {
         let world = World::new();
         let (mut holder, mut head) = (fair(&world).await, fair(&world).await);
@@ -210,7 +210,7 @@ async fn waiters_behind_a_dead_head_pause_unless_they_are_to_spin() {
         until("it stands behind", || queue(&world, "spun").len() == 2).await;
         world.server.forget_calls();
         let began = Instant::now();
-        // With a pause of 100 ms a thousand take longer than the deadline.
+        // With a delay of 100 ms, a thousand attempts would exceed the test's deadline.
         let scripts = if spins { 1_000 } else { 20 };
         until("it asked so often", || world.server.calls_of("evalsha") >= scripts).await;
         assert!(spins || began.elapsed() >= Duration::from_millis(1_800), "{:?}", began.elapsed());
@@ -219,7 +219,7 @@ async fn waiters_behind_a_dead_head_pause_unless_they_are_to_spin() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn nobody_starves_in_a_crowd_with_renewed_leases() {
+async fn no_starvation_under_contention_with_renewed_leases() {
     const WORKERS: u32 = 60;
     let world = World::new();
     let grants = Rc::new(RefCell::new(Vec::new()));
@@ -243,13 +243,13 @@ async fn nobody_starves_in_a_crowd_with_renewed_leases() {
     all_end(tasks).await;
     let grants = grants.borrow();
     assert_eq!(grants.len(), 600);
-    // Whoever misses a message sleeps for what is left of 30 s.
+    // A waiter that missed a message would sleep for the rest of the 30 s lease.
     let longest = grants.windows(2).map(|pair| pair[1].1 - pair[0].1).max();
     assert!(longest < Some(Duration::from_secs(10)), "{longest:?}");
     for worker in 0..WORKERS {
         let places = (0..).zip(&*grants).filter(|(_, grant)| grant.0 == worker);
         let places: Vec<u32> = places.map(|(place, _)| place).collect();
-        // Each of the others comes before him once, or twice if he is late to ask.
+        // Each other worker goes first once, or twice if this one is slow to rejoin the queue.
         let passed = places.windows(2).map(|pair| pair[1] - pair[0]).max();
         assert!(passed <= Some(2 * WORKERS), "worker {worker}: {passed:?}");
     }
@@ -260,7 +260,7 @@ async fn a_waiter_that_ends_with_an_error_leaves_the_queue_of_a_fair_lock() {
     let world = World::new();
     let mut holder = fair(&world).await;
     let lease = granted(holder.acquire(&request("unheard", 0, 60_000)).await);
-    // Each waiter has a channel of its own, and there is one for both.
+    // Each waiter needs its own channel, but the client has only one subscription slot.
     let options = json!({
         "subscriptions-per-connection": 1,
         "subscription-connection-pool-size": 1,
@@ -285,7 +285,7 @@ async fn a_waiter_that_ends_with_an_error_leaves_the_queue_of_a_fair_lock() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn who_gives_a_fair_lock_back_that_has_expired_held_nothing() {
+async fn releasing_an_expired_lock_reports_not_held() {
     let world = World::new();
     let (mut late, mut next) = (fair(&world).await, fair(&world).await);
     let mut stale = Vec::new();
@@ -297,6 +297,7 @@ async fn who_gives_a_fair_lock_back_that_has_expired_held_nothing() {
     let lease = granted(next.acquire(&request("expired", 0, 60_000)).await);
     assert_eq!(late.release(stale.remove(0)).await.unwrap(), Release::NotHeld);
     assert_eq!(next.release(lease).await.unwrap(), Release::Removed);
-    // The next one has come and gone: there is no lock at all, and what was removed was not this grant.
+    // The successor has released, so no lock exists. This release must still report that it held
+    // nothing.
     assert_eq!(late.release(stale.remove(0)).await.unwrap(), Release::NotHeld);
 }

@@ -1,4 +1,4 @@
-//! What the other locks of the Redisson family do differently from `redisson-lock`, against a real server.
+//! Tests how the other Redisson locks differ from `redisson-lock`, against a real server.
 
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -20,7 +20,7 @@ async fn a_spin_lock_neither_publishes_nor_subscribes() {
         let lease = granted(waiter.acquire(&request("spun", 60_000, 60_000)).await);
         waiter.release(lease).await.unwrap()
     });
-    // It looks again and again, at the latest after 128 ms each time.
+    // The waiter polls at least every 128 ms.
     until("it looked ten times", || world.server.calls_of("pttl") >= 10).await;
     holder.release(lease).await.unwrap();
     let released = tokio::time::timeout(DEADLINE, waiting).await.unwrap().unwrap();
@@ -31,7 +31,7 @@ async fn a_spin_lock_neither_publishes_nor_subscribes() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_spin_lock_gives_up_no_later_than_one_pause_after_its_patience() {
+async fn spin_lock_times_out_at_most_one_delay_late() {
     let world = World::new();
     let spin = entry("redisson-spin-lock");
     let (mut holder, mut waiter) = (world.client(spin).await, world.client(spin).await);
@@ -42,14 +42,15 @@ async fn a_spin_lock_gives_up_no_later_than_one_pause_after_its_patience() {
         assert!(is_denied(&waiter.acquire(&request("late", 500, 60_000)).await));
         shortest = shortest.min(began.elapsed());
     }
-    // The last pause is 128 ms at most; the rest is for a busy machine, which does not hold up each of five so long.
+    // The last delay is at most 128 ms. The rest is slack for a busy machine, which is unlikely to
+    // delay all five attempts.
     let bounds = Duration::from_millis(500)..Duration::from_millis(500 + 128 + 500);
     assert!(bounds.contains(&shortest), "{shortest:?}");
     holder.release(lease).await.unwrap();
 }
 
 #[tokio::test(flavor = "local")]
-async fn each_grant_of_a_fenced_lock_has_a_higher_token_each_re_entry_too() {
+async fn fenced_lock_tokens_increase_on_every_acquire_and_reentry() {
     let world = World::new();
     let fenced = entry("redisson-fenced-lock");
     let instance = world.instance(fenced, &Value::Null, Rc::new(Silent)).await;
@@ -68,13 +69,14 @@ async fn each_grant_of_a_fenced_lock_has_a_higher_token_each_re_entry_too() {
         other.release(lease).await.unwrap();
     }
     assert_eq!(tokens, (1..=9).map(Some).collect::<Vec<_>>());
-    // The counter stays for ever, by design.
+    // The counter never expires, by design.
     let counter = "redisson_lock_token:{fenced}";
-    assert_eq!(world.server.ask::<(u64, i64)>(&["EVAL", BOTH, "1", counter]), (9, -1));
+    assert_eq!(world.server.ask::<(u64, i64)>(&["EVAL", VALUE_AND_TTL, "1", counter]), (9, -1));
 }
 
 /// The value of a counter and its time to live.
-const BOTH: &str = "return {tonumber(redis.call('GET', KEYS[1])), redis.call('PTTL', KEYS[1])}";
+const VALUE_AND_TTL: &str =
+    "return {tonumber(redis.call('GET', KEYS[1])), redis.call('PTTL', KEYS[1])}";
 
 #[tokio::test(flavor = "local")]
 async fn the_watchdog_renews_every_lock_of_the_family() {
@@ -86,7 +88,7 @@ async fn the_watchdog_renews_every_lock_of_the_family() {
         held.push((name, holder, lease));
     }
     world.server.forget_calls();
-    // Each at every third of its lease: longer than one lease, whoever is the last.
+    // Each is renewed every third of its lease, so 15 renewals outlast even the last lease.
     until("all were renewed", || world.server.calls_of("pexpire") >= 15).await;
     for (name, mut holder, lease) in held {
         assert!(world.server.exists(name) && !lease.lost(), "{name}");
@@ -107,7 +109,7 @@ async fn a_shorter_lease_of_a_re_entry_shortens_the_lock() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_hash_lets_its_holder_in_again_and_a_plain_string_has_him_wait_for_himself() {
+async fn hash_lock_is_reentrant_and_string_lock_is_not() {
     let world = World::new();
     for (name, again, asks) in [("redisson-lock", true, "evalsha"), ("redis-lua", false, "set")] {
         let mut holder = world.client(entry(name)).await;

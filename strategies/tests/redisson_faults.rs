@@ -1,4 +1,4 @@
-//! What users reported of the original where something around it breaks: a link, a server, a key.
+//! Problems that Redisson users reported when a connection, server or key fails.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -23,15 +23,15 @@ async fn client(strategy: &str, url: String, heard: &Rc<Heard>) -> Box<dyn LockC
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_release_that_does_not_arrive_ends_the_renewal_and_the_lock_ends_with_its_lease() {
+async fn lost_release_stops_renewal_and_the_lock_expires() {
     let world = World::new();
-    // The link breaks; or it falls silent, and the worker does not wait for the answer.
+    // The connection breaks, or it drops traffic and the worker cancels the release.
     for cut in [Cut::Request, Cut::Silent] {
         let (cable, heard) = (Cable::to(world.server.port()), Rc::new(Heard::default()));
         let url = format!("redis://{}", cable.address());
         let mut client = client("redisson-lock", url, &heard).await;
         let lease = granted(client.acquire(&renewed("cut-off", 0, 5_000)).await);
-        // For a second from now on no renewal comes in between.
+        // The next renewal is now more than a second away.
         until("it was renewed", || heard.renewed.get() >= 1).await;
         let renewed = heard.renewed.get();
         cable.cut(cut);
@@ -52,7 +52,7 @@ async fn a_waiter_whose_first_answer_is_lost_leaves_the_queue_of_a_fair_lock() {
     let mut holder = client(fair, world.server.url(), &heard).await;
     let mut waiter = client(fair, format!("redis://{}", cable.address()), &heard).await;
     let lease = granted(holder.acquire(&request("stalled", 0, 60_000)).await);
-    // The server learns the scripts.
+    // This loads the scripts.
     assert!(is_denied(&waiter.acquire(&request("stalled", 0, 60_000)).await));
     world.server.forget_calls();
     cable.cut(Cut::Answer);
@@ -66,7 +66,7 @@ async fn a_waiter_whose_first_answer_is_lost_leaves_the_queue_of_a_fair_lock() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_holder_is_told_when_nothing_was_renewed_for_a_whole_lease() {
+async fn holder_is_notified_after_a_lease_without_renewal() {
     let (world, heard) = (World::new(), Rc::new(Heard::default()));
     let mut client = client("redisson-lock", world.server.url(), &heard).await;
     let lease = granted(client.acquire(&renewed("unanswered", 0, 5_000)).await);
@@ -74,7 +74,8 @@ async fn a_holder_is_told_when_nothing_was_renewed_for_a_whole_lease() {
     world.server.signal(Signal::SIGSTOP);
     assert!(!lease.lost());
     until("the holder knows", || lease.lost()).await;
-    // Nobody has said so. The first renewal came after a third of the lease, and was good for a whole one.
+    // The server reported no loss. The first renewal came after a third of the lease and lasted a
+    // whole lease.
     assert_eq!(heard.gone.get(), 0);
     let told = lease.lost_at().unwrap().since(lease.request_sent);
     assert!(told >= Duration::from_secs(6), "{told:?}");
@@ -82,7 +83,7 @@ async fn a_holder_is_told_when_nothing_was_renewed_for_a_whole_lease() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_key_that_is_no_lock_any_more_stops_no_renewal_of_those_after_it() {
+async fn key_of_the_wrong_type_does_not_block_other_renewals() {
     let kinds = [("redisson-lock", Mode::Exclusive), ("redisson-read-write-lock", Mode::Shared)];
     for (strategy, mode) in kinds {
         let (world, heard) = (World::new(), Rc::new(Heard::default()));
@@ -105,10 +106,10 @@ async fn a_key_that_is_no_lock_any_more_stops_no_renewal_of_those_after_it() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_master_that_refuses_stops_no_renewal_in_the_slots_after_its_own() {
+async fn failing_master_does_not_block_renewal_of_other_slots() {
     let (cluster, heard) = (ClusteredRedis::start(), Rc::new(Heard::default()));
     let mut keys = ["one", "two", "three"];
-    // One slot is renewed after the other.
+    // Slots are renewed in ascending order.
     keys.sort_by_key(|key| cluster.first.ask::<u16>(&["CLUSTER", "KEYSLOT", key]));
     cluster.begin_to_move(keys[0]);
     cluster.end_to_move(keys[0]);

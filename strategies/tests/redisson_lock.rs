@@ -1,4 +1,5 @@
-//! `redisson-lock` against a real server: hand-over, watchdog, re-entry, and what the original was reported to get wrong.
+//! Tests `redisson-lock` against a real server: handoff, watchdog, re-entry and reported upstream
+//! defects.
 
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -20,12 +21,13 @@ async fn instance(world: &World, probe: Rc<dyn Probe>) -> Box<dyn LockInstance> 
     world.instance(lock(), &Value::Null, probe).await
 }
 
-/// How long `key` has to live, in milliseconds: -1 for ever, -2 if it is gone.
+/// The TTL of `key` in milliseconds: -1 without expiry, and -2 if it does not exist.
 fn ttl(world: &World, key: &str) -> i64 {
     world.server.ask(&["PTTL", key])
 }
 
-/// Begins to wait for `wanted`, and comes back when nothing but a message or the end of the lease can wake the waiter.
+/// Starts an acquire of `wanted`, and returns once the waiter is asleep until a message or lease
+/// expiry.
 async fn waiting(
     world: &World,
     mut client: Box<dyn LockClient>,
@@ -36,7 +38,7 @@ async fn waiting(
         client.release(lease).await?;
         Ok(client)
     });
-    // The try that found it taken, and the one after subscribing.
+    // The first attempt, and the one after subscribing.
     until("it waits", || world.server.calls_of("pttl") >= 2).await;
     task
 }
@@ -51,13 +53,13 @@ async fn a_waiter_is_woken_by_the_message_long_before_the_lease_ends() {
     let task = waiting(&world, waiter, request("handed-over", 60_000, 60_000)).await;
     holder.release(lease).await.unwrap();
     tokio::time::timeout(DEADLINE, task).await.unwrap().unwrap().unwrap();
-    // A release between the second try and the sleep leaves its message for the sleeper.
+    // A message that arrives between the second attempt and the sleep is not lost.
     assert_eq!(*heard.woken.borrow(), [WakeUp::Message]);
     until("nobody listens", || listeners(&world, "handed-over") == 0).await;
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_waiter_wakes_when_a_lease_ends_that_nobody_gave_back() {
+async fn waiter_wakes_when_an_unreleased_lease_expires() {
     let world = World::new();
     let heard = Rc::new(Heard::default());
     let mut holder = world.client(lock()).await;
@@ -107,7 +109,7 @@ async fn a_fixed_lease_is_not_renewed() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_watchdog_that_finds_the_lock_gone_says_so() {
+async fn watchdog_reports_a_lost_lock() {
     let world = World::new();
     let heard = Rc::new(Heard::default());
     let mut holder = world.client_with(lock(), &Value::Null, Rc::clone(&heard) as _).await;
@@ -129,7 +131,7 @@ async fn renewed_leases_of_two_lengths_are_refused() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_worker_enters_again_and_leaves_as_often() {
+async fn reentry_needs_one_release_per_acquire() {
     let world = World::new();
     let instance = instance(&world, Rc::new(Silent)).await;
     let (mut holder, mut other) =
@@ -147,7 +149,7 @@ async fn a_worker_enters_again_and_leaves_as_often() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn nobody_gives_back_what_another_worker_holds() {
+async fn expired_holder_cannot_release_another_workers_lock() {
     let world = World::new();
     let instance = instance(&world, Rc::new(Silent)).await;
     let (mut late, mut holder) =
@@ -173,7 +175,7 @@ async fn workers_of_an_instance_share_one_subscription() {
             client.release(lease).await.unwrap();
         });
     }
-    // One try to find it taken and one after subscribing, each: then all sleep.
+    // Each worker makes one attempt before subscribing and one after, then sleeps.
     until("all wait", || world.server.calls_of("pttl") == 16).await;
     assert_eq!(world.server.calls_of("subscribe"), 1);
     assert_eq!(listeners(&world, "shared"), 1);
@@ -186,7 +188,7 @@ async fn workers_of_an_instance_share_one_subscription() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_hundred_waiters_cost_next_to_nothing() {
+async fn sleeping_waiters_send_no_commands() {
     let world = World::new();
     let mut holder = world.client(lock()).await;
     let lease = granted(holder.acquire(&request("crowded", 0, 60_000)).await);
@@ -257,7 +259,7 @@ async fn a_message_that_comes_while_the_connection_is_down_costs_one_lease() {
     let waiter = world.client_with(lock(), &Value::Null, Rc::clone(&heard) as _).await;
     let lease = granted(holder.acquire(&request("missed", 0, 3_000)).await);
     let task = waiting(&world, waiter, request("missed", 60_000, 3_000)).await;
-    // In one step of the server, so that the waiter cannot be back in time to hear it.
+    // Run atomically, so that the waiter cannot resubscribe in time for the message.
     let mut server = redis::Client::open(world.server.url()).unwrap().get_connection().unwrap();
     redis::pipe()
         .atomic()
@@ -291,7 +293,7 @@ async fn a_subscription_survives_its_connection() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_waiter_without_a_channel_keeps_no_other_from_hearing_over_a_new_connection() {
+async fn waiter_without_a_slot_does_not_block_resubscription() {
     let (world, heard) = (World::new(), Rc::new(Heard::default()));
     let mut holder = world.client(lock()).await;
     let heard_lock = granted(holder.acquire(&request("heard", 0, 60_000)).await);
@@ -320,7 +322,7 @@ async fn a_waiter_without_a_channel_keeps_no_other_from_hearing_over_a_new_conne
 }
 
 #[tokio::test(flavor = "local")]
-async fn the_server_is_taught_a_script_once_and_again_when_it_forgot() {
+async fn scripts_are_loaded_once_and_after_a_flush() {
     let world = World::new();
     let mut client = world.client(lock()).await;
     for (loads, evals) in [(2, 4), (0, 2)] {

@@ -1,4 +1,4 @@
-//! The locks of Redisson that stand on several servers: which of these they need, and what they leave there.
+//! Tests Redisson's multi-server locks: which nodes they need, and that they leave nothing behind.
 
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -23,14 +23,14 @@ async fn client(name: &str, nodes: &[RedisServer]) -> Box<dyn LockClient> {
     opened.unwrap().client(0).await.unwrap()
 }
 
-async fn nothing_is_left(nodes: &[RedisServer]) {
+async fn assert_no_leaks(nodes: &[RedisServer]) {
     for node in nodes {
         until("nothing is left", || left(node).is_empty()).await;
     }
 }
 
 #[tokio::test(flavor = "local")]
-async fn free_locks_are_granted_at_once_with_patience_and_without() {
+async fn free_lock_is_acquired_with_any_timeout() {
     let nodes = RedisServer::start_several(3);
     for name in [MULTI, RED] {
         let mut client = client(name, &nodes).await;
@@ -42,17 +42,17 @@ async fn free_locks_are_granted_at_once_with_patience_and_without() {
         ] {
             let lease = granted(client.acquire(&wanted).await);
             assert!(nodes.iter().all(|node| node.exists("free")), "{name}");
-            // While it asked, the locks had twice its patience.
+            // The provisional TTL of twice the acquire timeout must have been replaced.
             let ttl: i64 = nodes[0].ask(&["PTTL", "free"]);
             assert!((30_000..=60_000).contains(&ttl), "{name}: {ttl}");
             assert_eq!(client.release(lease).await.unwrap(), Release::Removed, "{name}");
-            nothing_is_left(&nodes).await;
+            assert_no_leaks(&nodes).await;
         }
     }
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_lock_that_is_taken_on_one_node_stops_only_who_needs_all() {
+async fn one_held_node_blocks_only_the_multi_lock() {
     let nodes = RedisServer::start_several(3);
     for taken in 0..3 {
         let mut other = client(MULTI, &nodes[taken..=taken]).await;
@@ -64,12 +64,12 @@ async fn a_lock_that_is_taken_on_one_node_stops_only_who_needs_all() {
         let held = granted(most.acquire(&request("one", 0, 60_000)).await);
         assert_eq!(most.release(held).await.unwrap(), Release::Removed);
         assert_eq!(other.release(lease).await.unwrap(), Release::Removed);
-        nothing_is_left(&nodes).await;
+        assert_no_leaks(&nodes).await;
     }
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_majority_that_is_taken_stops_both() {
+async fn held_majority_blocks_both_locks() {
     let nodes = RedisServer::start_several(3);
     let mut other = client(MULTI, &nodes[1..]).await;
     let lease = granted(other.acquire(&request("two", 0, 60_000)).await);
@@ -81,7 +81,7 @@ async fn a_majority_that_is_taken_stops_both() {
         }
     }
     assert_eq!(other.release(lease).await.unwrap(), Release::Removed);
-    nothing_is_left(&nodes).await;
+    assert_no_leaks(&nodes).await;
 }
 
 #[tokio::test(flavor = "local")]
@@ -89,7 +89,7 @@ async fn a_dead_node_stops_who_needs_all_and_two_stop_both() {
     let mut nodes = RedisServer::start_several(3);
     let (mut all, mut most) = (client(MULTI, &nodes).await, client(RED, &nodes).await);
     nodes[0].stop();
-    // The first request may leave before the connection is known to be broken.
+    // The first request may be sent before the client notices the broken connection.
     let _ = all.acquire(&request("dead", 0, 60_000)).await.unwrap_err();
     let began = Instant::now();
     let error = all.acquire(&request("dead", 300, 60_000)).await.unwrap_err();
@@ -97,16 +97,16 @@ async fn a_dead_node_stops_who_needs_all_and_two_stop_both() {
     assert!(began.elapsed() >= Duration::from_millis(300), "{:?}", began.elapsed());
     let lease = granted(most.acquire(&request("dead", 5_000, 60_000)).await);
     assert_eq!(most.release(lease).await.unwrap(), Release::Removed);
-    nothing_is_left(&nodes[1..]).await;
+    assert_no_leaks(&nodes[1..]).await;
     nodes[1].stop();
     let _ = most.acquire(&request("dead", 0, 60_000)).await.unwrap_err();
     let error = most.acquire(&request("dead", 300, 60_000)).await.unwrap_err();
     assert_eq!((error.class(), error.certainty()), ("no-quorum", Certainty::NotApplied));
-    nothing_is_left(&nodes[2..]).await;
+    assert_no_leaks(&nodes[2..]).await;
 }
 
 #[tokio::test(flavor = "local")]
-async fn what_a_silent_node_may_have_granted_is_given_back() {
+async fn late_acquire_on_a_paused_node_is_released() {
     let nodes = RedisServer::start_several(3);
     let redis_quorum = nodes.iter().map(address).collect();
     let endpoints = Endpoints { redis_quorum, ..Endpoints::default() };
@@ -115,17 +115,17 @@ async fn what_a_silent_node_may_have_granted_is_given_back() {
     let mut client = opened.unwrap().client(0).await.unwrap();
     let lease = granted(client.acquire(&request("silent", 0, 60_000)).await);
     assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
-    nothing_is_left(&nodes).await;
+    assert_no_leaks(&nodes).await;
     nodes[1].signal(Signal::SIGSTOP);
     let lease = granted(client.acquire(&request("silent", 0, 60_000)).await);
     nodes[1].signal(Signal::SIGCONT);
     until("it heard of it late", || nodes[1].calls_of("evalsha") >= 5).await;
     assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
-    nothing_is_left(&nodes).await;
+    assert_no_leaks(&nodes).await;
 }
 
 #[tokio::test(flavor = "local")]
-async fn nodes_are_asked_one_after_the_other() {
+async fn nodes_are_locked_sequentially() {
     let nodes = RedisServer::start_several(3);
     for name in [MULTI, RED] {
         let mut client = client(name, &nodes).await;
@@ -140,12 +140,12 @@ async fn nodes_are_asked_one_after_the_other() {
         assert_eq!(nodes[2].calls_of("evalsha"), 0, "{name}");
         nodes[1].signal(Signal::SIGCONT);
         tokio::time::timeout(DEADLINE, asking).await.unwrap().unwrap();
-        nothing_is_left(&nodes).await;
+        assert_no_leaks(&nodes).await;
     }
 }
 
 #[tokio::test(flavor = "local")]
-async fn who_lost_too_many_of_the_locks_is_told() {
+async fn holder_is_notified_after_losing_too_many_nodes() {
     let nodes = RedisServer::start_several(3);
     for (name, harmless) in [(MULTI, 0), (RED, 1)] {
         let mut client = client(name, &nodes).await;
@@ -159,12 +159,12 @@ async fn who_lost_too_many_of_the_locks_is_told() {
         nodes[harmless].ask::<()>(&["DEL", "lost"]);
         until("the holder knows", || lease.lost()).await;
         assert_eq!(client.release(lease).await.unwrap(), Release::NotHeld, "{name}");
-        nothing_is_left(&nodes).await;
+        assert_no_leaks(&nodes).await;
     }
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_waiter_gets_in_when_the_holder_is_done() {
+async fn waiter_acquires_after_release() {
     let nodes = RedisServer::start_several(3);
     for name in [MULTI, RED] {
         let (mut holder, mut waiter) = (client(name, &nodes).await, client(name, &nodes).await);
@@ -178,7 +178,7 @@ async fn a_waiter_gets_in_when_the_holder_is_done() {
         assert_eq!(holder.release(lease).await.unwrap(), Release::Removed);
         let released = tokio::time::timeout(DEADLINE, waiting).await.unwrap().unwrap();
         assert_eq!(released, Release::Removed, "{name}");
-        nothing_is_left(&nodes).await;
+        assert_no_leaks(&nodes).await;
         nodes.iter().for_each(RedisServer::forget_calls);
     }
 }

@@ -1,4 +1,4 @@
-//! `redisson-read-write-lock` against a real server: who may come in beside whom, and for how long.
+//! Tests `redisson-read-write-lock` against a real server: sharing, downgrades and leases.
 
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -19,7 +19,7 @@ async fn client(world: &World) -> Box<dyn LockClient> {
     instance(world, Rc::new(Silent)).await.client(0).await.unwrap()
 }
 
-/// The same request of a reader.
+/// Converts a request to shared mode.
 fn reading(request: AcquireRequest) -> AcquireRequest {
     AcquireRequest { mode: Mode::Shared, ..request }
 }
@@ -32,8 +32,13 @@ fn listeners(world: &World, key: &str) -> u64 {
     listeners_of(world, &format!("redisson_rwlock:{{{key}}}"))
 }
 
-/// Lets four readers of one instance wait, has `free` let them in, and says by what they were woken.
-async fn let_in(world: &World, key: &'static str, free: impl Future<Output = ()>) -> Vec<WakeUp> {
+/// Starts four waiting readers in one instance, runs `free` to admit them, and returns what woke
+/// each.
+async fn admit_readers(
+    world: &World,
+    key: &'static str,
+    free: impl Future<Output = ()>,
+) -> Vec<WakeUp> {
     let heard = Rc::new(Heard::default());
     let waiting = instance(world, Rc::clone(&heard) as _).await;
     let mut readers = JoinSet::new();
@@ -45,7 +50,7 @@ async fn let_in(world: &World, key: &'static str, free: impl Future<Output = ()>
             (reader, lease)
         });
     }
-    // The try that found it taken, and the one after subscribing.
+    // The first attempt, and the one after subscribing.
     until("all wait", || world.server.calls_of("pttl") >= 8).await;
     free.await;
     let mut inside = Vec::new();
@@ -60,11 +65,11 @@ async fn let_in(world: &World, key: &'static str, free: impl Future<Output = ()>
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_writer_that_leaves_lets_all_readers_in_at_once() {
+async fn write_release_wakes_all_readers() {
     let world = World::new();
     let mut writer = client(&world).await;
     let lease = granted(writer.acquire(&request("written", 0, 60_000)).await);
-    let woken = let_in(&world, "written", async {
+    let woken = admit_readers(&world, "written", async {
         assert_eq!(writer.release(lease).await.unwrap(), Release::Removed);
     })
     .await;
@@ -73,12 +78,12 @@ async fn a_writer_that_leaves_lets_all_readers_in_at_once() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_writer_that_goes_on_reading_lets_readers_in_beside_it() {
+async fn downgrade_wakes_waiting_readers() {
     let world = World::new();
     let mut writer = client(&world).await;
     let written = granted(writer.acquire(&request("downgraded", 0, 60_000)).await);
     let reads = granted(writer.acquire(&reading(request("downgraded", 0, 60_000))).await);
-    let woken = let_in(&world, "downgraded", async {
+    let woken = admit_readers(&world, "downgraded", async {
         assert_eq!(writer.release(written).await.unwrap(), Release::Removed);
     })
     .await;
@@ -89,16 +94,16 @@ async fn a_writer_that_goes_on_reading_lets_readers_in_beside_it() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_writer_that_is_to_go_on_reading_in_silence_has_readers_sleep_as_in_the_original() {
+async fn silent_downgrade_does_not_wake_readers() {
     let world = World::new();
     for (silent, woken_by) in [(false, WakeUp::Message), (true, WakeUp::LeaseEnd)] {
         let (name, options) =
             (entry("redisson-read-write-lock"), json!({ "silent-downgrade": silent }));
         let mut writer = world.client_with(name, &options, Rc::new(Silent)).await;
-        // Those who wait see a lease that ends soon.
+        // The waiters observe a short lease.
         let written = granted(writer.acquire(&request("silent", 0, 5_000)).await);
         let mut reads = None;
-        let woken = let_in(&world, "silent", async {
+        let woken = admit_readers(&world, "silent", async {
             let longer = reading(request("silent", 0, 60_000));
             reads = Some(granted(writer.acquire(&longer).await));
             assert_eq!(writer.release(written).await.unwrap(), Release::Removed);
@@ -122,7 +127,7 @@ async fn a_reader_that_died_is_not_renewed_by_another() {
     until("a lease went by", || heard.renewed.get() >= 4).await;
     assert!(is_denied(&next.acquire(&request("zombie", 0, 60_000)).await));
     assert_eq!(reader.release(lease).await.unwrap(), Release::Removed);
-    // Only the one that lives was in the way.
+    // Only the live reader was blocking the writer.
     let lease = granted(next.acquire(&request("zombie", 0, 60_000)).await);
     next.release(lease).await.unwrap();
 }
@@ -147,7 +152,7 @@ async fn the_renewal_of_a_reader_ends_with_the_last_of_its_holds() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_writer_stays_renewed_when_it_stops_reading() {
+async fn writer_stays_renewed_after_its_read_release() {
     let (world, heard) = (World::new(), Rc::new(Heard::default()));
     let mut writer = instance(&world, Rc::clone(&heard) as _).await.client(0).await.unwrap();
     let written = granted(writer.acquire(&renewed("nested", 0, 4_000)).await);
@@ -160,13 +165,13 @@ async fn a_writer_stays_renewed_when_it_stops_reading() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_second_reader_does_not_shorten_the_lock_and_a_second_hold_of_a_writer_lengthens_it() {
+async fn second_reader_keeps_the_ttl_and_write_reentry_extends_it() {
     let world = World::new();
     let (mut long, mut short) = (client(&world).await, client(&world).await);
     let minute = granted(long.acquire(&reading(request("leases", 0, 60_000))).await);
     let second = granted(short.acquire(&reading(request("leases", 0, 3_000))).await);
     assert!(ttl(&world, "leases") > 30_000);
-    // The one that goes takes its lease along.
+    // When the long reader releases, the TTL drops to that of the remaining reader.
     assert_eq!(long.release(minute).await.unwrap(), Release::Removed);
     assert!((1..=3_000).contains(&ttl(&world, "leases")));
     drop(second);
@@ -180,7 +185,7 @@ async fn a_second_reader_does_not_shorten_the_lock_and_a_second_hold_of_a_writer
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_reader_that_wants_to_write_is_denied_when_its_patience_ends() {
+async fn upgrade_times_out() {
     let world = World::new();
     let mut reader = client(&world).await;
     let reads = granted(reader.acquire(&reading(request("upgraded", 0, 60_000))).await);

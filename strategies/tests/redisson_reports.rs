@@ -1,4 +1,4 @@
-//! What users reported of the original: the smallest scene of each report that needs no fault, and what must come of it.
+//! Minimal reproductions of problems that Redisson users reported, which need no fault injection.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -25,7 +25,7 @@ async fn instance(world: &World, heard: &Rc<Heard>) -> Box<dyn LockInstance> {
     world.instance(lock(), &Value::Null, Rc::clone(heard) as _).await
 }
 
-/// Locks and unlocks many names, over and over, until it is told to stop.
+/// Repeatedly locks and unlocks many keys until `stop` is set.
 async fn churn(mut client: Box<dyn LockClient>, lease: u64, stop: Rc<Cell<bool>>) {
     for number in (0..200).cycle().take_while(|_| !stop.get()) {
         let wanted = renewed(&format!("churned-{number}"), 20_000, lease);
@@ -36,7 +36,7 @@ async fn churn(mut client: Box<dyn LockClient>, lease: u64, stop: Rc<Cell<bool>>
 }
 
 #[tokio::test(flavor = "local")]
-async fn who_gives_back_an_inner_hold_keeps_the_outer_one_and_hears_of_no_loss() {
+async fn releasing_an_inner_hold_keeps_the_outer_one_renewed() {
     let (world, heard) = (World::new(), Rc::new(Heard::default()));
     let instance = instance(&world, &heard).await;
     let mut holder = instance.client(0).await.unwrap();
@@ -78,7 +78,7 @@ async fn an_acquire_that_is_cancelled_leaves_no_lock_that_is_renewed_for_ever() 
     let (world, heard) = (World::new(), Rc::new(Heard::default()));
     let instance = instance(&world, &heard).await;
     let mut client = instance.client(0).await.unwrap();
-    // The script is known, so that one request is all it takes.
+    // Load the script, so that the next acquire is a single request.
     let lease = granted(client.acquire(&renewed("cancelled", 0, 4_000)).await);
     client.release(lease).await.unwrap();
     until("the latch is gone", || world.server.keys().is_empty()).await;
@@ -94,14 +94,14 @@ async fn an_acquire_that_is_cancelled_leaves_no_lock_that_is_renewed_for_ever() 
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_waiter_that_is_cancelled_in_its_sleep_holds_nothing_and_keeps_no_message_from_others() {
+async fn cancelled_waiter_holds_nothing_and_consumes_no_wake_up() {
     let (world, heard) = (World::new(), Rc::new(Heard::default()));
     let mut holder = world.client(lock()).await;
     let lease = granted(holder.acquire(&request("slept", 0, 60_000)).await);
     let instance = instance(&world, &heard).await;
     let (mut first, mut second) =
         (instance.client(0).await.unwrap(), instance.client(1).await.unwrap());
-    // Each looks once to find it taken, and once after subscribing.
+    // Each makes one attempt before subscribing and one after.
     let cancelled = tokio::task::spawn_local(async move {
         let _ = first.acquire(&request("slept", 60_000, 60_000)).await;
     });
@@ -128,13 +128,13 @@ async fn one_tick_renews_many_locks_in_batches_and_loses_none() {
     let mut client = instance.client(0).await.unwrap();
     let mut leases = Vec::new();
     for number in 0..250 {
-        // They are all taken before the first third of the lease is over.
+        // The lease is long enough to acquire them all before the first renewal.
         let wanted = renewed(&format!("many-{number}"), 0, 20_000);
         leases.push(granted(client.acquire(&wanted).await));
     }
     world.server.forget_calls();
     until("all were renewed", || heard.renewed.get() == 250).await;
-    // The first of three had to be taught, which takes one more.
+    // Three batches, plus one retry after loading the script.
     assert_eq!(world.server.calls_of("evalsha"), 4, "{}", world.server.calls());
     assert!(leases.iter().all(|lease| !lease.lost()));
     for lease in leases {
@@ -173,7 +173,7 @@ async fn a_lock_that_was_deleted_and_taken_again_is_renewed_again() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_forgotten_lock_keeps_others_out_for_longer_than_its_lease() {
+async fn unreleased_renewed_lock_outlives_its_lease() {
     let world = World::new();
     let mut forgetful = world.client(lock()).await;
     drop(granted(forgetful.acquire(&renewed("forgotten", 0, 4_000)).await));
@@ -185,7 +185,7 @@ async fn a_forgotten_lock_keeps_others_out_for_longer_than_its_lease() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn no_hand_over_among_twelve_waits_for_a_lease_to_end() {
+async fn handoff_under_contention_never_waits_for_expiry() {
     let (world, heard) = (World::new(), Rc::new(Heard::default()));
     let mut workers = JoinSet::new();
     let mut instances = Vec::new();
@@ -210,27 +210,27 @@ async fn no_hand_over_among_twelve_waits_for_a_lease_to_end() {
     assert!(!woken.is_empty() && woken.iter().all(|by| *by == WakeUp::Message), "{woken:?}");
 }
 
-/// Passes bytes to `server`, but a `SUBSCRIBE` only when it `may_go_on`.
-async fn held_subscriptions(server: String, may_go_on: Rc<Notify>) -> ServerAddress {
-    let door = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = ServerAddress::new(format!("redis://{}", door.local_addr().unwrap()));
+/// A proxy to `server` that holds back `SUBSCRIBE` until `resume` is notified.
+async fn held_subscriptions(server: String, resume: Rc<Notify>) -> ServerAddress {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = ServerAddress::new(format!("redis://{}", listener.local_addr().unwrap()));
     tokio::task::spawn_local(async move {
-        while let Ok((client, _)) = door.accept().await {
+        while let Ok((client, _)) = listener.accept().await {
             let server = TcpStream::connect(server.clone()).await.unwrap();
             let (mut from_client, mut to_client) = client.into_split();
             let (mut from_server, mut to_server) = server.into_split();
-            let may_go_on = Rc::clone(&may_go_on);
+            let resume = Rc::clone(&resume);
             tokio::task::spawn_local(async move {
                 let mut bytes = vec![0; 65_536];
                 while let Ok(length @ 1..) = from_client.read(&mut bytes).await {
                     if bytes[..length].windows(10).any(|word| word == b"\nSUBSCRIBE") {
-                        may_go_on.notified().await;
+                        resume.notified().await;
                     }
                     to_server.write_all(&bytes[..length]).await.unwrap();
                 }
             });
             tokio::task::spawn_local(async move {
-                // It ends with the connection.
+                // Ends when the connection closes.
                 let _ = tokio::io::copy(&mut from_server, &mut to_client).await;
             });
         }
@@ -260,7 +260,7 @@ async fn a_release_before_the_subscription_is_live_is_not_missed() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn more_contended_names_than_channels_fail_in_time_and_leave_room_for_the_next() {
+async fn exhausted_subscription_slots_time_out_and_are_reused() {
     let (world, heard) = (World::new(), Rc::new(Heard::default()));
     let options = json!({
         "subscriptions-per-connection": 1,
@@ -298,7 +298,7 @@ async fn more_contended_names_than_channels_fail_in_time_and_leave_room_for_the_
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_lock_is_not_given_back_by_another_worker_than_its_own() {
+async fn another_worker_cannot_release_the_lock() {
     let world = World::new();
     let instance = world.instance(lock(), &Value::Null, Rc::new(Silent)).await;
     let (mut one, mut other) =

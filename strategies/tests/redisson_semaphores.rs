@@ -1,4 +1,5 @@
-//! The semaphores of Redisson against a real server: how many are inside, and what a dead holder takes along.
+//! Tests Redisson's semaphores against a real server: the permit limit, and the permits of crashed
+//! holders.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -18,7 +19,7 @@ async fn client(world: &World, name: &str) -> Box<dyn LockClient> {
     world.client(entry(name)).await
 }
 
-/// A request for one of so many permits; times in milliseconds.
+/// A request for one of `of` permits. Times are in milliseconds.
 fn permit(of: u32, key: &str, patience: u64, lease: u64) -> AcquireRequest {
     let mode = Mode::Permit { of: of.try_into().unwrap() };
     AcquireRequest { mode, ..request(key, patience, lease) }
@@ -29,7 +30,7 @@ fn free(world: &World, key: &str) -> u32 {
 }
 
 #[tokio::test(flavor = "local")]
-async fn never_more_are_inside_than_there_are_permits() {
+async fn holders_never_exceed_the_permits() {
     let world = World::new();
     for name in BOTH {
         let (inside, most) = (Rc::new(Cell::new(0)), Rc::new(Cell::new(0)));
@@ -88,14 +89,14 @@ async fn a_waiter_wakes_when_the_permit_of_a_dead_holder_ends() {
     let began = Instant::now();
     drop(granted(dying.acquire(&permit(1, "ended", 0, 2_000)).await));
     let lease = granted(waiter.acquire(&permit(1, "ended", 20_000, 60_000)).await);
-    // Its end is told by the clock on the wall, in whole milliseconds.
+    // Expiry uses the wall clock, in whole milliseconds.
     assert!(began.elapsed() >= Duration::from_millis(1_900), "{:?}", began.elapsed());
     assert_eq!(*heard.woken.borrow(), [WakeUp::LeaseEnd]);
     waiter.release(lease).await.unwrap();
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_permit_that_ended_is_not_given_back_twice() {
+async fn expired_permit_is_not_released_twice() {
     let world = World::new();
     let name = "redisson-permit-semaphore";
     let (mut late, mut next) = (client(&world, name).await, client(&world, name).await);
@@ -108,7 +109,7 @@ async fn a_permit_that_ended_is_not_given_back_twice() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn what_semaphores_leave_behind_is_what_they_say() {
+async fn leftover_keys_match_the_declared_ones() {
     let world = World::new();
     for name in BOTH {
         let strategy = (entry(name).build)(&Value::Null).unwrap();
@@ -119,7 +120,7 @@ async fn what_semaphores_leave_behind_is_what_they_say() {
         }
         drop(dying);
         tokio::time::sleep(Duration::from_millis(40)).await;
-        // Their leases are over, and nobody has taken them back: the original leaves both keys for ever.
+        // The permits have expired but were not reclaimed. As upstream, both keys remain forever.
         let mut left = world.server.keys();
         let mut said: Vec<_> = keys.iter().flat_map(|key| strategy.keeps(key)).collect();
         left.sort_unstable();
@@ -130,7 +131,7 @@ async fn what_semaphores_leave_behind_is_what_they_say() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn nobody_renews_permits_that_end() {
+async fn expirable_permits_reject_a_renewed_lease() {
     let world = World::new();
     let lease = LeasePolicy::Renewed(Duration::from_secs(30));
     let wanted = AcquireRequest { lease, ..permit(1, "renewed", 0, 0) };
@@ -146,7 +147,7 @@ async fn one_release_wakes_no_more_waiters_than_there_are_permits() {
         let mut holder = client(&world, name).await;
         let lease = granted(holder.acquire(&permit(1, name, 0, 60_000)).await);
         let instance = world.instance(entry(name), &Value::Null, Rc::clone(&heard) as _).await;
-        // Whoever comes first also looks at the number of permits.
+        // An instance's first acquire also reads the number of permits.
         let mut first = instance.client(5).await.unwrap();
         assert!(is_denied(&first.acquire(&permit(1, name, 0, 60_000)).await));
         let mut waiters = JoinSet::new();
@@ -158,7 +159,7 @@ async fn one_release_wakes_no_more_waiters_than_there_are_permits() {
                 client.release(lease).await.unwrap();
             });
         }
-        // Each looks before it subscribes, and after.
+        // Each makes one attempt before subscribing and one after.
         until("all wait", || world.server.calls_of("get") == 10).await;
         holder.release(lease).await.unwrap();
         while let Some(ended) = tokio::time::timeout(DEADLINE, waiters.join_next()).await.unwrap() {

@@ -1,4 +1,4 @@
-//! What Redlock does on five real servers while some of them are killed, stopped or forgetful.
+//! Tests Redlock on five real servers, some of which are killed, paused or lose their data.
 
 use std::cell::Cell;
 use std::net::SocketAddr;
@@ -21,18 +21,18 @@ use tokio::task::JoinSet;
 use crate::support;
 use crate::support::{address, entry, granted, is_denied, open, request, until};
 
-/// Five servers that know nothing of each other.
-struct Five {
+/// Five independent servers.
+struct FiveNodes {
     nodes: Vec<RedisServer>,
     opened: Cell<u32>,
 }
 
-impl Five {
+impl FiveNodes {
     fn start() -> Self {
         Self { nodes: RedisServer::start_several(5), opened: Cell::new(0) }
     }
 
-    /// One worker of a new instance of `name` with its defaults, except for what a busy machine needs.
+    /// One worker of a new instance of `name`, with a node timeout long enough for a busy machine.
     async fn client(&self, name: &str) -> Box<dyn LockClient> {
         self.client_with(name, &json!({ "node-timeout": "2s" })).await
     }
@@ -58,12 +58,12 @@ impl Five {
         }
     }
 
-    /// Who holds `key` according to these nodes.
+    /// The owner of `key` on each of `nodes`.
     fn owners(&self, nodes: &[usize], key: &str) -> Vec<Option<String>> {
         nodes.iter().map(|node| self.nodes[*node].ask(&["GET", key])).collect()
     }
 
-    fn nothing_is_on(&self, nodes: &[usize]) {
+    fn assert_empty(&self, nodes: &[usize]) {
         for node in nodes {
             assert_eq!(self.nodes[*node].keys(), Vec::<String>::new(), "node {node}");
         }
@@ -96,14 +96,14 @@ impl Five {
 const ALL: [usize; 5] = [0, 1, 2, 3, 4];
 const MINUTE: Duration = Duration::from_mins(1);
 
-/// A node that is late counts as silent after this long.
-fn hasty() -> Value {
+/// Options with a node timeout of two seconds.
+fn node_timeout_options() -> Value {
     json!({ "node-timeout": "2s" })
 }
 
 #[tokio::test]
-async fn every_node_is_asked_once_for_each_step() {
-    let five = Five::start();
+async fn each_step_sends_one_request_per_node() {
+    let five = FiveNodes::start();
     for fan_out in ["parallel", "sequential"] {
         let options = json!({ "fan-out": fan_out, "node-timeout": "2s" });
         let mut client = five.client_with("redlock", &options).await;
@@ -126,7 +126,7 @@ async fn every_node_is_asked_once_for_each_step() {
 
 #[tokio::test]
 async fn each_acquisition_has_one_owner_value_on_all_nodes() {
-    let five = Five::start();
+    let five = FiveNodes::start();
     let mut client = five.client("redlock").await;
     let mut seen = Vec::new();
     for _ in 0..3 {
@@ -140,12 +140,12 @@ async fn each_acquisition_has_one_owner_value_on_all_nodes() {
 }
 
 #[tokio::test]
-async fn a_lease_is_good_for_less_than_the_nodes_keep_it() {
-    let five = Five::start();
+async fn validity_is_shorter_than_the_key_ttl() {
+    let five = FiveNodes::start();
     let mut client = five.client("redlock").await;
     let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
     let good_for = lease.valid_until.since(lease.request_sent);
-    // 1 % and 2 ms of a minute.
+    // One minute, less 1 % and 2 ms of drift.
     assert!(good_for <= Duration::from_millis(59_398), "{good_for:?}");
     for node in &five.nodes {
         let left: i64 = node.ask(&["PTTL", "k"]);
@@ -157,7 +157,7 @@ async fn a_lease_is_good_for_less_than_the_nodes_keep_it() {
 
 #[tokio::test]
 async fn a_dead_minority_does_not_matter() {
-    let mut five = Five::start();
+    let mut five = FiveNodes::start();
     let mut before = five.client("redlock").await;
     five.kill(&[1, 3]);
     let mut after = five.client("redlock").await;
@@ -165,7 +165,7 @@ async fn a_dead_minority_does_not_matter() {
         let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
         assert_eq!(five.owners(&[0, 2, 4], "k"), vec![Some(lease.owner.to_string()); 3]);
         assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
-        five.nothing_is_on(&[0, 2, 4]);
+        five.assert_empty(&[0, 2, 4]);
     }
     let lease = granted(before.acquire(&request("k", 0, 60_000)).await);
     assert!(is_denied(&after.acquire(&request("k", 0, 60_000)).await));
@@ -173,12 +173,12 @@ async fn a_dead_minority_does_not_matter() {
 }
 
 #[tokio::test]
-async fn a_node_that_comes_back_is_asked_again() {
-    let mut five = Five::start();
+async fn restarted_node_is_used_again() {
+    let mut five = FiveNodes::start();
     five.kill(&[2]);
     let mut client = five.client("redlock").await;
     five.nodes[2].restart();
-    let until_when = Instant::now() + support::DEADLINE;
+    let deadline = Instant::now() + support::DEADLINE;
     loop {
         let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
         let holds = five.nodes[2].exists("k");
@@ -186,21 +186,21 @@ async fn a_node_that_comes_back_is_asked_again() {
         if holds {
             break;
         }
-        assert!(Instant::now() < until_when, "the node was never asked again");
+        assert!(Instant::now() < deadline, "the node was never asked again");
     }
-    five.nothing_is_on(&ALL);
+    five.assert_empty(&ALL);
 }
 
-/// A way to `server` on which every answer takes so long.
-async fn far_away(server: &RedisServer, delay: Duration) -> SocketAddr {
-    let door = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let (address, server) = (door.local_addr().unwrap(), ("127.0.0.1", server.port()));
+/// A proxy to `server` that delays every reply by `delay`.
+async fn delaying_proxy(server: &RedisServer, delay: Duration) -> SocketAddr {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let (address, server) = (listener.local_addr().unwrap(), ("127.0.0.1", server.port()));
     tokio::task::spawn_local(async move {
-        while let Ok((client, _)) = door.accept().await {
+        while let Ok((client, _)) = listener.accept().await {
             let server = TcpStream::connect(server).await.unwrap();
             let (mut from_client, mut to_client) = client.into_split();
             let (mut from_server, mut to_server) = server.into_split();
-            // Both end with the connection.
+            // Both tasks end when the connection closes.
             tokio::task::spawn_local(async move {
                 tokio::io::copy(&mut from_client, &mut to_server).await
             });
@@ -218,10 +218,10 @@ async fn far_away(server: &RedisServer, delay: Duration) -> SocketAddr {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_node_comes_back_that_takes_longer_to_connect_to_than_to_answer() {
+async fn node_reconnects_although_the_handshake_exceeds_its_timeout() {
     let nodes = RedisServer::start_several(3);
-    let far = far_away(&nodes[2], Duration::from_millis(1_200)).await;
-    // It is greeted in two steps, of which the second selects the database.
+    let far = delaying_proxy(&nodes[2], Duration::from_millis(1_200)).await;
+    // Selecting a database makes the handshake take two round trips.
     let mut redis_quorum: Vec<_> = nodes.iter().map(address).collect();
     redis_quorum[2] = ServerAddress::new(format!("redis://{far}/1"));
     let endpoints = Endpoints { redis_quorum, ..Endpoints::default() };
@@ -229,7 +229,7 @@ async fn a_node_comes_back_that_takes_longer_to_connect_to_than_to_answer() {
     let opened = open(entry("redlock"), &options, endpoints, "i", Rc::new(Silent)).await;
     let mut client = opened.unwrap().client(0).await.unwrap();
     nodes[2].ask::<()>(&["CLIENT", "KILL", "TYPE", "normal"]);
-    let until_when = Instant::now() + support::DEADLINE;
+    let deadline = Instant::now() + support::DEADLINE;
     loop {
         let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
         let holds = test_servers::ask::<bool>(&format!("{}/1", nodes[2].url()), &["EXISTS", "k"]);
@@ -237,34 +237,34 @@ async fn a_node_comes_back_that_takes_longer_to_connect_to_than_to_answer() {
         if holds {
             break;
         }
-        assert!(Instant::now() < until_when, "the node was never asked again");
+        assert!(Instant::now() < deadline, "the node was never asked again");
     }
 }
 
-/// The majority is one of all nodes that there are: two that answer are not two of two.
+/// A quorum is a majority of all nodes, not of those that respond.
 #[tokio::test]
 async fn with_a_dead_majority_nothing_is_granted_and_nothing_left() {
-    let mut five = Five::start();
+    let mut five = FiveNodes::start();
     let mut client = five.client("redlock").await;
     five.kill(&[0, 1, 2]);
-    // The first request may have left before the connections were known to be broken.
+    // The first request may be sent before the client notices the broken connections.
     let error = client.acquire(&request("k", 0, 60_000)).await.unwrap_err();
     assert_eq!(error.class(), "no-quorum", "{error}");
-    five.nothing_is_on(&[3, 4]);
+    five.assert_empty(&[3, 4]);
     for patience in [0, 60] {
         let error = client.acquire(&request("k", patience, 60_000)).await.unwrap_err();
         assert!(matches!(error, LockError::NoQuorum { answered: 2, nodes: 5, .. }), "{error}");
         assert_eq!(error.certainty(), Certainty::NotApplied, "{error}");
-        five.nothing_is_on(&[3, 4]);
+        five.assert_empty(&[3, 4]);
     }
 }
 
 #[tokio::test]
-async fn when_no_node_can_be_reached_nothing_was_done() {
-    let mut five = Five::start();
+async fn unreachable_nodes_fail_without_effect() {
+    let mut five = FiveNodes::start();
     let mut client = five.client("redlock").await;
     five.kill(&ALL);
-    // The first request may have left before the connection was known to be broken.
+    // The first request may be sent before the client notices the broken connections.
     let _ = client.acquire(&request("k", 0, 60_000)).await.unwrap_err();
     let error = client.acquire(&request("k", 0, 60_000)).await.unwrap_err();
     assert!(matches!(error, LockError::NoQuorum { answered: 0, nodes: 5, .. }), "{error}");
@@ -273,7 +273,7 @@ async fn when_no_node_can_be_reached_nothing_was_done() {
 
 #[tokio::test]
 async fn when_all_nodes_are_silent_the_outcome_is_unknown_and_the_wait_bounded() {
-    let five = Five::start();
+    let five = FiveNodes::start();
     for fan_out in ["parallel", "sequential"] {
         let options = json!({ "fan-out": fan_out, "node-timeout": "50ms" });
         let mut client = five.client_with("redlock", &options).await;
@@ -283,55 +283,56 @@ async fn when_all_nodes_are_silent_the_outcome_is_unknown_and_the_wait_bounded()
         let lasted = began.elapsed();
         five.signal(&ALL, Signal::SIGCONT);
         assert_eq!(error.certainty(), Certainty::Unknown, "{fan_out}: {error}");
-        // Asked and taken back, all at once or one after the other.
+        // One round to acquire and one to roll back, in parallel or node by node.
         let rounds = if fan_out == "parallel" { 2 } else { 10 };
         assert!(lasted >= Duration::from_millis(50) * rounds, "{fan_out}: {lasted:?}");
         assert!(lasted < Duration::from_secs(2), "{fan_out}: {lasted:?}");
-        everything_is_taken_back(&five).await;
+        assert_rolled_back(&five).await;
     }
 }
 
-/// Stopped nodes take the key when they wake up, and give it back, because both went by one connection.
-async fn everything_is_taken_back(five: &Five) {
+/// Checks that resumed nodes set the key and then delete it, because both requests used one
+/// connection.
+async fn assert_rolled_back(five: &FiveNodes) {
     for node in &five.nodes {
         until("the node has seen the unlock", || node.calls_of("evalsha") > 0).await;
         assert!(node.calls_of("set") > 0, "the request had not left");
         node.forget_calls();
     }
-    five.nothing_is_on(&ALL);
+    five.assert_empty(&ALL);
 }
 
 #[tokio::test]
-async fn a_request_that_arrives_late_is_taken_back() {
-    let five = Five::start();
-    let mut client = five.client_with("redlock", &hasty()).await;
+async fn late_request_is_rolled_back() {
+    let five = FiveNodes::start();
+    let mut client = five.client_with("redlock", &node_timeout_options()).await;
     five.forget_calls();
     five.signal(&[0, 1, 2], Signal::SIGSTOP);
     let error = client.acquire(&request("k", 0, 60_000)).await.unwrap_err();
     assert_eq!(error.certainty(), Certainty::Unknown, "three nodes may take it yet: {error}");
-    five.nothing_is_on(&[3, 4]);
+    five.assert_empty(&[3, 4]);
     five.signal(&[0, 1, 2], Signal::SIGCONT);
-    everything_is_taken_back(&five).await;
+    assert_rolled_back(&five).await;
 }
 
 #[tokio::test]
 async fn a_release_reaches_the_nodes_that_were_silent_when_the_lock_was_taken() {
-    let five = Five::start();
-    let mut client = five.client_with("redlock", &hasty()).await;
+    let five = FiveNodes::start();
+    let mut client = five.client_with("redlock", &node_timeout_options()).await;
     five.forget_calls();
     five.signal(&[1, 2], Signal::SIGSTOP);
     let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
     assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
     five.signal(&[1, 2], Signal::SIGCONT);
-    everything_is_taken_back(&five).await;
+    assert_rolled_back(&five).await;
 }
 
 #[tokio::test]
-async fn a_majority_that_took_longer_than_the_lease_is_no_grant() {
-    let five = Five::start();
+async fn majority_after_lease_expiry_is_denied() {
+    let five = FiveNodes::start();
     let options = json!({ "fan-out": "sequential", "node-timeout": "2s" });
     let mut client = five.client_with("redlock", &options).await;
-    // Two silent nodes use up four seconds of a lease of 3900 ms; the three others take the key.
+    // Two paused nodes use up 4 s of a 3900 ms lease, although the other three accept.
     five.signal(&[0, 4], Signal::SIGSTOP);
     five.forget_calls_of(&[1, 2, 3]);
     let answer = client.acquire(&request("k", 0, 3_900)).await;
@@ -339,14 +340,14 @@ async fn a_majority_that_took_longer_than_the_lease_is_no_grant() {
     for node in [1, 2, 3] {
         assert_eq!(five.nodes[node].calls_of("set"), 1, "node {node} was asked");
     }
-    five.nothing_is_on(&[1, 2, 3]);
+    five.assert_empty(&[1, 2, 3]);
     five.signal(&[0, 4], Signal::SIGCONT);
 }
 
 #[tokio::test]
 async fn a_silent_minority_costs_no_more_than_its_time_out() {
-    let five = Five::start();
-    let mut client = five.client_with("redlock", &hasty()).await;
+    let five = FiveNodes::start();
+    let mut client = five.client_with("redlock", &node_timeout_options()).await;
     five.signal(&[0, 1], Signal::SIGSTOP);
     let began = Instant::now();
     let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
@@ -358,26 +359,26 @@ async fn a_silent_minority_costs_no_more_than_its_time_out() {
 }
 
 #[tokio::test]
-async fn who_finds_the_nodes_divided_is_denied_and_leaves_nothing() {
-    let five = Five::start();
+async fn split_vote_is_denied_and_rolled_back() {
+    let five = FiveNodes::start();
     let mut client = five.client("redlock").await;
     for node in [0, 2, 4] {
         five.nodes[node].ask::<()>(&["SET", "k", if node == 4 { "b" } else { "a" }]);
     }
     assert!(is_denied(&client.acquire(&request("k", 30, 60_000)).await));
-    five.nothing_is_on(&[1, 3]);
+    five.assert_empty(&[1, 3]);
     let others: Vec<_> = ["a", "a", "b"].map(|owner| Some(owner.to_owned())).to_vec();
     assert_eq!(five.owners(&[0, 2, 4], "k"), others, "what others hold is theirs");
 }
 
-/// A lease that has ended on all nodes, and the lease of its successor.
+/// Returns a lease that has expired on all nodes, and its successor's lease.
 async fn expired_and_succeeded(
-    five: &Five,
+    five: &FiveNodes,
     holder: &mut dyn LockClient,
     successor: &mut dyn LockClient,
 ) -> (strategies::lock::Lease, strategies::lock::Lease) {
     let expired = granted(holder.acquire(&request("k", 0, 60_000)).await);
-    // As if the time were over.
+    // Force the lease to expire.
     for node in &five.nodes {
         node.ask::<()>(&["PEXPIRE", "k", "1"]);
     }
@@ -388,7 +389,7 @@ async fn expired_and_succeeded(
 
 #[tokio::test]
 async fn releasing_an_expired_lock_says_so_at_once_and_spares_the_successor() {
-    let five = Five::start();
+    let five = FiveNodes::start();
     let (mut holder, mut successor) = (five.client("redlock").await, five.client("redlock").await);
     let (expired, current) = expired_and_succeeded(&five, &mut *holder, &mut *successor).await;
     five.forget_calls();
@@ -398,33 +399,33 @@ async fn releasing_an_expired_lock_says_so_at_once_and_spares_the_successor() {
     assert_eq!(successor.release(current).await.unwrap(), Release::Removed);
 }
 
-/// A key that outlived the others on one node is no grant: somebody else may hold the majority by now.
+/// A key left on one node is not a held lock: another client may hold the majority by now.
 #[tokio::test]
-async fn a_rest_on_a_minority_is_removed_and_not_called_held() {
-    let five = Five::start();
+async fn release_of_a_minority_removes_it_and_reports_not_held() {
+    let five = FiveNodes::start();
     let mut client = five.client("redlock").await;
     let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
     for node in [0, 1, 2, 3] {
         five.nodes[node].ask::<()>(&["DEL", "k"]);
     }
     assert_eq!(client.release(lease).await.unwrap(), Release::NotHeld);
-    five.nothing_is_on(&ALL);
+    five.assert_empty(&ALL);
 }
 
 #[tokio::test]
 async fn a_release_that_too_few_nodes_answer_is_unknown() {
-    let mut five = Five::start();
+    let mut five = FiveNodes::start();
     let mut client = five.client("redlock").await;
     let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
     five.kill(&[0, 1, 2]);
     let error = client.release(lease).await.unwrap_err();
     assert_eq!((error.class(), error.certainty()), ("no-quorum", Certainty::Unknown), "{error}");
-    five.nothing_is_on(&[3, 4]);
+    five.assert_empty(&[3, 4]);
 }
 
 #[tokio::test]
 async fn a_majority_can_extend() {
-    let mut five = Five::start();
+    let mut five = FiveNodes::start();
     let mut client = five.client("redlock").await;
     let mut lease = granted(client.acquire(&request("k", 0, 30_000)).await);
     five.kill(&[0]);
@@ -440,9 +441,10 @@ async fn a_majority_can_extend() {
     assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
 }
 
-/// Restarts one node after the other without its data while a holder goes on extending; whether it holds the lock to the end.
+/// Restarts each node in turn without its data while a holder keeps extending. Returns whether the
+/// holder keeps the lock.
 async fn outlives_a_restart_of_all(restores: bool) -> bool {
-    let mut five = Five::start();
+    let mut five = FiveNodes::start();
     let options = json!({
         "set-nx-on-extend": restores,
         "extensions": 1_000_000,
@@ -452,13 +454,13 @@ async fn outlives_a_restart_of_all(restores: bool) -> bool {
     let mut lease = granted(client.acquire(&request("k", 0, 60_000)).await);
     for node in ALL {
         five.nodes[node].restart();
-        let until_when = Instant::now() + support::DEADLINE;
-        // Until it was asked too.
+        let deadline = Instant::now() + support::DEADLINE;
+        // Extend until the restarted node has received a request.
         while five.nodes[node].calls_of("evalsha") == 0 {
             if !matches!(client.extend(&mut lease, MINUTE).await, Ok(Extension::Extended)) {
                 return false;
             }
-            assert!(Instant::now() < until_when, "node {node} was never asked again");
+            assert!(Instant::now() < deadline, "node {node} was never asked again");
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     }
@@ -473,8 +475,8 @@ async fn nodes_that_restart_in_turn_use_up_a_majority_unless_extending_restores_
 }
 
 #[tokio::test]
-async fn extending_restores_no_key_that_is_somebody_elses() {
-    let five = Five::start();
+async fn extend_does_not_overwrite_another_clients_key() {
+    let five = FiveNodes::start();
     let options = json!({ "set-nx-on-extend": true, "node-timeout": "2s" });
     let mut client = five.client_with("redlock", &options).await;
     let mut lease = granted(client.acquire(&request("k", 0, 60_000)).await);
@@ -485,12 +487,12 @@ async fn extending_restores_no_key_that_is_somebody_elses() {
     assert_eq!(client.extend(&mut lease, MINUTE).await.unwrap(), Extension::Gone);
     assert_eq!(five.owners(&[0, 1, 2], "k"), vec![Some("somebody".to_owned()); 3]);
     assert_eq!(client.release(lease).await.unwrap(), Release::NotHeld);
-    five.nothing_is_on(&[3, 4]);
+    five.assert_empty(&[3, 4]);
 }
 
 #[tokio::test]
 async fn a_minority_cannot_extend() {
-    let mut five = Five::start();
+    let mut five = FiveNodes::start();
     let mut client = five.client("redlock").await;
     let mut lease = granted(client.acquire(&request("k", 0, 30_000)).await);
     let before = lease.valid_until;
@@ -508,8 +510,8 @@ async fn a_minority_cannot_extend() {
 }
 
 #[tokio::test]
-async fn a_lease_is_extended_so_often_and_only_while_it_is_good() {
-    let five = Five::start();
+async fn extensions_are_limited_and_need_a_valid_lease() {
+    let five = FiveNodes::start();
     let options = json!({ "extensions": 2, "node-timeout": "2s" });
     let mut client = five.client_with("redlock", &options).await;
     let mut lease = granted(client.acquire(&request("k", 0, 60_000)).await);
@@ -530,8 +532,8 @@ async fn a_lease_is_extended_so_often_and_only_while_it_is_good() {
 }
 
 #[tokio::test]
-async fn a_time_out_that_the_lease_does_not_outlast_is_refused() {
-    let five = Five::start();
+async fn lease_must_outlast_the_node_timeout() {
+    let five = FiveNodes::start();
     let options = json!({ "node-timeout": "50ms" });
     let mut client = five.client_with("redlock", &options).await;
     let error = client.acquire(&request("k", 0, 50)).await.unwrap_err();
@@ -544,7 +546,7 @@ async fn a_time_out_that_the_lease_does_not_outlast_is_refused() {
 
 #[tokio::test]
 async fn grants_need_no_new_connections() {
-    let five = Five::start();
+    let five = FiveNodes::start();
     let mut client = five.client("redlock").await;
     let before = five.connections_ever();
     let counted = five.connections_ever();
@@ -553,7 +555,7 @@ async fn grants_need_no_new_connections() {
         client.release(lease).await.unwrap();
     }
     let after = five.connections_ever();
-    // Looking opens one connection itself.
+    // Reading the counter opens a connection itself.
     let number = |line: &String| line.split_once(':').unwrap().1.parse::<u32>().unwrap();
     for node in ALL {
         let looked = number(&counted[node]) - number(&before[node]);
@@ -562,9 +564,9 @@ async fn grants_need_no_new_connections() {
 }
 
 #[tokio::test]
-async fn cancelling_an_acquire_leaves_no_more_than_a_key_that_ends() {
-    let five = Five::start();
-    let mut client = five.client_with("redlock", &hasty()).await;
+async fn cancelled_acquire_leaves_only_expiring_keys() {
+    let five = FiveNodes::start();
+    let mut client = five.client_with("redlock", &node_timeout_options()).await;
     five.signal(&[0], Signal::SIGSTOP);
     let asked = request("k", 0, 3_000);
     let cancelled = tokio::time::timeout(Duration::from_millis(20), client.acquire(&asked)).await;
@@ -574,10 +576,10 @@ async fn cancelling_an_acquire_leaves_no_more_than_a_key_that_ends() {
     assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
 }
 
-/// What the algorithm does not promise: three of five, and one of the three forgets.
+/// A known limitation: the holder has three of five nodes, and one of them loses its data.
 #[tokio::test]
-async fn a_bare_majority_that_forgets_lets_in_a_second_holder() {
-    let mut five = Five::start();
+async fn data_loss_in_a_bare_majority_admits_a_second_holder() {
+    let mut five = FiveNodes::start();
     let (mut first, mut second) = (five.client("redlock").await, five.client("redlock").await);
     five.kill(&[3, 4]);
     let held = granted(first.acquire(&request("k", 0, 60_000)).await);
@@ -591,10 +593,10 @@ async fn a_bare_majority_that_forgets_lets_in_a_second_holder() {
     assert_eq!(five.owners(&[2, 3, 4], "k"), vec![Some(beside.owner.to_string()); 3]);
 }
 
-/// The cure: a node that lost its data stays away until every lease of that time is over.
+/// The mitigation: a node that lost its data stays down until all earlier leases have expired.
 #[tokio::test]
-async fn a_node_that_forgot_and_stays_away_for_a_lease_lets_in_no_second_holder() {
-    let mut five = Five::start();
+async fn delayed_restart_prevents_a_second_holder() {
+    let mut five = FiveNodes::start();
     let (mut first, mut second) = (five.client("redlock").await, five.client("redlock").await);
     five.kill(&[3, 4]);
     let held = granted(first.acquire(&request("k", 0, 5_000)).await);
@@ -602,12 +604,12 @@ async fn a_node_that_forgot_and_stays_away_for_a_lease_lets_in_no_second_holder(
     for node in [3, 4] {
         five.nodes[node].restart();
     }
-    let until_when = Instant::now() + support::DEADLINE;
+    let deadline = Instant::now() + support::DEADLINE;
     let next = loop {
         if let Ok(Acquisition::Granted(lease)) = second.acquire(&request("k", 0, 60_000)).await {
             break lease;
         }
-        assert!(Instant::now() < until_when, "nobody is let in any more");
+        assert!(Instant::now() < deadline, "nobody is let in any more");
         tokio::time::sleep(Duration::from_millis(5)).await;
     };
     assert!(Moment::now() >= held.valid_until, "two hold it by the rules");
@@ -616,12 +618,12 @@ async fn a_node_that_forgot_and_stays_away_for_a_lease_lets_in_no_second_holder(
     assert_eq!(second.release(next).await.unwrap(), Release::Removed);
 }
 
-/// How many callers want one key at once, and how often each of them.
+/// The number of clients that contend for one key, and the acquires of each.
 const CALLERS: usize = 20;
 const ROUNDS: usize = 5;
 
-/// One that begins with another node than the one before it, so that they divide the nodes among themselves.
-async fn beginning_elsewhere(five: &Five, number: usize) -> Box<dyn LockClient> {
+/// A client whose node order is rotated by `number`, so that clients split the vote.
+async fn rotated_client(five: &FiveNodes, number: usize) -> Box<dyn LockClient> {
     let mut redis_quorum: Vec<_> = five.nodes.iter().map(address).collect();
     redis_quorum.rotate_left(number % five.nodes.len());
     let endpoints = Endpoints { redis_quorum, ..Endpoints::default() };
@@ -632,11 +634,11 @@ async fn beginning_elsewhere(five: &Five, number: usize) -> Box<dyn LockClient> 
 }
 
 #[tokio::test(flavor = "local")]
-async fn many_callers_of_one_key_get_on_although_they_divide_the_nodes() {
-    let five = Five::start();
+async fn clients_make_progress_despite_split_votes() {
+    let five = FiveNodes::start();
     let mut clients = Vec::new();
     for number in 0..CALLERS {
-        clients.push(beginning_elsewhere(&five, number).await);
+        clients.push(rotated_client(&five, number).await);
     }
     five.forget_calls();
     let mut asking = JoinSet::new();
@@ -655,12 +657,12 @@ async fn many_callers_of_one_key_get_on_although_they_divide_the_nodes() {
     }
     let grants: usize = asking.join_all().await.into_iter().sum();
     let of_all = |command| five.nodes.iter().map(|node| node.calls_of(command)).sum::<u64>();
-    // A key is deleted by who took it, whether he had a majority or not.
+    // Every key that was set is deleted by its owner, with or without a majority.
     let (tries, taken) = (of_all("set") / 5, of_all("del"));
     eprintln!("{grants} of {} asked for, {tries} tries, {taken} keys taken", CALLERS * ROUNDS);
     assert!(grants >= CALLERS * ROUNDS / 2, "too many were turned away: {grants}");
     assert!(taken > 5 * grants as u64, "nobody had a part of the nodes in vain: {taken}");
-    five.nothing_is_on(&ALL);
+    five.assert_empty(&ALL);
 }
 
 async fn is_denied_or_undecided(client: &mut dyn LockClient) -> bool {
@@ -671,31 +673,33 @@ async fn is_denied_or_undecided(client: &mut dyn LockClient) -> bool {
 }
 
 #[tokio::test]
-async fn the_sketch_is_forgotten_by_the_nodes_while_its_holder_believes_in_it() {
-    let five = Five::start();
-    let (mut first, mut second) =
-        (five.client_with("redlock-sketch", &hasty()).await, five.client("redlock-sketch").await);
+async fn sketch_keys_expire_before_the_lease() {
+    let five = FiveNodes::start();
+    let (mut first, mut second) = (
+        five.client_with("redlock-sketch", &node_timeout_options()).await,
+        five.client("redlock-sketch").await,
+    );
     let held = granted(first.acquire(&request("k", 0, 60_000)).await);
     let left: i64 = five.nodes[0].ask(&["PTTL", "k"]);
     assert!(left <= 2_000, "the key lives as long as the time-out of a node: {left} ms");
     let beside = granted(second.acquire(&request("k", 20_000, 60_000)).await);
     assert!(Moment::now() < held.valid_until, "the first still believes in its lease");
-    // All the rest is right: it does not take what is another's.
+    // Otherwise it is correct: it does not release another client's lock.
     assert_eq!(first.release(held).await.unwrap(), Release::NotHeld);
     assert_eq!(second.release(beside).await.unwrap(), Release::Removed);
 }
 
 #[tokio::test]
 async fn after_a_plain_del_the_loser_has_freed_the_winners_lock() {
-    let five = Five::start();
+    let five = FiveNodes::start();
     let name = "redlock-plain-del";
     let (mut winner, mut loser) = (five.client(name).await, five.client(name).await);
     let held = granted(winner.acquire(&request("k", 0, 60_000)).await);
     assert!(is_denied(&loser.acquire(&request("k", 0, 60_000)).await));
-    five.nothing_is_on(&ALL);
+    five.assert_empty(&ALL);
     let beside = granted(loser.acquire(&request("k", 0, 60_000)).await);
     assert!(Moment::now() < held.valid_until);
-    // All the rest is right: its release asks for the owner.
+    // Otherwise it is correct: its release checks the owner.
     assert_eq!(winner.release(held).await.unwrap(), Release::NotHeld);
     assert_eq!(loser.release(beside).await.unwrap(), Release::Removed);
 }

@@ -1,6 +1,6 @@
-//! What becomes of Redlock when somebody sets the clock of its client while it asks the nodes.
+//! Tests Redlock when the client's wall clock jumps during an acquire.
 //!
-//! The client is a process of its own, before whose clock stands a small library; nobody else's clock is touched.
+//! The client runs in its own process with a preloaded library, so no other clock is affected.
 
 #![allow(clippy::print_stdout, reason = "one test tells another")]
 
@@ -19,7 +19,7 @@ use test_servers::{RedisServer, eventually};
 use crate::support;
 use crate::support::{block_on, entry, open, request};
 
-/// Adds the seconds that stand in a file to the time of day, and leaves every other clock as it is.
+/// Adds the seconds in a file to the wall clock, and leaves other clocks unchanged.
 const SETTABLE_CLOCK: &str = r#"
 #define _GNU_SOURCE
 #include <stdio.h>
@@ -54,9 +54,9 @@ fn settable_clock(folder: &Path) -> PathBuf {
 const LEASE: u64 = 60_000;
 const HOUR: i64 = 3600;
 
-/// Acquires by `strategy` in a process whose clock is set by `seconds` while the nodes are asked. Tells for how many
-/// milliseconds the lease was good, as its holder believes; `None` if it was denied.
-fn acquired_meanwhile(strategy: &str, seconds: i64) -> Option<i64> {
+/// Acquires with `strategy` in a process whose clock jumps by `seconds` during the acquire. Returns
+/// the validity that the holder assumes in milliseconds, or `None` if it was denied.
+fn validity_after_jump(strategy: &str, seconds: i64) -> Option<i64> {
     let folder: TempDir = tempfile::tempdir().unwrap();
     let is_set_by = folder.path().join("seconds");
     std::fs::write(&is_set_by, "0").unwrap();
@@ -74,7 +74,7 @@ fn acquired_meanwhile(strategy: &str, seconds: i64) -> Option<i64> {
         .stdout(Stdio::piped())
         .spawn()
         .unwrap();
-    // It has greeted all nodes. The last one is stopped before it is asked for the lock.
+    // Once the client is connected to all nodes, pause the last one before the acquire reaches it.
     eventually("the client is connected", || nodes.iter().all(|node| node.exists("ready")));
     nodes[2].signal(Signal::SIGSTOP);
     nodes[0].ask::<()>(&["SET", "go", "1"]);
@@ -90,7 +90,7 @@ fn acquired_meanwhile(strategy: &str, seconds: i64) -> Option<i64> {
     (answer != "nothing").then(|| answer.parse().unwrap())
 }
 
-/// What the process of its own does: acquires, and prints for how many milliseconds the lease is good.
+/// Runs in the child process: acquires, and prints the lease's validity in milliseconds.
 fn acquire_in_this_process(strategy: &str) {
     let nodes: Vec<ServerAddress> =
         std::env::var("NODES").unwrap().split(' ').map(ServerAddress::new).collect();
@@ -117,32 +117,32 @@ fn acquire_in_this_process(strategy: &str) {
 }
 
 #[test]
-fn a_clock_that_is_set_back_deceives_only_who_looks_at_it() {
+fn backward_jump_affects_only_the_wall_clock_variant() {
     let lease = i64::try_from(LEASE).unwrap();
-    let by_wall_clock = acquired_meanwhile("redlock-wall-clock", -HOUR).unwrap();
+    let by_wall_clock = validity_after_jump("redlock-wall-clock", -HOUR).unwrap();
     assert!(
         by_wall_clock > lease + 3000 * 1000,
         "the nodes forget it an hour before its holder does: {by_wall_clock} ms"
     );
-    let as_it_should = acquired_meanwhile("redlock", -HOUR).unwrap();
+    let as_it_should = validity_after_jump("redlock", -HOUR).unwrap();
     assert!(as_it_should < lease, "{as_it_should} ms");
 }
 
 #[test]
-fn a_clock_that_is_set_forward_deceives_only_who_looks_at_it() {
-    assert_eq!(acquired_meanwhile("redlock-wall-clock", HOUR), None);
-    assert!(acquired_meanwhile("redlock", HOUR).is_some());
+fn forward_jump_affects_only_the_wall_clock_variant() {
+    assert_eq!(validity_after_jump("redlock-wall-clock", HOUR), None);
+    assert!(validity_after_jump("redlock", HOUR).is_some());
 }
 
 #[test]
 fn while_nobody_sets_the_clock_either_will_do() {
-    // The process that the tests start is this program again.
+    // The tests run this binary again as the child process.
     if let Ok(strategy) = std::env::var("STRATEGY") {
         return acquire_in_this_process(&strategy);
     }
     let lease = i64::try_from(LEASE).unwrap();
     for strategy in ["redlock", "redlock-wall-clock"] {
-        let good_for = acquired_meanwhile(strategy, 0).unwrap();
+        let good_for = validity_after_jump(strategy, 0).unwrap();
         assert!(good_for < lease && good_for > lease - 20_000, "{strategy}: {good_for} ms");
     }
 }

@@ -1,4 +1,4 @@
-//! The locks in ZooKeeper against real servers: order, requests, watches, deaths.
+//! Tests the ZooKeeper locks against real servers: ordering, requests, watches and crashes.
 
 use std::cell::{Cell, RefCell};
 use std::num::NonZeroU32;
@@ -16,10 +16,10 @@ use tokio::task::JoinSet;
 use crate::support;
 use crate::support::{block_on, entry, granted, is_denied, request, until};
 
-/// The two that differ in nothing but what they watch.
+/// The two locks that differ only in what they watch.
 const BOTH: [&str; 2] = ["zookeeper-mutex", "zookeeper-herd"];
 
-/// Counts those who queue up.
+/// Counts the waiters that join the queue.
 #[derive(Default)]
 struct Queued {
     count: Cell<usize>,
@@ -52,7 +52,7 @@ async fn alone(
     (instance, client)
 }
 
-/// Requests that the server received while `work` went on, its own words not counted.
+/// The requests that the server received during `work`, excluding those that read the counter.
 async fn requests(ensemble: &ZooKeeperEnsemble, work: impl AsyncFnOnce()) -> u64 {
     let received = || ensemble.first().figure("packets_received");
     let own = received().abs_diff(received());
@@ -61,7 +61,7 @@ async fn requests(ensemble: &ZooKeeperEnsemble, work: impl AsyncFnOnce()) -> u64
     received() - before - own
 }
 
-/// Watches of data and of children; `wchs` counts the former alone.
+/// The number of data and child watches. `wchs` counts only data watches.
 fn watches(ensemble: &ZooKeeperEnsemble) -> u64 {
     ensemble.first().figure("watch_count")
 }
@@ -118,7 +118,7 @@ async fn fired_by_one_release(name: &str) -> (u64, u64) {
         });
     }
     until("a hundred wait", || queued.count.get() == 100).await;
-    // The holder of the herd still has the watch of its own look, unless an arrival has fired it.
+    // The herd lock's holder keeps its own watch until another client's arrival fires it.
     until("each of them watches", || watches(&ensemble) == 100).await;
     let figure = |name: &str| ensemble.first().figure(name);
     let fired =
@@ -148,7 +148,7 @@ async fn a_free_lock_costs_three_requests_and_a_nested_one_none() {
         let asked = request(&format!("counted-{name}"), 0, 1);
         let first = granted(client.acquire(&asked).await);
         client.release(first).await.unwrap();
-        // An idle client pings once in six seconds, which a busy machine may take.
+        // Allow for pings, which an idle client sends every six seconds.
         let cycles = requests(&ensemble, async || {
             for _ in 0..50 {
                 let lease = granted(client.acquire(&asked).await);
@@ -172,7 +172,7 @@ async fn a_free_lock_costs_three_requests_and_a_nested_one_none() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn what_a_caller_holds_is_held_until_its_last_release_and_by_it_alone() {
+async fn reentrant_lock_is_held_until_the_last_release() {
     let ensemble = ZooKeeperEnsemble::shared();
     let (instance, mut holder) = alone(ensemble, "zookeeper-mutex").await;
     let mut other = instance.client(1).await.unwrap();
@@ -209,7 +209,7 @@ async fn contended_cycles_and_denials_leave_neither_watches_nor_nodes() {
         while let Some(ended) = working.join_next().await {
             open.push(ended.unwrap());
         }
-        // Those of whoever gave up are taken away in the background.
+        // The watches of waiters that timed out are removed in the background.
         until("no watch is left", || watches(&ensemble) == 0).await;
         assert_eq!(ensemble.children("/busy"), [""; 0], "{name}");
         drop(open);
@@ -251,7 +251,7 @@ async fn tokens_rise_when_the_container_is_deleted_and_numbers_begin_again() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn the_server_grants_the_session_that_its_bounds_allow() {
+async fn server_clamps_the_session_timeout() {
     let ensemble = ZooKeeperEnsemble::shared();
     for (asked, granted) in [("60s", 40), ("3s", 4), ("10s", 10)] {
         let options = json!({ "session-timeout": asked });
@@ -262,19 +262,20 @@ async fn the_server_grants_the_session_that_its_bounds_allow() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_clean_close_frees_at_once_what_was_held() {
+async fn closing_releases_held_locks_immediately() {
     let ensemble = ZooKeeperEnsemble::shared();
     let (instance, mut holder) = alone(ensemble, "zookeeper-mutex").await;
     let lease = granted(holder.acquire(&request("closed", 0, 1)).await);
     drop((holder, lease));
     instance.close().await.unwrap();
     let (_instance, mut next) = alone(ensemble, "zookeeper-mutex").await;
-    // Without patience: the session of forty seconds is over before `close` returns.
+    // No wait is needed: `close` ends the 40 s session before it returns.
     let lease = granted(next.acquire(&request("closed", 0, 1)).await);
     next.release(lease).await.unwrap();
 }
 
-/// What dies holds its lock until its session ends: the closed connection alone frees nothing.
+/// A crashed client holds its lock until its session expires. Closing the connection does not
+/// release it.
 #[test]
 fn a_dead_holder_holds_for_its_session_and_no_longer() {
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(100));
@@ -282,29 +283,29 @@ fn a_dead_holder_holds_for_its_session_and_no_longer() {
     let mut builder = tokio::runtime::Builder::new_current_thread();
     let runtime = builder.enable_all().build_local(tokio::runtime::LocalOptions::default());
     let runtime = runtime.unwrap();
-    let last_words = runtime.block_on(async {
+    let crashed = runtime.block_on(async {
         let instance = open(&ensemble, "zookeeper-mutex", options, Rc::new(Silent)).await;
         let mut client = instance.client(0).await.unwrap();
         let lease = granted(client.acquire(&request("orphan", 0, 1)).await);
         (instance, client, lease)
     });
-    // Nobody runs any more what could say goodbye.
+    // Drop the runtime, so that no task can close the session.
     drop(runtime);
     let died = Instant::now();
-    drop(last_words);
+    drop(crashed);
     block_on(async {
         let (_instance, mut next) = alone(&ensemble, "zookeeper-mutex").await;
         let lease = granted(next.acquire(&request("orphan", 60_000, 1)).await);
         let waited = died.elapsed();
         assert!(waited > Duration::from_secs(1), "freed by the closed connection: {waited:?}");
-        // The session, a tick, and a busy machine.
+        // The session timeout, one tick, and slack for a busy machine.
         assert!(waited < Duration::from_millis(4_100 + 8_000), "{waited:?}");
         next.release(lease).await.unwrap();
     });
 }
 
 #[tokio::test(flavor = "local")]
-async fn any_lease_is_granted_and_none_ends_by_itself() {
+async fn any_lease_is_accepted_and_never_expires() {
     let ensemble = ZooKeeperEnsemble::shared();
     let (_instance, mut client) = alone(ensemble, "zookeeper-mutex").await;
     let millisecond = Duration::from_millis(1);
@@ -324,7 +325,7 @@ async fn any_lease_is_granted_and_none_ends_by_itself() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn what_the_server_does_not_take_is_an_error_that_did_nothing() {
+async fn invalid_path_fails_without_effect() {
     let ensemble = ZooKeeperEnsemble::shared();
     let (_instance, mut client) = alone(ensemble, "zookeeper-mutex").await;
     let error = client.acquire(&request("up/../there", 0, 1)).await.unwrap_err();
@@ -362,7 +363,7 @@ async fn readers_share_and_writers_do_not() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_reader_waits_for_no_writer_that_came_later() {
+async fn reader_does_not_wait_for_later_writers() {
     let ensemble = ZooKeeperEnsemble::shared();
     let queued = Rc::new(Queued::default());
     let probe = Rc::clone(&queued) as Rc<dyn Probe>;
@@ -395,7 +396,7 @@ async fn a_reader_waits_for_no_writer_that_came_later() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_writer_that_reads_keeps_its_place_when_it_stops_writing() {
+async fn downgrade_keeps_the_queue_position() {
     let ensemble = ZooKeeperEnsemble::shared();
     let (instance, mut writer) = alone(ensemble, "zookeeper-read-write-lock").await;
     let mut next = instance.client(1).await.unwrap();
@@ -445,7 +446,7 @@ async fn a_semaphore_grants_as_many_as_it_has_and_costs_six_requests() {
             client.release(lease).await.unwrap();
         }
     });
-    // Five to take it, one to give it back, and one in the background that takes the watch away.
+    // Five requests to acquire, one to release, and one in the background to remove the watch.
     let cycles = cycles.await;
     assert!((139..145).contains(&cycles), "{cycles}");
     until("no watch is left", || watches(&ensemble) == 0).await;
@@ -454,7 +455,7 @@ async fn a_semaphore_grants_as_many_as_it_has_and_costs_six_requests() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_semaphore_of_one_is_a_lock_that_two_workers_of_an_instance_share_well() {
+async fn single_permit_excludes_workers_of_one_instance() {
     let ensemble = ZooKeeperEnsemble::shared();
     let (instance, mut one) = alone(ensemble, "zookeeper-semaphore").await;
     let mut two = instance.client(1).await.unwrap();

@@ -1,4 +1,5 @@
-//! Ours beside the real Curator: each keeps the other out, and the server receives as much from either.
+//! Compares lockbench with the real Curator: they exclude each other and send the same number of
+//! requests.
 
 use std::num::NonZeroU32;
 use std::rc::Rc;
@@ -15,7 +16,7 @@ use crate::original::Original;
 use crate::support;
 use crate::support::{DEADLINE, entry, granted, is_denied, request, until};
 
-/// What Curator calls a lock, and what we do.
+/// The name of each lock in the Curator peer and in lockbench.
 const KINDS: [(&str, &str); 3] = [
     ("mutex", "zookeeper-mutex"),
     ("write", "zookeeper-read-write-lock"),
@@ -42,7 +43,7 @@ async fn ours_at(
 }
 
 #[tokio::test(flavor = "local")]
-async fn ours_and_curator_keep_each_other_out_and_wake_each_other() {
+async fn excludes_and_wakes_curator() {
     let ensemble = ZooKeeperEnsemble::shared();
     let mut curator = Original::curator(&ensemble.connect_string());
     for (kind, name) in KINDS {
@@ -67,29 +68,29 @@ async fn ours_and_curator_keep_each_other_out_and_wake_each_other() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn those_who_wait_are_served_in_one_order() {
+async fn waiters_of_both_clients_share_one_order() {
     let ensemble = ZooKeeperEnsemble::shared();
     let mut curator = Original::curator(&ensemble.connect_string());
     let (instance, mut holder) = ours(ensemble, "zookeeper-mutex").await;
     let lease = granted(holder.acquire(&request("queue", 0, 1)).await);
-    let stands = async |place: usize| {
+    let queued_at = async |place: usize| {
         until("it stands in the queue", || ensemble.children("/queue").len() > place).await;
     };
-    // One of Curator's, one of ours, and so on.
+    // Queue Curator's and lockbench's waiters alternately.
     let mut pairs = Vec::new();
     for pair in 1..=3 {
         let theirs = curator.tell(pair, "try-lock mutex queue 60000");
-        stands(2 * pair as usize - 1).await;
+        queued_at(2 * pair as usize - 1).await;
         let mut client = instance.client(pair).await.unwrap();
         let ours = tokio::task::spawn_local(async move {
             let lease = granted(client.acquire(&request("queue", 60_000, 1)).await);
             (client, lease)
         });
-        stands(2 * pair as usize).await;
+        queued_at(2 * pair as usize).await;
         pairs.push((pair, theirs, ours));
     }
     assert_eq!(holder.release(lease).await.unwrap(), Release::Removed);
-    // If it were another's turn, he would keep the lock, and the one who is asked here would never get it.
+    // A waiter served out of order would keep the lock, so the expected one would never get it.
     for (worker, theirs, ours) in pairs {
         assert_eq!(curator.answer(theirs), "ok");
         assert_eq!(curator.ask(worker, "unlock mutex queue"), "ok");
@@ -99,7 +100,7 @@ async fn those_who_wait_are_served_in_one_order() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn ours_and_curator_share_the_permits_of_a_semaphore() {
+async fn shares_semaphore_permits_with_curator() {
     let ensemble = ZooKeeperEnsemble::shared();
     let mut curator = Original::curator(&ensemble.connect_string());
     let (_instance, mut client) = ours(ensemble, "zookeeper-semaphore").await;
@@ -120,11 +121,11 @@ async fn ours_and_curator_share_the_permits_of_a_semaphore() {
     assert_eq!(client.release(second).await.unwrap(), Release::Removed);
 }
 
-/// The shortest session that a stock server grants, in milliseconds.
+/// The minimum session timeout of a default server, in milliseconds.
 const SESSION: u64 = 4_000;
 
 #[tokio::test(flavor = "local")]
-async fn what_a_crashed_curator_held_is_free_after_its_session() {
+async fn crashed_curator_holder_expires_with_its_session() {
     let ensemble = ZooKeeperEnsemble::shared();
     let mut curator = Original::curator_for_a_session(&ensemble.connect_string(), SESSION);
     for (kind, _) in KINDS {
@@ -139,7 +140,7 @@ async fn what_a_crashed_curator_held_is_free_after_its_session() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn what_ours_held_that_crashed_is_free_to_curator_after_its_session() {
+async fn crashed_lockbench_holder_expires_with_its_session() {
     let ensemble = ZooKeeperEnsemble::shared();
     let mut curator = Original::curator(&ensemble.connect_string());
     let cable = Cable::to(ensemble.first().port());
@@ -151,7 +152,7 @@ async fn what_ours_held_that_crashed_is_free_to_curator_after_its_session() {
         assert_eq!(curator.ask(1, &format!("try-lock {kind} gone-{kind} 0")), "denied");
         crashed.push((instance, client, lease));
     }
-    // As a crash does: the connections end, and nobody says goodbye.
+    // Simulate a crash: close the connections without closing the session.
     cable.cut(Cut::Refused);
     cable.break_all();
     for (kind, _) in KINDS {
@@ -161,7 +162,7 @@ async fn what_ours_held_that_crashed_is_free_to_curator_after_its_session() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn our_readers_share_with_those_of_curator() {
+async fn readers_share_with_curator() {
     let ensemble = ZooKeeperEnsemble::shared();
     let mut curator = Original::curator(&ensemble.connect_string());
     let (_instance, mut client) = ours(ensemble, "zookeeper-read-write-lock").await;
@@ -177,7 +178,7 @@ async fn our_readers_share_with_those_of_curator() {
     assert_eq!(curator.ask(2, "unlock write read"), "ok");
 }
 
-/// Requests that the server received while `work` went on, its own words not counted.
+/// The requests that the server received during `work`, excluding those that read the counter.
 async fn requests(ensemble: &ZooKeeperEnsemble, work: impl AsyncFnOnce()) -> u64 {
     let received = || ensemble.first().figure("packets_received");
     let own = received().abs_diff(received());
@@ -186,11 +187,11 @@ async fn requests(ensemble: &ZooKeeperEnsemble, work: impl AsyncFnOnce()) -> u64
     received() - before - own
 }
 
-/// How many cycles are counted; an idle client pings meanwhile, every few seconds.
+/// The number of measured cycles. The count may include a ping every few seconds.
 const CYCLES: u64 = 20;
 
 #[tokio::test(flavor = "local")]
-async fn the_server_receives_as_much_from_us_as_from_curator() {
+async fn request_counts_match_curator() {
     let ensemble = ZooKeeperEnsemble::single();
     let mut curator = Original::curator(&ensemble.connect_string());
     for (kind, name) in KINDS {
@@ -225,9 +226,10 @@ async fn the_server_receives_as_much_from_us_as_from_curator() {
     }
 }
 
-/// The original leaves the watch of a waiter that gave up until it fires; ours takes it away in the background.
+/// Curator leaves the watch of a timed-out waiter until it fires. lockbench removes it in the
+/// background.
 #[tokio::test(flavor = "local")]
-async fn a_denial_costs_curator_four_requests_and_a_watch_and_us_five_and_none() {
+async fn timeout_removes_its_watch_unlike_curator() {
     let ensemble = ZooKeeperEnsemble::single();
     let watches = || ensemble.first().figure("watch_count");
     let mut curator = Original::curator(&ensemble.connect_string());
@@ -249,14 +251,15 @@ async fn a_denial_costs_curator_four_requests_and_a_watch_and_us_five_and_none()
     });
     let theirs = theirs.await;
     assert!((4 * CYCLES..4 * CYCLES + 5).contains(&theirs), "{theirs}");
-    // The last of those in the background may not have been counted yet.
+    // The last background request may not have been counted yet.
     assert!((5 * CYCLES - 1..5 * CYCLES + 5).contains(&ours), "{ours}");
     assert_eq!(watches(), 1, "all of Curator's watches are of the same node");
     holder.release(lease).await.unwrap();
     until("their watch has fired", || watches() == 0).await;
 }
 
-/// Both look for a node whose creation was not answered at the next server, which does not know of it yet, and create another.
+/// After an unanswered create, both clients search the next server, which does not have the node
+/// yet, and create another.
 #[tokio::test(flavor = "local")]
 async fn a_slow_ensemble_gets_a_second_node_from_curator_and_from_ours() {
     let mut ensemble = ZooKeeperEnsemble::with_observers(Duration::from_millis(400));
@@ -276,7 +279,8 @@ async fn a_slow_ensemble_gets_a_second_node_from_curator_and_from_ours() {
     let theirs = curator.tell(1, "try-lock mutex theirs 30000");
     let asked = request("ours", 30_000, 1);
     let mut ours = client.acquire(&asked);
-    // Longer than both wait for an answer and then for the next try, and shorter than the leader goes on alone.
+    // Longer than the response timeout plus the retry delay, but shorter than the leader lasts
+    // without a quorum.
     let early = tokio::time::timeout(Duration::from_secs(12), &mut ours).await;
     ensemble.servers()[follower].signal(Signal::SIGCONT);
     assert!(early.is_err(), "nothing can be written");

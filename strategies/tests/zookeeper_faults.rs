@@ -1,4 +1,4 @@
-//! The locks in ZooKeeper when connections break, servers stop and sessions end.
+//! Tests the ZooKeeper locks when connections break, servers stop and sessions expire.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -21,7 +21,7 @@ async fn open(at: &str, options: Value) -> (Box<dyn LockInstance>, Box<dyn LockC
     (instance, client)
 }
 
-/// Short enough for a test, long enough for a busy machine.
+/// Options with a session that expires within a test, but survives a busy machine.
 fn short(policy: &str) -> Value {
     json!({ "session-timeout": "4s", "retry-base": "10ms", "loss-policy": policy })
 }
@@ -46,7 +46,7 @@ async fn a_node_whose_creation_was_not_answered_is_found_again() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_release_whose_answer_was_lost_frees_the_lock_and_says_so() {
+async fn release_with_a_lost_reply_reports_success() {
     let ensemble = ZooKeeperEnsemble::shared();
     for (key, cut) in [("freed", Cut::Answer), ("freed-later", Cut::Request)] {
         let cable = Cable::to(ensemble.first().port());
@@ -66,7 +66,7 @@ async fn a_release_whose_answer_was_lost_frees_the_lock_and_says_so() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_release_that_gives_up_is_made_up_for_in_the_background() {
+async fn failed_release_completes_in_the_background() {
     let ensemble = ZooKeeperEnsemble::shared();
     let cable = Cable::to(ensemble.first().port());
     let options = json!({ "retries": 0, "retry-base": "10ms" });
@@ -75,7 +75,7 @@ async fn a_release_that_gives_up_is_made_up_for_in_the_background() {
     cable.cut(Cut::Request);
     let error = client.release(lease).await.unwrap_err();
     assert_eq!(error.class(), "lost", "{error}");
-    // The caller waits behind its own old node, until that is gone.
+    // The client waits behind its own old node until that is deleted.
     let again = granted(client.acquire(&request("guaranteed", 30_000, 1)).await);
     assert_eq!(ensemble.children("/guaranteed"), [again.owner.as_ref()]);
     assert_eq!(client.release(again).await.unwrap(), Release::Removed);
@@ -85,7 +85,7 @@ async fn a_release_that_gives_up_is_made_up_for_in_the_background() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn an_acquire_that_gives_up_leaves_nothing_behind() {
+async fn failed_acquire_leaves_no_node() {
     let ensemble = ZooKeeperEnsemble::shared();
     let cable = Cable::to(ensemble.first().port());
     let options = json!({ "retries": 0, "retry-base": "10ms" });
@@ -99,7 +99,7 @@ async fn an_acquire_that_gives_up_leaves_nothing_behind() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_holder_is_told_of_a_silent_server_as_its_policy_says() {
+async fn loss_notification_follows_the_policy() {
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(100));
     let at = ensemble.connect_string();
     let (_wary_instance, mut wary) = open(&at, short("suspended")).await;
@@ -112,7 +112,8 @@ async fn a_holder_is_told_of_a_silent_server_as_its_policy_says() {
     assert!(!patient.lost(), "its session may well survive");
     until("the end of the session is told", || patient.lost()).await;
     ensemble.first().signal(Signal::SIGCONT);
-    // The server slept as well: it ends the session, or it hears from its client first and the node is still there.
+    // The server was paused too. It either expires the session, or hears from the client first and
+    // keeps the node.
     let released = calm.release(patient).await.unwrap();
     assert!(matches!(released, Release::NotHeld | Release::Removed), "{released:?}");
     let again = granted(calm.acquire(&request("calm", 60_000, 1)).await);
@@ -121,7 +122,7 @@ async fn a_holder_is_told_of_a_silent_server_as_its_policy_says() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_lock_outlives_a_short_silence() {
+async fn lock_survives_a_short_server_pause() {
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(100));
     let options = json!({ "session-timeout": "20s", "retry-base": "10ms", "loss-policy": "lost" });
     let (instance, mut holder) = open(&ensemble.connect_string(), options).await;
@@ -168,7 +169,7 @@ async fn a_waiter_whose_session_ended_begins_again() {
     let lease = granted(holder.acquire(&request("again", 0, 1)).await);
     let asked = request("again", 60_000, 1);
     let mut waiting = waiter.acquire(&asked);
-    // It queues; the server hears it no longer and ends its session; it queues anew.
+    // The waiter queues, loses its session while partitioned, and queues again.
     for (cut, queue) in [(Cut::None, 2), (Cut::Silent, 1), (Cut::None, 2)] {
         cable.cut(cut);
         tokio::select! {
@@ -182,7 +183,7 @@ async fn a_waiter_whose_session_ended_begins_again() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_grant_outlives_the_leader() {
+async fn lock_survives_leader_failure() {
     let mut ensemble = ZooKeeperEnsemble::start(3, Duration::from_millis(100));
     let options = json!({ "session-timeout": "30s", "retry-base": "10ms", "loss-policy": "lost" });
     let at = ensemble.connect_string();

@@ -1,7 +1,8 @@
-//! What users of Curator, Kazoo and other clients reported of their locks in ZooKeeper, tried with ours.
+//! Problems that users of Curator, Kazoo and other ZooKeeper clients reported, tested against
+//! lockbench's locks.
 //!
-//! More of it stands where it belongs: lost answers, restarts and lost sessions in `zookeeper_faults.rs`; herds, watches and the order of readers and
-//! writers in `zookeeper.rs`.
+//! Lost replies, restarts and expired sessions are in `zookeeper_faults.rs`. The herd effect,
+//! watches and the order of readers and writers are in `zookeeper.rs`.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -28,7 +29,7 @@ async fn open(
     (instance, client)
 }
 
-/// CURATOR-206, CURATOR-460: two leaders, because the one that was cut off heard of it too late.
+/// CURATOR-206, CURATOR-460: two leaders, because the partitioned one was notified too late.
 #[tokio::test(flavor = "local")]
 async fn who_is_cut_off_stops_before_the_next_one_begins_unless_it_waits_for_its_whole_session() {
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(100));
@@ -94,9 +95,9 @@ async fn a_reader_whose_node_is_gone_queues_again() {
     assert_eq!(reader.release(reading).await.unwrap(), Release::Removed);
 }
 
-/// Netflix/curator#75 and #117, CURATOR-347: who may take a lock again, and who may give it back.
+/// Netflix/curator#75 and #117, CURATOR-347: only the holder may re-enter or release a lock.
 #[tokio::test(flavor = "local")]
-async fn what_one_client_holds_no_other_takes_again_or_gives_back() {
+async fn another_client_cannot_reenter_or_release() {
     let ensemble = ZooKeeperEnsemble::shared();
     let (instance, mut one) =
         open("zookeeper-mutex", &ensemble.connect_string(), Value::Null).await;
@@ -110,7 +111,7 @@ async fn what_one_client_holds_no_other_takes_again_or_gives_back() {
     one.release(again).await.unwrap();
 }
 
-/// Netflix/curator#29: a parent for every lock that ever was, until nothing else fits into the server.
+/// Netflix/curator#29: the parent nodes of old locks accumulate until the server is full.
 #[tokio::test(flavor = "local")]
 async fn the_parents_of_locks_are_deleted_by_the_server_once_they_are_empty() {
     let ensemble = ZooKeeperEnsemble::tidy();

@@ -1,4 +1,4 @@
-//! What the server counts for each act of a lock, ours beside the real Curator.
+//! Compares the server-side cost of each lock operation with that of the real Curator.
 
 use std::cell::Cell;
 use std::fmt::Write as _;
@@ -14,7 +14,7 @@ use crate::original::Original;
 use crate::support;
 use crate::support::{entry, request, until};
 
-/// What a server has counted: requests that it received, transactions that it wrote, events that it sent.
+/// Server counters: requests received, transactions written and events sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Counted {
     requests: i64,
@@ -22,47 +22,47 @@ struct Counted {
     events: i64,
 }
 
-/// A server that counts, and what it was asked by those who look at its counters.
+/// A server whose counters are read, with the number of reads so far.
 struct Server {
     ensemble: ZooKeeperEnsemble,
-    looks: Cell<i64>,
-    /// What one look costs.
-    look: Counted,
+    reads: Cell<i64>,
+    /// The cost of one read of the counters.
+    read_cost: Counted,
 }
 
 impl Server {
     fn start() -> Self {
         let none = Counted { requests: 0, writes: 0, events: 0 };
         let ensemble = ZooKeeperEnsemble::single();
-        let mut server = Self { ensemble, looks: Cell::new(0), look: none };
+        let mut server = Self { ensemble, reads: Cell::new(0), read_cost: none };
         let first = server.counted();
-        server.look = server.counted().since(first);
+        server.read_cost = server.counted().since(first);
         server
     }
 
-    /// The counters of all others until now.
+    /// The current counters, excluding the cost of reading them.
     fn counted(&self) -> Counted {
         let answer = self.ensemble.first().ask("srvr");
-        let figure = |name: &str, radix| {
+        let counter = |name: &str, radix| {
             let line = answer.lines().find_map(|line| line.strip_prefix(name)).unwrap();
             i64::from_str_radix(line.trim_start_matches("0x"), radix).unwrap()
         };
-        let looks = self.looks.replace(self.looks.get() + 1);
-        let (requests, sent) = (figure("Received: ", 10), figure("Sent: ", 10));
+        let reads = self.reads.replace(self.reads.get() + 1);
+        let (requests, sent) = (counter("Received: ", 10), counter("Sent: ", 10));
         Counted {
-            requests: requests - looks * self.look.requests,
-            writes: figure("Zxid: ", 16),
-            events: sent - requests - looks * self.look.events,
+            requests: requests - reads * self.read_cost.requests,
+            writes: counter("Zxid: ", 16),
+            events: sent - requests - reads * self.read_cost.events,
         }
     }
 
-    /// Whether somebody waits for a node to change.
+    /// Whether any watch is set.
     fn is_watched(&self) -> bool {
-        self.looks.set(self.looks.get() + 1);
+        self.reads.set(self.reads.get() + 1);
         !self.ensemble.first().ask("wchs").contains("Total watches:0")
     }
 
-    /// What `act` costs, once nothing of it is under way any more.
+    /// The cost of `act`, including its background requests.
     async fn cost(&self, act: impl AsyncFnOnce()) -> Counted {
         let before = self.counted();
         act().await;
@@ -88,7 +88,7 @@ impl Counted {
     }
 }
 
-/// Somebody who takes one lock after the other: ours or the original's.
+/// A sequential lock client, either lockbench's or Curator's.
 enum Caller {
     Ours { _instance: Box<dyn LockInstance>, client: Box<dyn LockClient>, held: Vec<Lease> },
     Theirs { curator: Box<Original>, kind: &'static str },
@@ -108,7 +108,8 @@ impl Caller {
         Self::Theirs { curator, kind }
     }
 
-    /// Whether it was granted within `patience` milliseconds; `meanwhile` is done while it waits.
+    /// Returns whether the lock was acquired within `patience` milliseconds. Runs `meanwhile`
+    /// during the wait.
     async fn acquire(&mut self, key: &str, patience: u64, meanwhile: impl AsyncFnOnce()) -> bool {
         match self {
             Self::Ours { client, held, .. } => {
@@ -141,8 +142,8 @@ impl Caller {
     }
 }
 
-/// What is played, as the snapshot names it.
-const ACTS: [&str; 8] = [
+/// The measured operations, as named in the snapshot.
+const OPERATIONS: [&str; 8] = [
     "acquire a free lock",
     "acquire a free lock, two levels of parents missing",
     "wait and acquire",
@@ -153,33 +154,35 @@ const ACTS: [&str; 8] = [
     "release",
 ];
 
-/// Repetitions, of which the cheapest counts: an idle client pings now and then.
+/// The number of repetitions. The median counts, because an idle client occasionally pings.
 const TIMES: usize = 3;
 
-/// Costs of [`ACTS`], played by `caller` against somebody else on the same server.
-async fn play(server: &Server, caller: &mut Caller, who: &str) -> Vec<Counted> {
+/// The costs of [`OPERATIONS`] for `caller`, with another client contending on the same server.
+async fn measure(server: &Server, caller: &mut Caller, who: &str) -> Vec<Counted> {
     let mut other = Caller::ours(server, "zookeeper-mutex").await;
-    let (known, nobody) = (format!("known-{who}"), async || ());
-    // The first of all makes the parent.
-    assert!(caller.acquire(&known, 0, nobody).await);
+    let (known, no_op) = (format!("known-{who}"), async || ());
+    // The first acquire creates the parent.
+    assert!(caller.acquire(&known, 0, no_op).await);
     caller.release(&known).await;
     let mut all = Vec::new();
     for time in 0..TIMES {
         let new = format!("new-{who}-{time}/lock");
-        let free = server.cost(async || assert!(caller.acquire(&known, 0, nobody).await)).await;
-        let again = server.cost(async || assert!(caller.acquire(&known, 0, nobody).await)).await;
+        let free = server.cost(async || assert!(caller.acquire(&known, 0, no_op).await)).await;
+        let again = server.cost(async || assert!(caller.acquire(&known, 0, no_op).await)).await;
         let inner = server.cost(async || caller.release(&known).await).await;
         let outer = server.cost(async || caller.release(&known).await).await;
-        let first = server.cost(async || assert!(caller.acquire(&new, 0, nobody).await)).await;
+        let first = server.cost(async || assert!(caller.acquire(&new, 0, no_op).await)).await;
         caller.release(&new).await;
-        assert!(other.acquire(&known, 0, nobody).await);
-        // Long enough for the original to fall asleep on a busy machine: then it looks once more.
-        let denied = server.cost(async || assert!(!caller.acquire(&known, 500, nobody).await));
+        assert!(other.acquire(&known, 0, no_op).await);
+        // Long enough for Curator to start waiting on a busy machine. It then lists the queue once
+        // more.
+        let denied = server.cost(async || assert!(!caller.acquire(&known, 500, no_op).await));
         let denied = denied.await;
-        let asked = server.cost(async || assert!(!caller.acquire(&known, 0, nobody).await)).await;
-        // The watch that the original leaves behind fires with this, and not in the next act.
+        let asked = server.cost(async || assert!(!caller.acquire(&known, 0, no_op).await)).await;
+        // Fire the watch that Curator left behind now, so that it is not counted in the next
+        // operation.
         other.release(&known).await;
-        assert!(other.acquire(&known, 0, nobody).await);
+        assert!(other.acquire(&known, 0, no_op).await);
         let release = async || {
             until("it waits", || server.is_watched()).await;
             other.release(&known).await;
@@ -189,36 +192,37 @@ async fn play(server: &Server, caller: &mut Caller, who: &str) -> Vec<Counted> {
         caller.release(&known).await;
         all.push([free, first, waited, denied, asked, again, inner, outer]);
     }
-    // A sign of life in between costs a request more, and a caller held up by the machine may spare one.
+    // Take the median: a ping adds a request, and a delayed client may skip one.
     let usual = |act: usize| {
         let mut costs: Vec<Counted> = all.iter().map(|costs| costs[act]).collect();
         costs.sort_unstable();
         costs[TIMES / 2]
     };
-    (0..ACTS.len()).map(usual).collect()
+    (0..OPERATIONS.len()).map(usual).collect()
 }
 
-/// The snapshot, made of what was counted.
+/// Formats the counts as the snapshot's table.
 fn table(ours: &[Counted], theirs: &[Counted]) -> String {
     let mut table = "| operation | requests | writes | events | Curator: requests | writes | events |\n| --- | --- | --- | --- | --- | --- | --- |\n".to_owned();
-    for ((act, ours), theirs) in ACTS.iter().zip(ours).zip(theirs) {
-        let figures = |it: &Counted| format!("{} | {} | {}", it.requests, it.writes, it.events);
-        writeln!(table, "| {act} | {} | {} |", figures(ours), figures(theirs)).unwrap();
+    for ((act, ours), theirs) in OPERATIONS.iter().zip(ours).zip(theirs) {
+        let columns = |it: &Counted| format!("{} | {} | {}", it.requests, it.writes, it.events);
+        writeln!(table, "| {act} | {} | {} |", columns(ours), columns(theirs)).unwrap();
     }
     table
 }
 
-/// Ours takes the watch of a waiter that gave up along; the original leaves it, and looks once more before it gives up.
-const GIVING_UP: [&str; 2] = [ACTS[3], ACTS[4]];
+/// The operations that differ. On timeout lockbench removes its watch, whereas Curator leaves it
+/// and lists the queue once more.
+const GIVING_UP: [&str; 2] = [OPERATIONS[3], OPERATIONS[4]];
 
 #[tokio::test(flavor = "local")]
-async fn each_act_costs_the_server_what_it_costs_with_curator() {
+async fn operation_costs_match_curator() {
     let server = Server::start();
     let mut ours = Caller::ours(&server, "zookeeper-mutex").await;
-    let ours = play(&server, &mut ours, "ours").await;
+    let ours = measure(&server, &mut ours, "ours").await;
     let mut theirs = Caller::theirs(&server, "mutex");
-    let theirs = play(&server, &mut theirs, "theirs").await;
-    for ((act, ours), theirs) in ACTS.iter().zip(&ours).zip(&theirs) {
+    let theirs = measure(&server, &mut theirs, "theirs").await;
+    for ((act, ours), theirs) in OPERATIONS.iter().zip(&ours).zip(&theirs) {
         assert!(ours == theirs || GIVING_UP.contains(act), "{act}: {ours:?} and {theirs:?}");
     }
     support::snapshot::check("zookeeper-mutex", &table(&ours, &theirs));

@@ -1,4 +1,4 @@
-//! One caller of a lock, ours or the original's, told apart by nobody.
+//! A common interface for a lockbench worker and a thread of the upstream library.
 
 use std::num::NonZeroU32;
 use std::rc::Rc;
@@ -18,13 +18,13 @@ use crate::support::{World, entry, open, request};
 /// The timeout of all watchdogs, in milliseconds.
 pub(crate) const WATCHDOG: u64 = 4_000;
 
-/// One way to hold a lock, under the names of both.
+/// A lock and mode, with its names in both implementations.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Kind {
-    /// Ours in the catalogue.
+    /// The name in lockbench's catalogue.
     pub(crate) strategy: &'static str,
     pub(crate) mode: Mode,
-    /// What the peer calls it.
+    /// The name in the Java peer.
     pub(crate) theirs: &'static str,
 }
 
@@ -33,13 +33,13 @@ impl Kind {
         Self { strategy, mode: Mode::Exclusive, theirs }
     }
 
-    /// A worker of a new instance of ours.
+    /// A worker of a new lockbench instance.
     pub(crate) async fn ours(self, world: &World, key: &str, probe: Rc<dyn Probe>) -> Ours {
         let instance = world.instance(entry(self.strategy), &Value::Null, probe).await;
         self.workers(instance, key, 1).await.remove(0)
     }
 
-    /// The same where the server is somewhere else.
+    /// Like `ours`, for the server at `url`.
     pub(crate) async fn ours_at(self, url: &str, key: &str) -> Ours {
         let endpoints = Endpoints { redis: Some(ServerAddress::new(url)), ..Endpoints::default() };
         let entry = entry(self.strategy);
@@ -47,7 +47,7 @@ impl Kind {
         self.workers(instance, key, 1).await.remove(0)
     }
 
-    /// So many workers of one instance of ours.
+    /// `count` workers of one lockbench instance.
     pub(crate) async fn workers(
         self,
         instance: Box<dyn LockInstance>,
@@ -69,7 +69,7 @@ impl Kind {
         clients.into_iter().map(ours).collect()
     }
 
-    /// A thread of the original.
+    /// A thread of the upstream library.
     pub(crate) fn theirs(self, peer: &Rc<Peer>, worker: u32, key: &str) -> Theirs {
         let lock = match self.mode {
             Mode::Permit { of } => format!("{}/{of} {key}", self.theirs),
@@ -79,7 +79,7 @@ impl Kind {
     }
 }
 
-/// Several at once, with and without an end of their own.
+/// A semaphore whose permits do not expire.
 pub(crate) const fn semaphore(permits: u32) -> Kind {
     let mode = Mode::Permit { of: NonZeroU32::new(permits).unwrap() };
     Kind { mode, ..Kind::exclusive("redisson-semaphore", "semaphore") }
@@ -88,51 +88,53 @@ pub(crate) const fn permit_semaphore(permits: u32) -> Kind {
     Kind { strategy: "redisson-permit-semaphore", theirs: "permit-semaphore", ..semaphore(permits) }
 }
 
-/// For one at a time, in no order and in order.
+/// The basic exclusive lock.
 pub(crate) const LOCK: Kind = Kind::exclusive("redisson-lock", "lock");
 pub(crate) const FAIR_LOCK: Kind = Kind::exclusive("redisson-fair-lock", "fair-lock");
 
-/// On several servers at once.
+/// A lock on several servers.
 pub(crate) const MULTI_LOCK: Kind = Kind::exclusive("redisson-multi-lock", "multi-lock");
 pub(crate) const RED_LOCK: Kind = Kind::exclusive("redisson-red-lock", "red-lock");
 
-/// Not Redisson's.
+/// Spring's lock registry.
 pub(crate) const REGISTRY: Kind = Kind::exclusive("redis-pubsub-lock", "registry-lock");
 
-/// Who writes what others read, and who reads it.
+/// The write side of the read-write lock.
 pub(crate) const WRITER: Kind = Kind::exclusive("redisson-read-write-lock", "write-lock");
 pub(crate) const READER: Kind = Kind { mode: Mode::Shared, theirs: "read-lock", ..WRITER };
 
-/// A lease that a test can wait for, in milliseconds.
+/// A lease short enough to expire within a test, in milliseconds.
 const SHORT: u64 = 1_500;
 
-/// How long a grant is asked for.
+/// The lease of an acquire.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Length {
     /// A minute.
     Fixed,
     /// A second and a half.
     Short,
-    /// While the watchdog lives.
+    /// Renewed by the watchdog.
     Renewed,
 }
 
 /// A caller of one lock.
 #[async_trait(?Send)]
 pub(crate) trait Caller {
-    /// Whether it was granted the lock within `patience` milliseconds; 0 is one try.
+    /// Returns whether the lock was acquired within `patience` milliseconds. Zero makes one
+    /// attempt.
     async fn acquire(&mut self, patience: u64, length: Length) -> bool;
 
-    /// Whether it had anything to give back.
+    /// Releases the lock and returns whether it was held.
     async fn release(&mut self) -> bool;
 
-    /// Ready when the caller `worker` of the same client, who has asked in vain, sleeps. Ours misses no message before.
+    /// Waits until thread `worker` of the same client is asleep waiting for the lock. lockbench's
+    /// client needs no such wait, because it does not miss earlier messages.
     async fn sees_asleep(&mut self, _worker: u32) {}
 }
 
-/// A worker of an instance of ours.
+/// A worker of a lockbench instance.
 pub(crate) struct Ours {
-    /// Kept for as long as its workers.
+    /// Keeps the instance alive for its workers.
     _instance: Rc<dyn LockInstance>,
     client: Box<dyn LockClient>,
     mode: Mode,
@@ -145,7 +147,7 @@ impl Caller for Ours {
     async fn acquire(&mut self, patience: u64, length: Length) -> bool {
         let wanted = request(&self.key, patience, 60_000);
         let lease = match length {
-            // Nobody renews permits.
+            // Permits cannot be renewed.
             Length::Renewed if matches!(self.mode, Mode::Permit { .. }) => wanted.lease,
             Length::Renewed => LeasePolicy::Renewed(Duration::from_millis(WATCHDOG)),
             Length::Fixed => wanted.lease,
@@ -167,7 +169,7 @@ impl Caller for Ours {
     }
 }
 
-/// A thread of the original.
+/// A thread of the upstream library.
 pub(crate) struct Theirs {
     peer: Rc<Peer>,
     worker: u32,

@@ -1,4 +1,4 @@
-//! Ours and the original contend for one key: neither notices that the other is not its like.
+//! Interoperability tests in which lockbench's client and the upstream library contend for one key.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -17,7 +17,7 @@ use crate::peers::peer::Peer;
 use crate::support::redisson::{Heard, left, listeners_of};
 use crate::support::{World, entry, until};
 
-/// Every lock that one caller has alone.
+/// All exclusive locks.
 const FAMILY: [Kind; 8] = [
     LOCK,
     Kind::exclusive("redisson-spin-lock", "spin-lock"),
@@ -29,7 +29,7 @@ const FAMILY: [Kind; 8] = [
     REGISTRY,
 ];
 
-/// The key of a lock for a test of `kind`: the names of a registry have two parts.
+/// The key for a test of `kind`. It has a prefix, because Spring's registry requires one.
 fn key(kind: Kind) -> String {
     format!("lockbench:{}", kind.theirs)
 }
@@ -38,12 +38,12 @@ async fn peer(world: &World) -> Rc<Peer> {
     Rc::new(Peer::start(&[&world.server], WATCHDOG).await)
 }
 
-/// One for the locks of `kind`, which may be on several servers.
+/// A peer connected to all servers that `kind` uses.
 async fn peer_for(world: &World, kind: Kind) -> Rc<Peer> {
     Rc::new(Peer::start(&world.servers(entry(kind.strategy)), WATCHDOG).await)
 }
 
-/// How many are inside, and how many were there at most.
+/// The current and maximum number of holders in the critical section.
 #[derive(Debug, Default)]
 struct Section {
     inside: Cell<u32>,
@@ -62,8 +62,9 @@ async fn enter_and_leave(mut caller: Box<dyn Caller>, section: Rc<Section>, cycl
     }
 }
 
-/// Has three callers of each side go in and out; how many were inside at most.
-async fn crowd(world: &World, peer: &Rc<Peer>, kind: Kind) -> u32 {
+/// Runs three contending callers of each implementation, and returns the maximum number of
+/// concurrent holders.
+async fn max_holders(world: &World, peer: &Rc<Peer>, kind: Kind) -> u32 {
     let section = Rc::new(Section::default());
     let mut working = JoinSet::new();
     for worker in 0..3 {
@@ -85,11 +86,11 @@ async fn crowd(world: &World, peer: &Rc<Peer>, kind: Kind) -> u32 {
 }
 
 #[tokio::test(flavor = "local")]
-async fn they_exclude_each_other_and_leave_nothing() {
+async fn implementations_exclude_each_other_and_leak_nothing() {
     let world = World::new();
     for kind in FAMILY {
         let peer = peer_for(&world, kind).await;
-        assert_eq!(crowd(&world, &peer, kind).await, 1, "{kind:?}");
+        assert_eq!(max_holders(&world, &peer, kind).await, 1, "{kind:?}");
         for server in world.servers(entry(kind.strategy)) {
             until("no lock is left", || !server.exists(&key(kind))).await;
         }
@@ -101,9 +102,9 @@ async fn both_count_the_same_permits() {
     let world = World::new();
     let peer = peer(&world).await;
     for kind in [semaphore(3), permit_semaphore(3)] {
-        assert_eq!(crowd(&world, &peer, kind).await, 3, "{kind:?}");
+        assert_eq!(max_holders(&world, &peer, kind).await, 3, "{kind:?}");
         assert_eq!(world.server.ask::<u32>(&["GET", &key(kind)]), 3, "{kind:?}");
-        // Two of ours and one of theirs are all there are.
+        // Two lockbench holds and one upstream hold use all permits.
         let mut ours = kind.ours(&world, &key(kind), Rc::new(Silent)).await;
         let mut theirs = kind.theirs(&peer, 1, &key(kind));
         assert!(ours.acquire(0, Length::Fixed).await && ours.acquire(0, Length::Fixed).await);
@@ -115,7 +116,7 @@ async fn both_count_the_same_permits() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn each_enters_again_while_the_other_stays_out() {
+async fn reentry_keeps_the_other_implementation_out() {
     let world = World::new();
     for kind in FAMILY {
         let peer = peer_for(&world, kind).await;
@@ -137,8 +138,8 @@ async fn take_turns(holder: &mut impl Caller, other: &mut impl Caller) {
     assert!(other.release().await);
 }
 
-/// Locks on one server whose waiters hear a message, and what is asked at each look at a taken one.
-const TOLD: [(Kind, &str); 5] = [
+/// The single-server locks with pub/sub wake-ups, each with the command that a failed attempt runs.
+const NOTIFYING: [(Kind, &str); 5] = [
     (LOCK, "pttl"),
     (FAIR_LOCK, "pttl"),
     (WRITER, "pttl"),
@@ -150,8 +151,8 @@ const TOLD: [(Kind, &str); 5] = [
 async fn each_wakes_the_other_by_its_message() {
     let world = World::new();
     let peer = peer(&world).await;
-    for (kind, look) in TOLD {
-        wake_each_other(&world, &peer, kind, look).await;
+    for (kind, attempt_command) in NOTIFYING {
+        wake_each_other(&world, &peer, kind, attempt_command).await;
         world.server.ask::<()>(&["FLUSHALL"]);
     }
 }
@@ -163,36 +164,36 @@ async fn each_wakes_the_other_where_they_lock_several_servers() {
     wake_each_other(&world, &peer, MULTI_LOCK, "pttl").await;
 }
 
-async fn wake_each_other(world: &World, peer: &Rc<Peer>, kind: Kind, look: &str) {
+async fn wake_each_other(world: &World, peer: &Rc<Peer>, kind: Kind, attempt_command: &str) {
     let server = world.servers(entry(kind.strategy))[0];
     let heard = Rc::new(Heard::default());
     let mut ours = kind.ours(world, "item", Rc::clone(&heard) as _).await;
     let mut theirs = kind.theirs(peer, 1, "item");
     assert!(theirs.acquire(0, Length::Fixed).await);
-    // Whoever comes first to a semaphore also looks at the number of permits.
+    // A client's first acquire of a semaphore also reads the number of permits.
     assert!(!ours.acquire(0, Length::Fixed).await);
-    hand_over(server, look, &mut theirs, &mut ours, async {}).await;
-    // Of several servers the later ones may have to be waited for as well.
+    hand_over(server, attempt_command, &mut theirs, &mut ours, async {}).await;
+    // A multi-lock may also have to wait on later servers.
     let woken = heard.woken.take();
     assert!(!woken.is_empty() && woken.iter().all(|by| *by == WakeUp::Message), "{kind:?}");
-    // The lease is a minute, so that nothing but our message can wake them in time.
-    // That of a writer is for all, and reaches only those of the original who sleep already.
-    let mut onlooker = kind.theirs(peer, 2, "item");
-    hand_over(server, look, &mut ours, &mut theirs, onlooker.sees_asleep(1)).await;
+    // The lease is a minute, so only lockbench's message can wake the upstream waiter in time. A
+    // writer's broadcast reaches only upstream threads that are already asleep.
+    let mut observer = kind.theirs(peer, 2, "item");
+    hand_over(server, attempt_command, &mut ours, &mut theirs, observer.sees_asleep(1)).await;
     assert!(theirs.release().await);
 }
 
 async fn hand_over(
     server: &RedisServer,
-    look: &str,
+    attempt_command: &str,
     holder: &mut impl Caller,
     waiter: &mut impl Caller,
     asleep: impl Future<Output = ()>,
 ) {
     server.forget_calls();
     let release = async {
-        // The try that found it taken, and the one after subscribing.
-        until("it waits", || server.calls_of(look) >= 2).await;
+        // The first attempt, and the one after subscribing.
+        until("it waits", || server.calls_of(attempt_command) >= 2).await;
         asleep.await;
         assert!(holder.release().await);
     };
@@ -202,7 +203,7 @@ async fn hand_over(
     until("it listens no longer", || channels().is_empty()).await;
 }
 
-/// Who crashes with a lock, and who waits for it.
+/// Pairs of the lock that a crashed client holds and the lock that another waits for.
 const CRASHES: [(Kind, Kind); 5] = [
     (LOCK, LOCK),
     (FAIR_LOCK, FAIR_LOCK),
@@ -212,7 +213,7 @@ const CRASHES: [(Kind, Kind); 5] = [
 ];
 
 #[tokio::test(flavor = "local")]
-async fn the_lock_of_a_peer_that_crashed_is_free_after_its_lease() {
+async fn crashed_upstream_holder_expires_after_its_lease() {
     let world = World::new();
     for (kind, next) in CRASHES {
         let peer = peer_for(&world, kind).await;
@@ -220,7 +221,7 @@ async fn the_lock_of_a_peer_that_crashed_is_free_after_its_lease() {
         let mut theirs = kind.theirs(&peer, 1, key);
         assert!(theirs.acquire(0, Length::Renewed).await);
         let mut ours = next.ours(&world, key, Rc::new(Silent)).await;
-        // It is renewed: a lease and a half is not enough to get it.
+        // The lock is renewed, so waiting for 1.5 leases is not enough.
         assert!(!ours.acquire(WATCHDOG * 3 / 2, Length::Fixed).await, "{kind:?}");
         drop(theirs);
         Rc::into_inner(peer).expect("nobody else has it").kill().await;
@@ -230,7 +231,7 @@ async fn the_lock_of_a_peer_that_crashed_is_free_after_its_lease() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn the_lock_of_ours_that_crashed_is_free_to_the_original_after_its_lease() {
+async fn crashed_lockbench_holder_expires_after_its_lease() {
     let world = World::new();
     let (alone, several) = (peer(&world).await, peer_for(&world, MULTI_LOCK).await);
     for (kind, next) in CRASHES {
@@ -240,7 +241,7 @@ async fn the_lock_of_ours_that_crashed_is_free_to_the_original_after_its_lease()
         assert!(ours.acquire(0, Length::Renewed).await);
         let mut theirs = next.theirs(peer, 1, key);
         assert!(!theirs.acquire(WATCHDOG * 3 / 2, Length::Fixed).await, "{kind:?}");
-        // Its connections and its watchdog end here, and nobody gives anything back.
+        // Dropping it stops its connections and watchdog without a release.
         drop(ours);
         assert!(theirs.acquire(20_000, Length::Fixed).await, "{kind:?}");
         assert!(theirs.release().await);
@@ -248,7 +249,7 @@ async fn the_lock_of_ours_that_crashed_is_free_to_the_original_after_its_lease()
 }
 
 #[tokio::test(flavor = "local")]
-async fn readers_of_both_come_in_together_and_keep_writers_of_both_out() {
+async fn readers_of_both_implementations_share_and_exclude_writers() {
     let world = World::new();
     let peer = peer(&world).await;
     let mut readers: [Box<dyn Caller>; 2] = [
@@ -260,7 +261,7 @@ async fn readers_of_both_come_in_together_and_keep_writers_of_both_out() {
         Box::new(WRITER.theirs(&peer, 2, "read")),
     ];
     for reader in &mut readers {
-        // Twice: a reader comes in again where he is inside already.
+        // Acquire twice, because a read lock is re-entrant.
         assert!(reader.acquire(0, Length::Fixed).await);
         assert!(reader.acquire(0, Length::Renewed).await);
     }
@@ -283,7 +284,7 @@ async fn readers_of_both_come_in_together_and_keep_writers_of_both_out() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn only_ours_is_told_when_a_writer_goes_on_reading() {
+async fn upstream_downgrade_does_not_wake_readers() {
     let world = World::new();
     let (peer, other) = (peer(&world).await, peer(&world).await);
     let mut writer = WRITER.theirs(&peer, 1, "downgraded");
@@ -296,7 +297,7 @@ async fn only_ours_is_told_when_a_writer_goes_on_reading() {
         assert!(writer.release().await);
         assert_eq!(world.server.ask::<String>(&["HGET", "downgraded", "mode"]), "read");
     };
-    // It could have come in at once, and did when it asked anew.
+    // The reader timed out although the lock was available, as a new attempt shows.
     let (granted, ()) = tokio::join!(theirs.acquire(6_000, Length::Fixed), release);
     assert!(!granted);
     assert!(theirs.acquire(0, Length::Fixed).await);
@@ -304,7 +305,7 @@ async fn only_ours_is_told_when_a_writer_goes_on_reading() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn the_original_asks_its_servers_one_after_the_other_too() {
+async fn upstream_locks_nodes_sequentially() {
     let world = World::new();
     for kind in [MULTI_LOCK, RED_LOCK] {
         let peer = peer_for(&world, kind).await;
@@ -325,7 +326,7 @@ async fn the_original_asks_its_servers_one_after_the_other_too() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn only_permits_that_end_come_back_from_a_peer_that_crashed() {
+async fn only_expirable_permits_are_recovered_after_a_crash() {
     let world = World::new();
     let peer = peer(&world).await;
     let kinds = [semaphore(2), permit_semaphore(2)];

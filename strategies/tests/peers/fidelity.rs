@@ -1,4 +1,5 @@
-//! The same commands in the same order as the original, scene by scene, and as the snapshots record them.
+//! Verifies that lockbench sends the same commands in the same order as upstream, and that both
+//! match the snapshots.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -17,79 +18,80 @@ use crate::peers::peer::Peer;
 use crate::peers::trace::Monitor;
 use crate::support::{World, entry, snapshot, until};
 
-/// How many threads the other has.
+/// The number of threads of the contending client.
 const THREADS: u32 = 10;
 
-/// Two ways to hold one lock, and what of them is played.
+/// A test case: the lock modes of the holder and the contender, and the steps to run.
 #[derive(Clone, Copy)]
-struct Cast {
+struct Case {
     /// The name of its snapshot.
     title: &'static str,
     holder: Kind,
     other: Kind,
-    acts: &'static [&'static str],
-    /// How often the other has sent which command when it waits.
+    steps: &'static [&'static str],
+    /// A command and the call count that show that the contender is waiting.
     waits: (&'static str, u64),
-    /// How many scripts all its threads have sent when they wait: the same two tries each, as a rule.
+    /// The number of script calls after which all its threads are waiting, usually two per thread.
     all_wait: u32,
     key: &'static str,
 }
 
-impl Cast {
+impl Case {
     const fn of(kind: Kind) -> Self {
-        let (title, acts, all_wait) = (kind.strategy, &ACTS, 2 * THREADS);
-        Self { title, holder: kind, other: kind, acts, waits: ("pttl", 2), all_wait, key: "item" }
+        let (title, steps, all_wait) = (kind.strategy, &STEPS, 2 * THREADS);
+        Self { title, holder: kind, other: kind, steps, waits: ("pttl", 2), all_wait, key: "item" }
     }
 }
 
-/// Two clients on one server, both ours or both the original's.
+/// Two clients of the same implementation on one server.
 struct Scene {
-    cast: Cast,
+    case: Case,
     world: World,
     holder: Box<dyn Caller>,
-    /// The threads of the other; mostly one of them is enough.
+    /// The threads of the contending client. Most steps use only one.
     others: Vec<Box<dyn Caller>>,
 }
 
 impl Scene {
-    async fn ours(cast: Cast) -> Self {
+    async fn ours(case: Case) -> Self {
         let world = World::new();
-        let holder = Box::new(cast.holder.ours(&world, cast.key, Rc::new(Silent)).await);
-        let strategy = entry(cast.other.strategy);
+        let holder = Box::new(case.holder.ours(&world, case.key, Rc::new(Silent)).await);
+        let strategy = entry(case.other.strategy);
         let instance = world.instance(strategy, &Value::Null, Rc::new(Silent)).await;
-        let others = cast.other.workers(instance, cast.key, THREADS).await;
+        let others = case.other.workers(instance, case.key, THREADS).await;
         let others = others.into_iter().map(|other| -> Box<dyn Caller> { Box::new(other) });
         let others = others.collect();
-        Self { cast, world, holder, others }
+        Self { case, world, holder, others }
     }
 
-    async fn theirs(cast: Cast) -> Self {
+    async fn theirs(case: Case) -> Self {
         let world = World::new();
-        let servers = world.servers(entry(cast.holder.strategy));
+        let servers = world.servers(entry(case.holder.strategy));
         let peer = async || Rc::new(Peer::start(&servers, WATCHDOG).await);
-        let holder = Box::new(cast.holder.theirs(&peer().await, 1, cast.key));
+        let holder = Box::new(case.holder.theirs(&peer().await, 1, case.key));
         let peer = peer().await;
         let other =
-            |thread| -> Box<dyn Caller> { Box::new(cast.other.theirs(&peer, thread, cast.key)) };
+            |thread| -> Box<dyn Caller> { Box::new(case.other.theirs(&peer, thread, case.key)) };
         let others = (1..=THREADS).map(other).collect();
-        Self { cast, world, holder, others }
+        Self { case, world, holder, others }
     }
 
     /// The servers of the lock.
     fn servers(&self) -> Vec<&RedisServer> {
-        self.world.servers(entry(self.cast.holder.strategy))
+        self.world.servers(entry(self.case.holder.strategy))
     }
 
-    /// Plays all acts; what the first server was told in each, by the holder and by the other.
-    async fn play(mut self) -> Vec<[String; 2]> {
+    /// Runs all steps. For each, returns the commands that the first server received from the
+    /// holder and from the contender.
+    async fn run_steps(mut self) -> Vec<[String; 2]> {
         let mut monitor = Monitor::start(self.servers()[0]).await;
         let mut told = Vec::new();
-        for title in self.cast.acts {
+        for title in self.case.steps {
             match *title {
                 "First use" | "Free" => self.free().await,
                 "Nested" => self.nested().await,
                 "Contended" => self.contended().await,
-                TEN_WAITERS => self.crowded().await,
+                TEN_WAITERS => self.ten_waiters().await,
                 "Giving up" => self.gives_up().await,
                 "Renewed" => self.renewed().await,
                 other => unreachable!("no such act: {other}"),
@@ -101,7 +103,7 @@ impl Scene {
         told
     }
 
-    /// Nothing is under way any more: no latch, no listener.
+    /// Waits until no latch or subscription remains.
     async fn quiet(&self) {
         for server in self.servers() {
             until("all is quiet", || {
@@ -122,7 +124,8 @@ impl Scene {
         for _ in 0..2 {
             assert!(self.holder.acquire(0, Length::Fixed).await);
         }
-        // A little of the lease has to be gone, so that what is left of it looks the same each time.
+        // Let a little of the lease elapse, so that the remaining TTL is always normalized the same
+        // way.
         tokio::time::sleep(Duration::from_millis(5)).await;
         for _ in 0..2 {
             assert!(self.holder.release().await);
@@ -133,15 +136,15 @@ impl Scene {
     async fn contended(&mut self) {
         assert!(self.holder.acquire(0, Length::Fixed).await);
         self.servers()[0].forget_calls();
-        let Self { cast, world, holder, others } = self;
-        let server = world.servers(entry(cast.holder.strategy))[0];
-        let [other, onlooker, ..] = &mut others[..] else { unreachable!("there are {THREADS}") };
+        let Self { case, world, holder, others } = self;
+        let server = world.servers(entry(case.holder.strategy))[0];
+        let [other, observer, ..] = &mut others[..] else { unreachable!("there are {THREADS}") };
         let release = async {
-            // The try that found it taken, and the one after subscribing.
-            until("the other waits", || server.calls_of(cast.waits.0) >= cast.waits.1).await;
-            if cast.other.strategy == WRITER.strategy {
-                // Its message is for all, and reaches only those of the original who sleep already.
-                onlooker.sees_asleep(1).await;
+            // The first attempt, and the one after subscribing.
+            until("the other waits", || server.calls_of(case.waits.0) >= case.waits.1).await;
+            if case.other.strategy == WRITER.strategy {
+                // The broadcast reaches only upstream threads that are already asleep.
+                observer.sees_asleep(1).await;
             }
             assert!(holder.release().await);
         };
@@ -152,10 +155,10 @@ impl Scene {
         self.quiet().await;
     }
 
-    async fn crowded(&mut self) {
+    async fn ten_waiters(&mut self) {
         assert!(self.holder.acquire(0, Length::Fixed).await);
-        let server = self.world.servers(entry(self.cast.holder.strategy))[0];
-        let all_wait = u64::from(self.cast.all_wait);
+        let server = self.world.servers(entry(self.case.holder.strategy))[0];
+        let all_wait = u64::from(self.case.all_wait);
         server.forget_calls();
         let mut waiting = JoinSet::new();
         for mut other in self.others.drain(..) {
@@ -184,99 +187,99 @@ impl Scene {
         self.servers()[0].forget_calls();
         assert!(self.holder.acquire(0, Length::Renewed).await);
         let server = self.servers()[0];
-        // The grant, and two renewals.
+        // The acquire and two renewals.
         until("it was renewed twice", || server.calls_of("pexpire") >= 3).await;
         assert!(self.holder.release().await);
         self.quiet().await;
     }
 }
 
-/// The act whose commands are counted: among ten there is no order.
+/// The step whose commands are only counted, because their order is nondeterministic.
 const TEN_WAITERS: &str = "Ten waiters";
 
-const ACTS: [&str; 7] =
+const STEPS: [&str; 7] =
     ["First use", "Free", "Nested", "Contended", TEN_WAITERS, "Giving up", "Renewed"];
 
-/// For locks that one worker cannot have twice and nobody renews.
-const PERMITS: [&str; 5] = [ACTS[0], ACTS[1], ACTS[3], ACTS[4], ACTS[5]];
+/// Steps for semaphores, which are neither re-entrant nor renewed.
+const PERMITS: [&str; 5] = [STEPS[0], STEPS[1], STEPS[3], STEPS[4], STEPS[5]];
 
-/// For locks of whose waiters several try again at once, as often as chance has it.
-const NO_CROWD: [&str; 6] = [ACTS[0], ACTS[1], ACTS[2], ACTS[3], ACTS[5], ACTS[6]];
+/// Steps for locks whose waiters retry concurrently, a nondeterministic number of times.
+const WITHOUT_TEN_WAITERS: [&str; 6] = [STEPS[0], STEPS[1], STEPS[2], STEPS[3], STEPS[5], STEPS[6]];
 
-/// For a lock that asks several servers in vain, as often as patience allows.
-const TOGETHER: [&str; 4] = [ACTS[0], ACTS[1], ACTS[2], ACTS[6]];
+/// Steps without contention, for a lock that repeats its rounds until the acquire timeout.
+const UNCONTENDED: [&str; 4] = [STEPS[0], STEPS[1], STEPS[2], STEPS[6]];
 
-/// Holds our two callers against the original's, and the snapshot against both.
-async fn sends_what_the_original_sends(cast: Cast) {
-    let ours = Scene::ours(cast).await.play().await;
-    let theirs = Scene::theirs(cast).await.play().await;
+/// Compares lockbench's commands with upstream's, and with the snapshot.
+async fn sends_what_the_original_sends(case: Case) {
+    let ours = Scene::ours(case).await.run_steps().await;
+    let theirs = Scene::theirs(case).await.run_steps().await;
     let mut blocks = Vec::new();
-    for ((act, ours), theirs) in cast.acts.iter().zip(&ours).zip(&theirs) {
-        let about = format!("{}: {act}", cast.title);
+    for ((act, ours), theirs) in case.steps.iter().zip(&ours).zip(&theirs) {
+        let about = format!("{}: {act}", case.title);
         assert_eq!(once(&ours[0]), once(&theirs[0]), "{about}: the holder");
         assert_eq!(once(&ours[1]), once(&theirs[1]), "{about}: the other");
         blocks.push(block(act, ours));
     }
-    snapshot::check(cast.title, &blocks.join("\n"));
+    snapshot::check(case.title, &blocks.join("\n"));
 }
 
 #[tokio::test(flavor = "local")]
 async fn redisson_lock_sends_what_the_original_sends() {
-    sends_what_the_original_sends(Cast::of(LOCK)).await;
+    sends_what_the_original_sends(Case::of(LOCK)).await;
 }
 
 #[tokio::test(flavor = "local")]
 async fn redisson_spin_lock_sends_what_the_original_sends() {
     let kind = Kind::exclusive("redisson-spin-lock", "spin-lock");
-    sends_what_the_original_sends(Cast { acts: &NO_CROWD, ..Cast::of(kind) }).await;
+    sends_what_the_original_sends(Case { steps: &WITHOUT_TEN_WAITERS, ..Case::of(kind) }).await;
 }
 
 #[tokio::test(flavor = "local")]
 async fn redisson_fair_lock_sends_what_the_original_sends() {
-    sends_what_the_original_sends(Cast::of(FAIR_LOCK)).await;
+    sends_what_the_original_sends(Case::of(FAIR_LOCK)).await;
 }
 
 #[tokio::test(flavor = "local")]
 async fn redisson_fenced_lock_sends_what_the_original_sends() {
     let kind = Kind::exclusive("redisson-fenced-lock", "fenced-lock");
-    sends_what_the_original_sends(Cast::of(kind)).await;
+    sends_what_the_original_sends(Case::of(kind)).await;
 }
 
 #[tokio::test(flavor = "local")]
 async fn redisson_read_write_lock_sends_what_the_original_sends() {
     let title = "redisson-read-write-lock-writer";
-    let cast = Cast { title, other: READER, acts: &NO_CROWD, ..Cast::of(WRITER) };
-    sends_what_the_original_sends(cast).await;
+    let case = Case { title, other: READER, steps: &WITHOUT_TEN_WAITERS, ..Case::of(WRITER) };
+    sends_what_the_original_sends(case).await;
     let title = "redisson-read-write-lock-reader";
-    sends_what_the_original_sends(Cast { title, holder: READER, other: WRITER, ..cast }).await;
+    sends_what_the_original_sends(Case { title, holder: READER, other: WRITER, ..case }).await;
 }
 
 #[tokio::test(flavor = "local")]
 async fn redisson_semaphore_sends_what_the_original_sends() {
-    let cast = Cast { acts: &PERMITS, waits: ("get", 3), ..Cast::of(semaphore(1)) };
-    sends_what_the_original_sends(cast).await;
+    let case = Case { steps: &PERMITS, waits: ("get", 3), ..Case::of(semaphore(1)) };
+    sends_what_the_original_sends(case).await;
 }
 
 #[tokio::test(flavor = "local")]
 async fn redisson_permit_semaphore_sends_what_the_original_sends() {
-    let cast = Cast { acts: &PERMITS, waits: ("zrange", 2), ..Cast::of(permit_semaphore(1)) };
-    sends_what_the_original_sends(cast).await;
+    let case = Case { steps: &PERMITS, waits: ("zrange", 2), ..Case::of(permit_semaphore(1)) };
+    sends_what_the_original_sends(case).await;
 }
 
 #[tokio::test(flavor = "local")]
 async fn redisson_multi_lock_sends_what_the_original_sends() {
-    sends_what_the_original_sends(Cast::of(MULTI_LOCK)).await;
+    sends_what_the_original_sends(Case::of(MULTI_LOCK)).await;
 }
 
 #[tokio::test(flavor = "local")]
 async fn redisson_red_lock_sends_what_the_original_sends() {
-    sends_what_the_original_sends(Cast { acts: &TOGETHER, ..Cast::of(RED_LOCK) }).await;
+    sends_what_the_original_sends(Case { steps: &UNCONTENDED, ..Case::of(RED_LOCK) }).await;
 }
 
 #[tokio::test(flavor = "local")]
 async fn redis_pubsub_lock_sends_what_the_original_sends() {
-    // Of the threads of a registry one asks the server, and the others wait for him.
+    // Only one thread of a registry contacts the server. The others wait on a local lock.
     let (waits, all_wait) = (("get", 2), 2);
-    let cast = Cast { waits, all_wait, key: "lockbench:item", ..Cast::of(REGISTRY) };
-    sends_what_the_original_sends(cast).await;
+    let case = Case { waits, all_wait, key: "lockbench:item", ..Case::of(REGISTRY) };
+    sends_what_the_original_sends(case).await;
 }

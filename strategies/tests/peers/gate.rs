@@ -1,4 +1,4 @@
-//! A way to a server on which answers can be held back.
+//! A TCP proxy that can delay a server's replies.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -9,30 +9,30 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
-/// How many answers pass while it is open.
+/// The reply budget of an open gate.
 const ALL: u32 = u32::MAX;
 
-/// Holds back what a server says on connections on which it was asked to run scripts. Messages pass.
+/// Holds back replies on connections that have run a script. Pub/sub messages are not affected.
 pub(crate) struct Gate {
     port: u16,
-    /// How many more answers pass.
+    /// How many more replies may pass.
     passes: watch::Sender<u32>,
 }
 
 impl Gate {
-    /// One before `server`, open.
+    /// Starts an open gate in front of `server`.
     pub(crate) async fn before(server: &RedisServer) -> Self {
-        let door = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let gate =
-            Self { port: door.local_addr().unwrap().port(), passes: watch::Sender::new(ALL) };
+            Self { port: listener.local_addr().unwrap().port(), passes: watch::Sender::new(ALL) };
         let (passes, server) = (gate.passes.clone(), ("127.0.0.1", server.port()));
         tokio::task::spawn_local(async move {
-            while let Ok((client, _)) = door.accept().await {
+            while let Ok((client, _)) = listener.accept().await {
                 let server = TcpStream::connect(server).await.unwrap();
                 let runs_scripts = Rc::new(Cell::new(false));
                 let (from_client, to_client) = client.into_split();
                 let (from_server, to_server) = server.into_split();
-                let asked = asks(from_client, to_server, Rc::clone(&runs_scripts));
+                let asked = forward_requests(from_client, to_server, Rc::clone(&runs_scripts));
                 tokio::task::spawn_local(asked);
                 let answered = answers(from_server, to_client, runs_scripts, passes.clone());
                 tokio::task::spawn_local(answered);
@@ -45,7 +45,7 @@ impl Gate {
         format!("redis://127.0.0.1:{}", self.port)
     }
 
-    /// Lets so many more answers pass, and then none.
+    /// Lets `answers` more replies pass, then holds back the rest.
     pub(crate) fn close_after(&self, answers: u32) {
         self.passes.send_replace(answers);
     }
@@ -55,8 +55,12 @@ impl Gate {
     }
 }
 
-/// Passes on what a client asks, until it is gone.
-async fn asks(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, runs_scripts: Rc<Cell<bool>>) {
+/// Forwards requests until the client disconnects.
+async fn forward_requests(
+    mut from: OwnedReadHalf,
+    mut to: OwnedWriteHalf,
+    runs_scripts: Rc<Cell<bool>>,
+) {
     let mut bytes = vec![0; 65_536];
     while let Ok(length @ 1..) = from.read(&mut bytes).await {
         if bytes[..length].windows(7).any(|word| word == b"EVALSHA") {
@@ -68,7 +72,7 @@ async fn asks(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, runs_scripts: Rc<
     }
 }
 
-/// Passes on what the server answers, as long as answers may pass.
+/// Forwards replies while the budget lasts.
 async fn answers(
     mut from: OwnedReadHalf,
     mut to: OwnedWriteHalf,
@@ -78,7 +82,7 @@ async fn answers(
     let mut bytes = vec![0; 65_536];
     while let Ok(length @ 1..) = from.read(&mut bytes).await {
         if runs_scripts.get() {
-            // The sender is here, so that there is always somebody who may open it.
+            // Cannot fail, because this task holds a sender.
             let _ = passes.subscribe().wait_for(|left| *left > 0).await;
             passes.send_modify(|left| *left -= 1);
         }

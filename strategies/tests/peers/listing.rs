@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-/// One call after the other, what its script did included; one that is repeated stands once.
+/// Collapses consecutive identical calls, each including the commands of its script.
 pub(crate) fn once(told: &str) -> String {
     let mut calls: Vec<String> = Vec::new();
     for line in told.lines() {
@@ -15,7 +15,8 @@ pub(crate) fn once(told: &str) -> String {
     calls.concat()
 }
 
-/// How often each call was sent, whatever its script did: there is no order among callers who wait together.
+/// Counts each call, ignoring the commands of its script. Used when the order of waiters is
+/// nondeterministic.
 pub(crate) fn counted(told: &str) -> String {
     let mut calls: BTreeMap<&str, u32> = BTreeMap::new();
     for call in told.lines().filter(|line| !line.starts_with(' ')) {
@@ -25,7 +26,7 @@ pub(crate) fn counted(told: &str) -> String {
     calls.collect::<Vec<_>>().concat()
 }
 
-/// One act of a snapshot.
+/// Formats one step of a snapshot.
 pub(crate) fn block(title: &str, [holder, other]: &[String; 2]) -> String {
     let holder = once(holder);
     let other = once(other);

@@ -1,4 +1,4 @@
-//! Ours beside the originals: the real Redisson on a Java virtual machine (`drivers/java`).
+//! Compares lockbench's clients with the real Redisson in a JVM (`drivers/java`).
 //!
 //! Needs Java 17 and Maven; without them these tests fail and say what to install.
 

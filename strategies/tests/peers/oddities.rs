@@ -1,4 +1,4 @@
-//! Habits of the original that reading its code lets one expect: whether it has them, and ours too.
+//! Upstream quirks found by reading its source: confirms each, and whether lockbench shares it.
 
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -18,7 +18,7 @@ async fn peer(world: &World) -> Rc<Peer> {
 }
 
 #[tokio::test(flavor = "local")]
-async fn only_a_lock_object_of_the_original_remembers_its_last_lease() {
+async fn only_upstream_reuses_the_previous_lease() {
     let world = World::new();
     let mut theirs = LOCK.theirs(&peer(&world).await, 1, "theirs");
     assert_eq!(lease_after_a_minute(&world, &mut theirs).await, "60000");
@@ -26,7 +26,7 @@ async fn only_a_lock_object_of_the_original_remembers_its_last_lease() {
     assert_eq!(lease_after_a_minute(&world, &mut ours).await, WATCHDOG.to_string());
 }
 
-/// The time to live that a renewed hold begins with where the one before was for a minute.
+/// The initial TTL of a renewed hold that re-enters a one-minute hold.
 async fn lease_after_a_minute(world: &World, caller: &mut dyn Caller) -> String {
     assert!(caller.acquire(0, Length::Fixed).await);
     let mut monitor = Monitor::start(&world.server).await;
@@ -37,31 +37,32 @@ async fn lease_after_a_minute(world: &World, caller: &mut dyn Caller) -> String 
 }
 
 #[tokio::test(flavor = "local")]
-async fn only_the_original_misses_a_message_for_all_before_it_sleeps() {
+async fn only_upstream_misses_an_early_broadcast() {
     let world = World::new();
     let gate = Gate::before(&world.server).await;
     let peer = Rc::new(Peer::at(&gate.url(), WATCHDOG).await);
     let mut theirs = READER.theirs(&peer, 1, "written");
     assert!(!reads_after_the_writer(&world, &gate, &mut theirs).await);
-    // It could have come in all the time.
+    // The lock was available all along.
     assert!(theirs.acquire(0, Length::Fixed).await && theirs.release().await);
     let mut ours = READER.ours_at(&gate.url(), "written").await;
     assert!(reads_after_the_writer(&world, &gate, &mut ours).await);
     assert!(ours.release().await);
 }
 
-/// Whether a reader comes in to whom the writer's message comes before the answer that the lock is taken.
+/// Whether a reader acquires the lock if the writer's release message overtakes the reply to its
+/// failed attempt.
 async fn reads_after_the_writer(world: &World, gate: &Gate, reader: &mut dyn Caller) -> bool {
     let mut writer = WRITER.ours(world, "written", Rc::new(Silent)).await;
     assert!(writer.acquire(0, Length::Fixed).await);
-    // The server knows the script after this.
+    // This loads the script.
     assert!(!reader.acquire(0, Length::Fixed).await);
     world.server.forget_calls();
     gate.close_after(1);
     let leaves = async {
         until("the reader looked again", || world.server.calls_of("pttl") >= 2).await;
         assert!(writer.release().await);
-        // The message takes another way, and a moment.
+        // Give the message time to arrive on its own connection.
         tokio::time::sleep(Duration::from_millis(1_500)).await;
         gate.open();
     };
@@ -69,11 +70,11 @@ async fn reads_after_the_writer(world: &World, gate: &Gate, reader: &mut dyn Cal
 }
 
 #[tokio::test(flavor = "local")]
-async fn the_original_renews_for_ever_what_an_interrupted_thread_was_granted() {
+async fn upstream_renews_an_orphaned_lock_forever() {
     let world = World::new();
     let gate = Gate::before(&world.server).await;
     let peer = Rc::new(Peer::at(&gate.url(), WATCHDOG).await);
-    // The server knows the script after this.
+    // This loads the script.
     assert!(LOCK.theirs(&peer, 1, "before").acquire(0, Length::Fixed).await);
     gate.close_after(0);
     let interrupted = async {
@@ -84,13 +85,13 @@ async fn the_original_renews_for_ever_what_an_interrupted_thread_was_granted() {
     assert!(answer.starts_with("error"), "{answer}");
     world.server.forget_calls();
     gate.open();
-    // Three times for each lease.
+    // Three renewals per lease.
     until("three leases went by", || world.server.calls_of("pexpire") >= 9).await;
     assert!(world.server.exists("orphan"));
 }
 
 #[tokio::test(flavor = "local")]
-async fn only_the_original_starts_one_more_timer_each_time_it_has_a_lock_again() {
+async fn only_upstream_accumulates_renewal_timers() {
     let world = World::new();
     let tick = Duration::from_millis(WATCHDOG / 3);
     let mut theirs = LOCK.theirs(&peer(&world).await, 1, "theirs");
@@ -102,7 +103,7 @@ async fn only_the_original_starts_one_more_timer_each_time_it_has_a_lock_again()
     assert!(lasted >= 3 * tick, "there is more than one timer: {lasted:?}");
 }
 
-/// How long so many renewals take of a lock that was taken and given back thirty times before.
+/// The time for `renewals` renewals, after thirty acquire and release cycles.
 async fn renewals_last(world: &World, caller: &mut dyn Caller, renewals: u64) -> Duration {
     for _ in 0..30 {
         assert!(caller.acquire(0, Length::Renewed).await && caller.release().await);
@@ -115,7 +116,7 @@ async fn renewals_last(world: &World, caller: &mut dyn Caller, renewals: u64) ->
 }
 
 #[tokio::test(flavor = "local")]
-async fn the_original_forgets_to_renew_a_writer_that_stops_reading() {
+async fn upstream_stops_renewing_a_writer_after_its_read_release() {
     let world = World::new();
     let peer = peer(&world).await;
     let (mut writer, mut same) =
@@ -140,38 +141,38 @@ async fn an_interrupted_waiter_of_the_original_keeps_its_place_in_the_queue() {
     let (answer, _) = tokio::join!(waiting, interrupted);
     assert!(answer.starts_with("error"), "{answer}");
     assert!(holder.release().await);
-    // The lock is free, and nobody gets it.
+    // The lock is free, but the stale queue entry blocks it.
     assert!(!world.server.exists("left") && !holder.acquire(0, Length::Fixed).await);
 }
 
 #[tokio::test(flavor = "local")]
-async fn behind_a_head_that_died_only_the_original_never_sleeps() {
+async fn only_upstream_spins_behind_a_crashed_head() {
     let world = World::new();
     let server = &world.server;
-    // As he leaves the queue who dies at its head: the lock is free, and his turn.
+    // Simulate a crashed waiter at the head of the queue of a free lock.
     let now: (u64, u64) = server.ask(&["TIME"]);
-    let his_time = ((now.0 + 600) * 1_000).to_string();
+    let deadline = ((now.0 + 600) * 1_000).to_string();
     server.ask::<()>(&["RPUSH", "redisson_lock_queue:{spun}", "dead"]);
-    server.ask::<()>(&["ZADD", "redisson_lock_timeout:{spun}", &his_time, "dead"]);
+    server.ask::<()>(&["ZADD", "redisson_lock_timeout:{spun}", &deadline, "dead"]);
     let mut theirs = FAIR_LOCK.theirs(&peer(&world).await, 1, "spun");
     assert!(!theirs.acquire(3_000, Length::Fixed).await);
     assert!(server.calls_of("evalsha") > 100, "{}", server.calls());
     let mut ours = FAIR_LOCK.ours(&world, "spun", Rc::new(Silent)).await;
     server.forget_calls();
     assert!(!ours.acquire(3_000, Length::Fixed).await);
-    // Ten times a second, and when it comes and goes.
+    // Ten attempts per second, plus joining and leaving the queue.
     assert!(server.calls_of("evalsha") < 40, "{}", server.calls());
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_multi_lock_of_the_original_takes_milliseconds_for_seconds_when_it_asks_again() {
+async fn upstream_multi_lock_confuses_lease_units_on_retry() {
     let world = World::new();
     let nodes = world.servers(entry(MULTI_LOCK.strategy));
     let peer = Peer::start(&nodes, WATCHDOG).await;
-    // Somebody has the second of the locks.
+    // Another client holds the second node.
     nodes[1].ask::<()>(&["HSET", "seconds", "somebody", "1"]);
     let grown = until("its lease has grown", || {
-        // It asked for two seconds.
+        // The requested lease is two seconds.
         nodes[0].ask::<i64>(&["PTTL", "seconds"]) > 60_000
     });
     tokio::select! {

@@ -1,4 +1,4 @@
-//! The real client, in a process of its own.
+//! Runs the upstream client in a separate process.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
@@ -15,7 +15,7 @@ use class_path::{REMEDY, class_path};
 use crate::original::class_path;
 use crate::support::DEADLINE;
 
-/// One process of the original; killed when dropped.
+/// A process of the upstream library, killed when dropped.
 pub(crate) struct Peer {
     child: Child,
     input: Mutex<ChildStdin>,
@@ -24,14 +24,14 @@ pub(crate) struct Peer {
 }
 
 impl Peer {
-    /// Starts one with a client for each of `servers`, whose watchdogs have this timeout in milliseconds, and waits until it
-    /// is connected.
+    /// Starts a peer with one client per server and a watchdog timeout in milliseconds, and waits
+    /// until it is connected.
     pub(crate) async fn start(servers: &[&RedisServer], watchdog: u64) -> Self {
         let addresses: Vec<String> = servers.iter().map(|server| server.url()).collect();
         Self::at(&addresses.join(","), watchdog).await
     }
 
-    /// The same for servers that are named in the words of the peer.
+    /// Like `start`, with `addresses` in the peer's own syntax.
     pub(crate) async fn at(addresses: &str, watchdog: u64) -> Self {
         test_servers::reserve_jvm_slot();
         let mut child = Command::new("setpriv")
@@ -50,12 +50,12 @@ impl Peer {
         let ready = ready.expect("the peer does not start").unwrap();
         assert_eq!(ready.as_deref(), Some("ready"), "the peer did not start: {REMEDY}");
         let answers = Rc::default();
-        tokio::task::spawn_local(hear(lines, Rc::clone(&answers)));
+        tokio::task::spawn_local(read_replies(lines, Rc::clone(&answers)));
         let input = Mutex::new(child.stdin.take().unwrap());
         Self { child, input, asked: Cell::new(0), answers }
     }
 
-    /// Has `worker` carry out `verb` on the lock of that kind and name; what came of it.
+    /// Makes `worker` run `verb` on `lock` (its kind and name), and returns the result.
     pub(crate) async fn ask(&self, worker: u32, verb: &str, lock: &str, rest: &str) -> String {
         let number = self.asked.get();
         self.asked.set(number + 1);
@@ -74,14 +74,14 @@ impl Peer {
     }
 }
 
-async fn hear(
+async fn read_replies(
     mut lines: Lines<BufReader<ChildStdout>>,
     answers: Rc<RefCell<HashMap<u64, oneshot::Sender<String>>>>,
 ) {
     while let Ok(Some(line)) = lines.next_line().await {
         let (number, outcome) = line.split_once(' ').expect("an answer begins with its number");
         let asked = answers.borrow_mut().remove(&number.parse().unwrap());
-        // Who asked may have given up.
+        // The request may have been cancelled.
         let _ = asked.expect("it was asked").send(outcome.to_owned());
     }
 }

@@ -1,4 +1,4 @@
-//! Where a master has a replica: what the original sends there, and what it does when an answer is late.
+//! Upstream's commands on a master with a replica, and its behaviour when a reply is late.
 
 use std::rc::Rc;
 
@@ -11,8 +11,8 @@ use crate::peers::peer::Peer;
 use crate::peers::trace::Monitor;
 use crate::support::{snapshot, until};
 
-/// What a master is told when a lock is taken and given back for the first time, and for the second.
-async fn told_twice(master: &RedisServer, caller: &mut dyn Caller) -> [String; 2] {
+/// The commands that the master receives in the first and in the second acquire and release cycle.
+async fn trace_two_cycles(master: &RedisServer, caller: &mut dyn Caller) -> [String; 2] {
     let mut monitor = Monitor::start(master).await;
     let mut told = async || {
         assert!(caller.acquire(0, Length::Fixed).await);
@@ -25,16 +25,16 @@ async fn told_twice(master: &RedisServer, caller: &mut dyn Caller) -> [String; 2
 }
 
 #[tokio::test(flavor = "local")]
-async fn with_a_replica_only_the_beginning_differs_from_the_original() {
+async fn with_a_replica_only_the_first_cycle_differs_from_upstream() {
     let redis = ReplicatedRedis::start(1);
     let mut ours = LOCK.ours_at(&redis.url(), "item").await;
-    let ours = told_twice(&redis.master, &mut ours).await;
-    // Another one, which knows no script yet.
+    let ours = trace_two_cycles(&redis.master, &mut ours).await;
+    // Use a new server, which has no cached scripts.
     let redis = ReplicatedRedis::start(1);
     let addresses = format!("{}+{}", redis.master.url(), redis.replicas[0].url());
     let peer = Rc::new(Peer::at(&addresses, WATCHDOG).await);
-    let theirs = told_twice(&redis.master, &mut LOCK.theirs(&peer, 1, "item")).await;
-    // It asks once whether the server can wait for replicas, and loads a script before it is missed.
+    let theirs = trace_two_cycles(&redis.master, &mut LOCK.theirs(&peer, 1, "item")).await;
+    // Upstream probes once for `WAIT` support, and loads a script before its first use.
     assert!(theirs[0].starts_with("WAIT 0 0\nSCRIPT LOAD\nEVALSHA "), "{}", theirs[0]);
     assert!(ours[0].starts_with("EVALSHA "), "{}", ours[0]);
     assert_eq!(ours[1], theirs[1]);
@@ -43,12 +43,12 @@ async fn with_a_replica_only_the_beginning_differs_from_the_original() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn with_a_replica_the_original_takes_a_lock_twice_whose_grant_came_late() {
+async fn with_a_replica_upstream_acquires_twice_after_a_late_reply() {
     let redis = ReplicatedRedis::start(1);
     let gate = Gate::before(&redis.master).await;
     let addresses = format!("{}+{}", gate.url(), redis.replicas[0].url());
     let peer = Rc::new(Peer::at(&addresses, WATCHDOG).await);
-    // The server knows the script after this.
+    // This loads the script.
     assert!(LOCK.theirs(&peer, 1, "before").acquire(0, Length::Fixed).await);
     let mut theirs = LOCK.theirs(&peer, 1, "late");
     gate.close_after(0);

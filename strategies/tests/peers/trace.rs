@@ -1,4 +1,4 @@
-//! What a server was told, as a text that is the same whoever told it.
+//! Records the commands that a server receives, normalized so that clients can be compared.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -9,25 +9,25 @@ use tokio::net::TcpStream;
 
 use crate::support::DEADLINE;
 
-/// What is of no account: the server's own tools, and how clients say hello.
-const PASSED_OVER: [&str; 9] =
+/// Ignored commands: administration and connection handshakes.
+const IGNORED: [&str; 9] =
     ["PING", "INFO", "ECHO", "KEYS", "PUBSUB", "CONFIG", "HELLO", "CLIENT", "ROLE"];
 
-/// Listens to everything that a server is told.
+/// A `MONITOR` connection to a server.
 pub(crate) struct Monitor {
     server: String,
     lines: BufReader<TcpStream>,
 }
 
-/// One command or what a script did: which connection it came from, and its words.
+/// One command, from a client connection or from a script.
 #[derive(Debug, Clone)]
-struct Told {
+struct Logged {
     connection: String,
     words: Vec<String>,
 }
 
 impl Monitor {
-    /// Begins to listen.
+    /// Starts monitoring.
     pub(crate) async fn start(server: &RedisServer) -> Self {
         let mut stream = TcpStream::connect(("127.0.0.1", server.port())).await.unwrap();
         stream.write_all(b"MONITOR\r\n").await.unwrap();
@@ -43,7 +43,7 @@ impl Monitor {
         line.trim_end().to_owned()
     }
 
-    /// What was told so far, of each client apart: the one that held the lock first, then the other.
+    /// The commands since the last call, by client: the first holder's, then the other's.
     pub(crate) async fn told(&mut self) -> [String; 2] {
         test_servers::ask::<String>(&self.server, &["ECHO", "enough"]);
         let mut told = Vec::new();
@@ -54,8 +54,8 @@ impl Monitor {
             }
             told.push(line);
         }
-        told.retain(|line| !PASSED_OVER.contains(&&*line.words[0].to_uppercase()));
-        // Who names no owner is known by his connection: the holder speaks first.
+        told.retain(|line| !IGNORED.contains(&&*line.words[0].to_uppercase()));
+        // Commands without an owner are attributed by connection. The holder sends the first.
         let first = told.iter().find_map(owner).unwrap_or_default();
         let firsts: BTreeSet<_> = told
             .iter()
@@ -66,7 +66,7 @@ impl Monitor {
             })
             .map(|(_, line)| line.connection.clone())
             .collect();
-        // What a script did follows the command that ran it.
+        // A script's commands follow the call that ran it.
         let (mut texts, mut whose) = ([String::new(), String::new()], 0);
         for line in told {
             let script = line.connection == "lua";
@@ -74,32 +74,32 @@ impl Monitor {
                 whose = usize::from(!firsts.contains(&line.connection));
             }
             texts[whose] += if script { "  " } else { "" };
-            texts[whose] += &spoken(&line, &first);
+            texts[whose] += &normalize(&line, &first);
             texts[whose].push('\n');
         }
         texts
     }
 }
 
-/// `+1.2 [0 127.0.0.1:5] "SET" "a" "b"`.
-fn read(line: &str) -> Told {
+/// Parses a line such as `+1.2 [0 127.0.0.1:5] "SET" "a" "b"`.
+fn read(line: &str) -> Logged {
     let (place, words) = line.split_once("] ").unwrap_or_else(|| panic!("not a command: {line}"));
     let connection = place.rsplit(' ').next().unwrap().to_owned();
-    // Only the outermost: a word may be empty, or end with a quotation mark of its own.
+    // Strip only the outermost quotes: an argument may be empty, or end with a quote.
     let words = words.strip_prefix('"').and_then(|words| words.strip_suffix('"')).unwrap_or(words);
     let words = words.split("\" \"").map(str::to_owned).collect();
-    Told { connection, words }
+    Logged { connection, words }
 }
 
-/// The owner in the words of a script's call: a UUID, mostly with the number of a thread.
-fn owner(line: &Told) -> Option<String> {
+/// The owner among the arguments of a script call: a UUID, usually with a thread id.
+fn owner(line: &Logged) -> Option<String> {
     let called = line.words[0].eq_ignore_ascii_case("EVALSHA");
     let named =
         |word: &String| named(word).filter(|owner| owner.start == 0).map(|o| word[o].to_owned());
     called.then(|| line.words.iter().find_map(named))?
 }
 
-/// Where in a word an owner is named.
+/// The range of an owner value within `word`.
 fn named(word: &str) -> Option<Range<usize>> {
     let uuid = |start: &usize| {
         let letters = word.as_bytes()[*start..*start + 36].iter().enumerate();
@@ -110,14 +110,14 @@ fn named(word: &str) -> Option<Range<usize>> {
     };
     let start = (0..=word.len().checked_sub(36)?).find(uuid)?;
     let rest = word[start + 36..].strip_prefix(':').unwrap_or_default();
-    // Without a thread it is a whole process.
+    // Without a thread id, the owner is a whole process.
     let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
     Some(start..start + 36 + if digits > 0 { 1 + digits } else { 0 })
 }
 
-/// The command without what differs from one call to the next.
-fn spoken(line: &Told, first: &str) -> String {
-    let words: Vec<String> = line.words.iter().map(|word| plain(word, first)).collect();
+/// Formats a command, with placeholders for the values that vary between calls.
+fn normalize(line: &Logged, first: &str) -> String {
+    let words: Vec<String> = line.words.iter().map(|word| normalize_word(word, first)).collect();
     match &*words[0] {
         "SCRIPT" => "SCRIPT LOAD".to_owned(),
         "EVAL" => format!("EVAL SCRIPT {}", words[2..].join(" ")),
@@ -125,7 +125,7 @@ fn spoken(line: &Told, first: &str) -> String {
     }
 }
 
-fn plain(word: &str, first: &str) -> String {
+fn normalize_word(word: &str, first: &str) -> String {
     if word.is_empty() {
         return "\"\"".to_owned();
     }
@@ -154,13 +154,13 @@ fn plain(word: &str, first: &str) -> String {
     }
 }
 
-/// How long the name of a permit is.
+/// The length of a permit ID.
 const PERMIT: usize = 16;
 
-/// When a permit ends that does not.
+/// The expiry time of a permit that never expires.
 const NEVER: u64 = 922_337_203_685_477;
 
-/// How many bytes `word` stands for: what cannot be printed is written as `\x00` or `\n`.
+/// The length of `word` in bytes, after decoding escapes such as `\x00` and `\n`.
 fn bytes(word: &str) -> usize {
     let (mut count, mut letters) = (0, word.bytes());
     while let Some(letter) = letters.next() {
@@ -173,26 +173,29 @@ fn bytes(word: &str) -> usize {
 }
 
 #[test]
-fn what_differs_between_calls_is_left_out() {
+fn variable_arguments_are_normalized() {
     let owner = "9b08f860-865e-4d30-bcd2-664e2a17b472:20";
     let latch = "redisson_unlock_latch:{k}:e199d9723dbdc001e060fa2dc7830358";
     let line =
         format!("+1.2 [0 127.0.0.1:5] \"EVALSHA\" \"{}\" \"{owner}\" \"k\"", "ab".repeat(20));
     let told = read(&line);
     assert_eq!((&*told.connection, told.words.len()), ("127.0.0.1:5", 4));
-    assert_eq!(spoken(&told, owner), "EVALSHA SHA HOLDER K");
-    assert_eq!(plain(latch, owner), "LATCH");
-    assert_eq!(plain("18304", owner), "16..20s");
-    assert_eq!(plain(&format!("a:{{k}}:{owner}"), owner), "A:{K}:HOLDER");
-    assert_eq!(plain(owner, "somebody"), "OTHER");
-    assert_eq!(plain(&format!("{{k}}:{owner}:x:1"), owner), "{K}:HOLDER:X:1");
-    assert_eq!(plain(&format!("{owner}:write"), owner), "HOLDER:WRITE");
-    assert_eq!(plain("59998", owner), "LEFT");
-    assert_eq!(plain(&owner[..36], &owner[..36]), "HOLDER");
-    assert_eq!(plain(r#"\xacD\xa5\xfe\xef\x10\"8\\\xae\xfe&\xda\n\xfa\xbb"#, owner), "PERMIT");
-    assert_eq!(plain("Zk3hR0b8QpLm2XyT", owner), "PERMIT");
+    assert_eq!(normalize(&told, owner), "EVALSHA SHA HOLDER K");
+    assert_eq!(normalize_word(latch, owner), "LATCH");
+    assert_eq!(normalize_word("18304", owner), "16..20s");
+    assert_eq!(normalize_word(&format!("a:{{k}}:{owner}"), owner), "A:{K}:HOLDER");
+    assert_eq!(normalize_word(owner, "somebody"), "OTHER");
+    assert_eq!(normalize_word(&format!("{{k}}:{owner}:x:1"), owner), "{K}:HOLDER:X:1");
+    assert_eq!(normalize_word(&format!("{owner}:write"), owner), "HOLDER:WRITE");
+    assert_eq!(normalize_word("59998", owner), "LEFT");
+    assert_eq!(normalize_word(&owner[..36], &owner[..36]), "HOLDER");
+    assert_eq!(
+        normalize_word(r#"\xacD\xa5\xfe\xef\x10\"8\\\xae\xfe&\xda\n\xfa\xbb"#, owner),
+        "PERMIT"
+    );
+    assert_eq!(normalize_word("Zk3hR0b8QpLm2XyT", owner), "PERMIT");
     assert_eq!(read("+1.2 [0 lua] \"get\" \"k\"").connection, "lua");
     let told = read(r#"+1.2 [0 127.0.0.1:5] "EXPIRE" "k" "60000" """#);
-    assert_eq!(spoken(&told, owner), r#"EXPIRE K 60000 """#);
+    assert_eq!(normalize(&told, owner), r#"EXPIRE K 60000 """#);
     assert_eq!(read(r#"+1.2 [0 lua] "zscore" "k" "\xac\"""#).words[2], r#"\xac\""#);
 }

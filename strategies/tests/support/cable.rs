@@ -1,4 +1,4 @@
-//! A way to a server that breaks, or falls silent, when it is told to.
+//! A TCP proxy that breaks connections or drops traffic on demand.
 #![allow(dead_code, reason = "each test file uses a part of it")]
 
 use std::io::{Read, Write};
@@ -6,26 +6,27 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, Mutex};
 
-/// What the cable does with what comes next.
+/// The fault that the proxy applies next.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Cut {
-    /// It passes it on.
+    /// Forwards everything.
     None = 0,
-    /// The next request does not arrive, and the connection breaks; others work.
+    /// Drops the next request and closes its connection. Other connections are unaffected.
     Request = 1,
-    /// The next request arrives, its answer does not, and the connection breaks; others work.
+    /// Forwards the next request, drops its reply and closes the connection. Other connections are
+    /// unaffected.
     Answer = 2,
-    /// Nothing arrives anywhere until it is told otherwise; then the connections break.
+    /// Drops all traffic until the fault changes, then closes the affected connections.
     Silent = 3,
-    /// Connections stay, and new ones are closed at once.
+    /// Keeps existing connections, and closes new ones immediately.
     Refused = 4,
 }
 
-/// The way to one server.
+/// A proxy to one server.
 pub(crate) struct Cable {
     port: u16,
     next: Arc<AtomicU8>,
-    /// Every connection that was ever made, from the client's side.
+    /// The client side of every accepted connection.
     connections: Arc<Mutex<Vec<TcpStream>>>,
 }
 
@@ -34,14 +35,14 @@ impl Cable {
         let listener = TcpListener::bind(("127.0.0.1", 0)).unwrap();
         let (port, next) = (listener.local_addr().unwrap().port(), Arc::new(AtomicU8::new(0)));
         let connections = Arc::new(Mutex::new(Vec::new()));
-        let (told, made) = (Arc::clone(&next), Arc::clone(&connections));
+        let (fault, made) = (Arc::clone(&next), Arc::clone(&connections));
         std::thread::spawn(move || {
             for client in listener.incoming().map(Result::unwrap) {
-                if told.load(Ordering::SeqCst) == Cut::Refused as u8 {
+                if fault.load(Ordering::SeqCst) == Cut::Refused as u8 {
                     continue;
                 }
                 let server = TcpStream::connect(("127.0.0.1", server)).unwrap();
-                carry(&client, &server, &told);
+                proxy_connection(&client, &server, &fault);
                 made.lock().unwrap().push(client);
             }
         });
@@ -55,12 +56,12 @@ impl Cable {
     /// Breaks all connections now.
     pub(crate) fn break_all(&self) {
         for connection in self.connections.lock().unwrap().drain(..) {
-            // It may have broken already.
+            // It may be closed already.
             let _ = connection.shutdown(Shutdown::Both);
         }
     }
 
-    /// Whether it has broken since.
+    /// Whether a one-shot fault has fired since it was set.
     pub(crate) fn has_broken(&self) -> bool {
         self.next.load(Ordering::SeqCst) == Cut::None as u8
     }
@@ -70,17 +71,17 @@ impl Cable {
     }
 }
 
-fn carry(client: &TcpStream, server: &TcpStream, next: &Arc<AtomicU8>) {
+fn proxy_connection(client: &TcpStream, server: &TcpStream, next: &Arc<AtomicU8>) {
     let ways = [(client, server, Cut::Request), (server, client, Cut::Answer)];
     for (from, to, cut) in ways {
         let (from, to) = (from.try_clone().unwrap(), to.try_clone().unwrap());
         let next = Arc::clone(next);
-        std::thread::spawn(move || pass_on(from, to, cut as u8, &next));
+        std::thread::spawn(move || forward(from, to, cut as u8, &next));
     }
 }
 
-/// Until either side ends, or the next piece is to be cut.
-fn pass_on(mut from: TcpStream, mut to: TcpStream, cut: u8, next: &AtomicU8) {
+/// Forwards bytes until either side closes or the fault `cut` fires.
+fn forward(mut from: TcpStream, mut to: TcpStream, cut: u8, next: &AtomicU8) {
     let mut bytes = [0; 4096];
     let mut swallowed = false;
     while let Ok(count @ 1..) = from.read(&mut bytes) {
@@ -93,12 +94,12 @@ fn pass_on(mut from: TcpStream, mut to: TcpStream, cut: u8, next: &AtomicU8) {
             break;
         }
     }
-    // The end of a connection is not heard through a silent cable.
+    // While traffic is dropped, a close is not forwarded either.
     if next.load(Ordering::SeqCst) == Cut::Silent as u8 {
         return;
     }
     for stream in [from, to] {
-        // The other side may have gone first.
+        // The other side may have closed first.
         let _ = stream.shutdown(Shutdown::Both);
     }
 }

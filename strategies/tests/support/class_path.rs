@@ -1,14 +1,15 @@
-//! Where the drivers of the originals are, and what they stand on.
+//! Builds the Java drivers of the upstream libraries, and finds their class paths.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
 use std::sync::Mutex;
 
-/// What a machine without Java has to do.
+/// How to install Java.
 pub(crate) const REMEDY: &str = "run scripts/setup tests, which installs Java and Maven";
 
-/// Compiles the Redisson (`java`) or Curator part of `drivers/java`, once; its class path.
+/// Compiles the Redisson (`java`) or Curator part of `drivers/java` once, and returns its class
+/// path.
 pub(crate) fn class_path(project: &'static str) -> String {
     static BUILT: Mutex<BTreeMap<&str, String>> = Mutex::new(BTreeMap::new());
     BUILT.lock().unwrap().entry(project).or_insert_with(|| build(project)).clone()

@@ -1,4 +1,5 @@
-//! Clients of ours that take locks and give them back as fast as they can, each on a thread of its own as in an agent.
+//! lockbench clients that acquire and release as fast as possible, each on its own thread as in an
+//! agent.
 #![allow(dead_code, reason = "each program uses a part of it")]
 
 use std::rc::Rc;
@@ -14,14 +15,14 @@ use strategies::strategy::{Endpoints, InstanceSetup};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::task::JoinSet;
 
-/// One hold of a lock; moments in nanoseconds.
+/// One hold of a lock, with times in nanoseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Hold {
-    /// When it was granted.
+    /// When it was acquired.
     pub(crate) granted: u64,
-    /// When it was given back.
+    /// When it was released.
     pub(crate) released: u64,
-    /// To whom: his place among the keys.
+    /// The worker's index in the list of keys.
     pub(crate) worker: usize,
 }
 
@@ -33,7 +34,7 @@ pub(crate) struct Load {
 }
 
 impl Load {
-    /// So many clients, with a worker for each of `keys` together.
+    /// Starts `clients` clients, and distributes one worker per key among them.
     pub(crate) fn start(
         strategy: &'static str,
         endpoints: &Endpoints,
@@ -57,7 +58,7 @@ impl Load {
         Self { rounds, holds, threads }
     }
 
-    /// Works for so long; everything that was granted meanwhile.
+    /// Runs for `length` and returns all holds.
     pub(crate) fn round(&self, length: Duration) -> Vec<Hold> {
         self.rounds.iter().for_each(|round| round.send(length).unwrap());
         (0..self.rounds.len()).flat_map(|_| self.holds.recv().unwrap()).collect()
@@ -76,7 +77,7 @@ async fn client(
     keys: Vec<(usize, String)>,
     (mut rounds, done): (UnboundedReceiver<Duration>, Sender<Vec<Hold>>),
 ) {
-    // No two clients have the same first worker.
+    // The first worker's index is unique to each client.
     let identity = format!("ours-{}", keys[0].0).into();
     let setup = InstanceSetup { endpoints, identity, workers: 64, seed: 42 };
     let strategy = strategies::catalog::find(strategy).unwrap();
@@ -90,7 +91,7 @@ async fn client(
         let end = Moment::now() + length;
         let mut working = JoinSet::new();
         for (client, worker, key) in workers.drain(..) {
-            working.spawn_local(keep_on(client, worker, key, end));
+            working.spawn_local(lock_repeatedly(client, worker, key, end));
         }
         let mut all = Vec::new();
         while let Some(ended) = working.join_next().await {
@@ -104,7 +105,7 @@ async fn client(
     instance.close().await.unwrap();
 }
 
-async fn keep_on(
+async fn lock_repeatedly(
     mut client: Box<dyn LockClient>,
     worker: usize,
     key: String,
@@ -128,13 +129,13 @@ async fn keep_on(
     (client, worker, key, holds)
 }
 
-/// The one in the middle.
+/// Sorts `values` and returns the median.
 pub(crate) fn median(values: &mut [f64]) -> f64 {
     values.sort_by(f64::total_cmp);
     values[values.len() / 2]
 }
 
-/// Grants per second from the first to the last.
+/// Acquisitions per second, between the first and the last.
 pub(crate) fn rate(holds: &[Hold]) -> f64 {
     let times = || holds.iter().map(|hold| hold.granted);
     let span = times().max().unwrap() - times().min().unwrap();

@@ -1,4 +1,4 @@
-//! Real servers and a small world around the catalogue, for the tests of this crate.
+//! Fixtures for this crate's tests: real servers, and helpers that open catalogue entries on them.
 #![allow(dead_code, reason = "each test file uses a part of it")]
 
 pub(crate) mod redisson;
@@ -20,37 +20,38 @@ use tempfile::TempDir;
 use test_servers::{EtcdCluster, PostgresServer, RedisServer, ReplicatedRedis, ZooKeeperEnsemble};
 use tokio::runtime::LocalOptions;
 
-/// Longer than anything here may take on a busy machine, and shorter than the minute that nobody is to wait for.
+/// Longer than any step takes on a busy machine, but shorter than the one-minute leases that no
+/// test should wait out.
 pub(crate) const DEADLINE: Duration = Duration::from_secs(45);
 
-/// Where `server` is.
+/// The address of `server`.
 pub(crate) fn address(server: &RedisServer) -> ServerAddress {
     ServerAddress::new(server.url())
 }
 
-/// Where locks in ZooKeeper find the servers of this connect string.
+/// Endpoints for the ZooKeeper connect string `servers`.
 pub(crate) fn zookeeper(servers: &str) -> Endpoints {
     Endpoints::of_service(BackendKind::ZooKeeper, format!("zookeeper://{servers}"))
 }
 
-/// Where locks in etcd find the members of this cluster.
+/// Endpoints for an etcd cluster.
 pub(crate) fn etcd(cluster: &EtcdCluster) -> Endpoints {
     Endpoints::of_service(BackendKind::Etcd, cluster.url())
 }
 
-/// Where locks in PostgreSQL find this database.
+/// Endpoints for a PostgreSQL database.
 pub(crate) fn postgres(url: &str) -> Endpoints {
     Endpoints::of_service(BackendKind::Postgres, url)
 }
 
-/// The numbers that are locked in a database.
+/// The keys of the advisory locks held in a database.
 pub(crate) fn locked_numbers(server: &PostgresServer, database: &str) -> Vec<String> {
     let locked = "SELECT (classid::bigint << 32) | objid::bigint FROM pg_locks WHERE locktype = 'advisory'
         AND granted AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
     server.ask(database, locked)
 }
 
-/// Everything that any entry of the catalogue needs.
+/// The servers of one test, covering every catalogue entry.
 pub(crate) struct World {
     pub(crate) server: RedisServer,
     /// Started when the first entry needs them.
@@ -58,11 +59,11 @@ pub(crate) struct World {
     /// Started when the first entry needs it.
     replicated: OnceCell<ReplicatedRedis>,
     pub(crate) folder: TempDir,
-    /// Where this world is on the ZooKeeper that all worlds share; made when the first entry needs it.
+    /// This test's chroot on the shared ZooKeeper, created on first use.
     chroot: OnceCell<String>,
     /// Started when the first entry needs it.
     etcd: OnceCell<EtcdCluster>,
-    /// The database of this world on the PostgreSQL that all worlds share; made when the first entry needs it.
+    /// This test's database on the shared PostgreSQL, created on first use.
     database: OnceCell<String>,
     opened: Cell<u32>,
 }
@@ -127,7 +128,7 @@ impl World {
         };
         let redis = self.servers(entry).into_iter().next().map(address);
         let replicated = self.replicated.get().filter(|_| {
-            // Where locks wait for replicas, their master is found by its role.
+            // Locks that wait for replicas find the master by its role.
             entry.needs.contains(&BackendKind::RedisReplicated)
         });
         Endpoints {
@@ -147,7 +148,7 @@ impl World {
         self.servers(entry).iter().all(|server| server.exists(object))
     }
 
-    /// The names of all that is on the servers of `entry`.
+    /// The names of all objects on the servers of `entry`.
     pub(crate) fn names(&self, entry: &Entry) -> Vec<String> {
         if entry.needs.contains(&BackendKind::ZooKeeper) {
             let nodes = ZooKeeperEnsemble::shared().tree(self.chroot());
@@ -162,7 +163,7 @@ impl World {
         self.servers(entry).into_iter().flat_map(RedisServer::keys).collect()
     }
 
-    /// Takes away all that is on the servers of `entry`.
+    /// Deletes all objects on the servers of `entry`.
     pub(crate) fn clear(&self, entry: &Entry) {
         if entry.needs.contains(&BackendKind::ZooKeeper) {
             let nodes = ZooKeeperEnsemble::shared().tree(self.chroot());
@@ -189,7 +190,7 @@ impl World {
             .unwrap()
     }
 
-    /// One worker in a new instance of `entry`, patient with its servers.
+    /// One worker in a new instance of `entry`, with generous timeouts.
     pub(crate) async fn client(&self, entry: &Entry) -> Box<dyn LockClient> {
         self.client_with(entry, &patient(entry), Rc::new(Silent)).await
     }
@@ -204,7 +205,7 @@ impl World {
     }
 }
 
-/// The defaults of `entry`, but for the time that servers on a busy machine need.
+/// The default options of `entry`, with timeouts long enough for a busy machine.
 pub(crate) fn patient(entry: &Entry) -> Value {
     let mut options = (entry.build)(&Value::Null).unwrap().options();
     for (name, patience) in [
@@ -257,7 +258,7 @@ pub(crate) fn is_denied(answer: &Result<Acquisition, LockError>) -> bool {
     matches!(answer, Ok(Acquisition::Denied))
 }
 
-/// Waits until `condition` holds, which it must before the deadline.
+/// Waits until `condition` holds, and panics at the deadline.
 pub(crate) async fn until(what: &str, mut condition: impl FnMut() -> bool) {
     let began = Instant::now();
     while !condition() {

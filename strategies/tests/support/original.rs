@@ -1,4 +1,4 @@
-//! The original of a lock, as a process of its own that does what it is told.
+//! Runs an upstream library in a separate process, controlled over its standard input.
 #![allow(dead_code, reason = "each program uses a part of it")]
 
 #[path = "class_path.rs"]
@@ -13,16 +13,16 @@ use test_servers::PATIENCE;
 
 use class_path::class_path;
 
-/// What a Java machine is told that must be up soon and never fast.
-const SOON: &[&str] = &["-Xmx128m", "-XX:TieredStopAtLevel=1"];
+/// JVM flags for fast start-up.
+const QUICK_START: &[&str] = &["-Xmx128m", "-XX:TieredStopAtLevel=1"];
 
-/// What one is told that is given the time to get warm.
+/// JVM flags for peak throughput after a warm-up.
 const FAST: &[&str] = &["-Xmx512m"];
 
-/// The time-out of watchdogs in milliseconds, Redisson's default.
+/// The watchdog timeout in milliseconds, Redisson's default.
 const WATCHDOG: &str = "30000";
 
-/// Clients of the original in one process; killed when dropped.
+/// Upstream clients in one process, which is killed when dropped.
 pub(crate) struct Original {
     child: Child,
     input: ChildStdin,
@@ -34,13 +34,13 @@ pub(crate) struct Original {
 impl Original {
     /// One client of the real Curator.
     pub(crate) fn curator(connect_string: &str) -> Self {
-        Self::start("java-curator", SOON, &["CuratorPeer", connect_string])
+        Self::start("java-curator", QUICK_START, &["CuratorPeer", connect_string])
     }
 
-    /// One whose session the server ends when it has not heard of it for so many milliseconds.
+    /// One Curator client with this session timeout in milliseconds.
     pub(crate) fn curator_for_a_session(connect_string: &str, timeout: u64) -> Self {
         let timeout = timeout.to_string();
-        Self::start("java-curator", SOON, &["CuratorPeer", connect_string, "1", &timeout])
+        Self::start("java-curator", QUICK_START, &["CuratorPeer", connect_string, "1", &timeout])
     }
 
     /// Several clients of the real Curator that share the workers, at their full speed.
@@ -54,7 +54,7 @@ impl Original {
         Self::start("java", FAST, &["Peer", &vec![url; clients].join(","), WATCHDOG])
     }
 
-    /// Starts a driver, the first of `arguments`, on a Java machine that is told `flags`.
+    /// Starts a JVM with `flags`. The first of `arguments` names the driver's class.
     fn start(project: &'static str, flags: &[&str], arguments: &[&str]) -> Self {
         test_servers::reserve_jvm_slot();
         let mut child = Command::new("setpriv")
@@ -82,7 +82,7 @@ impl Original {
         original
     }
 
-    /// Tells `worker` to do something, such as `try-lock mutex name 500`; the number of its answer.
+    /// Sends `worker` a command such as `try-lock mutex name 500`, and returns its request number.
     pub(crate) fn tell(&mut self, worker: u32, words: &str) -> u32 {
         self.told += 1;
         let mut words: Vec<&str> = words.split(' ').collect();
@@ -92,7 +92,7 @@ impl Original {
         self.told
     }
 
-    /// The answer to what it was told: `ok`, `denied` or `error WORDS`.
+    /// Waits for the reply to request `number`: `ok`, `denied` or `error WORDS`.
     pub(crate) fn answer(&mut self, number: u32) -> String {
         loop {
             if let Some(answer) = self.early.remove(&number) {
@@ -104,13 +104,13 @@ impl Original {
         }
     }
 
-    /// Tells and waits for the answer.
+    /// Sends a command and waits for its reply.
     pub(crate) fn ask(&mut self, worker: u32, words: &str) -> String {
         let number = self.tell(worker, words);
         self.answer(number)
     }
 
-    /// Its process.
+    /// Its process id.
     pub(crate) fn pid(&self) -> u32 {
         self.child.id()
     }

@@ -1,4 +1,4 @@
-//! What the tests of the Redisson family have in common.
+//! Helpers shared by the Redisson tests.
 
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
@@ -10,7 +10,7 @@ use test_servers::RedisServer;
 
 use super::{World, request};
 
-/// What the lock told.
+/// A probe that records a lock's events.
 #[derive(Debug, Default)]
 pub(crate) struct Heard {
     pub(crate) woken: RefCell<Vec<WakeUp>>,
@@ -56,17 +56,18 @@ pub(crate) fn renewed(key: &str, patience: u64, lease: u64) -> AcquireRequest {
     AcquireRequest { lease, ..request(key, patience, 0) }
 }
 
-/// What is on the server, less latches: who died with his errand to take one away leaves it until it ends.
+/// The keys on the server, except latches. A client that dies before deleting a latch leaves it
+/// until it expires.
 pub(crate) fn left(server: &RedisServer) -> Vec<String> {
     server.keys().into_iter().filter(|key| !key.contains("latch")).collect()
 }
 
-/// Connections that listen to the channel of `key`.
+/// The number of subscribers to the channel of `key`.
 pub(crate) fn listeners(world: &World, key: &str) -> u64 {
     listeners_of(world, &format!("redisson_lock__channel:{{{key}}}"))
 }
 
-/// Connections that listen to `channel`.
+/// The number of subscribers to `channel`.
 pub(crate) fn listeners_of(world: &World, channel: &str) -> u64 {
     world.server.ask::<(String, u64)>(&["PUBSUB", "NUMSUB", channel]).1
 }
