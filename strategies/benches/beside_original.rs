@@ -1,7 +1,8 @@
-//! How fast locks of ours are beside their originals, on the same servers, in alternating rounds.
+//! Compares lockbench's locks with their upstream libraries on the same servers, in alternating
+//! rounds.
 //!
-//! `cargo bench -p strategies --bench beside_original [-- redisson|curator] [ROUNDS]` starts a server and a Java machine, which is
-//! given the time to get warm.
+//! `cargo bench -p strategies --bench beside_original [-- redisson|curator] [ROUNDS]` starts a
+//! server and a JVM, and warms up the JVM first.
 
 #![allow(clippy::unwrap_used, reason = "a measurement gives up where a program would explain")]
 #![allow(clippy::print_stdout, reason = "it is a program")]
@@ -22,58 +23,58 @@ use test_servers::{RedisServer, ZooKeeperEnsemble, cpu_us};
 const WORKERS: usize = 16;
 const ROUND: Duration = Duration::from_millis(1500);
 
-/// The Java machine is warm when so many rounds in a row were hardly faster than the best before them.
+/// The JVM is warm after this many consecutive rounds that barely beat the best so far.
 const STEADY: usize = 5;
-const HARDLY: f64 = 1.03;
+const MIN_SPEEDUP: f64 = 1.03;
 
-/// How Java runs the server of Curator: well compiled, and without threads of its own for connections, which cost more than they
-/// do where there are two cores.
+/// JVM flags of the ZooKeeper server: full compilation, and no I/O worker threads, which cost more
+/// than they save on two cores.
 const SERVER: &[&str] = &["-XX:TieredStopAtLevel=4", "-Dzookeeper.nio.numWorkerThreads=0"];
 
-/// What a server was asked, by the name of the command.
-type Asked = BTreeMap<String, u64>;
+/// Request counts by command name.
+type RequestCounts = BTreeMap<String, u64>;
 
-/// A lock of ours and its original, on one server.
+/// A strategy and its upstream library, on one server.
 struct Pair<'a> {
     strategy: &'static str,
-    /// What the driver of the original calls it.
+    /// The lock's name in the upstream driver.
     kind: &'static str,
     endpoints: Endpoints,
-    /// Starts so many clients of the original.
+    /// Starts the given number of upstream clients.
     original: &'a dyn Fn(usize) -> Original,
-    /// The process of the server.
+    /// The server's process id.
     server: u32,
-    /// What the server was asked since it began.
-    asked: &'a dyn Fn() -> Asked,
+    /// Reads the server's cumulative request counts.
+    request_counts: &'a dyn Fn() -> RequestCounts,
 }
 
-/// What came of all rounds of one of the two.
+/// The results of all rounds for one of the two implementations.
 #[derive(Default)]
 struct Side {
-    /// Grants per second of each round.
+    /// Acquisitions per second, for each round.
     rates: Vec<f64>,
-    /// Median time in microseconds from a release to the grant of another worker, of each round.
-    hand_overs: Vec<f64>,
+    /// The median handoff latency in microseconds, for each round.
+    handoffs: Vec<f64>,
     grants: u64,
-    /// Grants right after one of another worker.
+    /// Acquisitions that followed one by another worker.
     changes: u64,
-    asked: Asked,
-    /// CPU time in microseconds of its clients, and of the server meanwhile.
+    request_counts: RequestCounts,
+    /// CPU time of the clients and of the server, in microseconds.
     cpu_us: [f64; 2],
 }
 
 impl Side {
-    /// One more round, in which the process `client` does `work`.
+    /// Measures one round, in which the process `client` runs `work`.
     fn measure(&mut self, pair: &Pair<'_>, client: u32, work: impl FnOnce() -> Vec<Hold>) {
-        let before = (pair.asked)();
+        let before = (pair.request_counts)();
         let processes = [client, pair.server];
         let used = processes.map(cpu_us);
         let mut holds = work();
         for (place, process) in processes.into_iter().enumerate() {
             self.cpu_us[place] += cpu_us(process) - used[place];
         }
-        for (command, calls) in (pair.asked)() {
-            *self.asked.entry(command.clone()).or_default() +=
+        for (command, calls) in (pair.request_counts)() {
+            *self.request_counts.entry(command.clone()).or_default() +=
                 calls - before.get(&command).copied().unwrap_or_default();
         }
         holds.sort_unstable();
@@ -83,35 +84,35 @@ impl Side {
         self.rates.push(rate(&holds));
         self.grants += holds.len() as u64;
         self.changes += waits.len() as u64;
-        self.hand_overs.push(median(&mut waits));
+        self.handoffs.push(median(&mut waits));
     }
 
     fn per_grant(&self, count: u64) -> f64 {
         count as f64 / self.grants as f64
     }
 
-    /// Commands per grant: all together, and those that come with most grants.
+    /// Commands per acquisition: the total, and each frequent command.
     fn commands(&self) -> String {
-        let all = self.per_grant(self.asked.values().sum());
-        let each = self.asked.iter().map(|(name, calls)| (name, self.per_grant(*calls)));
+        let all = self.per_grant(self.request_counts.values().sum());
+        let each = self.request_counts.iter().map(|(name, calls)| (name, self.per_grant(*calls)));
         let each = each.filter(|(_, calls)| *calls > 0.05);
         let each: Vec<String> = each.map(|(name, calls)| format!("{name} {calls:.2}")).collect();
         format!("{all:.2} ({})", each.join(", "))
     }
 }
 
-/// The middle of `values`, and their ends.
+/// Formats the median and range of `values`.
 fn spread(mut values: Vec<f64>) -> String {
     let middle = median(&mut values);
     format!("{middle:.2} ({:.2} to {:.2})", values[0], values[values.len() - 1])
 }
 
-/// Of each round of ours and the one of the original right after it.
+/// The ratios of each lockbench round to the upstream round that followed it.
 fn ratio(ours: &[f64], theirs: &[f64]) -> String {
     spread(ours.iter().zip(theirs).map(|(ours, theirs)| ours / theirs).collect())
 }
 
-/// A round of the original's.
+/// Runs one round of the upstream library.
 fn round(original: &mut Original, kind: &str, keys: &[String]) -> Vec<Hold> {
     let length = ROUND.as_millis();
     let tell = |(worker, key): (u32, &String)| {
@@ -129,12 +130,12 @@ fn round(original: &mut Original, kind: &str, keys: &[String]) -> Vec<Hold> {
     holds
 }
 
-/// Has the original work until it gets no faster.
+/// Runs rounds until the throughput stops improving.
 fn warm_up(mut round: impl FnMut() -> Vec<Hold>) {
     let (mut best, mut slower) = (0.0, 0);
     while slower < STEADY {
         let rate = rate(&round());
-        slower = if rate > best * HARDLY { 0 } else { slower + 1 };
+        slower = if rate > best * MIN_SPEEDUP { 0 } else { slower + 1 };
         best = rate.max(best);
     }
 }
@@ -154,7 +155,7 @@ fn compare(pair: &Pair<'_>, what: &str, clients: usize, keys: &[String], rounds:
     println!("  ratio of grants/s: {} (asked: 1.5 at least)", ratio(&ours.rates, &theirs.rates));
     let one_lock = keys.iter().all(|key| *key == keys[0]);
     if one_lock {
-        let ratio = ratio(&ours.hand_overs, &theirs.hand_overs);
+        let ratio = ratio(&ours.handoffs, &theirs.handoffs);
         println!("  ratio of hand-over p50: {ratio} (asked: 1.0 at most)");
     }
     for (who, side) in [("ours", ours), ("original", theirs)] {
@@ -162,7 +163,7 @@ fn compare(pair: &Pair<'_>, what: &str, clients: usize, keys: &[String], rounds:
         println!("    commands per grant: {}", side.commands());
         if one_lock {
             let changes = 100.0 * side.per_grant(side.changes);
-            println!("    hand-over p50 in us: {}", spread(side.hand_overs));
+            println!("    hand-over p50 in us: {}", spread(side.handoffs));
             println!("    granted to another worker than before: {changes:.0} %");
         }
         let [client, server] = side.cpu_us.map(|used| used / side.grants as f64);
@@ -180,7 +181,7 @@ fn in_both_shapes(pair: &Pair<'_>, rounds: usize) {
 
 fn redisson(rounds: usize) {
     let server = RedisServer::start(&[]);
-    let asked = || {
+    let request_counts = || {
         let calls = server.calls();
         let calls = calls.split(' ').filter_map(|call| call.split_once('='));
         calls.map(|(name, count)| (name.to_owned(), count.parse().unwrap())).collect()
@@ -192,7 +193,7 @@ fn redisson(rounds: usize) {
         endpoints: Endpoints { redis, ..Endpoints::default() },
         original: &|clients| Original::fast_redisson(&server.url(), clients),
         server: server.pid(),
-        asked: &asked,
+        request_counts: &request_counts,
     };
     in_both_shapes(&pair, rounds);
 }
@@ -207,7 +208,9 @@ fn curator(rounds: usize) {
         endpoints: Endpoints::of_service(BackendKind::ZooKeeper, url),
         original: &|clients| Original::fast_curator(&servers, clients),
         server: ensemble.first().pid(),
-        asked: &|| [("requests".to_owned(), ensemble.first().figure("packets_received"))].into(),
+        request_counts: &|| {
+            [("requests".to_owned(), ensemble.first().figure("packets_received"))].into()
+        },
     };
     in_both_shapes(&pair, rounds);
 }
