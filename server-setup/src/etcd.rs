@@ -7,11 +7,11 @@ use crate::program::{self, flatten, missing};
 
 use crate::port::free_port;
 
-/// What to type where it is not there.
+/// How to install etcd.
 pub const REMEDY: &str = "install it: `apt-get install etcd-server` (Debian, Ubuntu), or unpack a release of etcd and put its `etcd` on PATH";
 
-/// What every member is told besides its name and its ports. A lease is never shorter than one and a half elections: so
-/// that sessions can be as short as etcd counts, one second, a leader is thought dead a little earlier than usual.
+/// Flags common to all members. The minimum lease is 1.5 election timeouts, so the election timeout
+/// is shorter than the default to allow one-second sessions.
 const SETTINGS: [(&str, &str); 4] = [
     ("--heartbeat-interval", "50"),
     ("--election-timeout", "600"),
@@ -19,13 +19,13 @@ const SETTINGS: [(&str, &str); 4] = [
     ("--log-outputs", "stderr"),
 ];
 
-/// How its members are set up, for the result. None of them can be told not to sync its log.
+/// The member settings to record in results. etcd always syncs its log.
 pub fn settings() -> Vec<String> {
-    let told = SETTINGS[..2].iter().map(|(name, value)| format!("{name}={value}"));
-    std::iter::once("wal fsync=always".to_owned()).chain(told).collect()
+    let flags = SETTINGS[..2].iter().map(|(name, value)| format!("{name}={value}"));
+    std::iter::once("wal fsync=always".to_owned()).chain(flags).collect()
 }
 
-/// The server program.
+/// Finds the server executable.
 pub fn find() -> io::Result<PathBuf> {
     program::find(&["etcd"]).ok_or_else(|| missing("etcd is not on PATH", REMEDY))
 }

@@ -1,4 +1,4 @@
-//! Ports of this host that nobody listens on.
+//! Allocates free loopback ports.
 
 use std::collections::VecDeque;
 use std::io;
@@ -6,11 +6,12 @@ use std::net::{TcpListener, UdpSocket};
 use std::ops::Range;
 use std::sync::{Mutex, PoisonError};
 
-/// Below the ports that systems give to outgoing connections: one of those could take a port between the look at it
-/// and the start of a server.
+/// Below the ephemeral range, so that an outgoing connection cannot take a port between its check
+/// and the server's start.
 pub(crate) const PORTS: Range<u16> = 12_000..32_000;
 
-/// Programs that run at once, with ids one after the other, begin to look at places far from each other (Fibonacci hashing).
+/// Spreads consecutive process ids over the blocks (Fibonacci hashing), so that concurrent
+/// processes start their search far apart.
 const SPREAD: u32 = 0x9E37_79B9;
 
 /// Ports are reserved in blocks of this size.
@@ -52,11 +53,7 @@ fn reserve_block() -> Option<(u16, UdpSocket)> {
     blocks.cycle().skip(offset).take(count).find_map(reserve)
 }
 
-/// A free loopback port, reserved for this process.
-///
-/// # Errors
-///
-/// When none is free.
+/// Returns a free loopback port, reserved for this process. Fails if none is free.
 pub fn free_port() -> io::Result<u16> {
     static RESERVED: Mutex<Reservations> = Mutex::new(Reservations::new());
     let mut reserved = RESERVED.lock().unwrap_or_else(PoisonError::into_inner);

@@ -10,13 +10,13 @@ use crate::program::{self, flatten, missing};
 /// Where Debian keeps the programs of each version.
 const DEBIAN: &str = "/usr/lib/postgresql";
 
-/// What to type where it is not there.
+/// How to install PostgreSQL.
 const REMEDY: &str = "install it: `apt-get install postgresql` (Debian, Ubuntu), `dnf install postgresql-server` (Fedora)";
 
-/// Who runs it when we are root, which it refuses: the first of these users that there is.
-const ORDINARY: [&str; 2] = ["postgres", "nobody"];
+/// PostgreSQL refuses to run as root, so root runs it as the first of these users that exists.
+const UNPRIVILEGED_USERS: [&str; 2] = ["postgres", "nobody"];
 
-/// How its data is laid out.
+/// The arguments of `initdb`.
 pub const LAYOUT: [&str; 6] = [
     "--pgdata=data",
     "--username=lockbench",
@@ -26,11 +26,11 @@ pub const LAYOUT: [&str; 6] = [
     "--no-sync",
 ];
 
-/// What keeps it to itself.
+/// Settings that confine the server to loopback and to its own directory.
 const PRIVATE: [&str; 3] =
     ["listen_addresses=127.0.0.1", "unix_socket_directories=", "dynamic_shared_memory_type=mmap"];
 
-/// The program with which it is started. Beside it is the one that lays out its data.
+/// Finds the server executable, which must have `initdb` in the same directory.
 pub fn find() -> io::Result<PathBuf> {
     let missing = || missing("postgres is not on PATH", REMEDY);
     let on_path = program::find(&["postgres"]).and_then(|program| program.canonicalize().ok());
@@ -38,7 +38,7 @@ pub fn find() -> io::Result<PathBuf> {
     on_path.filter(complete).or_else(newest).ok_or_else(missing)
 }
 
-/// The newest of those that Debian keeps aside.
+/// The newest version in Debian's directory, which is not on PATH.
 fn newest() -> Option<PathBuf> {
     let versions = std::fs::read_dir(DEBIAN).ok()?.flatten().filter_map(|folder| {
         let version: u32 = folder.file_name().to_str()?.parse().ok()?;
@@ -53,7 +53,7 @@ pub fn account() -> io::Result<Option<(u32, u32)>> {
     if !geteuid().is_root() {
         return Ok(None);
     }
-    let known = ORDINARY.iter().find_map(|name| User::from_name(name).ok()?);
+    let known = UNPRIVILEGED_USERS.iter().find_map(|name| User::from_name(name).ok()?);
     let user = known.ok_or_else(|| {
         missing(
             "PostgreSQL refuses to run as root, and there is no user `nobody`",

@@ -1,4 +1,4 @@
-//! Programs that a run needs and does not ship.
+//! Finds external programs that a run needs.
 
 use std::io;
 use std::path::PathBuf;

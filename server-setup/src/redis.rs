@@ -8,7 +8,7 @@ use crate::program::{self, flatten, missing};
 /// Programs that are a Redis server, in order of preference.
 pub const PROGRAMS: [&str; 2] = ["redis-server", "valkey-server"];
 
-/// What to type where none is there.
+/// How to install a Redis server.
 pub const REMEDY: &str = "install one: `apt-get install redis-server` (Debian, Ubuntu), `dnf install valkey` (Fedora), or `brew install redis` (macOS)";
 
 /// The first Redis server on PATH.

@@ -4,9 +4,10 @@ use std::process::Command;
 
 use nix::sys::signal::Signal;
 
-/// Has the kernel send `signal` to the child of `command` as soon as the *thread* that spawns it ends, in whatever way.
+/// Makes the kernel send `signal` to the child of `command` when the *thread* that spawned it ends,
+/// for any reason.
 ///
-/// The spawning thread must therefore live as long as the child is wanted. Elsewhere than on Linux this does nothing.
+/// That thread must therefore live as long as the child is needed. Only Linux supports this.
 #[cfg(target_os = "linux")]
 #[allow(unsafe_code, reason = "there is no safe way to run a system call between fork and exec")]
 pub fn tie(command: &mut Command, signal: Signal) {
@@ -20,7 +21,7 @@ pub fn tie(command: &mut Command, signal: Signal) {
     // SAFETY: between fork and exec only three system calls are made and nothing is allocated.
     unsafe {
         command.pre_exec(move || {
-            // Whoever started us may have had it ignored, which the child would inherit. Nobody can ignore SIGKILL.
+            // Reset the handler, because an ignored signal is inherited. SIGKILL cannot be ignored.
             if signal != Signal::SIGKILL {
                 handle(signal, SigHandler::SigDfl)?;
             }
@@ -28,12 +29,12 @@ pub fn tie(command: &mut Command, signal: Signal) {
             if getppid() == parent {
                 return Ok(());
             }
-            // The parent died before the tie was made: its signal will never come.
+            // The parent died before `set_pdeathsig`, so the signal will never arrive.
             Err(nix::errno::Errno::ESRCH.into())
         });
     }
 }
 
-/// Ties nothing: only Linux can.
+/// Does nothing, because only Linux has a parent-death signal.
 #[cfg(not(target_os = "linux"))]
 pub fn tie(_command: &mut Command, _signal: Signal) {}

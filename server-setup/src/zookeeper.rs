@@ -7,10 +7,10 @@ use std::{fs, io};
 use crate::port::free_port;
 use crate::program::{self, missing};
 
-/// Where Debian keeps the archives of Java packages.
+/// Where Debian installs jars.
 const DEBIAN: &str = "/usr/share/java";
 
-/// Those that a server needs, each with the ending `.jar`.
+/// The jars that a server needs, without the `.jar` extension.
 const ARCHIVES: [&str; 7] = [
     "zookeeper",
     "zookeeper-jute",
@@ -24,10 +24,10 @@ const ARCHIVES: [&str; 7] = [
 /// The jars that only TLS and the command line need.
 const OPTIONAL: [&str; 3] = ["netty-codec", "netty-handler", "commons-cli"];
 
-/// What to type where it is not there.
+/// How to install ZooKeeper.
 pub const REMEDY: &str = "install it: `apt-get install zookeeper default-jre-headless` (Debian, Ubuntu), or install Java and either run `scripts/fetch-zookeeper` or set ZOOKEEPER_HOME to an unpacked Apache ZooKeeper";
 
-/// What the JVM is told.
+/// The default JVM flags.
 pub const JVM: [&str; 5] = [
     "-Xmx256m",
     "-XX:TieredStopAtLevel=4",
@@ -93,7 +93,7 @@ pub struct Config {
     pub flags: &'static [&'static str],
     /// More lines for `zoo.cfg`.
     pub lines: String,
-    /// How many of the servers, the last ones, have no vote.
+    /// The number of non-voting observers, which are the last servers.
     pub observers: usize,
 }
 
@@ -103,7 +103,8 @@ impl Config {
         self.write_routed(folders, &vec![peer_ports(folders.len())?; folders.len()])
     }
 
-    /// The same, where server `i` finds the quorum and election ports of server `j` at `routes[i][j]`.
+    /// Like `write`, but server `i` reaches the quorum and election ports of server `j` at
+    /// `routes[i][j]`.
     pub fn write_routed(
         &self,
         folders: &[impl AsRef<Path>],
