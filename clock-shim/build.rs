@@ -1,7 +1,7 @@
-//! Compiles `interposer/lib.rs` to a shared library of its own, which the crate carries inside.
+//! Compiles `interposer/lib.rs` to a shared library, which this crate embeds.
 //!
-//! It cannot be a crate of the workspace: it is loaded into programs that know nothing of Rust, before their own libraries
-//! are ready, so it must do without the standard library, which the tests of a crate need.
+//! It cannot be a workspace crate. It is loaded into arbitrary programs before their libraries are
+//! initialized, so it must be `no_std`, whereas a crate's tests need the standard library.
 #![allow(missing_docs, reason = "a build script")]
 
 use std::env;

@@ -1,8 +1,8 @@
-//! Loaded into a process before all else (`LD_PRELOAD`), this answers in place of the C library when the process asks for
-//! the time of day, and adds an offset that somebody else can change meanwhile. The monotonic clocks stay what they are.
+//! An `LD_PRELOAD` library that replaces libc's wall-clock functions and adds an offset, which
+//! another process can change at any time. Monotonic clocks are unaffected.
 //!
-//! It allocates nothing, looks up no symbol and locks nothing: allocators ask for the time before the C library is ready,
-//! and the answer until then is the true time.
+//! It does not allocate, look up symbols or take locks, because allocators read the time before
+//! libc is initialized. Until then it returns the real time.
 #![no_std]
 
 use core::ffi::{c_char, c_int, c_long, c_void};
@@ -52,14 +52,15 @@ unsafe extern "C" {
     fn close(file: c_int) -> c_int;
 }
 
-/// Nanoseconds to add, in a file that both sides have mapped; null for none.
+/// The offset in nanoseconds, in a memory-mapped file that the controller writes. Null if there is
+/// none.
 static OFFSET: AtomicPtr<AtomicI64> = AtomicPtr::new(null_mut());
 
 #[used]
 #[unsafe(link_section = ".init_array")]
 static AT_START: extern "C" fn() = map;
 
-/// Maps the file that the environment names.
+/// Maps the file named by `LOCKBENCH_CLOCK`.
 extern "C" fn map() {
     // SAFETY: the names are C strings; the file is at least eight bytes long, and stays mapped as long as the process lives.
     unsafe {
@@ -80,12 +81,12 @@ extern "C" fn map() {
 }
 
 fn offset() -> i64 {
-    // SAFETY: null, or mapped for ever and aligned to a page.
+    // SAFETY: the pointer is null, or page-aligned and never unmapped.
     unsafe { OFFSET.load(Ordering::Acquire).as_ref() }
         .map_or(0, |offset| offset.load(Ordering::Relaxed))
 }
 
-/// The time of day of this process, or what the system says is wrong.
+/// The shifted wall-clock time, or -1 if the system call fails.
 fn time_of_day() -> Result<Timespec, c_int> {
     let mut time = Timespec { seconds: 0, nanos: 0 };
     // SAFETY: it writes one timespec.
@@ -93,11 +94,11 @@ fn time_of_day() -> Result<Timespec, c_int> {
     if answer != 0 {
         return Err(-1);
     }
-    moved(&mut time);
+    apply_offset(&mut time);
     Ok(time)
 }
 
-fn moved(time: &mut Timespec) {
+fn apply_offset(time: &mut Timespec) {
     let offset = offset();
     let nanos = time.nanos + offset % SECOND;
     time.seconds += offset / SECOND + nanos.div_euclid(SECOND);
@@ -106,27 +107,27 @@ fn moved(time: &mut Timespec) {
 
 /// # Safety
 ///
-/// `time` points to a timespec, as of the function of the C library.
+/// `time` must point to a timespec, as for the libc function.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn clock_gettime(clock: c_int, time: *mut Timespec) -> c_int {
-    // SAFETY: the caller's promise is that of the system call.
+    // SAFETY: the caller guarantees what the system call requires.
     let answer = unsafe { syscall(CLOCK_GETTIME, c_long::from(clock), time) };
     if answer == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE) {
-        // SAFETY: the system has just written there.
-        moved(unsafe { &mut *time });
+        // SAFETY: the kernel has just written to `time`, so it is valid.
+        apply_offset(unsafe { &mut *time });
     }
     answer as c_int
 }
 
 /// # Safety
 ///
-/// `time` is null or points to a timeval, as of the function of the C library.
+/// `time` must be null or point to a timeval, as for the libc function.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn gettimeofday(time: *mut Timeval, _zone: *mut c_void) -> c_int {
     match time_of_day() {
         Ok(now) => {
             if !time.is_null() {
-                // SAFETY: the caller's promise.
+                // SAFETY: the caller guarantees that a non-null pointer is valid.
                 unsafe { time.write(Timeval { seconds: now.seconds, micros: now.nanos / 1_000 }) };
             }
             0
@@ -137,12 +138,12 @@ pub unsafe extern "C" fn gettimeofday(time: *mut Timeval, _zone: *mut c_void) ->
 
 /// # Safety
 ///
-/// `seconds` is null or points to a time, as of the function of the C library.
+/// `seconds` must be null or point to a `time_t`, as for the libc function.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn time(seconds: *mut i64) -> i64 {
     let now = time_of_day().map_or(-1, |now| now.seconds);
     if !seconds.is_null() {
-        // SAFETY: the caller's promise.
+        // SAFETY: the caller guarantees that a non-null pointer is valid.
         unsafe { seconds.write(now) };
     }
     now

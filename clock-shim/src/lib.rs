@@ -1,11 +1,11 @@
-//! Sets the wall clock of single processes: of one server, or of one client, while all others and the host keep theirs.
+//! Shifts the wall clock of individual processes, without affecting other processes or the host.
 //!
-//! A process is started with the environment of a [`Clock`]. A small library is then loaded into it first, which answers in place
-//! of the C library when the process asks for the time of day, and adds what the clock was set to. Monotonic clocks stay true. It needs no
-//! rights, and reaches whatever asks the C library; a program that is linked statically, or makes the system call itself, does
-//! not notice it, so whoever sets a clock must look whether it was.
+//! Start a process with the environment of a [`Clock`]. That preloads a small library, which
+//! replaces libc's wall-clock functions and adds the clock's offset. Monotonic clocks are
+//! unaffected, and no privileges are needed. Programs that are statically linked or make the system
+//! call directly are not affected, so callers must verify that the shift took effect.
 //!
-//! Asking for the time costs such a process a system call, about a tenth of a microsecond more than usual.
+//! Each clock read in such a process makes a system call, which adds about 0.1 microseconds.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -20,10 +20,10 @@ const LIBRARY: Option<&[u8]> = Some(include_bytes!(concat!(env!("OUT_DIR"), "/cl
 #[cfg(not(shim))]
 const LIBRARY: Option<&[u8]> = None;
 
-/// Where the interposed library finds the offset.
+/// The environment variable that names the offset file.
 const VARIABLE: &str = "LOCKBENCH_CLOCK";
 
-/// Whether clocks can be set on the system that this was built for.
+/// Whether the target platform is supported.
 pub const fn is_supported() -> bool {
     LIBRARY.is_some()
 }
@@ -36,11 +36,10 @@ pub struct Shim {
 }
 
 impl Shim {
-    /// Puts the library into `folder`, which must be there as long as processes are started with its clocks.
+    /// Writes the library to `folder`, which must exist as long as processes are started with its
+    /// clocks.
     ///
-    /// # Errors
-    ///
-    /// `Unsupported` on other systems than Linux on x86-64 and ARM64; else what the file system says.
+    /// Fails with `Unsupported` except on Linux for x86-64 and ARM64.
     pub fn unpack(folder: &Path) -> io::Result<Self> {
         let bytes = LIBRARY.ok_or_else(|| {
             io::Error::new(
@@ -54,11 +53,7 @@ impl Shim {
         Ok(Self { folder: folder.to_owned(), library: Arc::new(File::open(library)?) })
     }
 
-    /// A new clock called `name`, which shows the true time.
-    ///
-    /// # Errors
-    ///
-    /// What the file system says; there is no clock of that name yet.
+    /// Creates a clock with an offset of zero. Fails if a clock called `name` exists.
     pub fn clock(&self, name: &str) -> io::Result<Clock> {
         let path = self.folder.join(format!("{name}.clock"));
         let file = File::options().write(true).create_new(true).mode(0o600).open(&path)?;
@@ -77,10 +72,10 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// What a process is to have in its environment, so that this is its clock.
+    /// The environment variables that make a process use this clock.
     pub fn environment(&self) -> [(&'static str, OsString); 2] {
         [
-            // Its own path may contain spaces or colons, which separate names here.
+            // The library's real path may contain spaces or colons, which are separators here.
             (
                 "LD_PRELOAD",
                 format!("/proc/{}/fd/{}", std::process::id(), self.library.as_raw_fd()).into(),
@@ -89,11 +84,8 @@ impl Clock {
         ]
     }
 
-    /// From now on it shows the true time and `nanos` more (less, if negative). Processes see it with their next look.
-    ///
-    /// # Errors
-    ///
-    /// What the file system says.
+    /// Sets the offset from the real time to `nanos`, which may be negative. Processes see it on
+    /// their next clock read.
     pub fn set(&self, nanos: i64) -> io::Result<()> {
         self.file.write_all_at(&nanos.to_ne_bytes(), 0)
     }

@@ -1,4 +1,4 @@
-//! Real processes under a clock of ours.
+//! Tests the shim with real processes.
 #![allow(missing_docs, clippy::unwrap_used, reason = "a test program")]
 #![allow(clippy::disallowed_methods, reason = "the wall clock is what is tested")]
 
@@ -15,15 +15,15 @@ fn now() -> i64 {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs().try_into().unwrap()
 }
 
-/// A process that tells the time whenever it is asked.
-struct Asked {
+/// A process that prints its time on request.
+struct TimeReporter {
     child: Child,
     output: BufReader<ChildStdout>,
 }
 
-impl Asked {
+impl TimeReporter {
     fn start(clock: &Clock) -> Self {
-        // `printf` of bash asks the system itself: no new process that would read the clock anew.
+        // `printf` is a bash builtin, so the running process reads the clock, not a new one.
         let script = "while read -r _; do printf '%(%s)T\\n' -1; done";
         let mut child = Command::new("bash")
             .args(["-c", script])
@@ -36,7 +36,7 @@ impl Asked {
         Self { child, output }
     }
 
-    /// How far its clock is from the host's, in seconds.
+    /// The offset of its clock from the host's, in seconds.
     fn ahead(&mut self) -> i64 {
         writeln!(self.child.stdin.as_mut().unwrap()).unwrap();
         let mut line = String::new();
@@ -45,7 +45,7 @@ impl Asked {
     }
 }
 
-impl Drop for Asked {
+impl Drop for TimeReporter {
     fn drop(&mut self) {
         drop(self.child.stdin.take());
         self.child.wait().unwrap();
@@ -57,17 +57,17 @@ fn a_running_process_sees_its_clock_jump_and_no_other_does() {
     let folder = tempfile::tempdir().unwrap();
     let shim = Shim::unpack(folder.path()).unwrap();
     let (clock, other) = (shim.clock("one").unwrap(), shim.clock("other").unwrap());
-    let (mut asked, mut beside) = (Asked::start(&clock), Asked::start(&other));
-    assert!(asked.ahead().abs() <= 60);
+    let (mut shifted, mut unshifted) = (TimeReporter::start(&clock), TimeReporter::start(&other));
+    assert!(shifted.ahead().abs() <= 60);
     for days in [1, -3, 0] {
         clock.set(days * DAY * SECOND).unwrap();
-        assert!((asked.ahead() - days * DAY).abs() <= 60);
-        assert!(beside.ahead().abs() <= 60);
+        assert!((shifted.ahead() - days * DAY).abs() <= 60);
+        assert!(unshifted.ahead().abs() <= 60);
     }
 }
 
 #[test]
-fn monotonic_time_stays_true() {
+fn monotonic_clock_is_unaffected() {
     let folder = tempfile::tempdir().unwrap();
     let clock = Shim::unpack(folder.path()).unwrap().clock("one").unwrap();
     clock.set(DAY * SECOND).unwrap();
@@ -77,7 +77,7 @@ fn monotonic_time_stays_true() {
     let told: Vec<f64> = told.split_whitespace().map(|word| word.parse().unwrap()).collect();
     let uptime = std::fs::read_to_string("/proc/uptime").unwrap();
     let uptime: f64 = uptime.split(' ').next().unwrap().parse().unwrap();
-    // `uptime` counts sleep as well, so it may be more.
+    // `uptime` includes suspend, so it may be larger.
     assert!(told[0] <= uptime + 1.0 && told[0] > 0.0, "{told:?}, uptime {uptime}");
     for wall in &told[1..] {
         assert!((wall - (now() + DAY) as f64).abs() < 5.0, "{told:?}");
