@@ -1,4 +1,4 @@
-//! A Redis Cluster of one test alone.
+//! A private Redis Cluster for one test.
 
 use crate::redis_server::RedisServer;
 use crate::wait::eventually;
@@ -6,21 +6,21 @@ use crate::wait::eventually;
 /// Two masters without replicas: the first has every slot until a test moves one. Killed when dropped.
 #[derive(Debug)]
 pub struct ClusteredRedis {
-    /// Who has the slots.
+    /// The master that starts with all slots.
     pub first: RedisServer,
-    /// Who has none.
+    /// The master that starts with no slots.
     pub second: RedisServer,
 }
 
 impl ClusteredRedis {
-    /// Starts both, and waits until they know each other and serve.
+    /// Starts both nodes and waits until the cluster is ready.
     pub fn start() -> Self {
         let start = RedisServer::start_in_cluster_mode;
         let all = Self { first: start(), second: start() };
         all.first.ask::<()>(&["CLUSTER", "SET-CONFIG-EPOCH", "1"]);
         all.second.ask::<()>(&["CLUSTER", "SET-CONFIG-EPOCH", "2"]);
         all.first.ask::<()>(&["CLUSTER", "ADDSLOTSRANGE", "0", "16383"]);
-        let (port, others) = (all.second.port().to_string(), all.second.port_for_nodes());
+        let (port, others) = (all.second.port().to_string(), all.second.bus_port());
         all.first.ask::<()>(&["CLUSTER", "MEET", "127.0.0.1", &port, &others]);
         for node in [&all.first, &all.second] {
             eventually("the Cluster serves", || {
@@ -31,12 +31,12 @@ impl ClusteredRedis {
         all
     }
 
-    /// Where clients find it.
+    /// The cluster's URL.
     pub fn url(&self) -> String {
         format!("redis-cluster://127.0.0.1:{},127.0.0.1:{}", self.first.port(), self.second.port())
     }
 
-    /// Has the slot of `key` be on its way to the second master, with the key if it is there.
+    /// Starts migrating the slot of `key` to the second master, and moves the key if it exists.
     pub fn begin_to_move(&self, key: &str) {
         let slot = self.first.ask::<u16>(&["CLUSTER", "KEYSLOT", key]).to_string();
         let (from, to) = (self.first.node(), self.second.node());
@@ -46,7 +46,7 @@ impl ClusteredRedis {
         self.first.ask::<String>(&["MIGRATE", "127.0.0.1", &port, key, "0", "5000"]);
     }
 
-    /// Gives the slot of `key` to the second master for good.
+    /// Completes the migration by assigning the slot of `key` to the second master.
     pub fn end_to_move(&self, key: &str) {
         let slot = self.first.ask::<u16>(&["CLUSTER", "KEYSLOT", key]).to_string();
         let to = self.second.node();
@@ -57,19 +57,19 @@ impl ClusteredRedis {
 }
 
 impl RedisServer {
-    /// What the other nodes of its Cluster call it.
+    /// Its node id.
     fn node(&self) -> String {
         self.ask(&["CLUSTER", "MYID"])
     }
 
-    /// Where it listens for the other nodes of its Cluster.
-    fn port_for_nodes(&self) -> String {
+    /// Its cluster bus port.
+    fn bus_port(&self) -> String {
         let nodes: String = self.ask(&["CLUSTER", "NODES"]);
         let myself = nodes.split(' ').nth(1).and_then(|at| at.split_once('@')).unwrap();
         myself.1.split(',').next().unwrap().to_owned()
     }
 
-    /// How often it has refused with this word, such as `MOVED`.
+    /// The number of error replies with the code `word`, such as `MOVED`.
     pub fn refusals(&self, word: &str) -> u64 {
         let info: String = self.ask(&["INFO", "errorstats"]);
         let found = info.lines().find_map(|line| {

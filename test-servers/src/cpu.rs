@@ -1,6 +1,6 @@
-//! What processes have used of the processors.
+//! CPU usage of processes.
 
-/// CPU time of a process so far in microseconds, in steps of a hundredth of a second.
+/// The CPU time of a process in microseconds, with a resolution of 10 ms.
 pub fn cpu_us(pid: u32) -> f64 {
     let line = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
     let fields = line.rsplit_once(") ").unwrap().1.split(' ').skip(11).take(2);

@@ -19,7 +19,8 @@ pub struct Daemon {
 }
 
 impl Daemon {
-    /// Runs the words of `command` beside a file named `config`, and waits until it listens. `PORT` in both is replaced.
+    /// Runs `command` in a directory with a file named `config`, and waits until it listens. `PORT`
+    /// is replaced in both.
     pub fn start(command: &str, config: &str) -> Self {
         let (folder, port) = (new_folder(), server_setup::port::free_port().unwrap());
         let [command, config] = [command, config].map(|it| it.replace("PORT", &port.to_string()));

@@ -1,4 +1,4 @@
-//! A cluster of etcd of one test alone.
+//! A private etcd cluster for one test.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -12,8 +12,8 @@ use crate::folder::new_folder;
 use crate::process::Process;
 use crate::wait::eventually;
 
-/// So many members with synced logs, of which any majority serves; killed when dropped, or when their test ends in a way
-/// that drops nothing.
+/// A cluster with synced logs, which serves while a majority is up. It is killed when dropped, or
+/// when its test's thread ends.
 #[derive(Debug)]
 pub struct EtcdCluster {
     members: Vec<Member>,
@@ -26,7 +26,7 @@ struct Member {
 }
 
 impl EtcdCluster {
-    /// Starts so many members and waits until they serve. They grant leases from one second.
+    /// Starts `members` members and waits until they serve. The minimum lease is one second.
     pub fn start(members: usize) -> Self {
         let member = |(port, arguments)| Member {
             process: Process::start(etcd::find().unwrap(), arguments, new_folder()),
@@ -46,15 +46,15 @@ impl EtcdCluster {
         });
     }
 
-    /// Starts member `number` (from 0) in its folder, as a part of the cluster.
+    /// Restarts member `number` (from 0) with its existing data.
     pub fn launch(&mut self, number: usize) {
         self.members[number].process.restart();
     }
 
     fn serves(&self, number: usize) -> bool {
         let at = format!("http://127.0.0.1:{}", self.members[number].port);
-        let look = async |client: &mut Client| client.get("is anybody there", None).await;
-        asked(vec![at], look).is_ok()
+        let probe = async |client: &mut Client| client.get("is anybody there", None).await;
+        with_client(vec![at], probe).is_ok()
     }
 
     /// Its address, as scenarios write it.
@@ -68,7 +68,7 @@ impl EtcdCluster {
         self.members[number].process.folder().join("data")
     }
 
-    /// Kills a member. Whoever connects to it from now on is refused.
+    /// Kills a member, so that connections to it are refused.
     pub fn stop(&mut self, number: usize) {
         self.members[number].process.stop();
     }
@@ -78,23 +78,23 @@ impl EtcdCluster {
         self.members[number].process.signal(signal);
     }
 
-    /// Messages that the first member has received from clients, by method, such as `DeleteRange=1 Txn=1`; signs of life
-    /// and those of the tests themselves included.
+    /// The number of messages that the first member has received, by gRPC method, such as
+    /// `DeleteRange=1 Txn=1`. Includes keep-alives and the test's own requests.
     pub fn received(&self) -> BTreeMap<String, u64> {
         let mut stream = TcpStream::connect(("127.0.0.1", self.members[0].port)).unwrap();
         stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").unwrap();
         let mut page = String::new();
         stream.read_to_string(&mut page).unwrap();
-        let figures = page.lines().filter_map(|line| {
+        let counts = page.lines().filter_map(|line| {
             let (labels, count) =
                 line.strip_prefix("grpc_server_msg_received_total{")?.rsplit_once("} ")?;
             let method = labels.split("grpc_method=\"").nth(1)?.split('"').next()?;
             Some((method.to_owned(), count.parse().unwrap()))
         });
-        figures.filter(|(_, count)| *count > 0).collect()
+        counts.filter(|(_, count)| *count > 0).collect()
     }
 
-    /// Every key on it, with its lease.
+    /// All keys, with their lease ids.
     pub fn keys(&self) -> Vec<(String, i64)> {
         let all = GetOptions::new().with_all_keys().with_keys_only();
         let answer = self.ask(async |client| client.get("", Some(all.clone())).await);
@@ -109,19 +109,19 @@ impl EtcdCluster {
         }
     }
 
-    /// The answer to what `work` asks with a client of its own.
+    /// Runs `work` with a new client and returns its result.
     pub fn ask<T: Send>(
         &self,
         work: impl AsyncFn(&mut Client) -> Result<T, Error> + Send + Sync,
     ) -> T {
         let members = self.members.iter();
         let at = members.map(|member| format!("http://127.0.0.1:{}", member.port)).collect();
-        asked(at, work).unwrap()
+        with_client(at, work).unwrap()
     }
 }
 
 /// Runs `work` on a thread of its own, since the caller may be in a runtime already.
-fn asked<T: Send>(
+fn with_client<T: Send>(
     at: Vec<String>,
     work: impl AsyncFn(&mut Client) -> Result<T, Error> + Send + Sync,
 ) -> Result<T, Error> {

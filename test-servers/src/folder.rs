@@ -1,20 +1,20 @@
-//! Folders of servers, and what is left of those that nobody removed.
+//! Temporary directories of servers, and clean-up of stale ones.
 
 use std::fs;
 use std::path::Path;
 
 use tempfile::TempDir;
 
-/// Begins the name of each folder; the id of the program whose server it is follows.
+/// The prefix of each directory name, followed by the owner's process id.
 const NAME: &str = "lockbench-test-";
 
-/// A folder for a server, gone when dropped. Servers that tests share are never dropped, and a program may be killed:
-/// folders of programs that are gone are removed now.
+/// Creates a server directory that is removed when dropped. Also removes the directories of exited
+/// processes, because shared servers are never dropped and a test process may be killed.
 pub(crate) fn new_folder() -> TempDir {
     let place = std::env::temp_dir();
     for entry in fs::read_dir(&place).unwrap().flatten() {
-        if entry.file_name().to_str().and_then(owner).is_some_and(|id| !runs(id)) {
-            // Another program may remove it at the same time.
+        if entry.file_name().to_str().and_then(owner).is_some_and(|id| !is_running(id)) {
+            // Another process may be removing it too.
             let _ = fs::remove_dir_all(entry.path());
         }
     }
@@ -22,12 +22,12 @@ pub(crate) fn new_folder() -> TempDir {
     tempfile::Builder::new().prefix(&name).tempdir_in(place).unwrap()
 }
 
-/// The program whose server has a folder of this name.
+/// The process id in a directory name.
 fn owner(folder: &str) -> Option<u32> {
     folder.strip_prefix(NAME)?.split_once('-')?.0.parse().ok()
 }
 
-fn runs(program: u32) -> bool {
+fn is_running(program: u32) -> bool {
     Path::new("/proc").join(program.to_string()).exists()
 }
 
@@ -38,13 +38,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn folders_of_programs_that_are_gone_are_removed() {
+    fn folders_of_exited_processes_are_removed() {
         let mut program = Command::new("true").spawn().unwrap();
         program.wait().unwrap();
         let left = std::env::temp_dir().join(format!("{NAME}{}-x", program.id()));
         fs::create_dir_all(left.join("data")).unwrap();
-        let (ours, another) = (new_folder(), new_folder());
+        let (first, another) = (new_folder(), new_folder());
         assert!(!left.exists());
-        assert!(ours.path().exists() && another.path().exists());
+        assert!(first.path().exists() && another.path().exists());
     }
 }

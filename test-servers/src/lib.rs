@@ -1,6 +1,7 @@
-//! Real servers for the tests of all crates: private, on loopback, gone when dropped.
+//! Real servers for the tests of all crates. They are private, listen on loopback and stop when
+//! dropped.
 //!
-//! Whatever goes wrong here fails the test that asked, and says what to install.
+//! Any failure panics the calling test. If a program is missing, the message says what to install.
 #![allow(clippy::missing_panics_doc, reason = "everything here panics: that is how a test fails")]
 #![allow(clippy::unwrap_used, reason = "only tests use it")]
 
@@ -30,7 +31,7 @@ pub use wait::{PATIENCE, eventually, within};
 pub use zookeeper_ensemble::ZooKeeperEnsemble;
 pub use zookeeper_server::ZooKeeperServer;
 
-/// A port on loopback where nobody listens now, and which no other test is given.
+/// A free loopback port that no other test gets.
 pub fn free_port() -> u16 {
     server_setup::port::free_port().unwrap()
 }

@@ -1,4 +1,4 @@
-//! A PostgreSQL of one test alone, or of all tests of a program.
+//! A PostgreSQL server for one test, or shared by a test binary.
 
 use std::os::unix::fs::chown;
 use std::os::unix::process::CommandExt;
@@ -17,8 +17,8 @@ use crate::free_port;
 use crate::process::Process;
 use crate::wait::eventually;
 
-/// A server that syncs what it writes; told to quit when dropped, or when the thread that started it ends. As root it
-/// runs as the user `postgres`, because it refuses to be run by root.
+/// A server with fsync on. It quits when dropped, or when the thread that started it ends. Under
+/// root it runs as the user `postgres`, because it refuses to run as root.
 #[derive(Debug)]
 pub struct PostgresServer {
     process: Process,
@@ -26,30 +26,31 @@ pub struct PostgresServer {
 }
 
 impl PostgresServer {
-    /// One that lets in everybody on this host.
+    /// Starts a server that trusts all local connections.
     pub fn start() -> Self {
         Self::with(|folder| run(&mut program("initdb", folder), &postgres::LAYOUT))
     }
 
-    /// One whose user `lockbench` has this password, which it wants from everybody.
+    /// Starts a server that requires `password` for the user `lockbench`.
     pub fn start_with_password(password: &str) -> Self {
         Self::with(|folder| {
             let file = folder.join("password");
             std::fs::write(&file, password).unwrap();
-            own(&file);
+            chown_to_server(&file);
             let wanted = ["--auth=scram-sha-256", "--pwfile=password"];
             run(program("initdb", folder).args(postgres::LAYOUT), &wanted);
         })
     }
 
-    /// One that requires TLS and a client certificate, with the files of this folder.
+    /// Starts a server that requires TLS and a client certificate, with the files in
+    /// `certificates`.
     pub fn behind_tls(certificates: &Path) -> Self {
         Self::with(|folder| {
             run(&mut program("initdb", folder), &postgres::LAYOUT);
             let data = folder.join("data");
             for name in ["ca.crt", "server.crt", "server.key"] {
                 std::fs::copy(certificates.join(name), data.join(name)).unwrap();
-                own(&data.join(name));
+                chown_to_server(&data.join(name));
             }
             std::fs::write(data.join("postgresql.auto.conf"), "ssl=on\nssl_ca_file='ca.crt'\n")
                 .unwrap();
@@ -61,7 +62,7 @@ impl PostgresServer {
         })
     }
 
-    /// One that copies `primary` and takes no writes of its own.
+    /// Starts a read-only standby of `primary`.
     pub fn standby_of(primary: &Self) -> Self {
         Self::with(|folder| {
             let port = primary.port.to_string();
@@ -72,12 +73,14 @@ impl PostgresServer {
         })
     }
 
-    /// One server for all tests of this program, which make databases of their own. It goes with the program.
+    /// The server shared by all tests of this binary, which create their own databases. It ends
+    /// with the process.
     pub fn shared() -> &'static Self {
         static SHARED: OnceLock<PostgresServer> = OnceLock::new();
         SHARED.get_or_init(|| {
             let (sender, receiver) = channel();
-            // It quits with the thread that starts it, and threads of tests end before the program does.
+            // A server quits with the thread that started it, and test threads end before the
+            // process does.
             std::thread::spawn(move || {
                 sender.send(Self::start()).unwrap();
                 loop {
@@ -88,10 +91,10 @@ impl PostgresServer {
         })
     }
 
-    fn with(lay_out: impl FnOnce(&Path)) -> Self {
+    fn with(init_data: impl FnOnce(&Path)) -> Self {
         let folder = new_folder();
-        own(folder.path());
-        lay_out(folder.path());
+        chown_to_server(folder.path());
+        init_data(folder.path());
         let port = free_port();
         let mut command = program("postgres", folder.path());
         command.args(postgres::arguments(port, &["max_connections=200".to_owned()]));
@@ -106,7 +109,7 @@ impl PostgresServer {
             assert!(self.process.is_running());
             match self.try_ask("postgres", "SELECT 1") {
                 Ok(_) => true,
-                // One that refuses is up as well, and so is one that wants a password.
+                // A server that rejects the login or requires a password is also up.
                 Err(error) => error.code().map_or_else(
                     || error.to_string() == "invalid configuration",
                     |code| *code != SqlState::CANNOT_CONNECT_NOW,
@@ -115,7 +118,7 @@ impl PostgresServer {
         });
     }
 
-    /// Where it listens on 127.0.0.1.
+    /// Its port on 127.0.0.1.
     pub const fn port(&self) -> u16 {
         self.port
     }
@@ -125,34 +128,30 @@ impl PostgresServer {
         format!("postgres://lockbench@127.0.0.1:{}/{database}", self.port)
     }
 
-    /// Sends `signal` to its first process.
+    /// Sends `signal` to the postmaster.
     pub fn signal(&self, signal: Signal) {
         self.process.signal(signal);
     }
 
-    /// Has it quit. Whoever connects from now on is refused.
+    /// Stops the server, so that connections are refused.
     pub fn stop(&mut self) {
         self.process.stop();
     }
 
-    /// The first column of what answers `query` in a database.
+    /// Runs `query` in `database` and returns the first column.
     pub fn ask(&self, database: &str, query: &str) -> Vec<String> {
         self.try_ask(database, query).unwrap()
     }
 
-    /// The same, where the server may refuse.
-    ///
-    /// # Errors
-    ///
-    /// What the server said, or that it cannot be reached.
+    /// Like `ask`, but returns server and connection errors.
     pub fn try_ask(&self, database: &str, query: &str) -> Result<Vec<String>, Error> {
         let url = self.url(database);
         // On a thread of its own, since the caller may be in a runtime already.
-        std::thread::scope(|scope| scope.spawn(|| answers(&url, query)).join().unwrap())
+        std::thread::scope(|scope| scope.spawn(|| first_column(&url, query)).join().unwrap())
     }
 }
 
-fn answers(url: &str, query: &str) -> Result<Vec<String>, Error> {
+fn first_column(url: &str, query: &str) -> Result<Vec<String>, Error> {
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(async {
         let (client, connection) = tokio_postgres::connect(url, NoTls).await?;
         let asking = client.simple_query(query);
@@ -173,7 +172,7 @@ fn run(command: &mut Command, arguments: &[&str]) {
     assert!(ended.success(), "{command:?}: {ended}");
 }
 
-fn own(path: &Path) {
+fn chown_to_server(path: &Path) {
     if let Some((user, group)) = postgres::account().unwrap() {
         chown(path, Some(user), Some(group)).unwrap();
     }

@@ -1,4 +1,4 @@
-//! A Redis of one test alone.
+//! A private Redis server for one test.
 
 use std::path::Path;
 
@@ -11,7 +11,7 @@ use crate::free_port;
 use crate::process::Process;
 use crate::wait::eventually;
 
-/// A `redis-server` without persistence; killed when dropped, or when its test ends in a way that drops nothing.
+/// A `redis-server` without persistence. It is killed when dropped, or when its test's thread ends.
 #[derive(Debug)]
 pub struct RedisServer {
     process: Process,
@@ -19,15 +19,16 @@ pub struct RedisServer {
 }
 
 impl RedisServer {
-    /// Starts one with these arguments beside address and folder, and waits until it answers.
+    /// Starts a server with these extra arguments, and waits until it responds.
     pub fn start(arguments: &[&str]) -> Self {
         Self::start_in(new_folder(), arguments)
     }
 
-    /// A node of a cluster that has no slots. The port for its fellows is ours too, not one that somebody may have.
+    /// Starts a Cluster node without slots. Its bus port is allocated too, because the default may
+    /// be in use.
     pub fn start_in_cluster_mode() -> Self {
-        let fellows = free_port().to_string();
-        Self::start(&["--cluster-enabled", "yes", "--cluster-port", &fellows])
+        let bus_port = free_port().to_string();
+        Self::start(&["--cluster-enabled", "yes", "--cluster-port", &bus_port])
     }
 
     /// As [`RedisServer::start`], in a folder that exists.
@@ -35,14 +36,14 @@ impl RedisServer {
         Self::launch(folder, free_port(), arguments)
     }
 
-    /// One on this port, which another had before.
+    /// Starts a server on a port that an earlier server used.
     pub fn start_at(port: u16) -> Self {
         Self::launch(new_folder(), port, &[])
     }
 
-    /// Starts so many that know nothing of each other.
+    /// Starts `count` independent servers.
     pub fn start_several(count: usize) -> Vec<Self> {
-        // One after the other, on the thread of the test: a server ends with the thread that started it.
+        // Start them on the test's thread, because a server ends with the thread that started it.
         (0..count).map(|_| Self::start(&[])).collect()
     }
 
@@ -67,12 +68,12 @@ impl RedisServer {
         eventually("redis-server answers", || self.process.is_running() && self.answers());
     }
 
-    /// Kills it. Whoever connects from now on is refused.
+    /// Kills the server, so that connections are refused.
     pub fn stop(&mut self) {
         self.process.stop();
     }
 
-    /// Any answer will do: a server that wants a password, or still loads, is up as well.
+    /// Any reply counts: a server that requires a password or is still loading is also up.
     fn answers(&self) -> bool {
         match try_ask::<String>(&self.url(), &["PING"]) {
             Ok(_) => true,
@@ -85,17 +86,17 @@ impl RedisServer {
         self.process.signal(signal);
     }
 
-    /// Its process.
+    /// Its process id.
     pub fn pid(&self) -> u32 {
         self.process.pid()
     }
 
-    /// Where it listens on 127.0.0.1.
+    /// Its port on 127.0.0.1.
     pub fn port(&self) -> u16 {
         self.port
     }
 
-    /// Where its files are.
+    /// Its working directory.
     pub fn folder(&self) -> &Path {
         self.process.folder()
     }
@@ -105,7 +106,7 @@ impl RedisServer {
         format!("redis://127.0.0.1:{}", self.port)
     }
 
-    /// Its URL with what stands before the `@`, such as `user:password`.
+    /// Its URL with the credentials `who`, such as `user:password`.
     pub fn url_as(&self, who: &str) -> String {
         format!("redis://{who}@127.0.0.1:{}", self.port)
     }
@@ -115,11 +116,7 @@ impl RedisServer {
         ask(&self.url(), words)
     }
 
-    /// The same, where it may refuse.
-    ///
-    /// # Errors
-    ///
-    /// What it said, or that it cannot be reached.
+    /// Like `ask`, but returns server and connection errors.
     pub fn try_ask<T: FromRedisValue>(&self, words: &[&str]) -> RedisResult<T> {
         try_ask(&self.url(), words)
     }
@@ -129,12 +126,12 @@ impl RedisServer {
         self.ask(&["EXISTS", key])
     }
 
-    /// Everything that is on it.
+    /// All its keys.
     pub fn keys(&self) -> Vec<String> {
         self.ask(&["KEYS", "*"])
     }
 
-    /// Connections of others than the one that asks.
+    /// The number of client connections, excluding the one for this query.
     pub fn connections(&self) -> usize {
         self.ask::<String>(&["CLIENT", "LIST"]).lines().count() - 1
     }
@@ -142,13 +139,13 @@ impl RedisServer {
     /// Calls of each command since the last [`RedisServer::forget_calls`], such as `evalsha=1 set=1`, without those
     /// of the test itself.
     pub fn calls(&self) -> String {
-        let foreign = |name: &str| {
+        let from_client = |name: &str| {
             !["info", "config", "client", "ping"].iter().any(|own| name.starts_with(own))
         };
         let mut calls: Vec<String> = self
             .command_stats()
             .into_iter()
-            .filter(|(name, _)| foreign(name))
+            .filter(|(name, _)| from_client(name))
             .map(|(name, calls)| format!("{name}={calls}"))
             .collect();
         calls.sort();
@@ -165,13 +162,13 @@ impl RedisServer {
         let info: String = self.ask(&["INFO", "commandstats"]);
         info.lines()
             .filter_map(|line| line.strip_prefix("cmdstat_")?.split_once(":calls="))
-            .map(|(name, figures)| {
-                (name.to_owned(), figures.split(',').next().unwrap().parse().unwrap())
+            .map(|(name, fields)| {
+                (name.to_owned(), fields.split(',').next().unwrap().parse().unwrap())
             })
             .collect()
     }
 
-    /// Counts calls from zero again.
+    /// Resets the command statistics.
     pub fn forget_calls(&self) {
         self.ask::<()>(&["CONFIG", "RESETSTAT"]);
     }
@@ -182,11 +179,7 @@ pub fn ask<T: FromRedisValue>(url: &str, words: &[&str]) -> T {
     try_ask(url, words).unwrap()
 }
 
-/// The same, where the server may refuse.
-///
-/// # Errors
-///
-/// What the server said, or that it cannot be reached.
+/// Like `ask`, but returns server and connection errors.
 pub fn try_ask<T: FromRedisValue>(url: &str, words: &[&str]) -> RedisResult<T> {
     let mut connection = redis::Client::open(url)?.get_connection()?;
     redis::cmd(words[0]).arg(&words[1..]).query(&mut connection)

@@ -1,4 +1,4 @@
-//! A Redis master of one test alone, with replicas that follow it.
+//! A private Redis master with replicas for one test.
 
 use crate::redis_server::RedisServer;
 use crate::wait::eventually;
@@ -6,16 +6,16 @@ use crate::wait::eventually;
 /// A master and its replicas; killed when dropped.
 #[derive(Debug)]
 pub struct ReplicatedRedis {
-    /// Who takes writes, until a test has it otherwise.
+    /// The initial master.
     pub master: RedisServer,
-    /// Who follows it.
+    /// The initial replicas.
     pub replicas: Vec<RedisServer>,
 }
 
 impl ReplicatedRedis {
-    /// Starts a master with so many replicas, and waits until they follow it.
+    /// Starts a master with `replicas` replicas, and waits until they are in sync.
     pub fn start(replicas: usize) -> Self {
-        // Else a master waits for seconds whether more replicas come.
+        // By default, a master waits several seconds for more replicas before it syncs.
         let start = || RedisServer::start(&["--repl-diskless-sync-delay", "0"]);
         let all = Self { master: start(), replicas: (0..replicas).map(|_| start()).collect() };
         for replica in &all.replicas {
@@ -24,7 +24,7 @@ impl ReplicatedRedis {
         all
     }
 
-    /// Where clients find whoever is the master: each server is asked for its role.
+    /// The URL of all servers. Clients query their roles to find the master.
     pub fn url(&self) -> String {
         let servers = std::iter::once(&self.master).chain(&self.replicas);
         let servers: Vec<String> =
@@ -34,7 +34,7 @@ impl ReplicatedRedis {
 }
 
 impl RedisServer {
-    /// Follows `master` from now on; waits until it has all that is there, and the master counts on it.
+    /// Makes this server a replica of `master`, and waits until the master lists it as online.
     pub fn follow(&self, master: &Self) {
         self.ask::<()>(&["REPLICAOF", "127.0.0.1", &master.port().to_string()]);
         let online = format!("port={},state=online", self.port());
@@ -43,7 +43,7 @@ impl RedisServer {
         });
     }
 
-    /// Follows nobody from now on, and takes writes.
+    /// Promotes this server to master.
     pub fn lead(&self) {
         self.ask::<()>(&["REPLICAOF", "NO", "ONE"]);
     }

@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-/// How long anything may take before a test gives up.
+/// The default timeout of waits in tests.
 pub const PATIENCE: Duration = Duration::from_mins(1);
 
 /// Waits for a condition.
@@ -11,7 +11,7 @@ pub fn eventually(what: &str, condition: impl FnMut() -> bool) {
     within(PATIENCE, what, condition);
 }
 
-/// Waits for a condition for so long.
+/// Waits for a condition, with the timeout `patience`.
 pub fn within(patience: Duration, what: &str, mut condition: impl FnMut() -> bool) {
     let give_up = Instant::now() + patience;
     while !condition() {

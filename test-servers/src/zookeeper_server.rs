@@ -1,4 +1,4 @@
-//! One ZooKeeper server as a child process: its files, its Java, its words of four letters.
+//! One ZooKeeper server as a child process, with its four-letter commands.
 
 use std::io::{Read, Write as _};
 use std::net::{SocketAddr, TcpStream};
@@ -11,8 +11,8 @@ use server_setup::zookeeper::{Config, JVM, class_path, java};
 use crate::folder::new_folder;
 use crate::process::Process;
 
-/// What a server is asked for in plain text must come in this time, or counts as no answer.
-const WORD: Duration = Duration::from_secs(20);
+/// The response timeout of a four-letter command.
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A starting server may accept a connection and never close it.
 const STARTUP_PROBE: Duration = Duration::from_secs(1);
@@ -28,7 +28,7 @@ impl ZooKeeperServer {
     /// Starts the servers of an ensemble, without waiting for them.
     pub(crate) fn start(count: usize, config: &Config) -> Vec<Self> {
         crate::reserve_jvm_slot();
-        // The longest session of a stock server, whatever the tick.
+        // The maximum session timeout of a default server, regardless of the tick.
         let config = Config {
             lines: format!("maxSessionTimeout=40000\n{}", config.lines),
             ..config.clone()
@@ -59,15 +59,15 @@ impl ZooKeeperServer {
         self.try_ask("srvr", STARTUP_PROBE).is_some_and(|answer| answer.contains("Mode: "))
     }
 
-    /// `leader`, `follower`, `observer` or `standalone`; `None` while it serves nobody.
+    /// `leader`, `follower`, `observer` or `standalone`, or `None` while it is not serving.
     pub fn mode(&self) -> Option<String> {
-        let answer = self.try_ask("srvr", WORD)?;
+        let answer = self.try_ask("srvr", COMMAND_TIMEOUT)?;
         answer.lines().find_map(|line| Some(line.strip_prefix("Mode: ")?.to_owned()))
     }
 
-    /// The answer to a word of four letters.
+    /// Sends a four-letter command and returns the response.
     pub fn ask(&self, word: &str) -> String {
-        self.try_ask(word, WORD).expect("the ZooKeeper server answers")
+        self.try_ask(word, COMMAND_TIMEOUT).expect("the ZooKeeper server answers")
     }
 
     fn try_ask(&self, word: &str, timeout: Duration) -> Option<String> {
@@ -80,7 +80,7 @@ impl ZooKeeperServer {
         Some(answer)
     }
 
-    /// What the command line that comes with ZooKeeper answers to these lines.
+    /// Feeds `lines` to ZooKeeper's command-line client and returns its output.
     pub fn type_in(&self, lines: &str) -> String {
         let mut child = Command::new(java().unwrap())
             .args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", &class_path().unwrap()])
@@ -91,7 +91,7 @@ impl ZooKeeperServer {
             .stderr(Stdio::piped())
             .spawn()
             .expect("java is missing");
-        // It ends where they end.
+        // The client exits at the end of its input.
         child.stdin.take().unwrap().write_all(lines.as_bytes()).unwrap();
         let answer = child.wait_with_output().unwrap();
         [answer.stdout, answer.stderr]
@@ -99,7 +99,7 @@ impl ZooKeeperServer {
             .concat()
     }
 
-    /// A figure of `mntr`, such as `packets_received`.
+    /// A metric from `mntr`, such as `packets_received`.
     pub fn figure(&self, name: &str) -> u64 {
         let answer = self.ask("mntr");
         let value = answer.lines().find_map(|line| {
@@ -110,7 +110,7 @@ impl ZooKeeperServer {
         value.parse().unwrap_or_else(|_| panic!("{name} is {value}"))
     }
 
-    /// Kills it. Whoever connects from now on is refused.
+    /// Kills the server, so that connections are refused.
     pub fn stop(&mut self) {
         self.process.stop();
     }
@@ -120,12 +120,12 @@ impl ZooKeeperServer {
         self.process.signal(signal);
     }
 
-    /// Its process.
+    /// Its process id.
     pub fn pid(&self) -> u32 {
         self.process.pid()
     }
 
-    /// Where it listens on 127.0.0.1.
+    /// Its port on 127.0.0.1.
     pub fn port(&self) -> u16 {
         self.port
     }

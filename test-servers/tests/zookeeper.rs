@@ -1,4 +1,4 @@
-//! Ensembles start, serve, and go.
+//! Tests the ZooKeeper fixtures.
 
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ fn three_servers_elect_a_leader_and_outlive_it() {
 }
 
 #[test]
-fn one_server_counts_what_it_does() {
+fn standalone_server_reports_metrics() {
     let ensemble = ZooKeeperEnsemble::single();
     assert_eq!(ensemble.first().mode().as_deref(), Some("standalone"));
     let before = ensemble.first().figure("packets_received");
