@@ -213,11 +213,11 @@ mod tests {
         for (rate, load) in [(50.0, true), (50.0, false), (7.5, false), (7.5, true), (0.5, true)] {
             let (_, meter) = meter(&format!("second-{load}"), rate);
             let mut now = START;
-            let mut send = |_| {
+            let mut offer = |_| {
                 now = now + meter.reserve(now, load);
                 now
             };
-            let sent: Vec<_> = (0..200).map(&mut send).collect();
+            let sent: Vec<_> = (0..200).map(&mut offer).collect();
             for (index, first) in sent.iter().enumerate() {
                 let within =
                     |time| sent[index..].iter().filter(|it| it.since(*first) < time).count() as f64;
