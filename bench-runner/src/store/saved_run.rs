@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use results::check::judgement::{RESULT_FILE, TRIAL_FILE};
 use results::history::trial::TrialFacts;
 use results::report::commands;
-use results::run::file as run_file;
+use results::run::file::{self as run_file, RunFileError, Unfit};
 use results::run::{FORMAT, RunResult};
 use results::text::escape::shell;
 use results::text::nearest::nearest;
@@ -142,24 +142,38 @@ impl SavedRun {
             };
             return Err(Misuse(format!("{path} has no {RUN_FILE}: {remedy}")).into());
         }
-        let result = run_file::load(&self.path.join(RUN_FILE)).map_err(anyhow::Error::from);
-        let result = result.map_err(|error| Misuse(format!("{error:#}")))?;
+        let result = match run_file::load(&self.path.join(RUN_FILE)) {
+            Err(error) if is_damage(&error) && self.has_trials().unwrap_or(false) => {
+                let path = shell(self.path.display());
+                Err(format!(
+                    "{path}/{RUN_FILE} is truncated or damaged: `lockbench judge {path}` rebuilds it from the saved trials"
+                ))
+            }
+            loaded => loaded.map_err(|error| format!("{:#}", anyhow::Error::from(error))),
+        };
+        let result = result.map_err(Misuse)?;
         Ok(RunResult { folder: Some(self.path.display().to_string()), ..result })
     }
 
-    /// The same; where it is lost and trials are there, what the plan knows of it: no figures, and nothing about the machine.
+    /// The same; where it is missing or truncated and trials are there, what the plan knows of it: no figures, and nothing about the machine.
     ///
     /// # Errors
     ///
     /// [`Misuse`] if there is neither.
     pub fn result_or_frame(&self) -> anyhow::Result<RunResult> {
-        if self.path.join(RUN_FILE).exists() || !self.has_trials()? {
+        let file = self.path.join(RUN_FILE);
+        let state = match run_file::load(&file) {
+            _ if !file.exists() => "missing",
+            Err(error) if is_damage(&error) => "truncated or damaged",
+            _ => return self.result(),
+        };
+        if !self.has_trials()? {
             return self.result();
         }
         let part = |name: &str| self.plan.get(name).cloned().unwrap_or_default();
         let mut warnings: Vec<String> = serde_json::from_value(part("warnings"))?;
         warnings.push(format!(
-            "{RUN_FILE} was missing and has been rebuilt from the trials: host details, server details and earlier warnings are lost"
+            "{RUN_FILE} was {state} and has been rebuilt from the trials: host details, server details and earlier warnings are lost"
         ));
         Ok(RunResult {
             format: FORMAT,
@@ -255,6 +269,11 @@ impl SavedRun {
         trials.retain(|trial| !growing || trial.is_judged());
         Ok(trials)
     }
+}
+
+/// Whether a result is not even JSON. One that is may come from another version, and must not be replaced.
+fn is_damage(error: &RunFileError) -> bool {
+    matches!(error, RunFileError::Unfit { why: Unfit::Malformed(why), .. } if why.is_eof() || why.is_syntax())
 }
 
 #[cfg(test)]
