@@ -1,12 +1,13 @@
-//! Builds an embedded driver against one version of its library, once. No step uses a shell.
+//! Builds an embedded driver against one version of its library, once. No step is run through a shell.
 
 use std::fs::{self, File, TryLockError};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use nix::sys::signal::Signal;
+use nix::unistd::{User, geteuid};
 use server_setup::tether::tie;
 use strategies::clock::Moment;
 use strategies::program::{Library, Program};
@@ -15,8 +16,13 @@ use tokio::time::{interval, sleep};
 
 use crate::drivers::sources;
 use crate::os::cache;
+use crate::os::group_guard::GroupGuard;
 
 const BUILD_TIMEOUT: Duration = Duration::from_mins(15);
+/// Marks a finished build.
+const BUILT: &str = "built";
+/// The `TMPDIR` of the tools. What a killed build leaves there is removed by the next.
+const TEMPORARY: &str = "tmp";
 
 /// The command that starts `program`. A build reports its `progress` every second.
 pub(crate) async fn command(
@@ -30,10 +36,16 @@ pub(crate) async fn command(
     let checksum = sources::of(library)
         .iter()
         .fold(0, |sum, (_, text)| crc32c::crc32c_append(sum, text.as_bytes()));
-    let root = cache::directory()
-        .context("no cache directory for drivers: set XDG_CACHE_HOME or HOME")?
-        .join("drivers");
-    let directory = root.join(format!("{}-{version}-{checksum:08x}", name(library)));
+    let folder = format!("drivers/{}-{version}-{checksum:08x}", name(library));
+    let usual = cache::directory().map(|it| it.join(&folder));
+    // A read-only cache serves the drivers that it already has.
+    if let Some(command) = usual.as_ref().and_then(|it| built(library, it)) {
+        return Ok(command);
+    }
+    let directory = match usual.filter(|it| it.parent().is_some_and(cache::is_writable)) {
+        Some(usual) => usual,
+        None => cache::substitute()?.join(folder),
+    };
     let (began, mut ticks) = (Moment::now(), interval(Duration::from_secs(1)));
     let mut building = std::pin::pin!(cached(library, version, &directory));
     let what = format!("the driver for {} {version}", name(library));
@@ -64,35 +76,40 @@ async fn cached(library: Library, version: &str, directory: &Path) -> Result<Vec
     while matches!(guard.try_lock(), Err(TryLockError::WouldBlock)) {
         sleep(Duration::from_millis(100)).await;
     }
-    let done = directory.join("built");
-    if let Some(command) = launch(library, directory).filter(|_| done.exists()) {
+    if let Some(command) = built(library, directory) {
         return Ok(command);
     }
     fs::remove_dir_all(directory)?;
     sources::write(sources::of(library), directory)?;
+    fs::create_dir(directory.join(TEMPORARY))?;
     match library {
-        Library::Redisson | Library::Curator => {
-            let (profile, version) =
-                (format!("-P{}", name(library)), format!("-Dlibrary.version={version}"));
-            step(
-                directory,
-                "Maven and JDK 17 or later",
-                &["mvn", "--batch-mode", "--update-snapshots", &profile, &version, "compile"],
-            )
-            .await?;
-        }
+        Library::Redisson | Library::Curator => maven(library, version, directory).await?,
         Library::Redsync => {
             let go = "Go 1.21 or later";
             step(
                 directory,
                 go,
-                &["go", "get", &format!("github.com/go-redsync/redsync/v4@v{version}")],
+                &[
+                    "go",
+                    "get",
+                    "-modcacherw",
+                    &format!("github.com/go-redsync/redsync/v4@v{version}"),
+                ],
             )
             .await?;
             step(
                 directory,
                 go,
-                &["go", "build", "-mod=mod", "-buildvcs=false", "-o", "main", "./redsync"],
+                &[
+                    "go",
+                    "build",
+                    "-mod=mod",
+                    "-modcacherw",
+                    "-buildvcs=false",
+                    "-o",
+                    "main",
+                    "./redsync",
+                ],
             )
             .await?;
         }
@@ -114,8 +131,39 @@ async fn cached(library: Library, version: &str, directory: &Path) -> Result<Vec
             .await?;
         }
     }
-    fs::write(done, "")?;
+    fs::write(directory.join(BUILT), "")?;
     launch(library, directory).context("the build left nothing that can be started")
+}
+
+async fn maven(library: Library, version: &str, directory: &Path) -> Result<()> {
+    let (profile, version) =
+        (format!("-P{}", name(library)), format!("-Dlibrary.version={version}"));
+    let mut words = vec!["mvn", "--batch-mode", "--update-snapshots", &profile, &version];
+    // Java takes the home directory from the user database.
+    let home = User::from_uid(geteuid()).ok().flatten().map(|it| it.dir);
+    let own = format!("-Dmaven.repo.local={}", directory.with_file_name("maven").display());
+    words.extend(is_read_only(home, ".m2/repository").then_some(own.as_str()));
+    words.push("compile");
+    step(directory, "Maven and JDK 17 or later", &words).await
+}
+
+fn built(library: Library, directory: &Path) -> Option<Vec<String>> {
+    directory.join(BUILT).exists().then(|| launch(library, directory)).flatten()
+}
+
+/// Whether a build tool cannot write to its usual `place` in `home`.
+fn is_read_only(home: Option<PathBuf>, place: &str) -> bool {
+    home.is_none_or(|it| !cache::is_writable(&it.join(place)))
+}
+
+/// Moves the caches of Go and pip beside the build `directory` where their usual places are read-only.
+fn move_caches(command: &mut Command, directory: &Path) {
+    if cache::variable("GOPATH").is_none() && is_read_only(cache::variable("HOME"), "go") {
+        command.env("GOPATH", directory.with_file_name("go"));
+    }
+    if cache::directory().is_none_or(|it| !directory.starts_with(it)) {
+        command.env("XDG_CACHE_HOME", directory.with_file_name("tools"));
+    }
 }
 
 /// `None` if a part is missing, such as a jar that was removed from Maven's repository.
@@ -168,17 +216,20 @@ async fn step(directory: &Path, toolchain: &str, words: &[&str]) -> Result<()> {
         .args(&words[1..])
         .current_dir(directory)
         .env("GOWORK", "off")
+        .env("TMPDIR", directory.join(TEMPORARY))
+        .process_group(0)
         .stdin(Stdio::null())
         .stdout(log.try_clone()?)
         .stderr(log)
         .kill_on_drop(true);
+    move_caches(&mut command, directory);
     tie(command.as_std_mut(), Signal::SIGKILL);
-    if command
-        .status()
-        .await
-        .with_context(|| format!("could not run `{program}`; install {toolchain}"))?
-        .success()
-    {
+    let mut child = command
+        .spawn()
+        .with_context(|| format!("could not run `{program}`; install {toolchain}"))?;
+    // The tools start compilers and downloaders of their own.
+    let _group = child.id().map(GroupGuard::new);
+    if child.wait().await?.success() {
         return Ok(());
     }
     let output = fs::read_to_string(&path).unwrap_or_default();

@@ -9,7 +9,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
-use nix::sys::signal::{Signal, killpg};
+use nix::sys::signal::Signal;
 use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};
 use nix::unistd::{Pid, getpgid};
 use results::history::trial::DriverFacts;
@@ -19,6 +19,7 @@ use strategies::driver::channel::{Channel, SOCKET};
 use strategies::program::GRACE;
 use tokio::time::{sleep, timeout};
 
+use crate::os::group_guard::GroupGuard;
 use crate::os::process::cpu_us;
 
 const LOG_MAX: u64 = 16 << 20;
@@ -28,6 +29,7 @@ const LOG_MAX: u64 = 16 << 20;
 pub(crate) struct DriverProcess {
     /// Not reaped until the drop, so that the id of the group cannot be reused.
     child: Child,
+    guard: Option<GroupGuard>,
     directory: File,
     pub(crate) log: PathBuf,
     /// The process that listens; a wrapper script may be its parent.
@@ -56,7 +58,8 @@ impl DriverProcess {
         let child = process.spawn().with_context(|| {
             format!("could not start the driver `{}`; check its path and permissions", command[0])
         })?;
-        Ok(Self { pid: child.id(), child, directory, log, facts: DriverFacts::default() })
+        let guard = Some(GroupGuard::new(child.id()));
+        Ok(Self { pid: child.id(), child, guard, directory, log, facts: DriverFacts::default() })
     }
 
     /// Waits until it listens, and asks what it has loaded.
@@ -132,8 +135,8 @@ impl DriverProcess {
 
 impl Drop for DriverProcess {
     fn drop(&mut self) {
-        // Both fail only if it is already gone.
-        let _ = killpg(Pid::from_raw(self.group()), Signal::SIGKILL);
+        drop(self.guard.take());
+        // Fails only if it is already gone.
         let _ = self.child.wait();
     }
 }

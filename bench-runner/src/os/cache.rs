@@ -1,13 +1,44 @@
 //! The user's cache directory.
 
-use std::path::PathBuf;
+use std::fs::DirBuilder;
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Result, ensure};
+use nix::unistd::{AccessFlags, access, geteuid};
+
+/// The path in the environment variable `name`, if there is one.
+pub(crate) fn variable(name: &str) -> Option<PathBuf> {
+    std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from)
+}
 
 /// `None` if neither `XDG_CACHE_HOME` nor `HOME` is set.
 pub(crate) fn directory() -> Option<PathBuf> {
-    let set =
-        |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
-    std::path::absolute(
-        set("XDG_CACHE_HOME").or_else(|| Some(set("HOME")?.join(".cache")))?.join("lockbench"),
-    )
-    .ok()
+    let base = variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")))?;
+    std::path::absolute(base.join("lockbench")).ok()
+}
+
+/// Whether this user may write into the directory `path`, or create it.
+pub(crate) fn is_writable(path: &Path) -> bool {
+    let nearest = path.ancestors().find(|it| it.exists());
+    nearest
+        .is_some_and(|it| it.is_dir() && access(it, AccessFlags::W_OK | AccessFlags::X_OK).is_ok())
+}
+
+/// A private directory under `TMPDIR`, for a user whose cache is read-only.
+pub(crate) fn substitute() -> Result<PathBuf> {
+    let path =
+        std::path::absolute(std::env::temp_dir().join(format!("lockbench-cache-{}", geteuid())))?;
+    // It usually exists.
+    let _ = DirBuilder::new().mode(0o700).create(&path);
+    // Programs are started from it, so it must not be another user's.
+    let private = path
+        .symlink_metadata()
+        .is_ok_and(|it| it.is_dir() && it.uid() == geteuid().as_raw() && it.mode() & 0o022 == 0);
+    ensure!(
+        private,
+        "the cache directory is not writable, and {} cannot be used as a private one; set XDG_CACHE_HOME to a writable directory",
+        path.display()
+    );
+    Ok(path)
 }

@@ -1,6 +1,7 @@
 //! Processes, signals, clocks and the terminal.
 
 pub(crate) mod cache;
+pub(crate) mod group_guard;
 pub mod local_ports;
 pub mod process;
 pub mod signals;

@@ -7,6 +7,7 @@ use itertools::Itertools as _;
 use results::text::escape::shell;
 use serde_json::json;
 use tokio::runtime::Builder;
+use tokio::task::JoinSet;
 
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
@@ -17,6 +18,7 @@ use crate::drivers::sources;
 use crate::exit::Exit;
 use crate::failure::Misuse;
 use crate::network::links::Reach;
+use crate::os::signals::Signals;
 use crate::os::terminal::print;
 use crate::plan::Plan;
 use crate::scenario::Scenario;
@@ -74,14 +76,19 @@ fn check(backend: &str, mut command: Vec<String>) -> Result<Exit> {
         prefix: "lockbench",
         connections: 100,
     };
-    let passed = Builder::new_current_thread().enable_all().build()?.block_on(async {
+    let exit = Builder::new_current_thread().enable_all().build()?.block_on(async {
+        let mut listeners = JoinSet::new();
+        let mut signals = Signals::listen(&mut listeners)?;
         let mut testbed = Testbed::start(setup).await.map_err(|failure| failure.error)?;
-        let passed = exercise(&mut testbed, &plan).await;
+        let exit = tokio::select! {
+            passed = Box::pin(exercise(&mut testbed, &plan)) => passed.map(|it| if it { Exit::Pass } else { Exit::Gate }),
+            exit = signals.stop() => Ok(exit),
+        };
         testbed.end().await;
-        passed
+        exit
     })?;
-    if passed {
-        return Ok(Exit::Pass);
+    if exit != Exit::Gate {
+        return Ok(exit);
     }
     print(&format!("log: {}/driver-1.log\n", logs.keep().display()))?;
     Ok(Exit::Gate)
