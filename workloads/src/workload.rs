@@ -73,7 +73,8 @@ pub trait Workload {
     /// Whether `guard` means anything for it; the reason if not.
     fn supports(&self, guard: Guard) -> Result<(), &'static str>;
 
-    /// Lays out the register before the agents start. Called by the controller.
+    /// Opens the resource before the agents start. Called by the controller. Its cost must not depend on the number of keys:
+    /// the first operation on a key initializes it.
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError>;
 
     /// Carries out one operation: acquire, work, release in one stack frame. It ends with the last event that the session
@@ -84,12 +85,30 @@ pub trait Workload {
     /// May be dropped at any await when the run ends; the session then records the operation as cancelled.
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome;
 
-    /// Reads the register after everything has come to rest, over the oracle's own link. Fills in the parts of the
-    /// aftermath that this workload knows; a workload without a register answers the default.
-    async fn aftermath(&self, setup: &RegisterSetup) -> Result<Aftermath, RegisterError>;
+    /// Reads the resource of `keys` after all operations have ended, over a connection of its own. Fills in the parts of the
+    /// aftermath that this workload knows.
+    async fn aftermath_of(
+        &self,
+        _setup: &RegisterSetup,
+        _keys: &[u32],
+    ) -> Result<Aftermath, RegisterError> {
+        Ok(Aftermath::default())
+    }
 
-    /// Deletes what [`Workload::prepare`] and its operations may have made at the register, and nothing else.
-    async fn clear(&self, setup: &RegisterSetup) -> Result<(), RegisterError>;
+    /// Deletes what [`Workload::prepare`] and operations on `keys` may have written to the witness, and nothing else.
+    async fn clear_keys(&self, _setup: &RegisterSetup, _keys: &[u32]) -> Result<(), RegisterError> {
+        Ok(())
+    }
+
+    /// [`Workload::aftermath_of`] every key.
+    async fn aftermath(&self, setup: &RegisterSetup) -> Result<Aftermath, RegisterError> {
+        self.aftermath_of(setup, &(0..self.keys(0)).collect::<Vec<_>>()).await
+    }
+
+    /// [`Workload::clear_keys`] for every key.
+    async fn clear(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
+        self.clear_keys(setup, &(0..self.keys(0)).collect::<Vec<_>>()).await
+    }
 
     /// Whether the caller behind `arrival` submits the same thing twice at once. Bound to the arrival and the seed of the
     /// trial, so that every strategy meets the same traffic.

@@ -79,3 +79,22 @@ fn nothing_is_left_after_clearing() {
     let trial = Trial { workload: "serial-number", length, ..Trial::default() };
     assert_eq!(left_after_clearing(&redis, &run(&redis, &trial)), Vec::<String>::new());
 }
+
+#[test]
+fn a_witness_that_lost_its_data_fails_instead_of_starting_again() {
+    use workloads::register::{Register, Step};
+
+    let redis = RedisServer::start(&[]);
+    let trial = Trial { workload: "serial-number", length: Duration::ZERO, ..Trial::default() };
+    let setup = run(&redis, &trial).setup;
+    let step = Step::new(&["return answer(true, false, 0, (stored(P .. ':new', 5)), 0)"]);
+    let value = || {
+        crate::support::runtime().block_on(async {
+            let answer = Register::connect(&setup).await?.take(&step, (1, &[]), None, || ()).await;
+            answer.map(|it| it.value)
+        })
+    };
+    assert_eq!(value().unwrap(), 5);
+    redis.ask::<()>(&["FLUSHALL"]);
+    assert!(value().unwrap_err().to_string().contains("deleted or evicted"));
+}

@@ -2,6 +2,8 @@
 
 use std::collections::HashSet;
 
+use strategies::strategy::Strategy;
+
 /// Names that go into one command at most.
 pub const BATCH: usize = 500;
 
@@ -38,8 +40,49 @@ impl LockObjects<'_> {
         })
     }
 
+    /// The ranges that contain all names and no foreign ones. A driver may put words of its own before the prefix.
+    #[cfg(feature = "etcd")]
+    pub(crate) fn ranges(&self) -> std::collections::BTreeSet<String> {
+        let own = format!("{}:", self.prefix);
+        let names = (self.of)(&own);
+        let others =
+            names.iter().filter_map(|name| Some(name.split_once(&own)?.0.to_owned() + &own));
+        others.chain([own.clone()]).collect()
+    }
+
     /// One of the names, for messages.
     pub fn example(&self) -> String {
         self.names().next().unwrap_or_default()
+    }
+}
+
+type Names<'a> = Box<dyn Fn(&str) -> Vec<String> + 'a>;
+
+/// Some of the locks under a prefix. [`LockObjects`] numbers its locks without gaps, so its lock `n` stands for the `n`-th of these.
+pub(crate) struct Locks<'a> {
+    prefix: &'a str,
+    count: u32,
+    of: Names<'a>,
+    kept: Names<'a>,
+}
+
+impl<'a> Locks<'a> {
+    /// The locks `<prefix>:<key>` of `strategy`, for each of `keys`.
+    pub(crate) fn new(strategy: &'a dyn Strategy, prefix: &'a str, keys: &'a [u32]) -> Self {
+        let real = move |name: &str| {
+            let place = name.rsplit_once(':').and_then(|(_, place)| place.parse::<usize>().ok());
+            let key = place.and_then(|place| keys.get(place));
+            key.map_or_else(|| name.to_owned(), |key| format!("{prefix}:{key}"))
+        };
+        Self {
+            prefix,
+            count: keys.len().try_into().unwrap_or(u32::MAX),
+            of: Box::new(move |name| strategy.objects(&real(name))),
+            kept: Box::new(move |name| strategy.keeps(&real(name))),
+        }
+    }
+
+    pub(crate) fn objects(&self) -> LockObjects<'_> {
+        LockObjects { prefix: self.prefix, keys: self.count, of: &self.of, kept: &self.kept }
     }
 }

@@ -33,11 +33,12 @@ pub async fn delete<'b, B: Backend + ?Sized + 'b>(
     all: impl IntoIterator<Item = &'b mut B>,
     objects: LockObjects<'_>,
 ) -> Result<u64> {
-    let mut sum = 0;
+    // A server that is down must not keep the others from being cleaned.
+    let mut deleted = Vec::new();
     for one in all {
-        sum += one.delete(objects).await?;
+        deleted.push(one.delete(objects).await);
     }
-    Ok(sum)
+    deleted.into_iter().sum()
 }
 
 /// All [`Backend::counters`].

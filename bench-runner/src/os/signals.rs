@@ -82,10 +82,19 @@ impl Signals {
     /// What `work` comes to; nothing if it lasts on after somebody has asked to stop. A server that is silent would keep him
     /// waiting.
     pub async fn spare<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        self.spare_for(LAST_WORD, work).await
+    }
+
+    /// The same, where `work` may go on for `limit` after the request to stop.
+    pub(crate) async fn spare_for<T>(
+        &self,
+        limit: Duration,
+        work: impl Future<Output = T>,
+    ) -> Option<T> {
         let mut signals = self.clone();
         let impatience = async {
             signals.stop().await;
-            sleep(LAST_WORD).await;
+            sleep(limit).await;
         };
         tokio::select! {
             done = work => Some(done),

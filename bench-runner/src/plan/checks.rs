@@ -11,6 +11,12 @@ use workloads::workload::{Demand, Workload};
 use crate::plan::Clients;
 use crate::plan::resolved::ResolvedCell;
 
+/// The most permits that are counted after a trial, over all keys that it used.
+pub(crate) const PERMITS_COUNTED_MAX: u64 = 10_000;
+
+/// What connecting and one count of them may take.
+pub(crate) const PERMITS_COUNTED_WITHIN: std::time::Duration = std::time::Duration::from_secs(10);
+
 /// How much longer than its own longest sleep a waiter may take to wake on a busy machine.
 const WAKE_SLACK: Duration = Duration::from_millis(250);
 

@@ -1,5 +1,6 @@
 //! From a scenario to a plan, or to everything that is wrong with it.
 
+pub(crate) mod cleanup_time;
 pub mod clocks;
 pub mod duplicates;
 pub mod effective;
@@ -88,6 +89,15 @@ impl Plan {
     pub fn duration(&self) -> Duration {
         self.of_trials(self.quiet() + self.warmup + OVERHEAD)
             + self.of_controls(Control::WARMUP + Control::MEASURE + OVERHEAD)
+            + self.cleanup()
+    }
+
+    /// How long of that it takes to check and delete keys; a guess.
+    pub(crate) fn cleanup(&self) -> Duration {
+        let cells = self.cells.iter().filter(|cell| cell.head.applicable);
+        cells
+            .map(|it| cleanup_time::of(it, self.backends_of(it)).saturating_mul(self.trials_of(it)))
+            .fold(Duration::ZERO, Duration::saturating_add)
     }
 
     /// How much longer it takes if all that is set against a base looks worse, and is measured again; a guess.

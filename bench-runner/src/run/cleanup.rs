@@ -1,37 +1,47 @@
-//! What a run that was cut off may have left on somebody's servers, and how exactly that is deleted.
+//! What an aborted run may have left on external servers, and how exactly that is deleted.
 //!
-//! The folder of a run is the journal of its keys: a trial's folder is made before its first key and has a result only
-//! after its last key is gone, and all names follow from the plan. Nothing is searched for.
+//! Every phase that writes keys has a mark in the run's folder until they are deleted. The names follow from the plan and
+//! the histories. Nothing is searched for.
 
 use std::fmt::Display;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use itertools::Itertools as _;
 use results::capacity::Settings;
-use results::check::judgement::RESULT_FILE;
 use results::text::escape::shell;
 use serde_json::Value;
 use strategies::strategy::BackendKind;
 use workloads::workload::RegisterSetup;
 
 use crate::backends::catalog;
-use crate::backends::lock_objects::LockObjects;
+use crate::backends::lock_objects::{BATCH, LockObjects, Locks};
 use crate::backends::login::either;
 use crate::ceilings;
-use crate::plan::backend_spec::External;
+use crate::os::signals::Signals;
+use crate::plan::backend_spec::{BackendSpec, External};
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Backends, Plan};
 use crate::run::capacity::probes;
-use crate::run::source::planned;
-use crate::store::run_directory::{CUT_OFF, JOURNAL_FILE, Journal, RunDirectory, read_json};
+use crate::store::run_directory::{JOURNAL_FILE, Journal, RunDirectory, read_json};
+use crate::trial::footprint::{self, is_uncleaned};
 use crate::trial::names::TrialNames;
 use crate::trial::schedule::Job;
-use crate::trial::spec::TrialSpec;
 
-/// Marks a trial that was cut off, and the keys of which were deleted since.
-const CLEANED: &str = "cleaned";
+/// The mark of the preflight.
+pub(super) const PREFLIGHT: &str = "uncleaned-preflight";
+/// How the mark of a warm-up begins.
+const WARMUP: &str = "uncleaned-warmup-";
+/// The keys that a driver is warmed with.
+pub(super) const WARMUP_KEYS: [u32; 8] = [0, 1, 2, 3, 4, 5, 6, 7];
+
+/// The mark and the lock prefix of the warm-up of the drivers of the cell with this `tag`.
+pub(super) fn warmup_names(directory: &RunDirectory, tag: &str) -> (PathBuf, String) {
+    let prefix = format!("{}:{tag}:warmup", directory.journal().prefix);
+    (directory.path().join(format!("{WARMUP}{tag}")), prefix)
+}
 
 /// What was done about leftovers.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -42,73 +52,110 @@ pub struct Cleaned {
     pub locks: u64,
 }
 
-/// Deletes what the trials of `directory` that were cut off may have left on servers given by address.
+/// Deletes what the run in `directory` may have left on external servers, in any phase.
 pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
-    let (plan, mut cleaned) = (&ceilings::metered(plan)?, Cleaned::default());
-    // Of a search, only the probe that is still to come can have been aborted.
+    let plan = &ceilings::metered(plan)?;
+    let (mut cleaned, mut failed) = (Cleaned::default(), Ok(()));
+    // A probe that has saved nothing yet may have more keys than its cell.
     let probe = Settings::of(&plan.effective).map(|it| probes::next(plan, &it, directory.path()));
     let probe = probe.transpose().map_err(|failure| failure.error)?.flatten();
-    for job in planned(plan).into_iter().chain(probe.iter().map(TrialSpec::job)) {
-        let folder = directory.trial(&job.cell.head.id, job.trial);
-        if !is_cut_off(&folder) {
-            continue;
+    let cells = plan.cells.iter().enumerate().map(|(number, cell)| (number.to_string(), cell));
+    let controls = plan.controls.iter().enumerate().map(|(n, it)| (format!("c{n}"), &it.cell));
+    // A server that is down must not keep the others from being cleaned.
+    for (tag, cell) in cells.chain(controls) {
+        let (mark, prefix) = warmup_names(directory, &tag);
+        if mark.exists() {
+            let resolved = cell.resolve().map_err(|failure| failure.error)?;
+            let locks = Locks::new(&*resolved.strategy, &prefix, &WARMUP_KEYS);
+            let deleted = delete(plan.backends_of(cell), &cell.needs, locks.objects()).await;
+            cleaned.locks += deleted.as_ref().unwrap_or(&0);
+            let done = deleted.and_then(|_| footprint::unmark(&mark));
+            failed = failed.and(done.with_context(|| format!("{}, warm-up", cell.head.id)));
         }
-        cleaned.locks += forget(&directory.journal().prefix, &job, plan.backends_of(job.cell))
-            .await
-            .with_context(|| format!("{}, trial {}", job.cell.head.id, job.trial))?;
-        cleaned.trials += 1;
-        let mark = folder.join(CLEANED);
-        fs::write(&mark, "").with_context(|| format!("could not write {}", mark.display()))?;
+        for trial in uncleaned_trials(&directory.path().join("cells").join(&cell.head.id)) {
+            let probe = probe.as_ref().filter(|it| it.tag == tag && it.trial == trial);
+            let cell = probe.map_or(cell, |it| &it.cell.saved);
+            let (warmup, measure, tag) = (plan.warmup, plan.measure, tag.clone());
+            let job = Job { cell, control: false, trial, tag, warmup, measure, seed: 0 };
+            let deleted = clean_trial(directory, &job, plan.backends_of(cell)).await;
+            cleaned.locks += deleted.as_ref().unwrap_or(&0);
+            cleaned.trials += 1;
+            let done = deleted.with_context(|| format!("{}, trial {trial}", cell.head.id));
+            failed = failed.and(done.map(|_| ()));
+        }
     }
-    Ok(cleaned)
+    failed.and(clean_preflight(directory, plan).await).map(|()| cleaned)
 }
 
-/// Whether a trial began, did not come to its end, and was not cleaned after.
-fn is_cut_off(folder: &Path) -> bool {
-    let ended = folder.join(RESULT_FILE).exists() && !folder.join(CUT_OFF).exists();
-    folder.exists() && !ended && !folder.join(CLEANED).exists()
+/// The trials in the folder of a `cell` that may have left keys, including re-runs and probes.
+fn uncleaned_trials(cell: &Path) -> Vec<u32> {
+    let folders = fs::read_dir(cell).into_iter().flatten().flatten();
+    let folders = folders.filter(|it| is_uncleaned(&it.path()));
+    folders.filter_map(|it| it.file_name().to_str()?.parse().ok()).sorted().collect()
 }
 
-/// Deletes the keys of one trial; how many locks were still there.
-async fn forget(prefix: &str, job: &Job<'_>, backends: &Backends) -> Result<u64> {
+/// Deletes the keys of one trial, and returns how many locks were still there.
+async fn clean_trial(directory: &RunDirectory, job: &Job<'_>, backends: &Backends) -> Result<u64> {
     let ResolvedCell { strategy, workload, .. } =
         job.cell.resolve().map_err(|failure| failure.error)?;
-    let names = TrialNames::of(prefix, job, &*workload);
-    let of = |key: &str| strategy.objects(key);
-    let objects = LockObjects {
-        prefix: &names.lock_prefix,
-        keys: names.keys,
-        of: &of,
-        kept: &|_| Vec::new(),
-    };
-    let mut locks = Vec::new();
-    for (kind, spec) in backends.specs() {
-        // A managed server is gone, with all its keys.
+    let names = TrialNames::of(&directory.journal().prefix, job, &*workload);
+    let folder = directory.trial(&job.cell.head.id, job.trial);
+    let keys = footprint::saved_keys(&folder, names.keys).await;
+    let locks = Locks::new(&*strategy, &names.lock_prefix, &keys);
+    let deleted = delete(backends, &job.cell.needs, locks.objects()).await;
+    let witness = backends.spec(BackendKind::Witness).filter(|_| workload.register());
+    for External { address, .. } in witness.iter().flat_map(BackendSpec::external) {
+        let clearing = either(address, async |it| {
+            let prefix = names.register_prefix.clone();
+            workload.clear_keys(&RegisterSetup { witness: it.clone(), prefix }, &keys).await
+        });
+        clearing.await.with_context(|| unusable(address))?;
+    }
+    deleted.and_then(|locks| footprint::end(&folder).map(|()| locks))
+}
+
+/// Deletes the key of a preflight that the user interrupted. Under a ceiling, its own deletion may not have been sent.
+pub(super) async fn after_interrupt(directory: &RunDirectory, plan: &Plan, signals: &Signals) {
+    if signals.exit().is_some() {
+        // A silent server may be why the user gave up. The mark then stays for `clean`.
+        signals.spare_for(Duration::from_secs(2), Box::pin(clean_preflight(directory, plan))).await;
+    }
+}
+
+/// Deletes the key on which the preflight tries Redis commands. It writes nothing lasting to other servers.
+async fn clean_preflight(directory: &RunDirectory, plan: &Plan) -> Result<()> {
+    let (mark, prefix) = (directory.path().join(PREFLIGHT), &directory.journal().prefix);
+    if !mark.exists() {
+        return Ok(());
+    }
+    // On a Sentinel deployment or a Cluster, it has the first suffix that falls into a slot of the master.
+    let suffixes = std::iter::once(String::new()).chain((0..BATCH - 1).map(|it| format!("-{it}")));
+    let names: Vec<String> = suffixes.map(|it| format!("{prefix}:preflight{it}")).collect();
+    let objects = LockObjects { prefix, keys: 1, of: &|_| names.clone(), kept: &|_| Vec::new() };
+    for (_, part) in plan.parts() {
+        let kinds = part.backends.specs().map(|(kind, _)| kind);
+        let redis =
+            kinds.filter(|it| catalog::provider(*it).is_some_and(|it| it.service().is_none()));
+        delete(&part.backends, &redis.collect_vec(), objects).await.context("preflight")?;
+    }
+    footprint::unmark(&mark)
+}
+
+/// Deletes `objects` from the external servers of these `kinds`. A managed server is gone, with all its keys.
+async fn delete(
+    backends: &Backends,
+    kinds: &[BackendKind],
+    objects: LockObjects<'_>,
+) -> Result<u64> {
+    let mut deleted = Vec::new();
+    for (kind, spec) in backends.specs().filter(|(kind, _)| kinds.contains(kind)) {
+        let Some(provider) = catalog::provider(kind) else { continue };
         for External { address, .. } in spec.external() {
-            if let Some(provider) =
-                catalog::provider(kind).filter(|_| job.cell.needs.contains(&kind))
-            {
-                // A node that is down must not keep the others from being cleaned.
-                locks.push(
-                    either(address, async |it| provider.clean(it, objects).await)
-                        .await
-                        .with_context(|| unusable(address)),
-                );
-            }
-            if kind == BackendKind::Witness && workload.register() {
-                either(address, async |it| {
-                    workload
-                        .clear(&RegisterSetup {
-                            witness: it.clone(),
-                            prefix: names.register_prefix.clone(),
-                        })
-                        .await
-                })
-                .await?;
-            }
+            let cleaning = either(address, async |it| provider.clean(it, objects).await);
+            deleted.push(cleaning.await.with_context(|| unusable(address)));
         }
     }
-    locks.into_iter().sum()
+    deleted.into_iter().sum()
 }
 
 /// The scenario that a run keeps has no passwords.
@@ -135,15 +182,17 @@ pub fn hint(out: &Path) -> Option<String> {
     let single = backends.clone().filter_map(owned);
     let nodes = backends.filter_map(Value::as_array).flatten().filter_map(owned);
     let servers: Vec<String> = single.chain(nodes).unique().collect();
-    let trials = fs::read_dir(run.join("cells")).ok()?.flatten();
-    let trials = trials.flat_map(|cell| fs::read_dir(cell.path()).into_iter().flatten().flatten());
-    let cut_off = trials.filter(|trial| is_cut_off(&trial.path())).count();
+    let cells = fs::read_dir(run.join("cells")).into_iter().flatten().flatten();
+    let trials: usize = cells.map(|cell| uncleaned_trials(&cell.path()).len()).sum();
+    let mut files = fs::read_dir(&run).ok()?.flatten();
+    let warming = files.any(|it| it.file_name().to_string_lossy().starts_with(WARMUP));
     // One that is still being written is nobody's business but its own.
-    if servers.is_empty() || cut_off == 0 || RunDirectory::is_busy(&run) {
+    if servers.is_empty() || trials == 0 && !warming || RunDirectory::is_busy(&run) {
         return None;
     }
+    let phase = if trials == 0 { "a warm-up".to_owned() } else { format!("{trials} trial(s)") };
     Some(format!(
-        "the run {} was aborted in {cut_off} trial(s) and may have left keys on {} with the prefix {}; `lockbench clean {}` deletes only those keys",
+        "the run {} was aborted in {phase} and may have left keys on {} with the prefix {}; `lockbench clean {}` deletes only those keys",
         journal.run,
         servers.join(" and "),
         journal.prefix,

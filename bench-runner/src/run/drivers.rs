@@ -9,7 +9,7 @@ use strategies::strategy::{BackendKind, Endpoints};
 use tokio::task::LocalSet;
 use tokio::time::timeout;
 
-use crate::backends::lock_objects::LockObjects;
+use crate::backends::lock_objects::Locks;
 use crate::drivers::build;
 use crate::drivers::pool::{is_lethal, key};
 use crate::drivers::process::DriverProcess;
@@ -19,13 +19,15 @@ use crate::fleet::Fleet;
 use crate::network::links::Reach;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Cell, Clients, Plan};
+use crate::run::cleanup::{WARMUP_KEYS, warmup_names};
 use crate::run::warmup::{COMPILER_IDLE, IDLE_ROUNDS, JVM_ROUND};
 use crate::run::{jit, warmup_load};
 use crate::trial::progress::Display;
 use crate::trial::spec::TrialSpec;
-use crate::trial::{Stage, Taken, run_spec};
+use crate::trial::{Stage, Taken, footprint, run_spec};
 
 const CLIENTS: Clients = Clients { agents: 1, instances: 1, workers: 8 };
+const _: () = assert!(CLIENTS.workers as usize == WARMUP_KEYS.len());
 const ROUND_TIMEOUT: Duration = Duration::from_mins(1);
 
 pub(super) async fn build(plan: &Plan, display: &mut Display, fleet: Option<&Fleet>) -> Result<()> {
@@ -39,8 +41,9 @@ pub(super) async fn build(plan: &Plan, display: &mut Display, fleet: Option<&Fle
     Ok(())
 }
 
-/// Makes the drivers of `cell` active, and warms those that are new JVMs.
-pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, cell: &ResolvedCell) -> Result<()> {
+/// Makes the drivers of `job` active, and warms those that are new JVMs. However it ends, [`clean_warmup`] must follow.
+pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, job: &TrialSpec) -> Result<()> {
+    let cell = &*job.cell;
     stage.testbed.drivers.check_out(cell).await?;
     let mut cold = false;
     for process in stage
@@ -55,6 +58,7 @@ pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, cell: &ResolvedC
     let Some(endpoints) = target(stage, plan, cell).filter(|_| cold && !is_lethal(cell)) else {
         return Ok(());
     };
+    let (mark, prefix) = warmup_names(stage.directory, &job.tag);
     let (began, mut idle) = (Moment::now(), 0);
     while idle < IDLE_ROUNDS && Moment::now().since(began) < plan.server_warmup {
         stage.display.status(format!(
@@ -63,7 +67,7 @@ pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, cell: &ResolvedC
             Moment::now().since(began).as_secs(),
             plan.server_warmup.as_secs()
         ));
-        let prefix = format!("{}:warmup-{}", stage.directory.journal().prefix, Moment::now().0);
+        footprint::mark(&mark)?;
         let rounds = stage
             .testbed
             .drivers
@@ -71,13 +75,6 @@ pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, cell: &ResolvedC
             .iter()
             .map(|process| round(process, cell, &endpoints, &prefix));
         let compiling = LocalSet::new().run_until(try_join_all(rounds)).await;
-        let objects = LockObjects {
-            prefix: &prefix,
-            keys: CLIENTS.workers,
-            of: &|key| cell.strategy.objects(key),
-            kept: &|_| Vec::new(),
-        };
-        stage.testbed.delete(&cell.needs, objects).await;
         idle = if compiling?.contains(&true) { 0 } else { idle + 1 };
     }
     for process in &mut stage.testbed.drivers.active {
@@ -85,6 +82,24 @@ pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, cell: &ResolvedC
         process.greet(ROUND_TIMEOUT).await?;
     }
     Ok(())
+}
+
+/// Deletes the keys of the warm-up for `job`, also those of an earlier attempt at the run.
+pub(super) async fn clean_warmup(stage: &mut Stage<'_>, job: &TrialSpec, finished: bool) {
+    if !finished {
+        // A call that is still under way would write its key again.
+        stage.testbed.drivers.active.clear();
+    }
+    let (mark, prefix) = warmup_names(stage.directory, &job.tag);
+    if !mark.exists() {
+        return;
+    }
+    let locks = Locks::new(&*job.cell.strategy, &prefix, &WARMUP_KEYS);
+    let deleted =
+        stage.testbed.delete_locks(&job.cell.needs, locks.objects(), &stage.signals).await;
+    if let Err(error) = deleted.and_then(|()| footprint::unmark(&mark)) {
+        stage.warn_of_keys(&format!("the warm-up of {}", job.cell.head.strategy), &error);
+    }
 }
 
 /// Warms the JVMs on remote hosts before their first trial. They repeat the load of `job`, which fits the ceilings, without faults.

@@ -103,8 +103,9 @@ async fn execute_on(
         drivers::build(order.plan, &mut display, fleet).await?;
         Testbeds::start(order.plan, &order.program, &directory).await
     };
-    let (mut testbed, mut others) =
-        interruptible(signals.clone(), "anything was measured", starting).await?;
+    let started = interruptible(signals.clone(), "anything was measured", starting).await;
+    cleanup::after_interrupt(&directory, order.plan, &signals).await;
+    let (mut testbed, mut others) = started?;
     let mut environment = Environment::of(&testbed).await?;
     environment.hosts = fleet.map(Fleet::machines);
     let mut interrupt = signals.clone();
@@ -226,6 +227,7 @@ async fn carry_out(
         stage.display.begin(job.label(), before);
         let quiet = if job.control { Duration::ZERO } else { order.plan.quiet() };
         before = quiet + job.warmup + job.measure + crate::planning::OVERHEAD;
+        before += crate::planning::cleanup_time::of(&job.cell, order.plan.backends_of(&job.cell));
         if stage.signals.exit().is_some() {
             break;
         }
@@ -265,10 +267,11 @@ async fn one(
     if let Some(fleet) = fleet {
         Box::pin(drivers::rehearse(stage, order.plan, job, fleet)).await?;
     } else {
-        interruptible(stage.signals.clone(), "the drivers were ready", async {
-            Ok(drivers::prepare(stage, order.plan, &job.cell).await?)
-        })
-        .await?;
+        let signals = stage.signals.clone();
+        let preparing = async { Ok(drivers::prepare(stage, order.plan, job).await?) };
+        let prepared = interruptible(signals, "the drivers were ready", preparing).await;
+        drivers::clean_warmup(stage, job, prepared.is_ok()).await;
+        prepared?;
     }
     let Taken { facts, hopeless, warnings } = trial::run_spec(stage, job, fleet).await?;
     stage.testbed.drivers.check_in(&job.cell);

@@ -10,9 +10,10 @@ use crate::failure::Failure;
 use crate::plan::{Cell, Plan};
 use crate::run::capacity::plan::widest;
 use crate::run::environment::Environment;
-use crate::run::{limits, warmup};
+use crate::run::{cleanup, limits, warmup};
 use crate::store::run_directory::RunDirectory;
 use crate::testbed::Testbed;
+use crate::trial::footprint;
 use crate::trial::progress::Display;
 
 /// The testbeds besides the first.
@@ -34,6 +35,8 @@ impl Testbeds {
         directory: &RunDirectory,
     ) -> Result<(Testbed, Self), Failure> {
         let (mut all, connections) = (Vec::new(), limits::most_connections(&widest(whole)));
+        let mark = directory.path().join(cleanup::PREFLIGHT);
+        footprint::mark(&mark)?;
         for (prefix, plan) in whole.parts() {
             let logs = directory.path().join("logs").join(&prefix);
             std::fs::create_dir_all(&logs)
@@ -48,6 +51,7 @@ impl Testbeds {
             .await?;
             all.push(Extra { prefix, plan, processes: testbed.pids().clone(), testbed });
         }
+        footprint::unmark(&mark)?;
         Ok((all.remove(0).testbed, Self(all)))
     }
 

@@ -1,5 +1,6 @@
 //! The running servers of a run, and the controls over them.
 
+mod deletion;
 mod servers;
 
 use std::collections::BTreeMap;

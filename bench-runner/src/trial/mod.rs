@@ -2,6 +2,7 @@
 
 mod assignment;
 pub mod barrier;
+pub(crate) mod footprint;
 pub mod host_clocks;
 pub(crate) mod host_cpu;
 mod load;
@@ -19,24 +20,23 @@ pub mod status;
 pub(crate) mod timing;
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
-use anyhow::{Context, anyhow};
+use anyhow::anyhow;
 use results::check::judgement::{AFTERMATH_FILE, NEIGHBOUR_FILE, TRIAL_FILE};
 use results::history::aftermath::Aftermath;
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};
-
-use strategies::strategy::Endpoints;
-use workloads::register::{RegisterError, RegisterSetup};
+use results::text::escape::shell;
+use strategies::strategy::{BackendKind, Endpoints};
+use workloads::register::RegisterSetup;
 
 use crate::agent::process::AgentEnd;
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
-use crate::backends::lock_objects::LockObjects;
+use crate::backends::lock_objects::Locks;
 use crate::failure::Failure;
 use crate::faults;
 use crate::faults::fault::Target;
@@ -65,6 +65,9 @@ const LONG_LOOK: Duration = Duration::from_secs(5);
 /// The same for somebody who wants to stop: a server may still be busy with the end of its clients.
 const SHORT_LOOK: Duration = Duration::from_millis(300);
 
+/// How many keys of a trial are checked to be free. Its prefix has a random run id, so a collision affects all of them.
+const CLAIMED: u32 = 16;
+
 /// What every trial of a run works with.
 #[derive(Debug)]
 pub struct Stage<'a> {
@@ -84,6 +87,16 @@ pub struct Stage<'a> {
     pub neighbour: Option<Neighbour>,
     /// How far the monotonic clock steps back from one core to another, nanoseconds; 0 if nobody could measure it.
     pub clock_step_back_ns: u64,
+}
+
+impl Stage<'_> {
+    /// Tells the user that the keys of `what` could not be deleted.
+    pub(crate) fn warn_of_keys(&self, what: &str, error: &anyhow::Error) {
+        self.display.note(&format!(
+            "warning: {what} may have left keys: {error:#}; delete them with `lockbench clean {}`",
+            shell(self.directory.path().display())
+        ));
+    }
 }
 
 /// A trial that is saved and not judged yet.
@@ -107,15 +120,61 @@ pub(crate) async fn run_spec(
     job: &TrialSpec,
     fleet: Option<&Fleet>,
 ) -> Result<Taken, Failure> {
-    let attempt = clear(stage, job)?;
     let names = Names::of(stage, job)?;
     stage.testbed.refresh(job.cell.network).await?;
-    let of = |key: &str| job.cell.strategy.objects(key);
-    let kept = |key: &str| job.cell.strategy.keeps(key);
-    let objects =
-        LockObjects { prefix: &names.lock_prefix, keys: names.keys, of: &of, kept: &kept };
-    stage.testbed.claim(&job.cell.needs, objects, attempt).await?;
-    lay_out(job, &names.register, attempt).await.map_err(|error| {
+    if footprint::is_uncleaned(&names.folder) {
+        // An earlier attempt used the same names, and its histories are about to be replaced.
+        let keys = footprint::saved_keys(&names.folder, names.keys).await;
+        delete(stage, job, &names, &keys).await?;
+    }
+    let first: Vec<u32> = (0..names.keys.min(CLAIMED)).collect();
+    let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, &first);
+    stage.testbed.claim(&job.cell.needs, locks.objects(), Attempt::First).await?;
+
+    footprint::begin(&names.folder)?;
+    let mut used = None;
+    let taken = Box::pin(measure(stage, job, fleet, &names, &mut used)).await;
+    let keys = match used {
+        Some(keys) => keys,
+        None => footprint::saved_keys(&names.folder, names.keys).await,
+    };
+    // A lost host may go on writing until it notices, so the trial stays marked for `clean`.
+    let lost = taken.iter().flat_map(|it| &it.facts.host.remote).any(|it| it.lost.is_some());
+    let deleted = delete(stage, job, &names, &keys).await;
+    if let Err(error) =
+        deleted.and_then(|()| if lost { Ok(()) } else { footprint::end(&names.folder) })
+    {
+        stage.warn_of_keys(&id(job), &error);
+    }
+    taken
+}
+
+/// Deletes the locks and the resource of `keys`.
+async fn delete(
+    stage: &mut Stage<'_>,
+    job: &TrialSpec,
+    names: &Names,
+    keys: &[u32],
+) -> anyhow::Result<()> {
+    let Stage { testbed, signals, .. } = stage;
+    let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, keys);
+    let deleted = testbed.delete_locks(&job.cell.needs, locks.objects(), signals).await;
+    if job.cell.workload.register() {
+        let clearing = job.cell.workload.clear_keys(&names.register, keys);
+        testbed.clean(&[BackendKind::Witness], signals, async |_| Ok(clearing.await?)).await?;
+    }
+    deleted
+}
+
+/// Runs the load and saves the trial. Sets `used` to its keys as soon as they are known.
+async fn measure(
+    stage: &mut Stage<'_>,
+    job: &TrialSpec,
+    fleet: Option<&Fleet>,
+    names: &Names,
+    used: &mut Option<Vec<u32>>,
+) -> Result<Taken, Failure> {
+    job.cell.workload.prepare(&names.register).await.map_err(|error| {
         Failure::environment(anyhow!(
             "could not initialize the protected resource of {}: {error}",
             id(job)
@@ -123,13 +182,13 @@ pub(crate) async fn run_spec(
     })?;
     let visitor = visitor(stage, job);
     let quiet = neighbour::quiet(visitor.as_ref(), &mut stage.signals).await?;
-    let assignments = assignments(&stage.testbed, &stage.directory.journal().run, job, &names);
+    let assignments = assignments(&stage.testbed, &stage.directory.journal().run, job, names);
     let load = Load {
         job,
         assignments: &assignments,
         folder: &names.folder,
         visitor,
-        outline: outline(stage, job, &names, timetable(job)),
+        outline: outline(stage, job, names, timetable(job)),
     };
     let logs = stage.directory.path().join("logs/hosts");
     let view = View {
@@ -148,10 +207,13 @@ pub(crate) async fn run_spec(
         }
     }
 
+    let agents = ends.iter().map(|end| end.facts.clone()).collect();
+    let keys =
+        used.insert(footprint::used_keys(&names.folder, agents, fleet.is_some(), names.keys).await);
     if let Some(facts) = neighbour::facts(quiet, probe).await {
         write_json(&names.folder.join(NEIGHBOUR_FILE), &facts)?;
     }
-    let aftermath = aftermath(stage, job, &names, objects).await;
+    let aftermath = aftermath(stage, job, names, keys).await;
     write_json(&names.folder.join(AFTERMATH_FILE), &aftermath)?;
     let hopeless = hopeless(stage, &watched, &ends).await;
     let partial = partial::reasons(
@@ -162,13 +224,9 @@ pub(crate) async fn run_spec(
     let partial =
         partial.or_else(|| job.rehearsal.then(|| "only the warm-up of its drivers ran".to_owned()));
     let known =
-        TrialFacts { partial, driver, driver_cpu_us, ..outline(stage, job, &names, timetable) };
+        TrialFacts { partial, driver, driver_cpu_us, ..outline(stage, job, names, timetable) };
     let facts = facts(stage, job, known, &watched, &ends).await?;
     write_json(&names.folder.join(TRIAL_FILE), &facts)?;
-    let signals = stage.signals.clone();
-    signals.spare(stage.testbed.delete(&job.cell.needs, objects)).await;
-    // What stays in the register harms nobody: its names are this trial's alone.
-    let _ = signals.spare(job.cell.workload.clear(&names.register)).await;
     let told = |trouble: &String| format!("{}: {trouble}", id(job));
     let warnings = watched.troubles.iter().map(told).collect();
     Ok(Taken { facts, hopeless, warnings })
@@ -176,31 +234,6 @@ pub(crate) async fn run_spec(
 
 fn id(job: &TrialSpec) -> String {
     format!("{}, trial {}", job.cell.head.id, job.trial)
-}
-
-/// A trial folder without a result is what is left of an attempt that did not finish: it begins anew.
-fn clear(stage: &Stage<'_>, job: &TrialSpec) -> Result<Attempt, Failure> {
-    let folder = stage.directory.trial(&job.cell.head.id, job.trial);
-    let attempt = if folder.exists() { Attempt::Another } else { Attempt::First };
-    if attempt == Attempt::Another {
-        fs::remove_dir_all(&folder)
-            .with_context(|| format!("could not clear {}", folder.display()))?;
-    }
-    fs::create_dir_all(&folder)
-        .with_context(|| format!("could not create {}", folder.display()))?;
-    Ok(attempt)
-}
-
-/// A register that an attempt before this one left behind, on a witness that is not ours, is laid out anew.
-async fn lay_out(
-    job: &TrialSpec,
-    register: &RegisterSetup,
-    attempt: Attempt,
-) -> Result<(), RegisterError> {
-    if attempt == Attempt::Another {
-        job.cell.workload.clear(register).await?;
-    }
-    job.cell.workload.prepare(register).await
 }
 
 impl Names {
@@ -235,10 +268,12 @@ async fn aftermath(
     stage: &mut Stage<'_>,
     job: &TrialSpec,
     names: &Names,
-    objects: LockObjects<'_>,
+    keys: &[u32],
 ) -> Aftermath {
+    let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, keys);
+    let objects = locks.objects();
     // A register that cannot be read is not known: the judge says so.
-    let read = stage.signals.spare(job.cell.workload.aftermath(&names.register)).await;
+    let read = stage.signals.spare(job.cell.workload.aftermath_of(&names.register, keys)).await;
     let register = read.and_then(Result::ok).unwrap_or_default();
     // What is let lapse on purpose may still be there.
     let patience = if job.cell.workload.lapses() { Duration::ZERO } else { LONG_LOOK };

@@ -17,11 +17,7 @@ use strategies::strategy::{Endpoints, Entry, InstanceSetup};
 use tokio::runtime::Builder;
 use tokio::task::LocalSet;
 
-/// The most permits that are counted; where there are more of them, nobody knows.
-const MOST: u64 = 10_000;
-
-/// What connecting and one count may take.
-const COUNTED_WITHIN: Duration = Duration::from_secs(10);
+use crate::plan::checks::{PERMITS_COUNTED_MAX, PERMITS_COUNTED_WITHIN};
 
 /// How long after one count that came out short the next one begins.
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
@@ -46,14 +42,17 @@ pub struct Census {
 /// are too many, or where it does not answer.
 pub async fn count(pools: Vec<PermitPool>, census: Census) -> Vec<PermitPool> {
     let all: u64 = pools.iter().map(|pool| u64::from(pool.limit)).sum();
-    if census.entry.one_process || !census.entry.claims.mutual_exclusion || all > MOST {
+    if census.entry.one_process
+        || !census.entry.claims.mutual_exclusion
+        || all > PERMITS_COUNTED_MAX
+    {
         return pools;
     }
     let uncounted = pools.clone();
     let counted = tokio::task::spawn_blocking(move || {
         // The clients of a lock live on one thread, together with their background tasks.
         let runtime = Builder::new_current_thread().enable_all().build().ok()?;
-        let within = census.patience + COUNTED_WITHIN;
+        let within = census.patience + PERMITS_COUNTED_WITHIN;
         let counting = async { tokio::time::timeout(within, census.of_all(pools)).await };
         LocalSet::new().block_on(&runtime, Box::pin(counting)).ok()?.ok()
     });

@@ -5,6 +5,7 @@ mod bottlenecks;
 mod business;
 mod capacity;
 mod ci;
+mod cleanup;
 mod clock_faults;
 mod cluster;
 mod compare;

@@ -18,7 +18,7 @@ const NANOS_PER_MICRO: f64 = 1e3;
 pub struct Sale {
     /// Distinct orders stored in the resource.
     pub sold: u64,
-    /// Stocks that were opened: items, or their segments, times rounds.
+    /// Stocks that were opened: requested items, or their segments, times rounds.
     pub rounds: u64,
     /// Orders placed per second of the window; buyers that detected a lost lock placed none.
     pub orders_per_second: Option<f64>,

@@ -171,13 +171,17 @@ impl Workload for CacheRebuild {
         rebuilt.map_or_else(|outcome| outcome, |()| Outcome::Granted)
     }
 
-    async fn aftermath(&self, setup: &RegisterSetup) -> Result<Aftermath, RegisterError> {
-        let cache = shelf::entries(setup, self.options.keys).await?;
+    async fn aftermath_of(
+        &self,
+        setup: &RegisterSetup,
+        keys: &[u32],
+    ) -> Result<Aftermath, RegisterError> {
+        let cache = shelf::entries(setup, keys).await?;
         Ok(Aftermath { cache: Some(cache), ..Aftermath::default() })
     }
 
-    async fn clear(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        shelf::clear(setup, self.options.keys).await
+    async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
+        shelf::clear(setup, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {

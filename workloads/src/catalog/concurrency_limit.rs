@@ -157,14 +157,18 @@ impl Workload for ConcurrencyLimit {
         visited.unwrap_or_else(|outcome| outcome)
     }
 
-    async fn aftermath(&self, _setup: &RegisterSetup) -> Result<Aftermath, RegisterError> {
+    async fn aftermath_of(
+        &self,
+        _setup: &RegisterSetup,
+        keys: &[u32],
+    ) -> Result<Aftermath, RegisterError> {
         let limit = self.options.limit.get();
-        let pools = (0..self.options.resources).map(|key| PermitPool { key, limit, free: None });
+        let pools = keys.iter().map(|&key| PermitPool { key, limit, free: None });
         Ok(Aftermath { permits: Some(pools.collect()), ..Aftermath::default() })
     }
 
-    async fn clear(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        doors::clear(setup, self.options.resources).await
+    async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
+        doors::clear(setup, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
 use schemars::JsonSchema;
@@ -141,14 +140,6 @@ impl Workload for LockOnly {
         session.work(self.options.hold.0).await;
         session.release(held).await;
         Outcome::Granted
-    }
-
-    async fn aftermath(&self, _setup: &RegisterSetup) -> Result<Aftermath, RegisterError> {
-        Ok(Aftermath::default())
-    }
-
-    async fn clear(&self, _setup: &RegisterSetup) -> Result<(), RegisterError> {
-        Ok(())
     }
 
     fn commands(&self) -> &'static [&'static str] {

@@ -147,7 +147,7 @@ impl Workload for ReadMostly {
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        documents::open(setup, self.options.documents).await
+        documents::open(setup).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
@@ -168,13 +168,17 @@ impl Workload for ReadMostly {
         done.unwrap_or_else(|outcome| outcome)
     }
 
-    async fn aftermath(&self, setup: &RegisterSetup) -> Result<Aftermath, RegisterError> {
-        let documents = documents::documents(setup, self.options.documents).await?;
+    async fn aftermath_of(
+        &self,
+        setup: &RegisterSetup,
+        keys: &[u32],
+    ) -> Result<Aftermath, RegisterError> {
+        let documents = documents::documents(setup, keys).await?;
         Ok(Aftermath { documents: Some(documents), ..Aftermath::default() })
     }
 
-    async fn clear(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        documents::clear(setup, self.options.documents).await
+    async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
+        documents::clear(setup, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
 use schemars::JsonSchema;
@@ -134,14 +133,6 @@ impl Workload for Reentrant {
         };
         session.release(outer).await;
         again
-    }
-
-    async fn aftermath(&self, _setup: &RegisterSetup) -> Result<Aftermath, RegisterError> {
-        Ok(Aftermath::default())
-    }
-
-    async fn clear(&self, _setup: &RegisterSetup) -> Result<(), RegisterError> {
-        Ok(())
     }
 
     fn commands(&self) -> &'static [&'static str] {

@@ -138,7 +138,7 @@ impl Workload for ScheduledJob {
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        timetable::open(setup, self.options.jobs).await
+        timetable::open(setup).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
@@ -160,13 +160,17 @@ impl Workload for ScheduledJob {
         ran.unwrap_or_else(|outcome| outcome)
     }
 
-    async fn aftermath(&self, setup: &RegisterSetup) -> Result<Aftermath, RegisterError> {
-        let jobs = timetable::jobs(setup, self.options.jobs).await?;
+    async fn aftermath_of(
+        &self,
+        setup: &RegisterSetup,
+        keys: &[u32],
+    ) -> Result<Aftermath, RegisterError> {
+        let jobs = timetable::jobs(setup, keys).await?;
         Ok(Aftermath { jobs: Some(jobs), ..Aftermath::default() })
     }
 
-    async fn clear(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        timetable::clear(setup, self.options.jobs).await
+    async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
+        timetable::clear(setup, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {

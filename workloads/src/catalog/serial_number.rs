@@ -131,7 +131,7 @@ impl Workload for SerialNumber {
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        counter::open(setup, self.options.series).await
+        counter::open(setup).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
@@ -149,13 +149,17 @@ impl Workload for SerialNumber {
         numbered.unwrap_or_else(|outcome| outcome)
     }
 
-    async fn aftermath(&self, setup: &RegisterSetup) -> Result<Aftermath, RegisterError> {
-        let serials = counter::serials(setup, self.options.series).await?;
+    async fn aftermath_of(
+        &self,
+        setup: &RegisterSetup,
+        keys: &[u32],
+    ) -> Result<Aftermath, RegisterError> {
+        let serials = counter::serials(setup, keys).await?;
         Ok(Aftermath { serials: Some(serials), ..Aftermath::default() })
     }
 
-    async fn clear(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        counter::clear(setup, self.options.series).await
+    async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
+        counter::clear(setup, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {

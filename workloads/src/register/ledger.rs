@@ -2,10 +2,10 @@
 
 use redis::pipe;
 
-use crate::register::{Register, RegisterError, Step};
+use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
-/// How many keys are read or written in one round trip.
-const BATCH: usize = 64;
+/// How many keys one command deletes.
+const KEYS_PER_COMMAND: usize = 500;
 
 /// Makes the witness know every one of `steps`.
 pub(crate) async fn load(register: &Register, steps: &[&Step]) -> Result<(), RegisterError> {
@@ -15,19 +15,17 @@ pub(crate) async fn load(register: &Register, steps: &[&Step]) -> Result<(), Reg
     Ok(())
 }
 
-/// Gives each of `keys` (without the prefix) its first value.
-pub(crate) async fn set(
-    register: &Register,
-    values: impl IntoIterator<Item = (String, i64)>,
-) -> Result<(), RegisterError> {
-    for batch in batches(values) {
-        let mut pipe = pipe();
-        for (key, value) in batch {
-            pipe.set(format!("{}:{key}", register.prefix()), value).ignore();
-        }
-        register.query::<()>(&pipe).await?;
-    }
-    Ok(())
+/// Loads `steps` and allows them to initialize keys. A witness that loses its data also loses this permission, so its
+/// steps fail instead of starting again from the initial values.
+pub(crate) async fn open(setup: &RegisterSetup, steps: &[&Step]) -> Result<(), RegisterError> {
+    let register = Register::connect(setup).await?;
+    load(&register, steps).await?;
+    register.query(pipe().set(format!("{}:open", setup.prefix), 1).ignore()).await
+}
+
+/// The name `<kind>:<key>` of each of `keys`.
+pub(crate) fn names(kind: &str, keys: &[u32]) -> impl Iterator<Item = String> {
+    keys.iter().map(move |key| format!("{kind}:{key}"))
 }
 
 /// The values of `keys` (without the prefix), in their order.
@@ -36,7 +34,7 @@ pub(crate) async fn numbers(
     keys: impl IntoIterator<Item = String>,
 ) -> Result<Vec<Option<i64>>, RegisterError> {
     let mut numbers = Vec::new();
-    for batch in batches(keys) {
+    for batch in batches(keys, register.batch) {
         let mut pipe = pipe();
         for key in batch {
             pipe.get(format!("{}:{key}", register.prefix()));
@@ -52,7 +50,7 @@ pub(crate) async fn records<const N: usize>(
     keys: impl IntoIterator<Item = String>,
 ) -> Result<Vec<Vec<[u64; N]>>, RegisterError> {
     let mut books = Vec::new();
-    for batch in batches(keys) {
+    for batch in batches(keys, register.batch) {
         let mut pipe = pipe();
         for key in batch {
             pipe.lrange(format!("{}:{key}", register.prefix()), 0, -1);
@@ -69,21 +67,29 @@ pub(crate) async fn unlink(
     register: &Register,
     keys: impl IntoIterator<Item = String>,
 ) -> Result<(), RegisterError> {
-    for batch in batches(keys) {
-        let mut pipe = pipe();
-        for key in batch {
-            pipe.unlink(format!("{}:{key}", register.prefix())).ignore();
-        }
-        register.query::<()>(&pipe).await?;
+    let keys = keys.into_iter().map(|key| format!("{}:{key}", register.prefix()));
+    for batch in batches(keys, KEYS_PER_COMMAND) {
+        register.query::<()>(pipe().unlink(batch).ignore()).await?;
     }
     Ok(())
 }
 
-/// Cuts `things` into pieces for one round trip each.
-fn batches<T>(things: impl IntoIterator<Item = T>) -> impl Iterator<Item = Vec<T>> {
-    let mut things = things.into_iter();
+/// Deletes each of these `kinds` for each of `keys`, and what the whole resource shares.
+pub(crate) async fn clear(
+    register: &Register,
+    kinds: &[&str],
+    keys: &[u32],
+) -> Result<(), RegisterError> {
+    let shared = ["open", "seq"].map(str::to_owned);
+    unlink(register, shared.into_iter().chain(kinds.iter().flat_map(|kind| names(kind, keys))))
+        .await
+}
+
+/// Splits `items` into batches of `size`.
+fn batches<T>(items: impl IntoIterator<Item = T>, size: usize) -> impl Iterator<Item = Vec<T>> {
+    let mut items = items.into_iter();
     std::iter::from_fn(move || {
-        let batch: Vec<T> = things.by_ref().take(BATCH).collect();
+        let batch: Vec<T> = items.by_ref().take(size).collect();
         (!batch.is_empty()).then_some(batch)
     })
 }

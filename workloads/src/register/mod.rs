@@ -8,9 +8,11 @@ pub mod guard;
 pub(crate) mod ledger;
 
 use std::rc::Rc;
+use std::slice::Chunks;
 
 use redis::{FromRedisValue, Pipeline, Value};
 use strategies::lock::{Certainty, LockError};
+use strategies::net::ceiling::batch_size;
 use strategies::redis::client::link::{RedisLink, Transport};
 use strategies::redis::client::script::Script;
 use strategies::strategy::ServerAddress;
@@ -25,6 +27,9 @@ pub const BOOK_COMMANDS: &[&str] = &["RPUSH", "LRANGE"];
 
 /// What a register that looks at fencing tokens asks for besides.
 pub const FENCE_COMMANDS: &[&str] = &["GET", "SET"];
+
+/// The most commands in one pipeline. Each pipeline has its own timeout.
+const PIPELINE: usize = 64;
 
 /// Where the register of a trial is: on the witness, under a prefix of this trial alone.
 #[derive(Debug, Clone)]
@@ -65,7 +70,8 @@ pub struct Step {
 
 impl Step {
     /// A step from the pieces of its script, in which these names are ready to use: `P` (prefix), `seq` (the
-    /// number of this step), `now()` (microseconds of the witness's clock), `arg(n)` (the n-th argument as a number).
+    /// number of this step), `now()` (microseconds of the witness's clock), `arg(n)` (the n-th argument as a number),
+    /// `stored(key, initial)` (the number at `key`, and whether this step has just initialized it).
     ///
     /// The script ends with `return answer(applied, left, others, value, round)`. Its text is kept for good: make each
     /// step once per process.
@@ -99,6 +105,15 @@ local function arg(n) return tonumber(ARGV[n]) end
 local function now()
   local time = redis.call('TIME')
   return string.format('%.0f', time[1] * 1000000 + time[2])
+end
+local function stored(key, initial)
+  local value = redis.call('GET', key)
+  if value then return tonumber(value), false end
+  if not redis.call('GET', P .. ':open') then
+    error(redis.error_reply('NORESOURCE the resource of this trial was deleted or evicted'))
+  end
+  redis.call('SET', key, initial)
+  return initial, true
 end
 local function answer(applied, left, others, value, round)
   return {seq, applied and 1 or 0, left and 1 or 0, others, value, round, 0}
@@ -141,6 +156,8 @@ pub struct Answer {
 pub struct Register {
     link: Rc<RedisLink>,
     prefix: Rc<str>,
+    /// Commands per pipeline.
+    batch: usize,
 }
 
 impl Register {
@@ -157,12 +174,21 @@ impl Register {
     pub async fn connect(setup: &RegisterSetup) -> Result<Self, RegisterError> {
         let link = RedisLink::open(&setup.witness, Self::transport()).await;
         let link = Rc::new(link.map_err(RegisterError)?);
-        Ok(Self { link, prefix: setup.prefix.as_str().into() })
+        Ok(Self {
+            link,
+            prefix: setup.prefix.as_str().into(),
+            batch: batch_size(&setup.witness, PIPELINE),
+        })
     }
 
     /// Prefix of every key.
     pub fn prefix(&self) -> &str {
         &self.prefix
+    }
+
+    /// Splits `items` into pipelines, if each item takes so many `commands`.
+    pub(crate) fn batches<'a, T>(&self, items: &'a [T], commands: usize) -> Chunks<'a, T> {
+        items.chunks((self.batch / commands).max(1))
     }
 
     /// Makes the witness know `step`, so that its first use costs no more than any other.

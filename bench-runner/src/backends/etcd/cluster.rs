@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow};
 use async_trait::async_trait;
 use etcd_client::{
-    Client, CompactionOptions, DeleteOptions, Error, GetOptions, GetResponse, ResponseHeader,
+    Client, CompactionOptions, DeleteOptions, Error, GetOptions, KeyValue, ResponseHeader,
     StatusResponse,
 };
 use results::history::aftermath::Leftover;
@@ -124,17 +124,20 @@ impl EtcdCluster {
     }
 
     /// The keys of the locks of a trial, and no others: its prefix is its own.
-    async fn keys(&mut self, objects: LockObjects<'_>) -> Result<GetResponse> {
-        let options = GetOptions::new().with_prefix().with_keys_only();
-        let prefix = format!("{}:", objects.prefix);
-        self.ask(async |client| client.get(prefix.as_str(), Some(options.clone())).await).await
+    async fn keys(&mut self, objects: LockObjects<'_>) -> Result<Vec<KeyValue>> {
+        let (options, mut keys) = (GetOptions::new().with_prefix().with_keys_only(), Vec::new());
+        for range in objects.ranges() {
+            let listing = self.ask(async |client| client.get(&*range, Some(options.clone())).await);
+            keys.extend(listing.await?.take_kvs());
+        }
+        Ok(keys)
     }
 
     /// What of them is left now, and for how long.
     async fn look(&mut self, objects: LockObjects<'_>) -> Result<Vec<Leftover>> {
         let mut leases: BTreeMap<i64, Option<u64>> = BTreeMap::new();
         let mut found = Vec::new();
-        for key in self.keys(objects).await?.kvs() {
+        for key in self.keys(objects).await? {
             let lease = key.lease();
             if lease != 0 && !leases.contains_key(&lease) {
                 let answer = self.ask(async |client| client.lease_time_to_live(lease, None).await);
@@ -228,16 +231,17 @@ impl Backend for EtcdCluster {
     }
 
     async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64> {
-        Ok(self.keys(objects).await?.kvs().len() as u64)
+        Ok(self.keys(objects).await?.len() as u64)
     }
 
     async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
-        let prefix = format!("{}:", objects.prefix);
-        let options = DeleteOptions::new().with_prefix();
-        let deleting =
-            async |client: &mut Client| client.delete(prefix.as_str(), Some(options.clone())).await;
-        let deleted = self.ask(deleting).await?;
-        Ok(u64::try_from(deleted.deleted()).unwrap_or_default())
+        let (options, mut sum) = (DeleteOptions::new().with_prefix(), 0);
+        for range in objects.ranges() {
+            let deleting =
+                async |client: &mut Client| client.delete(&*range, Some(options.clone())).await;
+            sum += self.ask(deleting).await?.deleted().unsigned_abs();
+        }
+        Ok(sum)
     }
 
     async fn leftovers(

@@ -1,7 +1,7 @@
 //! Looks at a cluster of etcd before anything is measured on it: can we reach it, may we use it, is it one?
 
 use anyhow::{Error, Result, anyhow};
-use etcd_client::Client;
+use etcd_client::{Client, Compare, CompareOp, Txn, TxnOp};
 use strategies::etcd::connection::{connect, members};
 use strategies::etcd::errors::is_auth_failure;
 use strategies::net::diagnosis;
@@ -42,7 +42,7 @@ pub async fn check_ours(
     Ok(EtcdCluster::new(address, looked_at, client))
 }
 
-/// Looks at somebody's cluster at `address`; a key called `probe` is written there and deleted again.
+/// Looks at somebody's cluster at `address`; the permission to write `probe` is checked there.
 pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, Failure> {
     let mut found = Vec::new();
     let mut refusals = Vec::new();
@@ -118,10 +118,13 @@ fn refuse(address: &ServerAddress, what: &str) -> Failure {
     Failure::environment(anyhow!("etcd at {}: {what}", address.servers()))
 }
 
-/// Writes and deletes a key.
+/// Commits a transaction that needs the permission and the space to write a key, but never does.
 async fn try_out(client: &mut Client, probe: &str) -> Result<()> {
-    answered_by_any(async || client.put(probe, "", None).await).await?;
-    answered_by_any(async || client.delete(probe, None).await).await.map(|_| ())
+    let never = Txn::new()
+        .when([Compare::version(probe, CompareOp::Less, 0)])
+        .and_then([TxnOp::put(probe, "", None)])
+        .or_else([TxnOp::delete(probe, None)]);
+    answered_by_any(async || client.txn(never.clone()).await).await.map(|_| ())
 }
 
 /// What a cluster refused with: cause and remedy.

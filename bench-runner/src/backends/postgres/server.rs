@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use async_trait::async_trait;
+use itertools::Itertools as _;
 use results::history::aftermath::Leftover;
 use strategies::clock::Moment;
 use strategies::postgres::connection::connect;
@@ -181,8 +182,11 @@ impl Backend for PostgresServer {
     /// A lock cannot be taken from a session; but one that holds a lock of ours is ours, and can be ended.
     async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
         let held = self.held(objects).await?;
-        for session in held.values() {
-            self.ask(&format!("SELECT pg_terminate_backend({session})"), &[]).await?;
+        if !held.is_empty() {
+            let sessions = held.values().unique().join(",");
+            let end =
+                format!("SELECT pg_terminate_backend(pid) FROM unnest(ARRAY[{sessions}]) pid");
+            self.ask(&end, &[]).await?;
         }
         Ok(held.len() as u64)
     }

@@ -118,6 +118,7 @@ impl ExternalTopology {
         {
             let mut server =
                 reconnect(self.kind, server_name(self.kind, number), address.node(&host)).await?;
+            server.info.mode = address.is_cluster().then(|| "cluster".to_owned());
             let role: Vec<Value> = server.ask(&["ROLE"]).await?;
             ensure!(
                 role.first() == Some(&Value::BulkString("master".into())),

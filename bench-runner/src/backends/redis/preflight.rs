@@ -251,8 +251,9 @@ impl Candidate<'_> {
             if missing.contains(&REMOVE) || unknown.contains(&REMOVE) || keys {
                 break;
             }
-            let words = samples::sample(command, self.probe_key);
-            let Some(reply) = self.try_out::<Value>(connection, &words).await? else {
+            let (words, undo) = (samples::sample(command, self.probe_key), connection.clone());
+            let reply = self.try_out::<Value>(connection, &words);
+            let Some(reply) = samples::undone(command, self.probe_key, undo, reply).await? else {
                 // EVAL loads scripts too.
                 unknown.extend(
                     Some(command)

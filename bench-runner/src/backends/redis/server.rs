@@ -3,6 +3,7 @@
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::io;
+use std::iter::once;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -12,6 +13,7 @@ use redis::{Cmd, FromRedisValue, Pipeline, RedisError, RedisResult, Value};
 use results::history::aftermath::Leftover;
 use results::history::trial::{ServerFacts, SlowCommand};
 use strategies::clock::Moment;
+use strategies::net::ceiling::batch_size;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use tokio::time::{sleep, timeout};
 
@@ -34,6 +36,9 @@ const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
 /// How often clients are looked at until none but us is seen.
 const LOOKS: u32 = 4;
+
+/// The most commands in one pipeline. Each pipeline has its own timeout.
+const PIPELINE: usize = 64;
 
 /// A server that answers.
 #[derive(Debug)]
@@ -148,21 +153,35 @@ impl RedisServer {
         Some(seen)
     }
 
+    /// The replies to `verb` for each of `names` on its own, in pipelines.
+    async fn each<T: FromRedisValue>(&mut self, verb: &str, names: &[String]) -> Result<Vec<T>> {
+        let mut replies = Vec::new();
+        for batch in names.chunks(batch_size(&self.address, PIPELINE)) {
+            let commands: Vec<[&str; 2]> = batch.iter().map(|name| [verb, name]).collect();
+            let commands: Vec<&[&str]> = commands.iter().map(|words| &words[..]).collect();
+            let mut reply = self.ask_together::<Vec<T>>(&commands).await;
+            // PING replaces a broken connection.
+            if reply.is_err() && self.answers().await {
+                reply = self.ask_together(&commands).await;
+            }
+            replies.extend(reply?);
+        }
+        Ok(replies)
+    }
+
+    /// The sum of the replies to `verb` for `names`, in one command if the server takes that.
     async fn over(&mut self, verb: &str, names: &[String]) -> Result<u64> {
-        let mut command = vec![verb];
-        command.extend(names.iter().map(String::as_str));
-        let reply = self.ask(&command).await;
-        let code =
-            reply.as_ref().err().and_then(|error| error.downcast_ref::<RedisError>()?.code());
-        if code != Some("CROSSSLOT") {
-            return reply;
+        if !self.info.is_node() {
+            let command: Vec<&str> = once(verb).chain(names.iter().map(String::as_str)).collect();
+            let reply = self.ask(&command).await;
+            let code =
+                reply.as_ref().err().and_then(|error| error.downcast_ref::<RedisError>()?.code());
+            if code != Some("CROSSSLOT") {
+                return reply;
+            }
         }
-        // A sharding proxy takes the keys of one slot only.
-        let mut sum = 0;
-        for name in names {
-            sum += self.ask::<u64>(&[verb, name]).await?;
-        }
-        Ok(sum)
+        // A Cluster or a sharding proxy takes the keys of one slot only.
+        Ok(self.each::<u64>(verb, names).await?.iter().sum())
     }
 
     /// `None` for somebody's, because others use it too.
@@ -188,14 +207,19 @@ impl RedisServer {
         Ok(entries.into_iter().filter_map(slow_command).collect())
     }
 
-    /// Names of the objects that may be there now: of somebody's server, those of the pieces in which any is.
+    /// The names that may be left over: on an external server, those of every batch in which any exists.
     async fn there(&mut self, objects: LockObjects<'_>) -> Result<Vec<String>> {
+        let (kept, mut names) = (objects.kept(), Vec::new());
         if self.info.managed {
-            return self.scan(objects.prefix).await;
+            names = self.scan(objects.prefix).await?;
+            names.retain(|name| !kept.contains(name));
+            return Ok(names);
         }
-        let mut names = Vec::new();
         for mut batch in objects.batches() {
-            if self.over("EXISTS", &batch).await? > 0 {
+            batch.retain(|name| !kept.contains(name));
+            // On a Cluster, EXISTS would cost as much as the look that it is meant to save.
+            if !batch.is_empty() && (self.info.is_node() || self.over("EXISTS", &batch).await? > 0)
+            {
                 names.append(&mut batch);
             }
         }
@@ -206,8 +230,8 @@ impl RedisServer {
     async fn look(&mut self, prefix: &str, names: &mut Vec<String>) -> Result<Vec<Leftover>> {
         let (mut found, mut left) = (Vec::new(), Vec::new());
         let ours = format!("{prefix}:");
-        for name in names.drain(..) {
-            let remaining: i64 = self.ask(&["PTTL", &name]).await?;
+        let times: Vec<i64> = self.each("PTTL", names).await?;
+        for (name, remaining) in names.drain(..).zip(times) {
             // -2: not there (any more); -1: there for ever.
             if remaining >= -1 {
                 found.push(Leftover {
@@ -301,9 +325,7 @@ impl Backend for RedisServer {
     async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
         let mut sum = 0;
         if self.info.managed {
-            // In a Cluster one command reaches the keys of one slot.
-            let most = if self.info.is_node() { 1 } else { BATCH };
-            for batch in self.scan(objects.prefix).await?.chunks(most) {
+            for batch in self.scan(objects.prefix).await?.chunks(BATCH) {
                 sum += self.over("DEL", batch).await?;
             }
             return Ok(sum);
@@ -321,8 +343,6 @@ impl Backend for RedisServer {
     ) -> Result<Vec<Leftover>> {
         let give_up = Moment::now() + patience;
         let mut names = self.there(objects).await?;
-        let kept = objects.kept();
-        names.retain(|name| !kept.contains(name));
         let mut found = loop {
             let found = self.look(objects.prefix, &mut names).await?;
             let expiring = found.iter().any(|object| object.expires_in_ms.is_some());

@@ -1,6 +1,8 @@
 //! A ZooKeeper ensemble of a run, ours or somebody's: what is read from it and what is cleared on it.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+mod nodes;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
@@ -26,9 +28,6 @@ use crate::os::process::{Process, cpu_us};
 
 /// How often nodes that go with their sessions are looked at again.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
-
-/// The longest session that is known of, in milliseconds: a node of one goes no later.
-const LONGEST_SESSION_MS: u64 = 60_000;
 
 /// What the servers themselves keep.
 const THEIR_OWN: &str = "zookeeper";
@@ -100,76 +99,6 @@ impl ZooKeeperEnsemble {
         };
         answer.map_err(|error| anyhow!("{} failed: {error}", self.place()))
     }
-
-    /// The nodes below `path`; none if it is not there.
-    async fn children(&mut self, path: &str) -> Result<Vec<String>> {
-        self.ask(async |client| match client.list_children(path).await {
-            Err(Error::NoNode) => Ok(Vec::new()),
-            listed => listed,
-        })
-        .await
-    }
-
-    /// The paths of locks that may be there: on servers of ours whatever begins like them, of somebody's those that
-    /// the locks of the trial can have.
-    async fn paths(&mut self, objects: LockObjects<'_>) -> Result<Vec<String>> {
-        if !self.is_managed() {
-            return Ok(objects.batches().flatten().collect());
-        }
-        let known = self.children("/").await?;
-        let ours = known.into_iter().filter(|name| name.starts_with(objects.prefix));
-        Ok(ours.map(|name| format!("/{name}")).collect())
-    }
-
-    /// Deletes what is below `path`, and `path` itself; how many nodes that were.
-    async fn delete_tree(&mut self, path: &str) -> Result<u64> {
-        let mut found = vec![path.to_owned()];
-        let mut seen = 0;
-        while seen < found.len() {
-            let parent = found[seen].clone();
-            let children = self.children(&parent).await?;
-            found.extend(children.into_iter().map(|child| format!("{parent}/{child}")));
-            seen += 1;
-        }
-        let mut deleted = 0;
-        for node in found.iter().rev() {
-            deleted += self
-                .ask(async |client| match client.delete(node, None).await {
-                    Ok(()) => Ok(1),
-                    // It went by itself meanwhile: an empty container, a node of a session that ended.
-                    Err(Error::NoNode) => Ok(0),
-                    Err(error) => Err(error),
-                })
-                .await?;
-        }
-        Ok(deleted)
-    }
-
-    /// What is below `paths` now, and whether it goes with a session. Of what stays by design, what is below it.
-    async fn look(&mut self, objects: LockObjects<'_>, paths: &[String]) -> Result<Vec<Leftover>> {
-        let kept = objects.kept();
-        let mut seen: HashSet<String> = paths.iter().cloned().collect();
-        let mut open = paths.to_vec();
-        let mut found = Vec::new();
-        while let Some(path) = open.pop() {
-            for child in self.children(&path).await? {
-                let node = format!("{path}/{child}");
-                if kept.contains(&node) {
-                    open.extend(seen.insert(node.clone()).then_some(node));
-                    continue;
-                }
-                let stat = self.ask(async |client| client.check_stat(&node).await).await?;
-                let Some(stat) = stat else { continue };
-                let short = node.trim_start_matches('/');
-                let short = short.strip_prefix(objects.prefix).unwrap_or(short);
-                found.push(Leftover {
-                    name: short.trim_start_matches(':').to_owned(),
-                    expires_in_ms: (stat.ephemeral_owner != 0).then_some(LONGEST_SESSION_MS),
-                });
-            }
-        }
-        Ok(found)
-    }
 }
 
 impl ZooKeeperServer {
@@ -226,25 +155,18 @@ impl Backend for ZooKeeperEnsemble {
         if !self.is_managed() {
             return Ok(());
         }
-        for name in self.children("/").await? {
-            if name != THEIR_OWN {
-                self.delete_tree(&format!("/{name}")).await?;
-            }
-        }
-        Ok(())
+        let names = self.top_level().await?.into_iter().filter(|name| name != THEIR_OWN);
+        self.delete_trees(names.map(|name| format!("/{name}")).collect()).await.map(|_| ())
     }
 
     async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64> {
-        let paths = self.paths(objects).await?;
-        Ok(self.look(objects, &paths).await?.len() as u64)
+        let mut paths = self.paths(objects).await?;
+        Ok(self.look(objects, &mut paths).await?.len() as u64)
     }
 
     async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
-        let mut sum = 0;
-        for path in self.paths(objects).await? {
-            sum += self.delete_tree(&path).await?;
-        }
-        Ok(sum)
+        let paths = self.paths(objects).await?;
+        self.delete_trees(paths).await
     }
 
     async fn leftovers(
@@ -253,9 +175,9 @@ impl Backend for ZooKeeperEnsemble {
         patience: Duration,
     ) -> Result<Vec<Leftover>> {
         let give_up = Moment::now() + patience;
-        let paths = self.paths(objects).await?;
+        let mut paths = self.paths(objects).await?;
         loop {
-            let found = self.look(objects, &paths).await?;
+            let found = self.look(objects, &mut paths).await?;
             let going = found.iter().any(|node| node.expires_in_ms.is_some());
             if !going || Moment::now() >= give_up {
                 return Ok(found);

@@ -88,6 +88,12 @@ fn acl(plan: &Plan) -> anyhow::Result<Exit> {
     Ok(Exit::Pass)
 }
 
+/// The part of the duration that is clean-up, if it matters.
+fn cleanup(plan: &Plan) -> Option<String> {
+    let time = whole_seconds(Some(plan.cleanup()).filter(|it| it.as_secs() > 0)?);
+    Some(format!("that includes about {time} to check and delete the keys that are used"))
+}
+
 fn text(plan: &Plan) -> String {
     let run = plan.cells.iter().filter(|cell| cell.head.applicable).count();
     let mut text = format!(
@@ -114,7 +120,7 @@ fn text(plan: &Plan) -> String {
             ));
         }
     }
-    disk::caveats(plan).into_iter().for_each(&mut line);
+    cleanup(plan).into_iter().chain(disk::caveats(plan)).for_each(&mut line);
     let second_look = plan.second_look();
     if !second_look.is_zero() {
         let longest = whole_seconds(plan.duration() + second_look);

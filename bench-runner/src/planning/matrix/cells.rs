@@ -113,6 +113,12 @@ fn history_bytes(point: &Point) -> u64 {
     fixed + (operations(point) * BYTES_PER_OPERATION) as u64
 }
 
+/// The operations of one trial of `cell`, which the planner saves as the size of its histories.
+pub(crate) fn planned_operations(cell: &Cell) -> f64 {
+    let fixed = BYTES_PER_TRIAL + BYTES_PER_HISTORY * u64::from(cell.clients.instances);
+    cell.history_bytes.saturating_sub(fixed) as f64 / BYTES_PER_OPERATION
+}
+
 /// About how many operations a trial carries out at most.
 fn operations(point: &Point) -> f64 {
     let most =

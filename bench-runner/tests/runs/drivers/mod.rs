@@ -3,6 +3,7 @@
 pub(super) mod ceilings;
 mod failures;
 mod faults;
+mod leftovers;
 mod libraries;
 mod options;
 mod own;

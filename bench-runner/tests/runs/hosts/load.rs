@@ -230,3 +230,21 @@ fn capacity_is_searched_on_the_hosts() {
     );
     assert!(number(&run["cells"][0]["hosts"]["h1"]["acquisitions"]) > 0.0);
 }
+
+#[test]
+fn the_controller_deletes_only_the_keys_that_its_hosts_used() {
+    let rig = Rig::loopback(2);
+    rig.cells(&[
+        "strategies: [redis-lua-fenced]",
+        "workloads: [serial-number: { series: 100000 }]",
+        "load: [constant: { rate: 50/s }]",
+        "gates: []",
+    ]);
+    for port in &rig.ports[1..] {
+        let ask = |command: &str| rig.shell(&format!("redis-cli -p {port} -a $PW {command}"));
+        assert_eq!(ask("dbsize").trim(), "0");
+        let stats = ask("info stats");
+        let received = stats.lines().find_map(|it| it.strip_prefix("total_net_input_bytes:"));
+        assert!(received.unwrap().parse::<u64>().unwrap() < 200_000, "{stats}");
+    }
+}

@@ -12,10 +12,7 @@ use redis::{Value, pipe};
 use results::history::books::{CacheEntry, Rebuild};
 use results::history::event::OpId;
 
-use crate::register::{Register, RegisterError, RegisterSetup, Step};
-
-/// How many values are read in one round trip.
-const BATCH: usize = 64;
+use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 
 /// What readers do at the register. Arguments: `ARGV[1]` the operation, then key, epoch and more.
 #[derive(Debug)]
@@ -109,13 +106,12 @@ type Found = (Vec<String>, HashMap<u64, String>, HashMap<u64, u64>);
 /// Reads who rebuilt what; values that nobody asked for are left out.
 pub(super) async fn entries(
     setup: &RegisterSetup,
-    keys: u32,
+    keys: &[u32],
 ) -> Result<Vec<CacheEntry>, RegisterError> {
     let register = Register::connect(setup).await?;
     let prefix = register.prefix();
-    let keys: Vec<u32> = (0..keys).collect();
     let mut entries = Vec::new();
-    for keys in keys.chunks(BATCH) {
+    for keys in register.batches(keys, 3) {
         let mut pipe = pipe();
         for key in keys {
             pipe.lrange(format!("{prefix}:began:{key}"), 0, -1);
@@ -158,19 +154,7 @@ fn numbers(line: &str) -> [u64; 3] {
 }
 
 /// Deletes everything that the steps made.
-pub(super) async fn clear(setup: &RegisterSetup, keys: u32) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    let prefix = register.prefix();
-    let keys: Vec<u32> = (0..keys).collect();
-    for keys in keys.chunks(BATCH) {
-        let mut pipe = pipe();
-        pipe.unlink(format!("{prefix}:seq")).ignore();
-        for key in keys {
-            for kind in ["value", "missed", "began", "ended", "present", "fence"] {
-                pipe.unlink(format!("{prefix}:{kind}:{key}")).ignore();
-            }
-        }
-        register.query::<()>(&pipe).await?;
-    }
-    Ok(())
+pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
+    let kinds = ["value", "missed", "began", "ended", "present", "fence"];
+    ledger::clear(&Register::connect(setup).await?, &kinds, keys).await
 }

@@ -47,8 +47,7 @@ pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
 }
 
 /// Deletes everything that the steps made.
-pub(super) async fn clear(setup: &RegisterSetup, resources: u32) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    let present = (0..resources).map(|place| format!("present:{place}"));
-    ledger::unlink(&register, present.chain(["seq".to_owned()])).await
+pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
+    let kinds = ["present"];
+    ledger::clear(&Register::connect(setup).await?, &kinds, keys).await
 }

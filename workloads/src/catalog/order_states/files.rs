@@ -62,8 +62,7 @@ end
 /// From state 3 on an order has come to its end; order 0 never was one.
 const LOOK: &str = r"
 local open = P .. ':open:' .. ARGV[2]
-local order = redis.call('GET', open)
-if not order then return redis.error_reply('NOFILE the file ' .. ARGV[2] .. ' was not laid out') end
+local order = stored(open, 0)
 local current = tonumber(redis.call('HGET', states, order) or '3')
 if current >= 3 then
   order = redis.call('INCR', open)
@@ -98,20 +97,18 @@ if current ~= arg(4) and current ~= arg(5) then return answer(false, false, 0, c
 return move(string.format('%d', current), ARGV[6])
 ";
 
-/// Lays out every file; the first look opens its first order.
-pub(super) async fn open(setup: &RegisterSetup, files: u32) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    ledger::load(&register, &STEPS.all()).await?;
-    ledger::set(&register, (0..files).map(|file| (format!("open:{file}"), 0))).await
+/// Opens the resource. Each key is initialized by its first step.
+pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
+    ledger::open(setup, &STEPS.all()).await
 }
 
 /// Reads all files.
 pub(super) async fn books(
     setup: &RegisterSetup,
-    files: u32,
+    files: &[u32],
 ) -> Result<Vec<OrderFile>, RegisterError> {
     let register = Register::connect(setup).await?;
-    let logs = (0..files).map(|file| format!("log:{file}"));
+    let logs = ledger::names("log", files);
     let logs = ledger::records::<4>(&register, logs).await?;
     let of = |(key, log): (u32, Vec<[u64; 4]>)| OrderFile {
         name: format!("file {key}"),
@@ -119,7 +116,7 @@ pub(super) async fn books(
         states: STATES.map(str::to_owned).to_vec(),
         transitions: log.into_iter().map(transition).collect(),
     };
-    Ok((0..files).zip(logs).map(of).collect())
+    Ok(files.iter().copied().zip(logs).map(of).collect())
 }
 
 fn transition([order, from, to, op]: [u64; 4]) -> Transition {
@@ -127,10 +124,7 @@ fn transition([order, from, to, op]: [u64; 4]) -> Transition {
 }
 
 /// Deletes everything that [`open`] and the steps made.
-pub(super) async fn clear(setup: &RegisterSetup, files: u32) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    let kinds =
-        |file| ["open", "states", "log", "present", "fence"].map(|kind| format!("{kind}:{file}"));
-    let keys = (0..files).flat_map(kinds).chain(["seq".to_owned()]);
-    ledger::unlink(&register, keys).await
+pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
+    let kinds = ["open", "states", "log", "present", "fence"];
+    ledger::clear(&Register::connect(setup).await?, &kinds, keys).await
 }

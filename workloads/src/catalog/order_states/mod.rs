@@ -137,7 +137,7 @@ impl Workload for OrderStates {
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        files::open(setup, self.options.orders).await
+        files::open(setup).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
@@ -160,13 +160,17 @@ impl Workload for OrderStates {
         stepped.unwrap_or_else(|outcome| outcome)
     }
 
-    async fn aftermath(&self, setup: &RegisterSetup) -> Result<Aftermath, RegisterError> {
-        let orders = files::books(setup, self.options.orders).await?;
+    async fn aftermath_of(
+        &self,
+        setup: &RegisterSetup,
+        keys: &[u32],
+    ) -> Result<Aftermath, RegisterError> {
+        let orders = files::books(setup, keys).await?;
         Ok(Aftermath { orders: Some(orders), ..Aftermath::default() })
     }
 
-    async fn clear(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        files::clear(setup, self.options.orders).await
+    async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
+        files::clear(setup, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {

@@ -13,10 +13,7 @@ use results::history::books::{Admissions, Admitted};
 use results::history::event::OpId;
 
 use super::settings::{Mode, Options};
-use crate::register::{Register, RegisterError, RegisterSetup, Step};
-
-/// How many users are read in one round trip.
-const BATCH: usize = 64;
+use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 
 /// What callers do at the register. Arguments: `ARGV[1]` the operation, then user, limit, window and more.
 #[derive(Debug)]
@@ -178,13 +175,13 @@ type Found = (Vec<(u64, f64)>, Vec<u64>);
 pub(super) async fn admissions(
     setup: &RegisterSetup,
     options: &Options,
+    users: &[u32],
 ) -> Result<Vec<Admissions>, RegisterError> {
     let register = Register::connect(setup).await?;
     let prefix = register.prefix();
     let (set_back,): (bool,) = register.query(pipe().exists(format!("{prefix}:setback"))).await?;
-    let users: Vec<u32> = (0..options.users).collect();
     let mut admissions = Vec::new();
-    for users in users.chunks(BATCH) {
+    for users in register.batches(users, 2) {
         let mut pipe = pipe();
         for user in users {
             pipe.zrange_withscores(format!("{prefix}:log:{user}"), 0, -1);
@@ -226,23 +223,10 @@ fn of_user(
 }
 
 /// Deletes everything that the steps made.
-pub(super) async fn clear(setup: &RegisterSetup, options: &Options) -> Result<(), RegisterError> {
+pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
-    let prefix = register.prefix();
-    let users: Vec<u32> = (0..options.users).collect();
-    for users in users.chunks(BATCH) {
-        let mut pipe = pipe();
-        for kind in ["seq", "last", "setback"] {
-            pipe.unlink(format!("{prefix}:{kind}")).ignore();
-        }
-        for user in users {
-            for kind in ["log", "state", "refused", "present", "fence"] {
-                pipe.unlink(format!("{prefix}:{kind}:{user}")).ignore();
-            }
-        }
-        register.query::<()>(&pipe).await?;
-    }
-    Ok(())
+    ledger::unlink(&register, ["last", "setback"].map(str::to_owned)).await?;
+    ledger::clear(&register, &["log", "state", "refused", "present", "fence"], keys).await
 }
 
 #[cfg(test)]

@@ -161,13 +161,17 @@ impl Workload for RateLimit {
         decided.unwrap_or_else(|outcome| outcome)
     }
 
-    async fn aftermath(&self, setup: &RegisterSetup) -> Result<Aftermath, RegisterError> {
-        let admissions = limiter::admissions(setup, &self.options).await?;
+    async fn aftermath_of(
+        &self,
+        setup: &RegisterSetup,
+        keys: &[u32],
+    ) -> Result<Aftermath, RegisterError> {
+        let admissions = limiter::admissions(setup, &self.options, keys).await?;
         Ok(Aftermath { admissions: Some(admissions), ..Aftermath::default() })
     }
 
-    async fn clear(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        limiter::clear(setup, &self.options).await
+    async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
+        limiter::clear(setup, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {

@@ -66,8 +66,7 @@ impl Steps {
 const PLACE: &str = r"
 local document = ':' .. ARGV[2]
 local present = P .. ':present' .. document
-local current = tonumber(redis.call('GET', P .. ':revision' .. document))
-if not current then return redis.error_reply('NODOCUMENT document ' .. ARGV[2] .. ' was not laid out') end
+local current = stored(P .. ':revision' .. document, 0)
 local function write(seen)
   redis.call('SET', P .. ':revision' .. document, string.format('%d', seen + 1))
   redis.call('RPUSH', P .. ':revisions' .. document, ARGV[1], string.format('%d', seen))
@@ -93,24 +92,22 @@ write(current)
 return answer(true, true, 0, current + 1, 0)
 ";
 
-/// Lays out every document, at revision 0.
-pub(super) async fn open(setup: &RegisterSetup, documents: u32) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    ledger::load(&register, &STEPS.all()).await?;
-    ledger::set(&register, (0..documents).map(|place| (format!("revision:{place}"), 0))).await
+/// Opens the resource. Each key is initialized by its first step.
+pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
+    ledger::open(setup, &STEPS.all()).await
 }
 
 /// Reads all documents.
 pub(super) async fn documents(
     setup: &RegisterSetup,
-    documents: u32,
+    documents: &[u32],
 ) -> Result<Vec<Document>, RegisterError> {
     let register = Register::connect(setup).await?;
-    let book = |name: &'static str| (0..documents).map(move |place| format!("{name}:{place}"));
+    let book = |name| ledger::names(name, documents);
     let revisions = ledger::records::<2>(&register, book("revisions")).await?;
     let torn = ledger::records::<1>(&register, book("torn")).await?;
     let mut torn = torn.into_iter();
-    let documents = (0..documents).zip(revisions).map(|(key, revisions)| Document {
+    let documents = documents.iter().copied().zip(revisions).map(|(key, revisions)| Document {
         name: format!("document {key}"),
         key,
         revisions: revisions
@@ -123,10 +120,7 @@ pub(super) async fn documents(
 }
 
 /// Deletes everything that [`open`] and the steps made.
-pub(super) async fn clear(setup: &RegisterSetup, documents: u32) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    let kinds =
-        |place| ["revision", "revisions", "torn", "present"].map(|kind| format!("{kind}:{place}"));
-    let keys = (0..documents).flat_map(kinds).chain(["seq".to_owned()]);
-    ledger::unlink(&register, keys).await
+pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
+    let kinds = ["revision", "revisions", "torn", "present"];
+    ledger::clear(&Register::connect(setup).await?, &kinds, keys).await
 }

@@ -50,7 +50,7 @@ const PLACE: &str = r"
 local tick = arg(3)
 local mark = P .. ':mark:' .. ARGV[2]
 local present = P .. ':present:' .. ARGV[2]
-local function done() return tonumber(redis.call('GET', mark)) end
+local function done() return (stored(mark, 0)) end
 local function note(book)
   redis.call('RPUSH', P .. ':' .. book .. ':' .. ARGV[2], ARGV[3], ARGV[1], seq)
 end
@@ -86,20 +86,18 @@ finish()
 return answer(true, false, 0, tick, tick)
 ";
 
-/// Lays out every job, with no tick done.
-pub(super) async fn open(setup: &RegisterSetup, jobs: u32) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    ledger::load(&register, &STEPS.all()).await?;
-    ledger::set(&register, (0..jobs).map(|job| (format!("mark:{job}"), 0))).await
+/// Opens the resource. Each key is initialized by its first step.
+pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
+    ledger::open(setup, &STEPS.all()).await
 }
 
 /// Reads all jobs.
-pub(super) async fn jobs(setup: &RegisterSetup, jobs: u32) -> Result<Vec<Job>, RegisterError> {
+pub(super) async fn jobs(setup: &RegisterSetup, jobs: &[u32]) -> Result<Vec<Job>, RegisterError> {
     let register = Register::connect(setup).await?;
-    let book = |name: &'static str| (0..jobs).map(move |job| format!("{name}:{job}"));
+    let book = |name| ledger::names(name, jobs);
     let begun = ledger::records::<3>(&register, book("begun")).await?;
     let ended = ledger::records::<3>(&register, book("ended")).await?;
-    let jobs = (0..jobs).zip(begun.into_iter().zip(ended));
+    let jobs = jobs.iter().copied().zip(begun.into_iter().zip(ended));
     let of =
         |(key, (begun, ended))| Job { name: format!("job {key}"), key, runs: runs(begun, ended) };
     Ok(jobs.map(of).collect())
@@ -118,10 +116,7 @@ fn runs(begun: Vec<[u64; 3]>, ended: Vec<[u64; 3]>) -> Vec<Run> {
 }
 
 /// Deletes everything that [`open`] and the steps made.
-pub(super) async fn clear(setup: &RegisterSetup, jobs: u32) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    let kinds =
-        |job| ["mark", "begun", "ended", "present", "fence"].map(|kind| format!("{kind}:{job}"));
-    let keys = (0..jobs).flat_map(kinds).chain(["seq".to_owned()]);
-    ledger::unlink(&register, keys).await
+pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
+    let kinds = ["mark", "begun", "ended", "present", "fence"];
+    ledger::clear(&Register::connect(setup).await?, &kinds, keys).await
 }

@@ -157,7 +157,7 @@ impl Workload for Seckill {
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        sale::open(setup, &self.layout).await
+        sale::open(setup).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
@@ -183,13 +183,17 @@ impl Workload for Seckill {
         bought.unwrap_or_else(|outcome| outcome)
     }
 
-    async fn aftermath(&self, setup: &RegisterSetup) -> Result<Aftermath, RegisterError> {
-        let pools = sale::pools(setup, &self.layout).await?;
+    async fn aftermath_of(
+        &self,
+        setup: &RegisterSetup,
+        keys: &[u32],
+    ) -> Result<Aftermath, RegisterError> {
+        let pools = sale::pools(setup, &self.layout, keys).await?;
         Ok(Aftermath { pools: Some(pools), ..Aftermath::default() })
     }
 
-    async fn clear(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        sale::clear(setup, &self.layout).await
+    async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
+        sale::clear(setup, keys).await
     }
 
     fn doubles(&self, arrival: u64, seed: u64) -> bool {

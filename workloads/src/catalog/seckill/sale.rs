@@ -14,10 +14,7 @@ use results::history::books::Pool;
 use results::history::event::OpId;
 
 use super::layout::Layout;
-use crate::register::{Register, RegisterError, RegisterSetup, Step};
-
-/// How many pools are read in one round trip.
-const BATCH: usize = 64;
+use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 
 /// What buyers do at the register. Arguments: `ARGV[1]` the operation, then item, round and more.
 #[derive(Debug)]
@@ -57,19 +54,19 @@ impl Steps {
 const LOOK: &str = r"
 local item = ARGV[2]
 local rounds = arg(3)
-local round = redis.call('GET', P .. ':round:' .. item)
-if not round then return redis.error_reply('NOSALE the sale of item ' .. item .. ' is not open') end
+local round, new = stored(P .. ':round:' .. item, 1)
+if new then redis.call('SET', P .. ':stock:' .. item .. ':1', ARGV[4]) end
 local place = item .. ':' .. round
 local stock = tonumber(redis.call('GET', P .. ':stock:' .. place))
 local pool = P .. ':pool:' .. place
 if redis.call('HSETNX', pool, 'first', '0') == 1 then redis.call('HSET', pool, 'first', now()) end
 if stock <= 0 then
   redis.call('HSET', pool, 'turned', '1')
-  if rounds == 0 or tonumber(round) < rounds then
+  if rounds == 0 or round < rounds then
     redis.call('SET', P .. ':stock:' .. item .. ':' .. redis.call('INCR', P .. ':round:' .. item), ARGV[4])
   end
 end
-return answer(true, false, 0, stock, tonumber(round))
+return answer(true, false, 0, stock, round)
 ";
 
 const PLACE: &str = r"
@@ -131,21 +128,9 @@ leave()
 return answer(true, true, 0, 0, round)
 ";
 
-/// Lays out the first round of each item.
-pub(super) async fn open(setup: &RegisterSetup, layout: &Layout) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    for step in STEPS.all() {
-        register.load(step).await?;
-    }
-    for items in batches(0..layout.keys()) {
-        let mut pipe = pipe();
-        for item in items {
-            pipe.set(format!("{}:round:{item}", setup.prefix), 1).ignore();
-            pipe.set(format!("{}:stock:{item}:1", setup.prefix), layout.stock(item)).ignore();
-        }
-        register.query::<()>(&pipe).await?;
-    }
-    Ok(())
+/// Opens the resource. Each key is initialized by its first step.
+pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
+    ledger::open(setup, &STEPS.all()).await
 }
 
 /// One pool as it is asked for: stock, orders, and what was noted of it.
@@ -155,12 +140,13 @@ type Found = (Option<i64>, Vec<String>, HashMap<String, String>);
 pub(super) async fn pools(
     setup: &RegisterSetup,
     layout: &Layout,
+    items: &[u32],
 ) -> Result<Vec<Pool>, RegisterError> {
     let register = Register::connect(setup).await?;
     let mut pools = Vec::new();
-    for places in batches(places(&register, layout).await?) {
+    for places in register.batches(&places(&register, items).await?, 3) {
         let mut pipe = pipe();
-        for place in &places {
+        for place in places {
             ask(&mut pipe, register.prefix(), *place);
         }
         // Three answers per pool, in the order asked.
@@ -168,26 +154,19 @@ pub(super) async fn pools(
         for place in places {
             let three: Vec<_> = answers.by_ref().take(3).collect();
             let found: Found = register.read(&Value::Array(three))?;
-            pools.push(pool(place, found, layout));
+            pools.push(pool(*place, found, layout));
         }
     }
     Ok(pools)
 }
 
 /// All items with all rounds that were opened.
-async fn places(register: &Register, layout: &Layout) -> Result<Vec<(u32, u32)>, RegisterError> {
-    let mut places = Vec::new();
-    for items in batches(0..layout.keys()) {
-        let mut pipe = pipe();
-        for item in &items {
-            pipe.get(format!("{}:round:{item}", register.prefix()));
-        }
-        let rounds: Vec<Option<u32>> = register.query(&pipe).await?;
-        for (item, rounds) in items.into_iter().zip(rounds) {
-            places.extend((1..=rounds.unwrap_or(0)).map(|round| (item, round)));
-        }
-    }
-    Ok(places)
+async fn places(register: &Register, items: &[u32]) -> Result<Vec<(u32, u32)>, RegisterError> {
+    let rounds = ledger::numbers(register, ledger::names("round", items)).await?;
+    let of = |(&item, rounds): (&u32, Option<i64>)| {
+        (1..=rounds.and_then(|it| it.try_into().ok()).unwrap_or(0)).map(move |round| (item, round))
+    };
+    Ok(items.iter().zip(rounds).flat_map(of).collect())
 }
 
 fn ask(pipe: &mut Pipeline, prefix: &str, (item, round): (u32, u32)) {
@@ -221,36 +200,12 @@ fn taking(text: &str) -> Option<(OpId, u64)> {
 }
 
 /// Deletes everything that [`open`] and the steps made.
-pub(super) async fn clear(setup: &RegisterSetup, layout: &Layout) -> Result<(), RegisterError> {
+pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
-    let prefix = register.prefix();
-    for places in batches(places(&register, layout).await?) {
-        let mut pipe = pipe();
-        for (item, round) in places {
-            for kind in ["stock", "orders", "numbers", "pool"] {
-                pipe.unlink(format!("{prefix}:{kind}:{item}:{round}")).ignore();
-            }
-        }
-        register.query::<()>(&pipe).await?;
-    }
-    for items in batches(0..layout.keys()) {
-        let mut pipe = pipe();
-        pipe.unlink(format!("{prefix}:seq")).ignore();
-        for item in items {
-            pipe.unlink(format!("{prefix}:round:{item}")).ignore();
-            pipe.unlink(format!("{prefix}:present:{item}")).ignore();
-            pipe.unlink(format!("{prefix}:fence:{item}")).ignore();
-        }
-        register.query::<()>(&pipe).await?;
-    }
-    Ok(())
-}
-
-/// Cuts `things` into pieces for one round trip each.
-fn batches<T>(things: impl IntoIterator<Item = T>) -> impl Iterator<Item = Vec<T>> {
-    let mut things = things.into_iter();
-    std::iter::from_fn(move || {
-        let batch: Vec<T> = things.by_ref().take(BATCH).collect();
-        (!batch.is_empty()).then_some(batch)
-    })
+    let kinds = |(item, round)| {
+        ["stock", "orders", "numbers", "pool"].map(|kind| format!("{kind}:{item}:{round}"))
+    };
+    ledger::unlink(&register, places(&register, keys).await?.into_iter().flat_map(kinds)).await?;
+    // The rounds go last, because they name the keys above.
+    ledger::clear(&register, &["present", "fence", "round"], keys).await
 }

@@ -60,14 +60,13 @@ local function leave() redis.call('SREM', present, ARGV[1]) end
 ";
 
 const READ: &str = r"
-local seen = redis.call('GET', last)
-if not seen then return redis.error_reply('NOSERIES the series ' .. ARGV[2] .. ' was not laid out') end
+local seen = stored(last, 0)
 redis.call('SADD', present, ARGV[1])
-return answer(true, false, redis.call('SCARD', present) - 1, tonumber(seen), 0)
+return answer(true, false, redis.call('SCARD', present) - 1, seen, 0)
 ";
 
 const EXCHANGE: &str = r"
-local current = tonumber(redis.call('GET', last))
+local current = stored(last, 0)
 if current ~= arg(3) then return answer(false, false, 0, current, 0) end
 draw(current + 1)
 issue(current + 1)
@@ -76,29 +75,27 @@ return answer(true, true, 0, current + 1, 0)
 ";
 
 const TAKE: &str = r"
-local number = tonumber(redis.call('GET', last)) + 1
+local number = stored(last, 0) + 1
 draw(number)
 issue(number)
 return answer(true, false, 0, number, 0)
 ";
 
-/// Lays out every series, with no number drawn.
-pub(super) async fn open(setup: &RegisterSetup, series: u32) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    ledger::load(&register, &STEPS.all()).await?;
-    ledger::set(&register, (0..series).map(|place| (format!("last:{place}"), 0))).await
+/// Opens the resource. Each key is initialized by its first step.
+pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
+    ledger::open(setup, &STEPS.all()).await
 }
 
 /// Reads all series.
 pub(super) async fn serials(
     setup: &RegisterSetup,
-    series: u32,
+    series: &[u32],
 ) -> Result<Vec<Series>, RegisterError> {
     let register = Register::connect(setup).await?;
-    let book = |name: &'static str| (0..series).map(move |place| format!("{name}:{place}"));
+    let book = |name| ledger::names(name, series);
     let drawn = ledger::records::<2>(&register, book("drawn")).await?;
     let issued = ledger::records::<2>(&register, book("issued")).await?;
-    let serials = (0..series).zip(drawn.into_iter().zip(issued));
+    let serials = series.iter().copied().zip(drawn.into_iter().zip(issued));
     let of = |(key, (drawn, issued))| Series {
         name: format!("series {key}"),
         key,
@@ -113,11 +110,7 @@ fn numbered(records: Vec<[u64; 2]>) -> Vec<Numbered> {
 }
 
 /// Deletes everything that [`open`] and the steps made.
-pub(super) async fn clear(setup: &RegisterSetup, series: u32) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    let kinds = |place| {
-        ["last", "drawn", "issued", "present", "fence"].map(|kind| format!("{kind}:{place}"))
-    };
-    let keys = (0..series).flat_map(kinds).chain(["seq".to_owned()]);
-    ledger::unlink(&register, keys).await
+pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
+    let kinds = ["last", "drawn", "issued", "present", "fence"];
+    ledger::clear(&Register::connect(setup).await?, &kinds, keys).await
 }

@@ -12,6 +12,9 @@ use results::history::event::OpId;
 use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
+/// The initial balance of every account.
+const BALANCE: i64 = 1_000;
+
 /// What callers do at the registers. Arguments: `ARGV[1]` the operation, then bank, account and more.
 #[derive(Debug)]
 pub(super) struct Steps {
@@ -26,11 +29,14 @@ pub(super) struct Steps {
 }
 
 /// The steps, whose scripts depend on no option.
-pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| Steps {
-    read: Step::fenced(PLACE, &[READ]),
-    put: Step::fenced(PLACE, &[PUT]),
-    exchange: Step::new(&[PLACE, EXCHANGE, PUT]),
-    leave: Step::new(&[PLACE, "leave() return answer(true, true, 0, 0, 0)"]),
+pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| {
+    let place = &format!("local initial = {BALANCE}{PLACE}");
+    Steps {
+        read: Step::fenced(place, &[READ]),
+        put: Step::fenced(place, &[PUT]),
+        exchange: Step::new(&[place, EXCHANGE, PUT]),
+        leave: Step::new(&[place, "leave() return answer(true, true, 0, 0, 0)"]),
+    }
 });
 
 impl Steps {
@@ -47,14 +53,13 @@ local function leave() redis.call('SREM', present, ARGV[1]) end
 ";
 
 const READ: &str = r"
-local seen = redis.call('GET', balance)
-if not seen then return redis.error_reply('NOACCOUNT account ' .. ARGV[3] .. ' was not laid out') end
+local seen = stored(balance, initial)
 redis.call('SADD', present, ARGV[1])
-return answer(true, false, redis.call('SCARD', present) - 1, tonumber(seen), 0)
+return answer(true, false, redis.call('SCARD', present) - 1, seen, 0)
 ";
 
 const EXCHANGE: &str = r"
-local current = tonumber(redis.call('GET', balance))
+local current = stored(balance, initial)
 if current ~= arg(4) then return answer(false, false, 0, current, 0) end
 ";
 
@@ -66,26 +71,19 @@ return answer(true, true, 0, arg(5), 0)
 ";
 
 /// The keys `kind` of all accounts.
-fn keys(kind: &'static str, accounts: u32) -> impl Iterator<Item = String> {
-    (0..accounts).map(move |account| format!("{}:{kind}:{account}", account % 2))
+fn keys(kind: &'static str, accounts: &[u32]) -> impl Iterator<Item = String> {
+    accounts.iter().map(move |account| format!("{}:{kind}:{account}", account % 2))
 }
 
-/// Gives each account its first balance.
-pub(super) async fn open(
-    setup: &RegisterSetup,
-    accounts: u32,
-    balance: i64,
-) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    ledger::load(&register, &STEPS.all()).await?;
-    ledger::set(&register, keys("balance", accounts).map(|key| (key, balance))).await
+/// Opens the resource. Each key is initialized by its first step.
+pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
+    ledger::open(setup, &STEPS.all()).await
 }
 
 /// Reads all accounts.
 pub(super) async fn accounts(
     setup: &RegisterSetup,
-    accounts: u32,
-    initial: i64,
+    accounts: &[u32],
 ) -> Result<Vec<Account>, RegisterError> {
     let register = Register::connect(setup).await?;
     let balances = ledger::numbers(&register, keys("balance", accounts)).await?;
@@ -93,11 +91,11 @@ pub(super) async fn accounts(
     let of = |(key, (balance, moves)): (u32, (Option<i64>, Vec<[u64; 3]>))| Account {
         name: format!("account {key}"),
         key,
-        initial,
-        balance: balance.unwrap_or(0),
+        initial: BALANCE,
+        balance: balance.unwrap_or(BALANCE),
         moves: moves.into_iter().map(step).collect(),
     };
-    Ok((0..accounts).zip(balances.into_iter().zip(moves)).map(of).collect())
+    Ok(accounts.iter().copied().zip(balances.into_iter().zip(moves)).map(of).collect())
 }
 
 fn step([op, seen, left]: [u64; 3]) -> Move {
@@ -106,9 +104,9 @@ fn step([op, seen, left]: [u64; 3]) -> Move {
 }
 
 /// Deletes everything that [`open`] and the steps made.
-pub(super) async fn clear(setup: &RegisterSetup, accounts: u32) -> Result<(), RegisterError> {
+pub(super) async fn clear(setup: &RegisterSetup, accounts: &[u32]) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
     let all = ["balance", "moves", "present"].into_iter().flat_map(|kind| keys(kind, accounts));
-    let fences = (0..accounts).map(|account| format!("fence:{account}"));
-    ledger::unlink(&register, all.chain(fences).chain(["seq".to_owned()])).await
+    ledger::unlink(&register, all).await?;
+    ledger::clear(&register, &["fence"], accounts).await
 }

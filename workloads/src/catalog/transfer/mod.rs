@@ -78,9 +78,6 @@ the amount missing from the total.
 | `work` | `1ms` | work time under the locks |
 ";
 
-/// What every account has at the beginning.
-const BALANCE: i64 = 1_000;
-
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 struct Options {
@@ -143,7 +140,7 @@ impl Workload for Transfer {
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        banks::open(setup, self.options.accounts, BALANCE).await
+        banks::open(setup).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
@@ -176,13 +173,17 @@ impl Workload for Transfer {
         moved.unwrap_or_else(|outcome| outcome)
     }
 
-    async fn aftermath(&self, setup: &RegisterSetup) -> Result<Aftermath, RegisterError> {
-        let accounts = banks::accounts(setup, self.options.accounts, BALANCE).await?;
+    async fn aftermath_of(
+        &self,
+        setup: &RegisterSetup,
+        keys: &[u32],
+    ) -> Result<Aftermath, RegisterError> {
+        let accounts = banks::accounts(setup, keys).await?;
         Ok(Aftermath { accounts: Some(accounts), ..Aftermath::default() })
     }
 
-    async fn clear(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        banks::clear(setup, self.options.accounts).await
+    async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
+        banks::clear(setup, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {

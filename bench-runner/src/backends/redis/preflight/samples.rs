@@ -1,5 +1,33 @@
 //! The requests with which the preflight tries a command.
 
+use redis::Value;
+use redis::aio::MultiplexedConnection;
+
+use crate::network::redis_connection::ask;
+
+/// The samples that create their key without an expiry.
+const CREATING: &[&str] = &[
+    "SETNX", "INCR", "INCRBY", "DECR", "DECRBY", "HSET", "HSETNX", "HINCRBY", "RPUSH", "LPUSH",
+    "SADD", "ZADD", "ZINCRBY",
+];
+
+/// Awaits the `request` that tries `command`. If that creates `key`, its deletion is sent without waiting for the reply, so
+/// that a process which ends in the preflight leaves nothing.
+pub(super) async fn undone<T>(
+    command: &str,
+    key: &str,
+    mut connection: MultiplexedConnection,
+    request: impl Future<Output = T>,
+) -> T {
+    let deletion = async {
+        if CREATING.contains(&command) {
+            // The preflight deletes it again at its end.
+            let _ = ask::<Value>(&mut connection, &["DEL", key]).await;
+        }
+    };
+    tokio::join!(biased; request, deletion).0
+}
+
 /// A harmless use of `command` on `key`.
 pub(super) fn sample<'a>(command: &'static str, key: &'a str) -> Vec<&'a str> {
     match command {

@@ -1,0 +1,77 @@
+//! How long it takes to read, check and delete the keys that a trial used.
+
+use std::time::Duration;
+
+use strategies::strategy::BackendKind;
+use workloads::workload::Demand;
+
+use crate::backends::lock_objects::BATCH;
+use crate::plan::checks::{PERMITS_COUNTED_MAX, PERMITS_COUNTED_WITHIN};
+use crate::plan::resolved::ResolvedCell;
+use crate::plan::{Backends, Cell};
+use crate::planning::matrix::cells::planned_operations;
+
+/// Names that a server looks up or deletes per second, in batches; a guess.
+const NAMES_PER_SECOND: f64 = 50_000.0;
+/// Requests per second that are sent one after the other; a guess.
+const ROUND_TRIPS_PER_SECOND: f64 = 5_000.0;
+/// The most commands that read the resource of one key, and the most names that it has.
+const RESOURCE: (f64, f64) = (5.0, 7.0);
+
+/// An estimate for one trial of `cell`, within the ceilings. Less than a tenth of a second is part of the general overhead.
+pub(crate) fn of(cell: &Cell, backends: &Backends) -> Duration {
+    let seconds = cell.resolve().map_or(0.0, |cell| seconds(&cell, backends));
+    Duration::try_from_secs_f64((seconds * 10.0).floor() / 10.0).unwrap_or_default()
+}
+
+fn seconds(cell: &ResolvedCell, backends: &Backends) -> f64 {
+    let all = f64::from(cell.workload.keys(cell.clients.total()));
+    // The expected number of distinct keys under a uniform choice. A skewed one uses fewer.
+    let keys = all * (1.0 - (-planned_operations(cell) / all).exp());
+    let batch = BATCH as f64;
+    let external = |kind| backends.spec(kind).and_then(|it| it.external().first().cloned());
+    // The time for so many `requests`, which take `unlimited` seconds without a ceiling.
+    let within = |kind, requests: f64, unlimited: f64| {
+        let ceiling = external(kind).and_then(|it| it.ceiling);
+        ceiling.map_or(unlimited, |it| unlimited.max(requests / it.operations))
+    };
+    let mut seconds = 0.0;
+    if cell.workload.register() {
+        let (reads, names) = (keys * RESOURCE.0, keys * RESOURCE.1);
+        let unlimited = (reads + names) / NAMES_PER_SECOND;
+        seconds += within(BackendKind::Witness, reads + names / batch, unlimited);
+    }
+    let Some(&kind) = cell.needs.first() else { return seconds };
+    // Each name is looked up, then deleted.
+    let names = 2.0 * keys * cell.strategy.objects("").len() as f64;
+    let requests = if kind == BackendKind::RedisCluster { names } else { names / batch };
+    seconds += within(kind, requests, names / NAMES_PER_SECOND);
+    if let Demand::Permits(limit) = cell.workload.demand() {
+        // Every permit is acquired and released once more.
+        let permits = Some(keys * f64::from(limit.get()));
+        let requests = 2.0 * permits.filter(|it| *it <= PERMITS_COUNTED_MAX as f64).unwrap_or(0.0);
+        let counting = within(kind, requests, requests / ROUND_TRIPS_PER_SECOND);
+        seconds += counting.min(PERMITS_COUNTED_WITHIN.as_secs_f64());
+    }
+    seconds
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::plan::Plan;
+    use crate::scenario::Scenario;
+
+    #[test]
+    fn the_estimate_follows_the_used_keys_and_the_ceiling() {
+        let seconds = |items: u32, ceiling: u32| {
+            let text = format!(
+                "name: x\nstrategies: [redis-lua]\nworkloads: [seckill: {{ items: {items} }}]\nload: [constant: {{ rate: 10/s }}]\n\
+                 warmup: 0s\nmeasure: 100s\ntrials: 1\ncontrols: false\n\
+                 backends: {{ witness: {{ address: 'redis://127.0.0.1:1', ceiling: {{ operations: {ceiling}/s, connections: 99 }} }} }}"
+            );
+            let plan = Plan::from_scenario(&Scenario::parse("s.yaml", &text, &|_| None));
+            plan.expect("a plan").duration().as_secs() - 100
+        };
+        assert_eq!([seconds(4, 500), seconds(100_000, 500), seconds(100_000, 50_000)], [0, 10, 0]);
+    }
+}
