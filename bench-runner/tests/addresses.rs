@@ -24,6 +24,31 @@ fn errors((backend, strategy): (&str, &str), address: &str) -> Option<String> {
     Plan::from_scenario(&scenario).err().map(|errors| format!("{errors:?}"))
 }
 
+#[test]
+fn an_option_is_honoured_or_rejected() {
+    for backend in BACKENDS {
+        for options in
+            ["ssl=true", "db=3", "timeout=hunter2", "hunter2", "sentinel-password=hunter2"]
+        {
+            let errors = errors(*backend, &format!("127.0.0.1:1?{options}")).expect(options);
+            assert!(!errors.contains("hunter2"), "{errors}");
+        }
+    }
+    for (options, remedy) in [
+        ("ssl=true&db=3", "rediss://"),
+        ("protocol=resp3&db=3", "redis://host:6379/3"),
+        ("password=hunter2", "beside `address`"),
+        ("sslmode=require", "rediss://"),
+    ] {
+        let errors = errors(BACKENDS[0], &format!("127.0.0.1:1?{options}")).expect(options);
+        assert!(errors.contains(remedy), "{errors}");
+    }
+    // The second is how a saved scenario has them.
+    for options in ["protocol=resp3", "***"] {
+        assert_eq!(errors(BACKENDS[0], &format!("127.0.0.1:1?{options}")), None);
+    }
+}
+
 proptest! {
     #[test]
     fn only_a_port_in_range_is_accepted(backend in select(BACKENDS), port in 1..130_000_u32) {

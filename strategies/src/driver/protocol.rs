@@ -106,10 +106,12 @@ impl Open {
             .collect();
         let first = addresses.first().ok_or(LockError::Unsupported("no address is configured"))?;
         if addresses.iter().any(|it| {
-            it.socket().is_some() || tls::OPTIONS.iter().any(|(_, name)| it.option(name).is_some())
+            it.socket().is_some()
+                || it.is_insecure()
+                || tls::OPTIONS.iter().any(|(_, name)| it.option(name).is_some())
         }) {
             return Err(LockError::Unsupported(
-                "a driver takes neither a Unix socket nor `tls` settings; use a TCP address and the library's own trust store",
+                "a driver takes neither a Unix socket nor `tls` settings or #insecure; use a TCP address and the library's own trust store",
             ));
         }
         let topologies = [

@@ -28,7 +28,9 @@ pub async fn connect(
     patience: Duration,
 ) -> Result<(Client, Carrier), Error> {
     let mut config = config(address)?;
-    config.connect_timeout(patience).application_name("lockbench");
+    let patience = config.get_connect_timeout().map_or(patience, |own| patience.min(*own));
+    let name = config.get_application_name().unwrap_or("lockbench").to_owned();
+    config.connect_timeout(patience).application_name(name);
     let mut tls = encrypted(address);
     // Only our own stream limits replies and requests. The client also dials to word a failure.
     if !is_dialled_by_client(address)

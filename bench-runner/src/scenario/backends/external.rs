@@ -9,6 +9,7 @@ use crate::backends::login::{ALTERNATIVE, SENTINEL_ALTERNATIVE};
 use crate::plan::ServiceBackend;
 use crate::scenario::backends::addresses::{Environment, Terms, Written, expand, written};
 use crate::scenario::backends::url;
+use crate::scenario::backends::url_options::check_options;
 use crate::scenario::syntax::diagnostic::Complaint;
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::scalar;
@@ -52,6 +53,10 @@ impl Reader<'_> {
         let mut address = self.check(node, url::parse(self.product, &text))?;
         if let Some(settings) = block.get("tls") {
             address = self.tls(settings, address)?;
+        }
+        if let Err((problem, remedy)) = check_options(self.product, &text, &address) {
+            self.complaints.push(Complaint::at(node.place, problem).remedy(remedy));
+            return None;
         }
         self.check(node, url::validate(self.product, &address))?;
 
@@ -113,11 +118,12 @@ impl Reader<'_> {
             if let Shape::List(items) = &list.shape { items } else { std::slice::from_ref(list) };
         let all =
             nodes.iter().map(|node| self.server(block, node, terms)).collect::<Option<Vec<_>>>()?;
-        let alike = all.iter().map(|it| (it.scheme(), it.credentials())).all_equal()
+        let alike = all.iter().map(|it| it.at(it.scheme(), "")).all_equal()
             && all.iter().all(|it| it.socket().is_none() && matches!(it.path(), "" | "0"));
-        let first = self.check(list, all.first().filter(|_| alike).ok_or_else(|| "expected TCP addresses with the same scheme and credentials, and without a database".to_owned()))?;
+        let first = self.check(list, all.first().filter(|_| alike).ok_or_else(|| "expected TCP addresses with the same scheme, credentials and options, and without a database".to_owned()))?;
         let hosts = all.iter().flat_map(ServerAddress::hosts).join(",");
-        let address = first.with_option("sslmode", first.is_encrypted().then_some("verify-full"));
+        let mode = first.option("sslmode").unwrap_or_else(|| "verify-full".to_owned());
+        let address = first.with_option("sslmode", first.is_encrypted().then_some(&mode));
         let Some(master) = master else { return Some(address.at("redis-cluster", &hosts)) };
         let (user, password) = first.login();
         let options = [

@@ -9,6 +9,7 @@ pub mod redis;
 pub mod replicated;
 pub mod services;
 mod url;
+mod url_options;
 
 use std::collections::BTreeMap;
 
