@@ -16,9 +16,11 @@ use strategies::strategy::{BackendKind, Endpoints};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
 use crate::backends::server_info::ServerInfo;
+use crate::failure::Failure;
 use crate::network::links::AgentLinks;
 use crate::os::local_ports;
 use crate::os::process::Process;
+use crate::plan::Plan;
 
 /// Counters of a server of ours at one moment.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -100,6 +102,11 @@ pub trait Backend: Debug {
 
     /// What a reader should know about other users of somebody's servers; asked while none of our agents runs.
     async fn company(&mut self) -> Vec<String>;
+
+    /// Checks that external servers admit the connections of `plan`.
+    async fn check_connection_limit(&mut self, _plan: &Plan) -> Result<(), Failure> {
+        Ok(())
+    }
 
     /// The failovers of external servers that were noticed since the last call.
     fn take_failovers(&mut self) -> Vec<String> {

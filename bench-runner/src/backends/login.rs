@@ -2,12 +2,14 @@
 
 use strategies::net::address::{SENTINEL_LOGIN, ServerAddress};
 
+use crate::backends::refusal::{Cause, Classified};
+
 /// The options that hold the other reading of a password.
 pub(crate) const ALTERNATIVE: &str = "other-password";
 pub(crate) const SENTINEL_ALTERNATIVE: &str = "other-sentinel-password";
 
 /// Calls `open` with `address`, and with the other reading of its password if the server rejects the first.
-pub(crate) async fn either<T, E: std::fmt::Display>(
+pub(crate) async fn either<T, E: Classified>(
     address: &ServerAddress,
     mut open: impl AsyncFnMut(&ServerAddress) -> Result<T, E>,
 ) -> Result<T, E> {
@@ -18,13 +20,10 @@ pub(crate) async fn either<T, E: std::fmt::Display>(
     let second = own.or_else(|| {
         Some(first.with_option(SENTINEL_LOGIN[1], Some(&address.option(SENTINEL_ALTERNATIVE)?)))
     });
-    let rejected = |error: &E| {
-        ["password", "credentials", "authentication"]
-            .iter()
-            .any(|word| format!("{error:#}").contains(word))
-    };
     match (Box::pin(open(&first)).await, second) {
-        (Err(error), Some(second)) if rejected(&error) => Box::pin(open(&second)).await,
+        (Err(error), Some(second)) if error.cause() == Cause::Login => {
+            Box::pin(open(&second)).await
+        }
         (result, _) => result,
     }
 }

@@ -3,6 +3,7 @@
 pub mod backend;
 pub(crate) mod capability;
 pub(crate) mod catalog;
+mod connection_limit;
 #[cfg(feature = "etcd")]
 pub(crate) mod etcd;
 pub mod lock_objects;
@@ -12,6 +13,7 @@ pub mod own_server;
 pub(crate) mod postgres;
 pub(crate) mod provider;
 pub(crate) mod redis;
+pub(crate) mod refusal;
 pub mod server_info;
 pub mod service;
 pub mod several;

@@ -99,10 +99,10 @@ impl Provider for ServiceProvider {
         let Setup { connections, logs, prefix, .. } = cx.setup;
         if let Some(server) = spec.external().first() {
             let probe = format!("{prefix}:preflight");
-            return either(&server.address, async |it| {
-                self.entry.service.look_at(it, &probe).await
-            })
-            .await;
+            let open = async |it: &ServerAddress| self.entry.service.look_at(it, &probe).await;
+            let mut backend = either(&server.address, open).await?;
+            backend.check_connection_limit(cx.setup.plan).await?;
+            return Ok(backend);
         }
         let order = Order { link: cx.supervisor, servers: spec.size(), connections, logs };
         let started =

@@ -38,7 +38,8 @@ final class CuratorDriver implements Driver.Client {
         curator.start();
         if (!curator.blockUntilConnected(20, TimeUnit.SECONDS)) {
             curator.close();
-            throw new IOException("no session with " + hosts + " within 20 s");
+            throw new IOException("no session with " + hosts + " within 20 s"
+                    + (login.tls() ? "; check that the JVM trusts the server's certificate" : ""));
         }
     }
 

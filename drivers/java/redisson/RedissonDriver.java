@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
+import org.redisson.client.RedisConnectionException;
 import org.redisson.config.Config;
 import org.redisson.config.SentinelServersConfig;
 
@@ -28,7 +29,16 @@ class RedissonDriver implements Driver.Client {
             set(section, "setSentinelUsername", open.sentinelUsername());
             set(section, "setSentinelPassword", open.sentinelPassword());
         }
-        redisson = Redisson.create(config);
+        try {
+            redisson = Redisson.create(config);
+        } catch (RedisConnectionException error) {
+            // Only the innermost exception names the cause, such as maxclients or an untrusted certificate.
+            Throwable cause = error;
+            while (cause.getCause() != null) {
+                cause = cause.getCause();
+            }
+            throw new IOException("cannot connect: " + cause, error);
+        }
     }
 
     public static void main(String[] arguments) throws IOException {

@@ -9,12 +9,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::time::{sleep, timeout};
 use tokio_postgres::Error;
+use tokio_postgres::error::SqlState;
 
 use crate::clock::Moment;
 use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Modes, Release,
 };
+use crate::net::diagnosis;
 use crate::options;
 use crate::postgres::session::PostgresSession;
 use crate::probe::Probe;
@@ -163,12 +165,14 @@ impl Shared {
         let server = self.address.to_string();
         let reason = match timeout(patience, opening).await {
             Ok(Ok(session)) => return Ok(session),
-            Ok(Err(error))
-                if error.code() == Some(&tokio_postgres::error::SqlState::DUPLICATE_PSTATEMENT) =>
-            {
+            Ok(Err(error)) if error.code() == Some(&SqlState::DUPLICATE_PSTATEMENT) => {
                 "sessions are shared, as by a transaction-mode pooler; use `level: transaction`"
                     .to_owned()
             }
+            Ok(Err(error)) if error.code() == Some(&SqlState::TOO_MANY_CONNECTIONS) => format!(
+                "{}; raise max_connections or the CONNECTION LIMIT, or lower `clients`",
+                words(&error)
+            ),
             Ok(Err(error)) => words(&error),
             Err(_) => format!("timed out after {} ms", patience.as_millis()),
         };
@@ -190,7 +194,11 @@ impl Shared {
 
 /// An error in the words of the server, if they are its own.
 fn words(error: &Error) -> String {
-    error.as_db_error().map_or_else(|| error.to_string(), |error| error.message().to_owned())
+    match (error.as_db_error(), diagnosis::io_cause(error)) {
+        (Some(reply), _) => reply.message().to_owned(),
+        (_, Some(io)) => diagnosis::explain(io).unwrap_or_else(|| format!("{error}: {io}")),
+        _ => error.to_string(),
+    }
 }
 
 struct Instance(Rc<Shared>);

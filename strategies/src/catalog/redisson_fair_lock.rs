@@ -259,6 +259,11 @@ impl Wire for FairLock {
         vec![queue(key), timeouts(key)]
     }
 
+    /// The release script also gets the prefix of the waiters' channels as a key, which an ACL must allow.
+    fn passing(&self, key: &str) -> Vec<String> {
+        vec![names::latches(key), names::channel(key)]
+    }
+
     async fn take(&self, call: &Call<'_>, ask: &Ask) -> Result<Answer, LockError> {
         let (queue, timeouts) = (queue(&ask.key), timeouts(&ask.key));
         let (milliseconds, wait, now) =

@@ -223,7 +223,9 @@ impl Wire for ReadWriteLock {
     }
 
     fn passing(&self, key: &str) -> Vec<String> {
-        vec![names::latches(key), format!("{}:*", holds(key, "*"))]
+        // Scripts also get the prefixes of the readers' keys as keys, which an ACL must allow.
+        let holds = holds(key, "*");
+        vec![names::latches(key), format!("{holds}:*"), holds, names::slot(key)]
     }
 
     async fn take(&self, call: &Call<'_>, ask: &Ask) -> Result<Answer, LockError> {

@@ -12,7 +12,8 @@ use crate::driver::protocol::Open;
 use crate::lock::{LeasePolicy, LockError, LockInstance, Modes};
 use crate::probe::Probe;
 use crate::program::Driver;
-use crate::strategy::{Claims, Entry, InstanceSetup, OptionError, Strategy};
+use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
+use crate::zookeeper::errors::diagnose;
 
 /// A driver shows neither its queue nor its wake-ups.
 pub(crate) const CLAIMS: Claims = Claims {
@@ -64,7 +65,13 @@ impl Strategy for DriverStrategy {
     ) -> Result<Box<dyn LockInstance>, LockError> {
         let options = digits::marked(&self.options);
         let open = Open::new(setup, self.session.unwrap_or_default().1, options)?;
-        Ok(Box::new(Instance::open(setup, open, self.driver.tokens).await?))
+        let ensemble = setup.endpoints.service(BackendKind::ZooKeeper);
+        match (Instance::open(setup, open, self.driver.tokens).await, ensemble) {
+            (Err(error @ LockError::Unexpected { .. }), Ok(address)) => {
+                Err(diagnose(address, error).await)
+            }
+            (opened, _) => Ok(Box::new(opened?)),
+        }
     }
 
     fn driver(&self) -> Option<&Driver> {

@@ -1,11 +1,11 @@
 //! What an error of the etcd client means for a lock: did anything happen, or may it have?
 
 use std::io;
-use std::iter::successors;
 
 use etcd_client::Error;
 
 use crate::lock::LockError;
+use crate::net::diagnosis;
 
 /// Codes of gRPC with which a server refuses a request: invalid argument, not found, permission denied, resource
 /// exhausted, failed precondition, out of range, unimplemented, unauthenticated.
@@ -18,11 +18,17 @@ pub(crate) fn is_lease_gone(error: &LockError) -> bool {
 
 /// Whether the request never left this machine: the member that was to have it refused the connection.
 pub(crate) fn never_left(error: &Error) -> bool {
-    let Error::GRpcStatus(status) = error else { return false };
-    let outermost: &(dyn std::error::Error + 'static) = status;
-    successors(Some(outermost), |error| error.source())
-        .filter_map(|error| error.downcast_ref::<io::Error>())
-        .any(|error| error.kind() == io::ErrorKind::ConnectionRefused)
+    io_cause(error).is_some_and(|error| error.kind() == io::ErrorKind::ConnectionRefused)
+}
+
+/// The I/O error behind `error`, if the transport failed.
+pub fn io_cause(error: &Error) -> Option<&io::Error> {
+    match error {
+        Error::GRpcStatus(status) => diagnosis::io_cause(status),
+        Error::TransportError(error) => diagnosis::io_cause(error),
+        Error::IoError(error) => Some(error),
+        _ => None,
+    }
 }
 
 /// The lock's error for an error after a request may have left.
@@ -43,6 +49,9 @@ pub(crate) fn explain(server: &str, error: &Error) -> LockError {
 
 /// An error in the words of who made it.
 pub fn words(error: &Error) -> String {
+    if let Some(tls) = io_cause(error).and_then(diagnosis::explain) {
+        return tls;
+    }
     match error {
         Error::GRpcStatus(status) => status.message().to_owned(),
         error => error.to_string(),

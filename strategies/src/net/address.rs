@@ -133,18 +133,21 @@ impl ServerAddress {
     /// The address of one Redis server of this topology, at a `host:port` that a Sentinel or a Cluster may have announced.
     #[must_use]
     pub fn node(&self, server: &str) -> Self {
-        let (host, port) = split_host(server);
-        // An empty host stands for the one that was asked.
-        let host = if host.is_empty() {
-            split_host(self.hosts().next().unwrap_or_default()).0
-        } else {
-            host
-        };
+        let server = self.resolve(server);
+        let (host, port) = split_host(&server);
         let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
         self.at(
             if self.is_encrypted() { "rediss" } else { "redis" },
             &format!("{host}:{}", port.unwrap_or_else(|| self.default_port())),
         )
+    }
+
+    /// A `host:port` that its first server announced, where an empty host stands for that server's own.
+    pub fn resolve(&self, announced: &str) -> String {
+        match split_host(announced).0 {
+            "" => format!("{}{announced}", split_host(self.hosts().next().unwrap_or_default()).0),
+            _ => announced.to_owned(),
+        }
     }
 
     /// The addresses of its Sentinels, with their own credentials.

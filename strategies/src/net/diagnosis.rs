@@ -1,6 +1,9 @@
-//! The cause and the remedy of a TLS failure, which client libraries hide or report in their own ways.
+//! The cause and the remedy of a failed connection, which client libraries hide or report in their own ways.
 
+use std::error::Error as StdError;
 use std::io;
+use std::iter::successors;
+use std::sync::Arc;
 use std::time::Duration;
 
 use rustls::{AlertDescription, CertificateError, Error};
@@ -11,14 +14,17 @@ use crate::net::address::ServerAddress;
 use crate::net::stream::Stream;
 
 const WAIT: Duration = Duration::from_secs(1);
+/// For a server that is expected to answer, such as a cold JVM on a loaded machine.
+const LONG_WAIT: Duration = Duration::from_secs(5);
 const NO_TLS: &str = "the server did not complete a TLS handshake; if this port does not use TLS, remove TLS from the address";
 
-/// Tries a handshake with the first server of `address`, after a connection failed. `None` if TLS is not the cause.
+/// Tries a handshake with the first server of `address`, after a connection failed. `None` unless TLS is the proven cause.
 pub async fn probe(address: &ServerAddress) -> Option<String> {
-    let stream = timeout(WAIT, Stream::plain(address, true)).await.ok()?.ok()?;
-    let handshake = timeout(WAIT, Box::pin(stream.encrypt(address))).await;
+    let wait = if address.is_encrypted() { LONG_WAIT } else { WAIT };
+    let stream = timeout(wait, Stream::plain(address, true)).await.ok()?.ok()?;
+    let handshake = timeout(wait, Box::pin(stream.encrypt(address))).await.ok()?;
     if !address.is_encrypted() {
-        let speaks = handshake.ok()?.err().is_none_or(|it| {
+        let speaks = handshake.err().is_none_or(|it| {
             matches!(tls_error(&it), Some(Error::InvalidCertificate(_) | Error::AlertReceived(_)))
         });
         return speaks.then(|| {
@@ -27,10 +33,33 @@ pub async fn probe(address: &ServerAddress) -> Option<String> {
     }
     match handshake {
         // In TLS 1.3, a server rejects the client's certificate after the handshake.
-        Ok(Ok(mut stream)) => explain(&timeout(WAIT, stream.read_u8()).await.ok()?.err()?),
-        Ok(Err(error)) => explain(&error).or_else(|| Some(NO_TLS.to_owned())),
-        Err(_) => Some(NO_TLS.to_owned()),
+        Ok(mut stream) => explain(&timeout(WAIT, stream.read_u8()).await.ok()?.err()?),
+        Err(error) => explain(&error),
     }
+}
+
+/// Whether the first server of `address` accepts a connection, and closes it before anything was sent.
+pub async fn closes_at_once(address: &ServerAddress) -> bool {
+    let closed = async {
+        let mut stream = Stream::plain(address, true).await.ok()?;
+        stream.read_u8().await.err().filter(is_closed)
+    };
+    matches!(timeout(2 * WAIT, closed).await, Ok(Some(_)))
+}
+
+/// Whether the peer closed an established connection.
+pub fn is_closed(error: &io::Error) -> bool {
+    use io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, UnexpectedEof};
+    matches!(error.kind(), BrokenPipe | ConnectionAborted | ConnectionReset | UnexpectedEof)
+}
+
+/// The I/O error behind the error of a client library.
+pub fn io_cause<'a>(error: &'a (dyn StdError + 'static)) -> Option<&'a io::Error> {
+    successors(Some(error), |it| (*it).source()).find_map(|it| {
+        // The Redis client shares its causes.
+        let shared = it.downcast_ref::<Arc<dyn StdError + Send + Sync>>();
+        shared.map_or_else(|| it.downcast_ref(), |it| it.downcast_ref())
+    })
 }
 
 fn tls_error(error: &io::Error) -> Option<&Error> {
@@ -47,7 +76,9 @@ pub fn explain(error: &io::Error) -> Option<String> {
     Some(match tls_error(error)? {
         Error::InvalidCertificate(UnknownIssuer | BadSignature) => "the server's certificate is not trusted; name its CA in tls: { ca: FILE } or in SSL_CERT_FILE".to_owned(),
         Error::InvalidCertificate(why @ NotValidForNameContext { .. }) => format!("{why}; set tls: {{ server-name: NAME }}"),
-        Error::InvalidCertificate(why) => format!("the server's certificate is invalid ({why}); it must be a current X.509 v3 certificate that is not itself a CA"),
+        // Mostly the result of a plain `openssl req -x509`.
+        Error::InvalidCertificate(CertificateError::Other(why)) => format!("the server's certificate is not trusted ({why}); it must be an X.509 v3 certificate that is not itself a CA, and its issuer must be in tls: {{ ca: FILE }}"),
+        Error::InvalidCertificate(why) => format!("the server's certificate is invalid ({why}); renew or replace it"),
         Error::AlertReceived(alert @ (BadCertificate | CertificateExpired | CertificateRequired | CertificateUnknown | DecryptError | UnknownCA)) => format!("the server requires a client certificate that it trusts ({alert:?}); set tls: {{ cert: FILE, key: FILE }}"),
         Error::AlertReceived(HandshakeFailure) => "the server rejected the TLS handshake; it needs a client certificate (tls: { cert: FILE, key: FILE }), or offers no modern cipher".to_owned(),
         Error::InvalidMessage(_) => NO_TLS.to_owned(),

@@ -3,6 +3,8 @@
 use zookeeper_client::Error;
 
 use crate::lock::LockError;
+use crate::net::address::ServerAddress;
+use crate::net::diagnosis;
 
 /// Whether the connection broke under a request, so that its outcome is unknown and asking again may help.
 pub(crate) const fn is_connection_loss(error: &Error) -> bool {
@@ -37,6 +39,31 @@ pub(crate) fn explain(server: &str, error: &Error) -> LockError {
         }
         _ => LockError::Lost { server, reason: words },
     }
+}
+
+/// Names the cause of a client's failure to open its first session. Clients retry silently, and report only a timeout.
+///
+/// It takes seconds, so it is not for reconnecting during a trial.
+pub(crate) async fn diagnose(address: &ServerAddress, error: LockError) -> LockError {
+    if matches!(error, LockError::Refused { .. }) {
+        return error;
+    }
+    for host in address.hosts() {
+        let node = address.at(address.scheme(), host);
+        let cause = if diagnosis::closes_at_once(&node).await {
+            Some(format!(
+                "other sessions connected, but {host} closes new connections; raise its maxClientCnxns (60 per client host by default), or lower `clients.instances`"
+            ))
+        } else if address.is_encrypted() {
+            diagnosis::probe(&node).await
+        } else {
+            None
+        };
+        if let Some(reason) = cause {
+            return LockError::Unreachable { server: address.to_string(), reason };
+        }
+    }
+    error
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ use tokio::sync::Mutex;
 use crate::lock::LockError;
 use crate::probe::Probe;
 use crate::strategy::ServerAddress;
+use crate::zookeeper::errors::diagnose;
 use crate::zookeeper::options::SessionOptions;
 use crate::zookeeper::session::ZooKeeperSession;
 
@@ -29,7 +30,10 @@ impl ZooKeeperSessions {
         seed: u64,
         probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {
-        let first = ZooKeeperSession::open(address, options, seed, Rc::clone(&probe)).await?;
+        let first = match ZooKeeperSession::open(address, options, seed, Rc::clone(&probe)).await {
+            Ok(session) => session,
+            Err(error) => return Err(Box::pin(diagnose(address, error)).await),
+        };
         Ok(Self {
             address: address.clone(),
             options,

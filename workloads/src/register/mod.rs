@@ -46,6 +46,11 @@ pub struct RegisterSetup {
 pub struct RegisterError(LockError);
 
 impl RegisterError {
+    /// The error of the Redis client.
+    pub const fn of_client(&self) -> &LockError {
+        &self.0
+    }
+
     /// Whether the step may have had an effect. When in doubt, `Unknown`.
     pub const fn certainty(&self) -> Certainty {
         self.0.certainty()

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result};
 use async_trait::async_trait;
 use etcd_client::{
     Client, CompactionOptions, DeleteOptions, Error, GetOptions, KeyValue, ResponseHeader,
@@ -20,6 +20,7 @@ use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use tokio::time::{sleep, timeout};
 
 use crate::backends::backend::{Backend, Counters, Snapshot};
+use crate::backends::etcd::errors::{RequestError, is_denied};
 use crate::backends::etcd::managed::ManagedMember;
 use crate::backends::etcd::metrics::{fetch, sum};
 use crate::backends::lock_objects::LockObjects;
@@ -74,8 +75,7 @@ pub async fn answered_by_any<T>(request: impl AsyncFnMut() -> Result<T, Error>) 
 }
 
 fn in_words<T>(answer: Option<Result<T, Error>>) -> Result<T> {
-    let silent = || anyhow!("no answer within {} s", PATIENCE.as_secs());
-    answer.ok_or_else(silent)?.map_err(|error| anyhow!(words(&error)))
+    Ok(answer.ok_or(RequestError::Silent)?.map_err(|it| RequestError::Failed(Box::new(it)))?)
 }
 
 /// What member `place` (from 0) of those in `address` says about itself. etcd 3.6 wants credentials for that.
@@ -271,10 +271,7 @@ impl Backend for EtcdCluster {
     async fn silent(&mut self) -> Vec<String> {
         let mut silent = Vec::new();
         for member in &self.members {
-            if status(&self.address, member.place)
-                .await
-                .is_err_and(|it| !is_auth_failure(&it.to_string()))
-            {
+            if status(&self.address, member.place).await.is_err_and(|it| !is_denied(&it)) {
                 silent.push(member.name.clone());
             }
         }

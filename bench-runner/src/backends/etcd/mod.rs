@@ -1,6 +1,7 @@
 //! `etcd`: a cluster of etcd.
 
 pub mod cluster;
+mod errors;
 pub mod managed;
 pub mod metrics;
 pub mod preflight;

@@ -1,9 +1,8 @@
 //! Looks at a cluster of etcd before anything is measured on it: can we reach it, may we use it, is it one?
 
-use anyhow::{Error, Result, anyhow};
+use anyhow::Result;
 use etcd_client::{Client, Compare, CompareOp, Txn, TxnOp};
 use strategies::etcd::connection::{connect, members};
-use strategies::etcd::errors::is_auth_failure;
 use strategies::net::diagnosis;
 use strategies::strategy::ServerAddress;
 use tokio::net::TcpStream;
@@ -12,7 +11,9 @@ use tokio::time::timeout;
 use crate::backends::etcd::cluster::{
     EtcdCluster, EtcdMember, PATIENCE, answered_by_any, role, status,
 };
+use crate::backends::etcd::errors::{expected, is_denied, no_status, no_write};
 use crate::backends::etcd::managed::{ManagedMember, settings};
+use crate::backends::refusal::Refusal;
 use crate::backends::server_info::ServerInfo;
 use crate::failure::Failure;
 
@@ -58,16 +59,23 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, F
     // Some of a cluster may be down, not all.
     let Some(first) = found.first_mut() else { return Err(refusals.remove(0)) };
     first.info.warnings.push(SYNCS.to_owned());
+    if !address.path().is_empty() {
+        first
+            .info
+            .warnings
+            .push("etcd: the path in the address is ignored; set `prefix` instead".to_owned());
+    }
     first.info.warnings.extend(refusals.iter().map(|why| format!("could not check {why}")));
     let leaderless =
         found.iter().all(|member| member.info.role.is_none() && member.info.version.is_some());
     if leaderless || found.len() <= refusals.len() {
-        let what = "no quorum: too few members respond; start more members";
+        let cause = refusals.first().map(|it| format!(" ({it})")).unwrap_or_default();
+        let what = format!("no quorum: too few members respond; start more members{cause}");
         return Err(refuse(&address, what));
     }
     let connected = answered_by_any(async || connect(&address, PATIENCE).await).await;
-    let mut client = connected.map_err(|error| refuse(&address, &in_words(&error)))?;
-    try_out(&mut client, probe).await.map_err(|error| refuse(&address, &in_words(&error)))?;
+    let mut client = connected.map_err(|error| refuse(&address, no_write(&error)))?;
+    try_out(&mut client, probe).await.map_err(|error| refuse(&address, no_write(&error)))?;
     Ok(EtcdCluster::new(address, found, client))
 }
 
@@ -78,26 +86,19 @@ async fn look_at(address: &ServerAddress, place: usize) -> Result<EtcdMember, Fa
     let name = format!("etcd-{}", place + 1);
     let url = members(address).swap_remove(place);
     let host = url.split_once("://").map_or(url.as_str(), |(_, host)| host).to_owned();
-    let fail = |what: &str| Failure::environment(anyhow!("{name} at {host}: {what}"));
+    let (expected, fail) = (expected(address), |why: Refusal| why.at(&name, &host));
     match timeout(PATIENCE, TcpStream::connect(&host)).await {
         Ok(Ok(_)) => {}
-        Ok(Err(error)) if error.kind() == std::io::ErrorKind::ConnectionRefused => {
-            return Err(fail("connection refused; start the server, or correct its address"));
-        }
-        Ok(Err(error)) => {
-            return Err(fail(&format!("cannot connect: {error}; correct its address")));
-        }
-        Err(_) => return Err(fail(SILENT)),
+        Ok(Err(error)) => return Err(fail(expected.io(&error))),
+        Err(_) => return Err(fail(expected.silent())),
     }
     let status = match status(address, place).await {
         Ok(status) => Some(status),
         // Some versions answer only root. Wrong credentials are reported by the write that follows.
-        Err(error) if is_auth_failure(&error.to_string()) => None,
+        Err(error) if is_denied(&error) => None,
         Err(error) => {
             let tls = diagnosis::probe(&address.at(address.scheme(), &host)).await;
-            return Err(fail(tls.as_deref().unwrap_or_else(|| {
-                if error.to_string().starts_with("no answer") { SILENT } else { NO_ETCD }
-            })));
+            return Err(fail(tls.map_or_else(|| no_status(expected, &error), Refusal::from)));
         }
     };
     let info = ServerInfo {
@@ -109,13 +110,8 @@ async fn look_at(address: &ServerAddress, place: usize) -> Result<EtcdMember, Fa
     Ok(EtcdMember { name, place, address: host, process: None, info })
 }
 
-const SILENT: &str = "no answer within 5 s; check that etcd is listening and no firewall blocks it";
-
-const NO_ETCD: &str =
-    "the server does not speak the etcd protocol; correct the address (use etcds:// only for TLS)";
-
-fn refuse(address: &ServerAddress, what: &str) -> Failure {
-    Failure::environment(anyhow!("etcd at {}: {what}", address.servers()))
+fn refuse(address: &ServerAddress, why: impl Into<Refusal>) -> Failure {
+    why.into().at("etcd", address.servers())
 }
 
 /// Commits a transaction that needs the permission and the space to write a key, but never does.
@@ -125,38 +121,4 @@ async fn try_out(client: &mut Client, probe: &str) -> Result<()> {
         .and_then([TxnOp::put(probe, "", None)])
         .or_else([TxnOp::delete(probe, None)]);
     answered_by_any(async || client.txn(never.clone()).await).await.map(|_| ())
-}
-
-/// What a cluster refused with: cause and remedy.
-fn in_words(error: &Error) -> String {
-    let said = format!("{error:#}");
-    let known = [
-        (
-            "user name is empty",
-            "authentication required; add credentials to the address: etcd://user:${PASSWORD}@host:2379",
-        ),
-        ("authentication failed", "wrong user or password; correct them in the address"),
-        (
-            "authentication is not enabled",
-            "authentication is disabled; remove the user and password from the address",
-        ),
-        (
-            "permission denied",
-            "the user has no write permission; `lockbench plan --acl SCENARIO` prints the required permissions",
-        ),
-        (
-            "space exceeded",
-            "writes are rejected: the database is full; compact and defragment it, then disarm the alarm",
-        ),
-        (
-            "learner",
-            "the member is a learner and does not serve clients; use the addresses of voting members",
-        ),
-        ("no answer within", "a write timed out; check that the cluster has a quorum"),
-    ];
-    let known = known.iter().find(|(sign, _)| said.contains(sign));
-    known.map_or_else(
-        || format!("a key could not be written and deleted: {said}"),
-        |(_, words)| (*words).to_owned(),
-    )
 }

@@ -1,5 +1,6 @@
 //! `postgres`: a PostgreSQL server.
 
+mod connection_limit;
 pub mod managed;
 pub mod preflight;
 pub mod server;

@@ -1,6 +1,6 @@
 //! Looks at a PostgreSQL server before anything is measured on it: can we reach it, may we use it, is it the right one?
 
-use anyhow::anyhow;
+use strategies::net::diagnosis;
 use strategies::strategy::ServerAddress;
 use tokio::time::timeout;
 use tokio_postgres::Error;
@@ -8,6 +8,7 @@ use tokio_postgres::error::SqlState;
 
 use crate::backends::postgres::managed::ManagedServer;
 use crate::backends::postgres::server::{PATIENCE, PostgresConnection, PostgresServer};
+use crate::backends::refusal::{Expected, Refusal};
 use crate::backends::server_info::ServerInfo;
 use crate::failure::Failure;
 use crate::os::process::Family;
@@ -46,21 +47,23 @@ pub async fn check(address: &ServerAddress, probe: &str) -> Result<PostgresServe
         .ask(&TRY_OUT.replace("$1", &format!("'{}'", probe.replace(['\'', '\\'], ""))), &[])
         .await;
     tried.map_err(|error| {
-        refuse(address, &format!("could not acquire and release a lock: {error:#}"))
+        refuse(address, format!("could not acquire and release a lock: {error:#}"))
     })?;
     server.info.address = Some(address.to_string());
     Ok(server)
 }
 
 async fn look_at(address: &ServerAddress) -> Result<PostgresServer, Failure> {
+    let encrypted = address.is_encrypted();
+    let expected = Expected { product: "PostgreSQL", limit: "max_connections", encrypted };
     let connection = match timeout(PATIENCE, PostgresConnection::open(address)).await {
         Ok(Ok(connection)) => connection,
-        Ok(Err(error)) => return Err(refuse(address, &no_connection(&error))),
-        Err(_) => return Err(refuse(address, SILENT)),
+        Ok(Err(error)) => return Err(refuse(address, no_connection(expected, &error))),
+        Err(_) => return Err(refuse(address, expected.silent())),
     };
     let about =
-        connection.ask(ABOUT, &[]).await.map_err(|error| refuse(address, &format!("{error:#}")))?;
-    let [row] = about.as_slice() else { return Err(refuse(address, NO_POSTGRES)) };
+        connection.ask(ABOUT, &[]).await.map_err(|error| refuse(address, format!("{error:#}")))?;
+    let [row] = about.as_slice() else { return Err(refuse(address, expected.foreign())) };
     if row.get(0) {
         return Err(refuse(
             address,
@@ -84,62 +87,43 @@ async fn look_at(address: &ServerAddress) -> Result<PostgresServer, Failure> {
     })
 }
 
-const SILENT: &str =
-    "no answer within 5 s; check that PostgreSQL is listening and no firewall blocks it";
-
-const NO_POSTGRES: &str = "the server does not speak the PostgreSQL protocol; correct the address";
-
-fn refuse(address: &ServerAddress, what: &str) -> Failure {
-    Failure::environment(anyhow!("postgres at {}: {what}", address.servers()))
+fn refuse(address: &ServerAddress, why: impl Into<Refusal>) -> Failure {
+    why.into().at("postgres", address.servers())
 }
 
 /// Why there is no connection: cause and remedy.
-fn no_connection(error: &Error) -> String {
-    let Some(said) = error.as_db_error() else { return no_answer(error) };
-    let (code, words) = (said.code(), said.message());
-    if words.contains("client certificate") {
-        return format!("{words}; set tls: {{ cert: FILE, key: FILE }}");
+fn no_connection(expected: Expected, error: &Error) -> Refusal {
+    let Some(reply) = error.as_db_error() else { return no_answer(expected, error) };
+    let with = |remedy: &str| format!("{remedy} ({})", reply.message());
+    match *reply.code() {
+        SqlState::INVALID_PASSWORD => Refusal::login(with("wrong user or password; correct them in the address")),
+        // LDAP and PAM reject passwords with this code too.
+        SqlState::INVALID_AUTHORIZATION_SPECIFICATION => Refusal::login(with(if expected.encrypted {
+            "access denied; correct the user, add a client certificate (tls: { cert: FILE, key: FILE }) if one is required, or update pg_hba.conf"
+        } else {
+            "access denied; correct the user, add ?sslmode=require if TLS is required, or update pg_hba.conf"
+        })),
+        // PgBouncer has no other code, whether for a wrong password or for max_client_conn.
+        SqlState::PROTOCOL_VIOLATION => Refusal::login(with("the server or its pooler rejected the connection")),
+        SqlState::INVALID_CATALOG_NAME => with("end the address with the name of an existing database").into(),
+        SqlState::INSUFFICIENT_PRIVILEGE => with("`lockbench plan --acl SCENARIO` prints the required permissions").into(),
+        SqlState::TOO_MANY_CONNECTIONS => with("the server is full; raise max_connections or the CONNECTION LIMIT, or retry when other clients have disconnected").into(),
+        SqlState::CANNOT_CONNECT_NOW => with("retry when the server is ready").into(),
+        _ => format!("server error: {}", reply.message()).into(),
     }
-    let known = [
-        (SqlState::INVALID_PASSWORD, "wrong user or password; correct them in the address"),
-        (
-            SqlState::INVALID_AUTHORIZATION_SPECIFICATION,
-            "access denied; correct the user, add ?sslmode=require if TLS is required, or update pg_hba.conf",
-        ),
-        (SqlState::INVALID_CATALOG_NAME, "end the address with the name of an existing database"),
-        (
-            SqlState::INSUFFICIENT_PRIVILEGE,
-            "`lockbench plan --acl SCENARIO` prints the required permissions",
-        ),
-        (SqlState::TOO_MANY_CONNECTIONS, "raise its max_connections, or lower clients"),
-        (SqlState::CANNOT_CONNECT_NOW, "retry when the server is ready"),
-    ];
-    let remedy = known.iter().find(|(known, _)| known == code);
-    remedy.map_or_else(
-        || format!("server error: {words}"),
-        |(_, remedy)| format!("{remedy} ({words})"),
-    )
 }
 
 /// Why there is not even a refusal.
-fn no_answer(error: &Error) -> String {
-    let cause = std::error::Error::source(error);
-    let words = cause.map(ToString::to_string).unwrap_or_default();
-    let io = cause.and_then(|cause| cause.downcast_ref::<std::io::Error>());
-    if let Some(cause) = io.and_then(strategies::net::diagnosis::explain) {
-        return cause;
+fn no_answer(expected: Expected, error: &Error) -> Refusal {
+    if let Some(io) = diagnosis::io_cause(error) {
+        return expected.io(io);
     }
-    match io.map(std::io::Error::kind) {
-        Some(std::io::ErrorKind::ConnectionRefused) => {
-            "connection refused; start the server, or correct its address".to_owned()
-        }
-        Some(std::io::ErrorKind::TimedOut) => SILENT.to_owned(),
-        _ if words.contains("does not support TLS") => "the server does not offer TLS; enable it there, or remove `sslmode` and `tls`".to_owned(), _ if words.contains("exceeds the limit") => format!("{words}; check that this is a PostgreSQL server"), _ if words == "password missing" => {
-            "password required; add it to the address: postgres://user:${PASSWORD}@host:5432/database".to_owned()
-        }
-        _ if error.to_string().contains("error connecting") => {
-            format!("cannot connect: {words}; correct its address")
-        }
-        _ => NO_POSTGRES.to_owned(),
+    // The client keeps the kinds of its own errors private.
+    match std::error::Error::source(error).map(ToString::to_string).as_deref() {
+        _ if error.is_closed() => expected.closed(),
+        Some("server does not support TLS") => "the server does not offer TLS; enable it there, or remove `sslmode` and `tls`".into(),
+        Some("password missing") => "password required; add it to the address: postgres://user:${PASSWORD}@host:5432/database".into(),
+        Some(cause) => format!("{error}: {cause}; correct the address").into(),
+        None => expected.foreign(),
     }
 }

@@ -17,11 +17,14 @@ use tokio_postgres::{Client, Error, Row};
 
 use crate::backends::backend::{Backend, Counters, Snapshot};
 use crate::backends::lock_objects::LockObjects;
+use crate::backends::postgres::connection_limit;
 use crate::backends::server_info::ServerInfo;
 use crate::backends::service;
+use crate::failure::Failure;
 use crate::network::links::AgentLinks;
 use crate::os::local_ports;
 use crate::os::process::{Family, Process};
+use crate::plan::Plan;
 
 /// The longest time to wait for an answer.
 pub const PATIENCE: Duration = Duration::from_secs(5);
@@ -159,6 +162,13 @@ impl Backend for PostgresServer {
 
     fn nodes(&self) -> Vec<(String, ServerAddress)> {
         service::nodes(self.kind(), &self.address)
+    }
+
+    async fn check_connection_limit(&mut self, plan: &Plan) -> Result<(), Failure> {
+        let limits = self.connection.ask(connection_limit::QUERY, &[]).await.unwrap_or_default();
+        let checked = connection_limit::check(&limits, plan);
+        self.info.warnings.extend(checked.map_err(|it| it.at("postgres", self.address.servers()))?);
+        Ok(())
     }
 
     async fn company(&mut self) -> Vec<String> {

@@ -1,9 +1,13 @@
 //! What a run does on a server and no more: for the preflight, and for the ACL that `lockbench plan --acl` prints.
 
+mod libraries;
+
 use std::collections::BTreeSet;
 use std::fmt;
 
-use strategies::strategy::{BackendKind, Strategy};
+use itertools::Itertools;
+use strategies::redis::client::dial;
+use strategies::strategy::{BackendKind, ServerAddress, Strategy};
 
 use crate::plan::{Cell, Plan};
 
@@ -17,7 +21,7 @@ const LOOK_AT_LOCKS: &[&str] = &["EXISTS", "PTTL"];
 pub const WELCOME: &[&str] = &["INFO", "CONFIG|GET", "CLIENT|ID", "CLIENT|LIST", "PUBSUB|CHANNELS"];
 
 /// What a run needs on one server.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Permissions {
     /// Commands in upper case, each once; `SCRIPT|LOAD` is a command with its subcommand.
     pub commands: Vec<&'static str>,
@@ -25,6 +29,16 @@ pub struct Permissions {
     keys: Vec<String>,
     /// Patterns of every channel.
     channels: Vec<String>,
+    /// Commands that a library sends only in some setups, which the preflight does not require.
+    unchecked: Vec<&'static str>,
+    /// Rules that older servers reject, after the Redis version that introduced them.
+    since: BTreeSet<(&'static str, &'static str)>,
+    /// Commands that libraries send to Sentinels.
+    sentinel: Vec<&'static str>,
+    /// Whether a library sends `CLIENT SETINFO` on every connection.
+    identifies: bool,
+    /// Whether the user's own driver sends commands that are not known here.
+    incomplete: bool,
 }
 
 impl Permissions {
@@ -48,7 +62,11 @@ impl Permissions {
             // Redisson names a channel among the keys of its scripts too, where the server takes it for one.
             permissions.keys.extend(lock.channels(&all));
             permissions.channels.extend(lock.channels(&all));
+            if let Some(driver) = lock.driver() {
+                permissions.add_driver(&driver.program, kind, &all);
+            }
         }
+        permissions.commands = permissions.commands.into_iter().unique().collect();
         for patterns in [&mut permissions.keys, &mut permissions.channels] {
             let mut seen = BTreeSet::new();
             patterns.retain(|pattern| seen.insert(pattern.clone()));
@@ -70,13 +88,11 @@ impl Permissions {
             }
         }
         let keys = vec![format!("{}:*", pattern(&plan.prefix))];
-        Self { commands: all, keys, channels: Vec::new() }
+        Self { commands: all, keys, ..Self::default() }
     }
 
     /// The command that gives `user` these permissions and no others; its owner puts a password in.
     pub fn acl(&self, user: &str) -> impl fmt::Display {
-        let commands: Vec<String> =
-            self.commands.iter().map(|command| format!("+{}", command.to_lowercase())).collect();
         let keys: Vec<String> = self.keys.iter().map(|keys| format!("~{keys}")).collect();
         let channels = self.channels.iter().map(|channels| format!("&{channels}"));
         let channels: Vec<String> =
@@ -85,9 +101,43 @@ impl Permissions {
             "ACL SETUSER {user} reset on >PASSWORD {} {} -@all {}",
             keys.join(" "),
             channels.join(" "),
-            commands.join(" ")
+            allow(self.commands.iter().chain(&self.unchecked))
         )
     }
+
+    /// [`Self::acl`] for the server at `address`, and the additions for newer servers. Comments start with `#`.
+    pub(super) fn rules(&self, user: &str, address: Option<&ServerAddress>) -> String {
+        let selects = address.is_some_and(|it| dial::settings(it).is_ok_and(|it| it.db() != 0));
+        let mut lines =
+            vec![format!("{}{}", self.acl(user), if selects { " +select" } else { "" })];
+        let identity = self.identifies.then_some(("7.2", "+client|setinfo"));
+        for (version, rules) in self.since.iter().copied().chain(identity) {
+            lines.push(format!("# on Redis {version} or later, also\nACL SETUSER {user} {rules}"));
+        }
+        if self.incomplete {
+            lines.push("# add the commands and keys that your own driver uses".to_owned());
+        }
+        lines.join("\n")
+    }
+
+    /// The rules for Sentinels. They are comments, so that the output can be piped to a master.
+    pub(super) fn sentinel_rules(&self, user: &str) -> String {
+        let own = ["PING", "SENTINEL|GET-MASTER-ADDR-BY-NAME"];
+        let rules = format!(
+            "# on every sentinel with authentication: ACL SETUSER {user} reset on >PASSWORD -@all {}",
+            allow(own.iter().chain(&self.sentinel))
+        );
+        if !self.identifies {
+            return rules;
+        }
+        format!(
+            "{rules}\n# on every sentinel of 7.2 or later, also: ACL SETUSER {user} +client|setinfo"
+        )
+    }
+}
+
+fn allow<'a>(commands: impl Iterator<Item = &'a &'static str>) -> String {
+    commands.unique().map(|command| format!("+{}", command.to_lowercase())).join(" ")
 }
 
 /// The commands of all locks that `plan` runs on this kind of server, and of those who look at them.

@@ -4,16 +4,17 @@
 
 mod samples;
 
-use anyhow::anyhow;
 use redis::aio::MultiplexedConnection;
-use redis::{ErrorKind, RedisError, ServerErrorKind, Value};
+use redis::{ErrorKind, RedisError, Value};
 use strategies::net::address::mask;
 use strategies::net::diagnosis;
+use strategies::redis::client::dial;
 use strategies::strategy::{BackendKind, ServerAddress};
 
+use crate::backends::refusal::{Expected, Refusal};
 use crate::backends::server_info::{Info, ServerInfo};
 use crate::failure::Failure;
-use crate::network::redis_connection::{ConnectError, PATIENCE, ask, connect};
+use crate::network::redis_connection::{PATIENCE, ask};
 
 /// `SET key value NX PX milliseconds`, without which no lock of ours works, came with this version of Redis.
 const OLDEST: (u64, u64, u64) = (2, 6, 12);
@@ -81,71 +82,57 @@ pub async fn check(
 }
 
 impl Candidate<'_> {
-    pub(super) fn refuse(&self, what: &str) -> Failure {
-        Failure::environment(anyhow!("{} at {}: {what}", self.name, self.address))
+    pub(super) fn refuse(self, why: impl Into<Refusal>) -> Failure {
+        why.into().at(self.name, self.address)
     }
 
-    fn no_connection(&self, error: &ConnectError) -> String {
-        let error = match error {
-            ConnectError::Refused(error) => error,
-            ConnectError::Silent => {
-                return format!(
-                    "no answer within {} s; check that Redis is listening and no firewall blocks it",
-                    PATIENCE.as_secs()
-                );
-            }
-        };
-        if error.is_connection_refusal() {
-            return "connection refused; start the server, or correct its address".to_owned();
+    /// The cause and the remedy of an error of the client.
+    pub(super) fn answer(&self, error: &RedisError) -> Refusal {
+        let encrypted = self.address.is_encrypted();
+        let expected = Expected { product: "Redis", limit: "maxclients", encrypted };
+        if let Some(io) = diagnosis::io_cause(error) {
+            return expected.io(io);
         }
-        match error.kind() {
-            ErrorKind::InvalidClientConfig => {
-                "invalid address; use redis://host:port or rediss://host:port".to_owned()
-            }
-            ErrorKind::Io if !error.is_connection_dropped() && !error.is_timeout() => format!(
-                "cannot connect: {}; correct its address",
-                self.without_secrets(&error.to_string())
-            ),
-            _ => self.answer(error),
-        }
-    }
-
-    /// An error answer in words: cause and remedy.
-    pub(super) fn answer(&self, error: &RedisError) -> String {
         let login = matches!(error.code(), Some("NOAUTH" | "WRONGPASS"))
             || error.kind() == ErrorKind::AuthenticationFailed;
-        if login && self.name.starts_with(BackendKind::RedisReplicated.name()) {
-            return "the master rejected the login; set its `username` and `password` beside `master` (credentials in `sentinels` are for the sentinels only)".to_owned();
-        }
         match error.code() {
-            Some("NOAUTH") => "password required (NOAUTH); add it to the address: redis://user:${PASSWORD}@host:port".to_owned(),
-            Some("WRONGPASS") => "wrong user or password (WRONGPASS); correct them in the address".to_owned(),
-            Some("NOPERM") => format!("permission denied (NOPERM): {}; `lockbench plan --acl SCENARIO` prints the required permissions", self.details(error)),
-            Some("READONLY") => REPLICA.to_owned(),
-            Some("MASTERDOWN") => "the server is a replica whose master is down (MASTERDOWN); use the address of a running master".to_owned(),
-            Some("LOADING") => "the server is still loading its data (LOADING); retry when it is ready".to_owned(),
-            Some("CLUSTERDOWN") if self.name.starts_with(BackendKind::RedisCluster.name()) => "the Cluster is down (CLUSTERDOWN); retry when every slot is served".to_owned(), Some("CLUSTERDOWN" | "MOVED" | "ASK" | "CROSSSLOT") => CLUSTER.to_owned(),
-            Some("DENIED") => "the server is in protected mode and accepts only local clients (DENIED); set a password on it".to_owned(),
-            Some(code @ ("OOM" | "MISCONF" | "NOREPLICAS")) => format!("writes are rejected ({code}): {}; repair the server first", self.details(error)),
-            _ => self.unusual(error),
+            _ if login && self.name.starts_with(BackendKind::RedisReplicated.name()) => {
+                Refusal::login(
+                    "the master rejected the login; set its `username` and `password` beside `master` (credentials in `sentinels` are for the sentinels only)",
+                )
+            }
+            Some("NOAUTH") => Refusal::login(
+                "password required (NOAUTH); add it to the address: redis://user:${PASSWORD}@host:port",
+            ),
+            Some("WRONGPASS") => {
+                Refusal::login("wrong user or password (WRONGPASS); correct them in the address")
+            }
+            _ if login => Refusal::login(
+                "wrong user or password, or the server takes none; correct them in the address",
+            ),
+            Some(code) => self.reply(code, error).into(),
+            None if error.kind() == ErrorKind::InvalidClientConfig => {
+                "invalid address; use redis://host:port or rediss://host:port".into()
+            }
+            None if error.is_connection_dropped() => expected.closed(),
+            None => expected.foreign(),
         }
     }
 
-    fn unusual(&self, error: &RedisError) -> String {
-        if is_oversized(error) {
-            return format!("{error}; check that this is a Redis server");
-        }
-        if error.is_timeout() {
-            return self.no_connection(&ConnectError::Silent);
-        }
-        match error.kind() {
-            ErrorKind::AuthenticationFailed => {
-                "wrong user or password; correct them in the address".to_owned()
-            }
-            ErrorKind::Server(ServerErrorKind::ResponseError) => {
-                format!("unexpected reply: {}; check that this is a Redis server you have access to", self.details(error))
-            }
-            _ => "the server does not speak the Redis protocol; correct the address (use rediss:// only for TLS)".to_owned(),
+    fn reply(&self, code: &str, error: &RedisError) -> String {
+        let details = self.details(error);
+        match code {
+            "NOPERM" => format!("permission denied (NOPERM): {details}; `lockbench plan --acl SCENARIO` prints the required permissions"),
+            "READONLY" => REPLICA.to_owned(),
+            "MASTERDOWN" => "the server is a replica whose master is down (MASTERDOWN); use the address of a running master".to_owned(),
+            "LOADING" => "the server is still loading its data (LOADING); retry when it is ready".to_owned(),
+            "BUSY" => "a script, function or module blocks the server (BUSY); retry when it has ended, or have its owner stop it with SCRIPT KILL or FUNCTION KILL".to_owned(),
+            "CLUSTERDOWN" if self.name.starts_with(BackendKind::RedisCluster.name()) => "the Cluster is down (CLUSTERDOWN); retry when every slot is served".to_owned(),
+            "CLUSTERDOWN" | "MOVED" | "ASK" | "CROSSSLOT" => CLUSTER.to_owned(),
+            "DENIED" => "the server is in protected mode and accepts only local clients (DENIED); set a password on it".to_owned(),
+            "OOM" | "MISCONF" | "NOREPLICAS" => format!("writes are rejected ({code}): {details}; repair the server first"),
+            _ if dial::is_full(error) => format!("the server is full ({details}); raise its maxclients, or retry when other clients have disconnected"),
+            _ => format!("the server replied {} {details}; check its state, and the address", self.without_secrets(code)),
         }
     }
 
@@ -164,18 +151,15 @@ impl Candidate<'_> {
 
     /// Connects, and checks that a Redis server or proxy answers.
     pub(super) async fn connect(&self) -> Result<MultiplexedConnection, Failure> {
-        let error = match connect(self.address).await {
-            Ok(mut connection) => match ask::<Value>(&mut connection, &["PING"]).await {
-                Err(error) if error.code().is_none_or(|it| it == "DENIED") => {
-                    ConnectError::Refused(error)
-                }
-                _ => return Ok(connection),
-            },
+        let error = match dial::connect_and_ping(self.address, PATIENCE).await {
+            Ok(connection) => return Ok(connection),
             Err(error) => error,
         };
-        let answered = matches!(&error, ConnectError::Refused(it) if it.code().is_some() || it.kind() == ErrorKind::AuthenticationFailed);
-        let tls = if answered { None } else { diagnosis::probe(self.address).await };
-        Err(self.refuse(&tls.unwrap_or_else(|| self.no_connection(&error))))
+        let answered = error.code().is_some() || error.kind() == ErrorKind::AuthenticationFailed;
+        // A second handshake would only time out too.
+        let silent = error.is_timeout() && self.address.is_encrypted();
+        let tls = if answered || silent { None } else { diagnosis::probe(self.address).await };
+        Err(self.refuse(tls.map_or_else(|| self.answer(&error), Refusal::from)))
     }
 
     /// Sends a command; `None` if the server does not know it. Some proxies disconnect instead of saying so.
@@ -185,7 +169,7 @@ impl Candidate<'_> {
         words: &[&str],
     ) -> Result<Option<Result<T, RedisError>>, Failure> {
         Ok(match ask(connection, words).await {
-            Err(error) if error.is_connection_dropped() && !is_oversized(&error) => {
+            Err(error) if error.is_connection_dropped() => {
                 *connection = self.connect().await?;
                 None
             }
@@ -201,7 +185,7 @@ impl Candidate<'_> {
     ) -> Result<(Option<Info>, Option<String>), Failure> {
         let info = match self.try_out::<String>(connection, &["INFO"]).await? {
             Some(Err(error)) if !matches!(error.code(), Some("NOPERM" | "ERR")) => {
-                return Err(self.refuse(&self.answer(&error)));
+                return Err(self.refuse(self.answer(&error)));
             }
             reply => reply.and_then(Result::ok).map(|text| Info::parse(&text)),
         };
@@ -234,7 +218,7 @@ impl Candidate<'_> {
         }
         let version = info.text("redis_version").unwrap_or_default();
         if version_of(version).is_some_and(|version| version < OLDEST) {
-            return Err(self.refuse(&format!(
+            return Err(self.refuse(format!(
                 "version {version} is too old: locks need Redis 2.6.12 or newer"
             )));
         }
@@ -264,34 +248,31 @@ impl Candidate<'_> {
             let Err(error) = reply else { continue };
             let details = error.detail().unwrap_or_default();
             match error.code() {
-                Some("NOPERM") if details.contains("to access") && !details.contains("channel") => {
-                    keys = true;
-                }
-                // The command is allowed: it is the channel of this probe that is nobody's.
-                Some("NOPERM") if details.contains("channel") => {}
+                // Keys and commands share this code.
+                Some("NOPERM") if details.contains("to access") => keys = true,
                 Some("NOPERM") => missing.push(command),
                 // An unknown script, a wrong type: the command was understood and allowed.
                 Some("NOSCRIPT" | "WRONGTYPE") => {}
                 Some("ERR") if is_misuse(details) => {}
 
-                _ => return Err(self.refuse(&self.answer(&error))),
+                _ => return Err(self.refuse(self.answer(&error))),
             }
         }
         let _ = ask::<Value>(connection, &[REMOVE, self.probe_key]).await;
         if !unknown.is_empty() {
-            return Err(self.refuse(&format!(
+            return Err(self.refuse(format!(
                 "the server does not support {}, which this run needs: the server is too old, or the command is disabled or not forwarded by a proxy",
                 unknown.join(", ")
             )));
         }
         if !missing.is_empty() {
-            return Err(self.refuse(&format!(
+            return Err(self.refuse(format!(
                 "the user may not run {}, which this run needs (NOPERM); `lockbench plan --acl SCENARIO` prints the minimal ACL",
                 missing.join(", ")
             )));
         }
         if keys {
-            return Err(self.refuse(&format!(
+            return Err(self.refuse(format!(
                 "the user has no access to the keys of this run, such as {} (NOPERM); `lockbench plan --acl SCENARIO` prints the minimal ACL",
                 self.probe_key
             )));
@@ -316,10 +297,6 @@ fn is_unknown(error: &RedisError) -> bool {
             .any(|it| text.contains(it))
 }
 
-fn is_oversized(error: &RedisError) -> bool {
-    error.to_string().contains("exceeds the limit")
-}
-
 /// Whether a command was allowed, and then not carried out because of what stood behind it.
 fn is_misuse(details: &str) -> bool {
     ["not an integer", "syntax error", "only support SYNC|ASYNC", "wrong number of arguments"]
@@ -330,13 +307,6 @@ fn is_misuse(details: &str) -> bool {
 fn version_of(text: &str) -> Option<(u64, u64, u64)> {
     let mut parts = text.split('.').map(str::parse);
     Some((parts.next()?.ok()?, parts.next()?.ok()?, parts.next()?.ok()?))
-}
-
-/// Whether a preflight failed because nothing answered.
-pub(super) fn is_unreachable(failure: &Failure) -> bool {
-    [": connection refused", ": no answer within", ": cannot connect"]
-        .iter()
-        .any(|it| failure.to_string().contains(it))
 }
 
 #[cfg(test)]

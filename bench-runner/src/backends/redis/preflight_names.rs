@@ -34,8 +34,12 @@ pub(crate) async fn check(server: &mut RedisServer, plan: &Plan, key: &str) -> R
         match error.code() {
             Some("NOSCRIPT") => {}
             Some("NOPERM") => {
+                let lack = match error.detail() {
+                    Some(it) if it.contains("to run") => format!("may not run {}", command[0]),
+                    _ => format!("has no access to the {kind} {name}"),
+                };
                 return Err(Failure::environment(anyhow!(
-                    "{} at {}: the user has no access to the {kind} {name} (NOPERM); `lockbench plan --acl SCENARIO` prints the minimal ACL",
+                    "{} at {}: the user {lack} (NOPERM); `lockbench plan --acl SCENARIO` prints the minimal ACL",
                     server.name,
                     server.address
                 )));

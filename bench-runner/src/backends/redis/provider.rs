@@ -14,11 +14,11 @@ use crate::backends::login::either;
 use crate::backends::provider::{Provider, Provision};
 use crate::backends::redis::external::ExternalTopology;
 use crate::backends::redis::permissions::Permissions;
-use crate::backends::redis::preflight::is_unreachable;
 use crate::backends::redis::quorum::RedisQuorum;
 use crate::backends::redis::replicated_setup::{start_cluster, start_with};
 use crate::backends::redis::server::RedisServer;
 use crate::backends::redis::startup::{Needs, Origin, reconnect};
+use crate::backends::refusal::{Cause, Classified};
 use crate::failure::Failure;
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::{Persistence, Plan, server_name};
@@ -69,7 +69,7 @@ impl Redis {
         let (mut up, mut down, mut warnings) = (Vec::new(), Vec::new(), Vec::new());
         for index in 0..spec.size() {
             match (self.server(spec, index, cx).await, spec.external().get(index)) {
-                (Err(failure), Some(node)) if is_unreachable(&failure) => {
+                (Err(failure), Some(node)) if failure.cause() == Cause::Down => {
                     down.push((index, node.address.clone()));
                     if 2 * down.len() > spec.size() {
                         return Err(Failure::environment(
@@ -163,16 +163,16 @@ impl Provider for Redis {
             _ => Permissions::on_locks(plan, self.kind()),
         };
         let user = |name: Option<String>| name.unwrap_or_else(|| "lockbench".to_owned());
-        let acl = permissions.acl(&user(address.and_then(|it| it.login().0))).to_string();
+        let rules = permissions.rules(&user(address.and_then(|it| it.login().0)), address);
         Some(match self {
             Self::Replicated => format!(
-                "# on the master and every replica\n{acl}\n# on every sentinel with authentication: ACL SETUSER {} reset on >PASSWORD -@all +sentinel|get-master-addr-by-name",
-                user(address?.sentinels().next()?.login().0)
+                "# on the master and every replica\n{rules}\n{}",
+                permissions.sentinel_rules(&user(address?.sentinels().next()?.login().0))
             ),
             Self::Cluster => {
-                address.map(|_| format!("# on every node, including replicas\n{acl}"))?
+                address.map(|_| format!("# on every node, including replicas\n{rules}"))?
             }
-            _ => acl,
+            _ => rules,
         })
     }
 }

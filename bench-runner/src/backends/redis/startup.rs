@@ -4,16 +4,18 @@ use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 use strategies::strategy::ServerAddress;
 
+use crate::backends::connection_limit::{Limit, largest};
 use crate::backends::provider::Setup;
 use crate::backends::redis::managed::{self as managed_redis, ManagedRedis};
 use crate::backends::redis::permissions::Permissions;
 use crate::backends::redis::preflight::{self, Candidate};
 use crate::backends::redis::preflight_names;
 use crate::backends::redis::server::RedisServer;
-use crate::backends::server_info::{ServerInfo, millis_since};
+use crate::backends::server_info::{Info, ServerInfo, millis_since};
 use crate::failure::Failure;
 use crate::os::wall_clock::WallClock;
 use crate::plan::Persistence;
+use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Plan, Promotion};
 use crate::supervisor::client::SupervisorLink;
 
@@ -115,9 +117,35 @@ impl Setup<'_> {
         let mut server = RedisServer::new((kind, name), address, info, connection);
         if managed.is_none() {
             preflight_names::check(&mut server, self.plan, &probe_key).await?;
+            check_connection_limit(&mut server, self.plan).await?;
         }
         Ok((server, managed))
     }
+}
+
+/// Compares the plan with `maxclients`, if the server reports it.
+async fn check_connection_limit(server: &mut RedisServer, plan: &Plan) -> Result<(), Failure> {
+    if server.info.version.is_none() {
+        return Ok(());
+    }
+    let info =
+        Info::parse(&server.try_ask::<String>(&["INFO", "clients"]).await.unwrap_or_default());
+    let Some((value, used)) = info.count("maxclients").zip(info.count("connected_clients")) else {
+        return Ok(());
+    };
+    let workers = |cell: &ResolvedCell| u64::from(cell.clients.total());
+    let least = largest(plan, server.kind, |cell| {
+        if cell.strategy.options()["connections"] == "per-worker" { workers(cell) } else { 0 }
+    });
+    let registers =
+        plan.resolved().filter(|it| server.kind == BackendKind::Witness && it.workload.register());
+    let most = registers
+        .map(|it| workers(&it))
+        .fold(largest(plan, server.kind, ResolvedCell::connections), u64::max);
+    let admitted = Limit { setting: "maxclients", value, used }.admits(least, most);
+    let warning = admitted.map_err(|it| it.at(&server.name, &server.address))?;
+    server.info.warnings.extend(warning.map(|it| format!("{}: {it}", server.name)));
+    Ok(())
 }
 
 /// Connects to an external server without a preflight, so nothing is written to it.

@@ -19,12 +19,15 @@ use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
 use crate::backends::server_info::ServerInfo;
 use crate::backends::service;
+use crate::backends::zookeeper::connection_limit;
 use crate::backends::zookeeper::eviction::{evict, sessions};
 use crate::backends::zookeeper::four_letter_words::{PATIENCE, ask, figure, reach, role};
 use crate::backends::zookeeper::managed::ManagedServer;
+use crate::failure::Failure;
 use crate::network::links::AgentLinks;
 use crate::os::local_ports;
 use crate::os::process::{Process, cpu_us};
+use crate::plan::Plan;
 
 /// How often nodes that go with their sessions are looked at again.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
@@ -142,6 +145,12 @@ impl Backend for ZooKeeperEnsemble {
 
     fn nodes(&self) -> Vec<(String, ServerAddress)> {
         service::nodes(self.kind(), &self.address)
+    }
+
+    async fn check_connection_limit(&mut self, plan: &Plan) -> Result<(), Failure> {
+        let servers = self.servers.iter().map(|it| it.address.as_str());
+        let checked = connection_limit::check(&self.address, servers, plan).await;
+        checked.map_err(|it| it.at("zookeeper", self.address.servers()))
     }
 
     async fn company(&mut self) -> Vec<String> {

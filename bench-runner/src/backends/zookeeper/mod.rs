@@ -1,5 +1,6 @@
 //! `zookeeper`: an ensemble of ZooKeeper servers.
 
+mod connection_limit;
 pub mod ensemble;
 pub mod eviction;
 pub mod four_letter_words;

@@ -1,11 +1,12 @@
 //! Looks at a ZooKeeper ensemble before anything is measured on it: can we reach it, may we use it, is it one?
 
-use anyhow::{Error, anyhow};
+use anyhow::Error;
 use strategies::net::diagnosis;
 use strategies::strategy::ServerAddress;
 use strategies::zookeeper::connection::is_encrypted;
 use zookeeper_client::{Acls, Client, CreateMode, Error as ZooKeeperError};
 
+use crate::backends::refusal::{Expected, Refusal};
 use crate::backends::server_info::ServerInfo;
 use crate::backends::zookeeper::ensemble::{ZooKeeperEnsemble, ZooKeeperServer, connect};
 use crate::backends::zookeeper::four_letter_words::{Srvr, ask, reach};
@@ -58,15 +59,13 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsem
     }
     first.info.warnings.push(SYNCS.to_owned());
     first.info.warnings.extend(refusals.iter().map(|why| format!("could not check {why}")));
-    let connected = connect(&address).await;
-    if connected.is_err()
-        && is_encrypted(&address)
-        && let Some(cause) = diagnosis::probe(&address.at(address.scheme(), &first.address)).await
-    {
-        return Err(refuse(&address, &cause));
-    }
-    let client = connected.map_err(|error| refuse(&address, &no_session(&address, &error)))?;
-    try_out(&client, probe).await.map_err(|error| refuse(&address, &no_node(&error)))?;
+    let client = match connect(&address).await {
+        Ok(client) => client,
+        Err(error) => {
+            return Err(refuse(&address, no_session(&address, &first.address, &error).await));
+        }
+    };
+    try_out(&client, probe).await.map_err(|error| refuse(&address, no_node(&error)))?;
     Ok(ZooKeeperEnsemble::new(address, servers, client))
 }
 
@@ -89,19 +88,26 @@ async fn look_at(
     (number, host): (usize, &str),
 ) -> Result<(ZooKeeperServer, Srvr), Failure> {
     let (name, address) = (format!("zookeeper-{number}"), with_port(host));
-    let fail = |what: &str| Failure::environment(anyhow!("{name} at {address}: {what}"));
+    let (expected, fail) = (expected(ensemble), |why: Refusal| why.at(&name, &address));
     let said = if is_encrypted(ensemble) {
         // It answers to words in plain text only where it speaks no TLS.
         reach(&address).await.map(|()| Ok(Srvr::Withheld))
     } else {
-        ask(&address, "srvr").await.map(|answer| Srvr::read(&answer))
+        ask(&address, "srvr").await.map(|answer| match &*answer {
+            "" => Err(expected.closed()),
+            answer => Srvr::read(answer).map_err(|_| NO_ZOOKEEPER.into()),
+        })
     };
-    if !matches!(said, Ok(Ok(_)))
-        && let Some(cause) = diagnosis::probe(&ensemble.at(ensemble.scheme(), host)).await
-    {
-        return Err(fail(&cause));
-    }
-    let said = said.map_err(|error| fail(&unreachable(&error)))?.map_err(|_| fail(NO_ZOOKEEPER))?;
+    let said = said.unwrap_or_else(|error| {
+        Err(error.downcast_ref().map_or_else(|| expected.silent(), |io| expected.io(io)))
+    });
+    let said = match said {
+        Ok(said) => said,
+        Err(why) => {
+            let tls = diagnosis::probe(&ensemble.at(ensemble.scheme(), host)).await;
+            return Err(fail(tls.map_or(why, Refusal::from)));
+        }
+    };
     let mut info = ServerInfo { product: Some("zookeeper".to_owned()), ..ServerInfo::default() };
     match &said {
         Srvr::Serves { version, mode } => {
@@ -118,16 +124,8 @@ async fn look_at(
 const NO_ZOOKEEPER: &str =
     "not a ZooKeeper server; correct the address (use zookeepers:// only for TLS)";
 
-fn unreachable(error: &Error) -> String {
-    let refused = error
-        .downcast_ref::<std::io::Error>()
-        .is_some_and(|error| error.kind() == std::io::ErrorKind::ConnectionRefused);
-    if refused {
-        return "connection refused; start the server, or correct its address".to_owned();
-    }
-    format!(
-        "{error:#}; check that ZooKeeper is listening, answers `srvr` (use zookeepers:// for TLS) and is not blocked by a firewall"
-    )
+fn expected(address: &ServerAddress) -> Expected {
+    Expected { product: "ZooKeeper", limit: "maxClientCnxns", encrypted: is_encrypted(address) }
 }
 
 /// Without a port, ZooKeeper's own.
@@ -138,22 +136,23 @@ fn with_port(host: &str) -> String {
     }
 }
 
-fn refuse(address: &ServerAddress, what: &str) -> Failure {
-    Failure::environment(anyhow!("zookeeper at {}: {what}", address.servers()))
+fn refuse(address: &ServerAddress, why: impl Into<Refusal>) -> Failure {
+    why.into().at("zookeeper", address.servers())
 }
 
-fn no_session(address: &ServerAddress, error: &Error) -> String {
+/// The client hides failures of the transport, so `server` is probed for them.
+async fn no_session(address: &ServerAddress, server: &str, error: &Error) -> Refusal {
+    let server = address.at(address.scheme(), server);
     match error.downcast_ref::<ZooKeeperError>() {
         Some(ZooKeeperError::AuthFailed) => {
-            "wrong user or password; correct them in the address".to_owned()
+            Refusal::login("wrong user or password; correct them in the address")
         }
-        Some(ZooKeeperError::NoNode) => {
-            "the chroot path in the address does not exist; create it".to_owned()
-        }
-        _ if is_encrypted(address) => format!(
-            "{error:#}; check that the ensemble has a quorum, and whether it requires a client certificate in `tls`"
-        ),
-        _ => format!("{error:#}; check that the ensemble has a quorum"),
+        Some(ZooKeeperError::NoNode) => "the chroot path in the address does not exist; create it".into(),
+        _ if diagnosis::closes_at_once(&server).await => expected(address).closed(),
+        _ if is_encrypted(address) => diagnosis::probe(&server).await.unwrap_or_else(|| format!(
+            "{error:#}; check that the ensemble has a quorum, that this port uses TLS, and whether it requires a client certificate in `tls`"
+        )).into(),
+        _ => format!("{error:#}; check that the ensemble has a quorum").into(),
     }
 }
 
@@ -168,15 +167,14 @@ async fn try_out(client: &Client, probe: &str) -> Result<(), ZooKeeperError> {
     }
 }
 
-fn no_node(error: &ZooKeeperError) -> String {
+fn no_node(error: &ZooKeeperError) -> Refusal {
     match error {
-        ZooKeeperError::NoAuth => {
-            "the user may not create nodes; correct the credentials in the address; `lockbench plan --acl SCENARIO` prints the required permissions".to_owned()
-        }
-        ZooKeeperError::NoNode => {
-            "the chroot path in the address does not exist; create it".to_owned()
-        }
-        error => format!("a node could not be created and deleted: {error}"),
+        // Digest authentication accepts any password, so a wrong one shows only here.
+        ZooKeeperError::NoAuth => Refusal::login(
+            "the user may not create nodes; correct the credentials in the address; `lockbench plan --acl SCENARIO` prints the required permissions",
+        ),
+        ZooKeeperError::NoNode => "the chroot path in the address does not exist; create it".into(),
+        error => format!("a node could not be created and deleted: {error}").into(),
     }
 }
 

@@ -136,11 +136,12 @@ impl RedisCluster {
         slot: Option<u16>,
         work: impl AsyncFn(&ServerLink) -> Result<T, LockError>,
     ) -> Result<T, LockError> {
-        let mut answer = work(&*self.master_of(slot).await?).await;
+        let mut server = self.master_of(slot).await?;
+        let mut answer = work(&server).await;
         for _ in 0..MOST_TURNS {
             let Some(turn) = answer.as_ref().err().and_then(Turn::told_by) else { break };
             self.turns.set(self.turns.get() + 1);
-            let server = self.server(&turn.to)?;
+            server = self.server(&server.resolve(&turn.to))?;
             match turn.lasts {
                 // If it cannot tell where the others are, somebody else is asked next time.
                 Lasts::ForGood => self.doubtful.set(self.learn_from(&server).await.is_err()),
@@ -215,7 +216,7 @@ impl RedisCluster {
         let answer: Value = server.query(redis::cmd("CLUSTER").arg("SLOTS")).await?;
         let mut shares = Vec::new();
         for (slots, at) in read_slots(&answer).ok_or_else(|| server.unexpected(&answer))? {
-            shares.push(Share { slots, master: self.server(&at)? });
+            shares.push(Share { slots, master: self.server(&server.resolve(&at))? });
         }
         if shares.is_empty() {
             return Err(self.without_slots());

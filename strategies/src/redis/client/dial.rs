@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use redis::aio::{MultiplexedConnection, PubSub};
 use redis::{
-    AsyncConnectionConfig, IntoConnectionInfo, ProtocolVersion, RedisConnectionInfo, RedisResult,
+    AsyncConnectionConfig, Cmd, ErrorKind, IntoConnectionInfo, ProtocolVersion,
+    RedisConnectionInfo, RedisError, RedisResult, cmd, parse_redis_value_async,
 };
+use tokio::io::AsyncWriteExt;
 
 use crate::net::address::ServerAddress;
 use crate::net::stream::Stream;
@@ -38,27 +40,86 @@ pub async fn connect(
     address: &ServerAddress,
     limit: Duration,
 ) -> RedisResult<MultiplexedConnection> {
-    let settings = settings(address)?;
-    let connecting =
-        Box::pin(async { over(Stream::open(address, true).await?, &settings, limit).await });
-    tokio::time::timeout(limit, connecting).await.map_err(io::Error::from)?
+    within(limit, async { over(log_in(address, true).await?, limit).await }).await
 }
 
-pub(super) async fn over(
-    stream: Stream,
-    settings: &RedisConnectionInfo,
+/// Like [`connect`], but also fails if the server turns away a client without a password.
+///
+/// # Errors
+///
+/// Those of [`connect`], a server that [is full](is_full), and one in protected mode.
+pub async fn connect_and_ping(
+    address: &ServerAddress,
     limit: Duration,
 ) -> RedisResult<MultiplexedConnection> {
+    within(limit, async {
+        let mut stream = log_in(address, true).await?;
+        match exchange(&mut stream, &cmd("PING")).await {
+            Err(it) if is_full(&it) || it.code().is_none_or(|code| code == "DENIED") => Err(it),
+            _ => over(stream, limit).await,
+        }
+    })
+    .await
+}
+
+/// Whether the server is at `maxclients`. Redis has no error code for that.
+pub fn is_full(error: &RedisError) -> bool {
+    error.code() == Some("ERR")
+        && error.detail().is_some_and(|it| it.starts_with("max number of clients"))
+}
+
+fn within<T>(
+    limit: Duration,
+    connecting: impl Future<Output = RedisResult<T>>,
+) -> impl Future<Output = RedisResult<T>> {
+    let connecting = Box::pin(connecting);
+    async move { tokio::time::timeout(limit, connecting).await.map_err(io::Error::from)? }
+}
+
+/// The library would report every error reply to `AUTH` as a wrong password, and drop a reply that precedes the first request.
+async fn log_in(address: &ServerAddress, nodelay: bool) -> RedisResult<Stream> {
+    let settings = settings(address)?;
+    let mut stream = Stream::open(address, nodelay).await?;
+    if let Some(password) = settings.password() {
+        let reply = exchange(&mut stream, cmd("AUTH").arg(settings.username()).arg(password)).await;
+        reply.map_err(|error| match error.code() {
+            // Such a reply may repeat the password.
+            Some("ERR") if !is_full(&error) => {
+                (ErrorKind::AuthenticationFailed, "the server rejected the login").into()
+            }
+            _ => error,
+        })?;
+    }
+    if settings.db() != 0 {
+        exchange(&mut stream, cmd("SELECT").arg(settings.db())).await?;
+    }
+    Ok(stream)
+}
+
+async fn exchange(stream: &mut Stream, command: &Cmd) -> RedisResult<()> {
+    stream.write_all(&command.get_packed_command()).await?;
+    stream.flush().await?;
+    #[expect(clippy::default_trait_access, reason = "the library does not export the type")]
+    let mut decoder = Default::default();
+    parse_redis_value_async(&mut decoder, stream).await?.extract_error().map(drop)
+}
+
+/// Settings with which the library sends nothing by itself.
+fn bare() -> RedisConnectionInfo {
+    RedisConnectionInfo::default().set_protocol(ProtocolVersion::RESP2).set_skip_set_lib_name()
+}
+
+pub(super) async fn over(stream: Stream, limit: Duration) -> RedisResult<MultiplexedConnection> {
     let config = AsyncConnectionConfig::new().set_response_timeout(Some(limit));
     let (connection, task) =
-        MultiplexedConnection::new_with_config(settings, stream, config).await?;
+        MultiplexedConnection::new_with_config(&bare(), stream, config).await?;
     #[expect(clippy::disallowed_methods, reason = "it ends with the last clone of the connection")]
     tokio::spawn(task);
     Ok(connection)
 }
 
 pub(super) async fn subscriber(address: &ServerAddress, nodelay: bool) -> RedisResult<PubSub> {
-    let mut stream = Stream::open(address, nodelay).await?;
+    let mut stream = log_in(address, nodelay).await?;
     stream.subscribed = true;
-    PubSub::new(&settings(address)?, stream).await
+    PubSub::new(&bare(), stream).await
 }

@@ -4,6 +4,8 @@ use redis::{ErrorKind, RedisError};
 
 use crate::lock::LockError;
 use crate::net::address::mask;
+use crate::net::diagnosis;
+use crate::redis::client::dial::is_full;
 
 /// How much of a server's words is kept, in characters.
 const MOST: usize = 300;
@@ -34,9 +36,15 @@ impl Speaker {
     pub(crate) fn explain(&self, error: &RedisError, phase: Phase) -> LockError {
         let server = self.server.clone();
         if let Some(words) = server_words(error) {
-            return LockError::Refused { server, reason: self.clean(&words) };
+            let remedy = if is_full(error) { "; raise maxclients, or lower `clients`" } else { "" };
+            return LockError::Refused { server, reason: self.clean(&words) + remedy };
         }
-        let words = self.clean(&error.to_string());
+        let words = match diagnosis::io_cause(error) {
+            Some(io) if phase == Phase::Connecting && diagnosis::is_closed(io) => {
+                "the server closed the connection; it may be down or at maxclients".to_owned()
+            }
+            io => io.and_then(diagnosis::explain).unwrap_or_else(|| self.clean(&error.to_string())),
+        };
         if phase == Phase::Connecting {
             return LockError::Unreachable { server, reason: words };
         }

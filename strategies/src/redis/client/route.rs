@@ -16,7 +16,7 @@ use crate::strategy::{SENTINEL, ServerAddress};
 
 /// The way to one server.
 #[derive(Debug)]
-pub(crate) struct Route(ServerAddress);
+pub(crate) struct Route(pub(super) ServerAddress);
 
 impl Route {
     /// The way to `address`, and the login for its servers; nothing is connected yet.

@@ -9,9 +9,7 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 
-use redis::{
-    Cmd, FromRedisValue, Pipeline, ProtocolVersion, RedisConnectionInfo, RedisError, RedisResult,
-};
+use redis::{Cmd, FromRedisValue, Pipeline, RedisError, RedisResult};
 use tokio::sync::Mutex;
 
 use crate::clock::Moment;
@@ -138,6 +136,11 @@ impl ServerLink {
     /// The name of the server, without user and password.
     pub(crate) fn server(&self) -> &str {
         &self.speaker.server
+    }
+
+    /// A `host:port` that this server announced. An empty host stands for its own.
+    pub(crate) fn resolve(&self, announced: &str) -> String {
+        self.route.0.resolve(announced)
     }
 
     /// Changes whenever a connection broke: what two commands had in between only if it is the same before and after.
@@ -282,11 +285,7 @@ impl ServerLink {
             let socket = RedisSocket::connect(&server, nodelay, response_timeout).await?;
             return Ok(Connection::Plain(Rc::new(socket)));
         }
-        // The login is sent by us, because the client keeps the server's words about it to itself.
-        let bare = RedisConnectionInfo::default()
-            .set_protocol(ProtocolVersion::RESP2)
-            .set_skip_set_lib_name();
-        dial::over(Stream::open(&server, nodelay).await?, &bare, response_timeout)
+        dial::over(Stream::open(&server, nodelay).await?, response_timeout)
             .await
             .map(Connection::Library)
     }

@@ -27,6 +27,8 @@ fn checksum(bytes: &[u8]) -> u16 {
 }
 
 /// The answer to `CLUSTER SLOTS`: first and last slot, the master as host, port and more, and replicas.
+///
+/// The host is empty if it is that of the server that was asked, as with `cluster-preferred-endpoint-type unknown-endpoint`.
 pub fn read_slots(answer: &Value) -> Option<Vec<(RangeInclusive<u16>, String)>> {
     let Value::Array(shares) = answer else { return None };
     let read = |share: &Value| {
@@ -34,7 +36,11 @@ pub fn read_slots(answer: &Value) -> Option<Vec<(RangeInclusive<u16>, String)>> 
         let [Value::Int(first), Value::Int(last), Value::Array(master), ..] = &share[..] else {
             return None;
         };
-        let [Value::BulkString(host), Value::Int(port), ..] = &master[..] else { return None };
+        let (host, port) = match &master[..] {
+            [Value::BulkString(host), Value::Int(port), ..] => (&host[..], port),
+            [Value::Nil, Value::Int(port), ..] => (&[][..], port),
+            _ => return None,
+        };
         let slots = u16::try_from(*first).ok()?..=u16::try_from(*last).ok()?;
         Some((slots, format!("{}:{port}", std::str::from_utf8(host).ok()?)))
     };

@@ -8,7 +8,8 @@ use redis::Value;
 use strategies::redis::client::slot::{SLOTS, read_slots};
 use strategies::strategy::ServerAddress;
 
-use crate::backends::redis::preflight::{Candidate, is_unreachable};
+use crate::backends::redis::preflight::Candidate;
+use crate::backends::refusal::{Cause, Classified};
 use crate::failure::Failure;
 use crate::network::redis_connection::ask;
 
@@ -45,7 +46,7 @@ pub(super) async fn masters(address: &ServerAddress) -> Result<Masters, Failure>
     // A server that answered says more than one that is down.
     Err(failures
         .into_iter()
-        .min_by_key(is_unreachable)
+        .min_by_key(|it| it.cause() == Cause::Down)
         .unwrap_or_else(|| Failure::usage(anyhow::anyhow!("{address} has no host"))))
 }
 
@@ -55,15 +56,16 @@ async fn of_sentinel(sentinel: Candidate<'_>, name: &str) -> Result<Masters, Fai
         &["SENTINEL", "GET-MASTER-ADDR-BY-NAME", name],
     )
     .await;
-    Err(sentinel.refuse(&match reply {
+    Err(sentinel.refuse(match reply {
         Ok(Some((host, port))) => {
             return Ok([(format!("{host}:{port}"), Vec::from([0..=SLOTS - 1]))].into());
         }
         Ok(None) => format!(
             "it monitors no master named `{name}`; set `master` to a name from SENTINEL MASTERS"
-        ),
+        )
+        .into(),
         Err(error) if error.code() == Some("ERR") => {
-            "the server is not a sentinel; use a sentinel's port, usually 26379".to_owned()
+            "the server is not a sentinel; use a sentinel's port, usually 26379".into()
         }
         Err(error) => sentinel.answer(&error),
     }))
@@ -75,12 +77,15 @@ async fn of_cluster(node: Candidate<'_>) -> Result<Masters, Failure> {
             match error.code() {
                 Some("ERR") => node
                     .refuse("the server is not a Cluster node; give its address as backends.redis"),
-                _ => node.refuse(&node.answer(&error)),
+                _ => node.refuse(node.answer(&error)),
             }
         })?;
     let mut masters = Masters::new();
     for (slots, host) in read_slots(&reply).unwrap_or_default() {
-        masters.entry(host).or_default().push(slots);
+        if host.starts_with("?:") {
+            return Err(node.refuse("a master announces no host name; set its cluster-announce-hostname, or change cluster-preferred-endpoint-type"));
+        }
+        masters.entry(node.address.resolve(&host)).or_default().push(slots);
     }
     if masters.values().flatten().map(ExactSizeIterator::len).sum::<usize>() < SLOTS.into()
         || masters.values().flatten().any(|it| it.is_empty() || *it.end() >= SLOTS)

@@ -31,10 +31,11 @@ pub(super) async fn undone<T>(
 /// A harmless use of `command` on `key`.
 pub(super) fn sample<'a>(command: &'static str, key: &'a str) -> Vec<&'a str> {
     match command {
-        // Whoever subscribes can do nothing else on that connection: without a channel, which tells whether it is known.
-        "CLUSTER|SLOTS" => vec!["CLUSTER", "SLOTS"],
+        "CLUSTER|SLOTS" | "CLUSTER|NODES" => command.split('|').collect(),
         "WAIT" => vec![command, "0", "1"],
-        "ROLE" | "ASKING" | "INFO" | "PING" | "TIME" | "DBSIZE" | "SUBSCRIBE" | "PSUBSCRIBE" => {
+        // Without a channel, pub/sub commands only show that they exist. Channels are checked by their real names later.
+        "ROLE" | "ASKING" | "INFO" | "PING" | "TIME" | "DBSIZE" | "COMMAND" | "SUBSCRIBE"
+        | "PSUBSCRIBE" | "PUBLISH" => {
             vec![command]
         }
         // Allowed or not, but with an option that nobody knows nothing is deleted.
@@ -55,7 +56,7 @@ pub(super) fn sample<'a>(command: &'static str, key: &'a str) -> Vec<&'a str> {
         "LINDEX" => vec![command, key, "0"],
         "ZADD" | "ZINCRBY" => vec![command, key, "1", "probe"],
         "SETNX" | "RPUSH" | "LPUSH" | "SADD" | "SREM" | "SISMEMBER" | "HGET" | "HEXISTS"
-        | "HDEL" | "HMGET" | "ZREM" | "ZSCORE" | "PUBLISH" | "DELIFEQ" => {
+        | "HDEL" | "HMGET" | "ZREM" | "ZSCORE" | "DELIFEQ" => {
             vec![command, key, "probe"]
         }
         single_key => vec![single_key, key],

@@ -1,0 +1,41 @@
+//! Compares the connections that a run opens with what an external server admits.
+
+use strategies::strategy::BackendKind;
+
+use crate::backends::refusal::Refusal;
+use crate::plan::Plan;
+use crate::plan::resolved::ResolvedCell;
+
+/// The largest `count` among the cells that take locks on this kind of server.
+pub(super) fn largest(plan: &Plan, kind: BackendKind, count: impl Fn(&ResolvedCell) -> u64) -> u64 {
+    plan.resolved().filter(|it| it.needs.contains(&kind)).map(|it| count(&it)).max().unwrap_or(0)
+}
+
+/// A limit as a server reports it.
+pub(super) struct Limit<'a> {
+    pub(super) setting: &'a str,
+    pub(super) value: u64,
+    /// Open connections, including that of the controller.
+    pub(super) used: u64,
+}
+
+impl Limit<'_> {
+    /// Refuses clients that cannot fit even on an idle server, and returns a warning if they may not fit now.
+    pub(super) fn admits(&self, least: u64, most: u64) -> Result<Option<String>, Refusal> {
+        let Self { setting, value, used } = *self;
+        let remedy = "raise the limit, or lower `clients`";
+        if least >= value {
+            let needed = least + 1;
+            return Err(format!(
+                "this run needs {needed} connections, but {setting} allows {value}; {remedy}"
+            )
+            .into());
+        }
+        let free = value.saturating_sub(used);
+        Ok((most > free).then(|| {
+            format!(
+                "this run may open {most} connections, but {setting} leaves {free} of {value} free; {remedy}"
+            )
+        }))
+    }
+}

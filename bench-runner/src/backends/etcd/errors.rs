@@ -1,0 +1,74 @@
+//! The failures of the controller's requests to etcd, with their causes and remedies.
+
+use etcd_client::Error;
+use strategies::etcd::errors::{io_cause, is_auth_failure, words};
+use strategies::strategy::ServerAddress;
+
+use crate::backends::refusal::{Expected, Refusal};
+
+/// Status codes of gRPC.
+const DEADLINE_EXCEEDED: i32 = 4;
+const PERMISSION_DENIED: i32 = 7;
+const UNAUTHENTICATED: i32 = 16;
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum RequestError {
+    #[error("no answer within 5 s")]
+    Silent,
+    #[error("{}", words(.0))]
+    Failed(Box<Error>),
+}
+
+pub(super) fn expected(address: &ServerAddress) -> Expected {
+    Expected { product: "etcd", limit: "open files", encrypted: address.is_encrypted() }
+}
+
+fn client_error(error: &anyhow::Error) -> Option<&Error> {
+    match error.downcast_ref()? {
+        RequestError::Failed(error) => Some(error),
+        RequestError::Silent => None,
+    }
+}
+
+/// Whether a member answered that it wants other credentials.
+pub(super) fn is_denied(error: &anyhow::Error) -> bool {
+    matches!(client_error(error), Some(Error::GRpcStatus(status))
+        if [PERMISSION_DENIED, UNAUTHENTICATED].contains(&(status.code() as i32))
+            || is_auth_failure(status.message()))
+}
+
+/// Why a member that accepts connections did not report its status.
+pub(super) fn no_status(expected: Expected, error: &anyhow::Error) -> Refusal {
+    let Some(error) = client_error(error) else { return expected.silent() };
+    match (io_cause(error), error) {
+        (Some(io), _) => expected.io(io),
+        // A status with a source comes from the transport, not from a server.
+        (_, Error::GRpcStatus(status)) if std::error::Error::source(status).is_none() => format!(
+            "the server replied `{}`; check its state, and that this is the client port of etcd",
+            status.message()
+        )
+        .into(),
+        _ => expected.closed(),
+    }
+}
+
+/// Why a cluster did not take a write.
+pub(super) fn no_write(error: &anyhow::Error) -> Refusal {
+    let timed_out = "a write timed out; check that the cluster has a quorum";
+    let (code, message) = match client_error(error) {
+        None => return timed_out.into(),
+        Some(Error::GRpcStatus(status)) => (status.code() as i32, status.message()),
+        Some(_) => (0, ""),
+    };
+    // Several errors share a code. etcd's own client tells them apart by these fixed messages.
+    match (code, message.trim_start_matches("etcdserver: ")) {
+        (DEADLINE_EXCEEDED, _) => timed_out.into(),
+        (PERMISSION_DENIED, _) => "the user has no write permission; `lockbench plan --acl SCENARIO` prints the required permissions".into(),
+        (_, "user name is empty") => "authentication required; add credentials to the address: etcd://user:${PASSWORD}@host:2379".into(),
+        (_, "authentication failed, invalid user ID or password") => Refusal::login("wrong user or password; correct them in the address"),
+        (_, "authentication is not enabled") => "authentication is disabled; remove the user and password from the address".into(),
+        (_, "mvcc: database space exceeded") => "writes are rejected: the database is full; compact and defragment it, then disarm the alarm".into(),
+        (_, "rpc not supported for learner") => "the member is a learner and does not serve clients; use the addresses of voting members".into(),
+        _ => format!("a key could not be written and deleted: {error:#}").into(),
+    }
+}

@@ -1,0 +1,132 @@
+//! Why a server cannot be used: a message for the user, and a cause for the code that reacts to it.
+
+use std::io;
+
+use strategies::lock::LockError;
+use strategies::net::diagnosis;
+use workloads::register::RegisterError;
+
+use crate::failure::Failure;
+
+/// What callers tell apart.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Cause {
+    /// No server replied, so a quorum may run without it.
+    Down,
+    /// The server rejected the user or the password.
+    Login,
+    Other,
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+pub(crate) struct Refusal {
+    cause: Cause,
+    message: String,
+}
+
+impl Refusal {
+    pub(crate) fn down(message: impl Into<String>) -> Self {
+        Self { cause: Cause::Down, message: message.into() }
+    }
+
+    pub(crate) fn login(message: impl Into<String>) -> Self {
+        Self { cause: Cause::Login, message: message.into() }
+    }
+
+    /// The failure of the server `name` at `place`.
+    pub(crate) fn at(self, name: &str, place: impl std::fmt::Display) -> Failure {
+        let message = format!("{name} at {place}: {}", self.message);
+        Failure::environment(Self { message, ..self })
+    }
+}
+
+impl<T: Into<String>> From<T> for Refusal {
+    fn from(message: T) -> Self {
+        Self { cause: Cause::Other, message: message.into() }
+    }
+}
+
+/// An error that may be a [`Refusal`].
+pub(crate) trait Classified {
+    fn cause(&self) -> Cause;
+}
+
+impl Classified for anyhow::Error {
+    fn cause(&self) -> Cause {
+        let refusal = self.chain().find_map(|it| it.downcast_ref::<Refusal>());
+        let of_witness =
+            || self.downcast_ref::<RegisterError>().map_or(Cause::Other, Classified::cause);
+        refusal.map_or_else(of_witness, |it| it.cause)
+    }
+}
+
+impl Classified for Failure {
+    fn cause(&self) -> Cause {
+        Classified::cause(&self.error)
+    }
+}
+
+impl Classified for RegisterError {
+    fn cause(&self) -> Cause {
+        // A reason starts with the error code. Redis 5 and twemproxy have none for a wrong password.
+        let is_login = |it: &str| it.starts_with("WRONGPASS ") || it == "ERR invalid password";
+        match self.of_client() {
+            LockError::Refused { reason, .. } if is_login(reason) => Cause::Login,
+            _ => Cause::Other,
+        }
+    }
+}
+
+/// The server that was expected at an address, for the transport failures that all backends share.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Expected {
+    pub(crate) product: &'static str,
+    /// The setting that limits its connections.
+    pub(crate) limit: &'static str,
+    pub(crate) encrypted: bool,
+}
+
+impl Expected {
+    pub(crate) fn io(self, error: &io::Error) -> Refusal {
+        if let Some(cause) = diagnosis::explain(error) {
+            return cause.into();
+        }
+        match error.kind() {
+            // NotFound is a Unix socket without a server.
+            io::ErrorKind::ConnectionRefused | io::ErrorKind::NotFound => {
+                Refusal::down("connection refused; start the server, or correct its address")
+            }
+            io::ErrorKind::TimedOut | io::ErrorKind::WouldBlock => self.silent(),
+            _ if diagnosis::is_closed(error) => self.closed(),
+            io::ErrorKind::InvalidData | io::ErrorKind::InvalidInput | io::ErrorKind::Other => {
+                format!("{} ({error})", self.foreign()).into()
+            }
+            _ => Refusal::down(format!("cannot connect: {error}; correct its address")),
+        }
+    }
+
+    pub(crate) fn silent(self) -> Refusal {
+        self.down(&format!(
+            "no answer within 5 s; check that {} is listening and no firewall blocks it",
+            self.product
+        ))
+    }
+
+    pub(crate) fn closed(self) -> Refusal {
+        self.down(&format!(
+            "the server closed the connection without a reply: it is at its connection limit ({}), is a proxy whose server is down, or does not speak the {} protocol; check the server and its address",
+            self.limit, self.product
+        ))
+    }
+
+    pub(crate) fn foreign(self) -> Refusal {
+        format!("the server does not speak the {} protocol; correct the address", self.product)
+            .into()
+    }
+
+    fn down(self, message: &str) -> Refusal {
+        let hint = "; if this port does not use TLS, remove TLS from the address";
+        Refusal::down(format!("{message}{}", if self.encrypted { hint } else { "" }))
+    }
+}

@@ -1,0 +1,58 @@
+//! Finds out whether an ensemble admits the sessions of a run. Stock servers do not report `maxClientCnxns`, so it is tried.
+
+use std::io::ErrorKind;
+
+use strategies::program::Program;
+use strategies::strategy::{BackendKind, ServerAddress};
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+
+use crate::backends::connection_limit::largest;
+use crate::backends::refusal::Refusal;
+use crate::backends::zookeeper::four_letter_words::{PATIENCE, ask};
+use crate::plan::Plan;
+
+/// Refuses `plan` if `servers` together close some of the connections that its sessions need.
+pub(super) async fn check<'a>(
+    address: &ServerAddress,
+    servers: impl Iterator<Item = &'a str>,
+    plan: &Plan,
+) -> Result<(), Refusal> {
+    // The limit is per client host, and a TLS port may limit pending handshakes instead. Agents diagnose both cases.
+    if address.is_encrypted() || plan.effective["hosts"].is_number() {
+        return Ok(());
+    }
+    let needed = largest(plan, BackendKind::ZooKeeper, |cell| {
+        let own =
+            cell.strategy.driver().is_some_and(|it| matches!(it.program, Program::Command(..)));
+        if own { 0 } else { cell.clients.instances.into() }
+    });
+    let mut admitted = 0;
+    for server in servers {
+        // The timeout is shorter than the 10 s after which a server closes a connection without a session.
+        match timeout(PATIENCE, admitted_by(server, needed - admitted)).await {
+            Ok(Some(count)) if admitted + count < needed => admitted += count,
+            _ => return Ok(()),
+        }
+    }
+    Err(format!(
+        "other sessions connected, but the servers admit only {admitted} of the {needed} that this run opens from this host; raise maxClientCnxns (60 per client host by default), or lower `clients.instances`"
+    )
+    .into())
+}
+
+/// How many of `wanted` idle connections `server` keeps open; `None` if that is unknown.
+async fn admitted_by(server: &str, wanted: u64) -> Option<u64> {
+    let mut all = Vec::new();
+    for number in 1..=wanted {
+        if number == wanted {
+            // Another thread of the server counts connections, so a burst can pass the limit. Let it catch up.
+            let _ = ask(server, "srvr").await;
+        }
+        all.push(TcpStream::connect(server).await.ok()?.into_std().ok()?);
+    }
+    // The server accepts in order, so it has decided on the others once it answers or closes this one.
+    let _ = ask(server, "srvr").await;
+    all.retain(|it| it.peek(&mut [0]).is_err_and(|error| error.kind() == ErrorKind::WouldBlock));
+    Some(all.len() as u64)
+}
