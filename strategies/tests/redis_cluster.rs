@@ -21,7 +21,19 @@ async fn open(url: &str) -> RedisLink {
 
 #[tokio::test]
 async fn commands_follow_a_key_that_moves() {
+    follows_a_key(&ClusteredRedis::start()).await;
+}
+
+#[tokio::test]
+async fn an_unknown_endpoint_is_the_host_that_was_asked() {
     let cluster = ClusteredRedis::start();
+    for node in [&cluster.first, &cluster.second] {
+        node.ask::<()>(&["CONFIG", "SET", "cluster-preferred-endpoint-type", "unknown-endpoint"]);
+    }
+    follows_a_key(&cluster).await;
+}
+
+async fn follows_a_key(cluster: &ClusteredRedis) {
     let (first, second) = (&cluster.first, &cluster.second);
     let link = open(&cluster.url()).await;
     let get = command(&["GET", KEY]);

@@ -38,6 +38,12 @@ impl ZooKeeperEnsemble {
         Self::with(1, &Config { tick: STOCK, flags, ..Config::default() })
     }
 
+    /// One server with this `maxClientCnxns`.
+    pub fn with_connection_limit(limit: u32) -> Self {
+        let lines = format!("maxClientCnxns={limit}\n");
+        Self::with(1, &Config { tick: STOCK, lines, ..Config::default() })
+    }
+
     /// So many servers; sessions are looked after once in `tick`, and none is shorter than two.
     pub fn start(servers: usize, tick: Duration) -> Self {
         Self::with(servers, &Config { tick, ..Config::default() })

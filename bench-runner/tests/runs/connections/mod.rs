@@ -1,5 +1,6 @@
 //! External servers as people run them: with TLS, passwords and proxies, and as Sentinel or Cluster.
 
+mod causes;
 mod ceilings;
 mod credentials;
 mod limits;

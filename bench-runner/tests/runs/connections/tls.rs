@@ -2,8 +2,10 @@
 
 use std::path::Path;
 
+use strategies::strategy::BackendKind;
 use test_servers::{Daemon, PostgresServer, RedisServer, ZooKeeperEnsemble};
 
+use super::causes::error_of_agent;
 use super::{bench, diagnosed, etcd, works};
 use crate::runs::transport::certificates;
 
@@ -24,6 +26,15 @@ fn mutual(files: &Path, strategy: &str, kind: &str, address: &str) {
     };
     works(&with(&[&ca, &own, name]));
     diagnosed(&with(&[&own, name]), 3, "certificate is not trusted");
+    // A load host may trust other certificates than the controller.
+    let (backend, url) = match kind {
+        "redis" => (BackendKind::Redis, format!("rediss://{address}")),
+        "etcd" => (BackendKind::Etcd, format!("etcds://{address}")),
+        "zookeeper" => (BackendKind::ZooKeeper, format!("zookeepers://{address}")),
+        _ => (BackendKind::Postgres, format!("{address}?sslmode=require")),
+    };
+    let error = error_of_agent(strategy, backend, &url);
+    assert!(error.contains("certificate is not trusted"), "{error}");
     diagnosed(&with(&[&ca, &own]), 3, "server-name");
     diagnosed(&with(&[&ca, name]), 3, "client certificate");
     diagnosed(&with(&["ca: missing.pem"]), 2, "not a readable PEM file");

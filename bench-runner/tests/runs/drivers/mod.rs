@@ -1,5 +1,6 @@
 //! Locks in other processes: real libraries, users' own drivers, and drivers that fail.
 
+mod acl;
 pub(super) mod ceilings;
 mod failures;
 mod faults;
