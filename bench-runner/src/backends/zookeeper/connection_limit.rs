@@ -36,7 +36,7 @@ pub(super) async fn check<'a>(
         }
     }
     Err(format!(
-        "other sessions connected, but the servers admit only {admitted} of the {needed} that this run opens from this host; raise maxClientCnxns (60 per client host by default), or lower `clients.instances`"
+        "other sessions connected, but the servers do not admit all {needed} that this run opens from this host; raise maxClientCnxns (60 per client host by default), or lower `clients.instances`"
     )
     .into())
 }
@@ -45,7 +45,7 @@ pub(super) async fn check<'a>(
 async fn admitted_by(server: &str, wanted: u64) -> Option<u64> {
     let mut all = Vec::new();
     for number in 1..=wanted {
-        if number == wanted {
+        if number == wanted || number % 10 == 0 {
             // Another thread of the server counts connections, so a burst can pass the limit. Let it catch up.
             let _ = ask(server, "srvr").await;
         }
