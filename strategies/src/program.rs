@@ -1,5 +1,6 @@
 //! What a strategy that runs in a driver tells the runner.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// A driver has hung if, when its client closes, a reply is overdue by this long.
@@ -42,10 +43,22 @@ pub struct Driver {
     pub verifies_release: bool,
     /// Whether its server objects are known, and must expire.
     pub no_leak: bool,
+    /// Its additional environment variables. The runner expands `${NAME}` in their values.
+    pub env: BTreeMap<String, String>,
+    /// The path of the library's configuration file.
+    pub config: Option<String>,
 }
 
 impl Driver {
     pub(crate) const fn of(program: Program) -> Self {
-        Self { program, tokens: false, renews: true, verifies_release: true, no_leak: true }
+        Self {
+            program,
+            tokens: false,
+            renews: true,
+            verifies_release: true,
+            no_leak: true,
+            env: BTreeMap::new(),
+            config: None,
+        }
     }
 }

@@ -2,36 +2,56 @@
 
 use std::path::Path;
 
+use serde_json::Value;
+
 pub use crate::failure::Misuse;
 use crate::os::terminal;
 use crate::plan::Plan;
+use crate::planning::drivers;
 use crate::scenario::Scenario;
+use crate::scenario::backends::addresses::Environment;
 use crate::scenario::syntax::characters::root_causes;
-use crate::scenario::syntax::diagnostic::{Complaint, Source};
+use crate::scenario::syntax::diagnostic::Source;
+use crate::store::saved_run::SavedRun;
 
-/// The plan of the scenario in the file `path`; complaints go to standard error.
+/// The plan of the scenario in the file `path`, without checking what only its drivers need; complaints go to standard error.
 ///
 /// # Errors
 ///
 /// [`Misuse`] when the file cannot be read or is no scenario.
 pub fn plan_of(path: &Path) -> anyhow::Result<Plan> {
-    read(path).map(|(plan, _)| plan)
+    planned(&open(path, &variable)?)
 }
 
-/// The same with the scenario as it was written, which may come from a pipe and be read only once.
+/// The plan of a scenario that can run, with its text, which may come from a pipe and be read only once.
 pub fn read(path: &Path) -> anyhow::Result<(Plan, Source)> {
-    read_with(path, &|name| std::env::var(name).ok())
+    read_with(path, &variable, None)
 }
 
+/// The same with these variables, and for the run that is `resumed`.
 pub(super) fn read_with(
     path: &Path,
-    environment: &dyn Fn(&str) -> Option<String>,
+    environment: Environment<'_>,
+    resumed: Option<&Path>,
 ) -> anyhow::Result<(Plan, Source)> {
-    let scenario =
-        Scenario::open(path, environment).map_err(|error| Misuse(format!("{error:#}")))?;
-    let plan = Plan::from_scenario(&scenario).map_err(|complaints: Vec<Complaint>| {
+    let mut scenario = open(path, environment)?;
+    let saved = resumed.and_then(|run| SavedRun::open(run).ok());
+    let saved = saved.as_ref().map_or(&Value::Null, SavedRun::plan);
+    scenario.complaints.extend(drivers::errors(&scenario, environment, saved));
+    Ok((planned(&scenario)?, scenario.source))
+}
+
+pub(super) fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok()
+}
+
+fn open(path: &Path, environment: Environment<'_>) -> Result<Scenario, Misuse> {
+    Scenario::open(path, environment).map_err(|error| Misuse(format!("{error:#}")))
+}
+
+fn planned(scenario: &Scenario) -> anyhow::Result<Plan> {
+    Plan::from_scenario(scenario).map_err(|complaints| {
         terminal::note(&scenario.source.render(&root_causes(&scenario.source, complaints)));
-        Misuse(format!("{} is not a valid scenario", path.display()))
-    })?;
-    Ok((plan, scenario.source))
+        Misuse(format!("{} is not a valid scenario", scenario.source.file)).into()
+    })
 }

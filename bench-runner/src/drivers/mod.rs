@@ -2,6 +2,7 @@
 
 pub(crate) mod build;
 pub(crate) mod conformance;
+pub(crate) mod inputs;
 pub(crate) mod pool;
 pub(crate) mod process;
 pub(crate) mod sources;

@@ -10,6 +10,7 @@ use results::history::trial::DriverFacts;
 use strategies::program::Program;
 
 use crate::drivers::build;
+use crate::drivers::inputs::DriverInputs;
 use crate::drivers::process::DriverProcess;
 use crate::plan::checks::unchecked;
 use crate::plan::resolved::ResolvedCell;
@@ -20,6 +21,7 @@ pub(crate) struct Drivers {
     sockets: PathBuf,
     logs: PathBuf,
     secrets: Vec<String>,
+    pub(crate) inputs: DriverInputs,
     started: usize,
     /// The keys of the drivers that were warmed on remote hosts.
     pub(crate) rehearsed: BTreeSet<String>,
@@ -53,6 +55,7 @@ impl Drivers {
             sockets: sockets.to_owned(),
             logs: logs.to_owned(),
             secrets,
+            inputs: DriverInputs::default(),
             started: 0,
             rehearsed: BTreeSet::new(),
             idle: BTreeMap::new(),
@@ -78,9 +81,10 @@ impl Drivers {
             let command = build::command(&driver.program, drop).await?;
             let mut process = DriverProcess::spawn(
                 &command,
+                self.inputs.environment(&driver.env),
                 &directory,
                 self.logs.join(name + ".log"),
-                self.secrets.clone(),
+                &[&self.secrets[..], &self.inputs.secrets].concat(),
             )?;
             process
                 .greet(if let Program::Command(_, limit) = driver.program {

@@ -3,12 +3,14 @@
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, PipeReader, Read as _, Write as _};
 use std::os::fd::AsRawFd as _;
+use std::os::unix::fs::symlink;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use nix::sys::memfd::{MFdFlags, memfd_create};
 use nix::sys::signal::Signal;
 use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};
 use nix::unistd::{Pid, getpgid};
@@ -16,6 +18,7 @@ use results::history::trial::DriverFacts;
 use server_setup::tether::tie;
 use strategies::clock::Moment;
 use strategies::driver::channel::{Channel, SOCKET};
+use strategies::driver::secrets::{Mask, SECRETS};
 use strategies::program::GRACE;
 use tokio::time::{sleep, timeout};
 
@@ -31,6 +34,7 @@ pub(crate) struct DriverProcess {
     child: Child,
     guard: Option<GroupGuard>,
     directory: File,
+    _secrets: File,
     pub(crate) log: PathBuf,
     /// The process that listens; a wrapper script may be its parent.
     pub(crate) pid: u32,
@@ -41,16 +45,19 @@ impl DriverProcess {
     /// Starts `command` with its socket in `directory`. Its output goes to `log`, without `secrets`.
     pub(crate) fn spawn(
         command: &[String],
+        env: Vec<(&String, &String)>,
         directory: &Path,
         log: PathBuf,
-        secrets: Vec<String>,
+        secrets: &[String],
     ) -> Result<Self> {
+        let (listed, mask) = (list_secrets(secrets, directory)?, Mask::new(secrets));
         let (directory, (output, input)) = (File::open(directory)?, io::pipe()?);
         let file = File::options().create(true).append(true).open(&log)?;
-        std::thread::spawn(move || copy_log(output, file, &secrets));
+        std::thread::spawn(move || copy_log(output, file, &mask));
         let mut process = Command::new(&command[0]);
         process
             .args(&command[1..])
+            .envs(env)
             .env("LOCKBENCH_SOCKET", short_path(&directory).join(SOCKET))
             .env("PYTHONUNBUFFERED", "1");
         process.stdin(Stdio::piped()).stdout(input.try_clone()?).stderr(input).process_group(0);
@@ -58,8 +65,15 @@ impl DriverProcess {
         let child = process.spawn().with_context(|| {
             format!("could not start the driver `{}`; check its path and permissions", command[0])
         })?;
-        let guard = Some(GroupGuard::new(child.id()));
-        Ok(Self { pid: child.id(), child, guard, directory, log, facts: DriverFacts::default() })
+        Ok(Self {
+            pid: child.id(),
+            guard: Some(GroupGuard::new(child.id())),
+            child,
+            directory,
+            _secrets: listed,
+            log,
+            facts: DriverFacts::default(),
+        })
     }
 
     /// Waits until it listens, and asks what it has loaded.
@@ -141,16 +155,23 @@ impl Drop for DriverProcess {
     }
 }
 
-/// A path to `directory` that fits a socket address, however long TMPDIR is.
-fn short_path(directory: &File) -> PathBuf {
-    format!("/proc/{}/fd/{}", std::process::id(), directory.as_raw_fd()).into()
+/// A path to `file` that fits a socket address, however long TMPDIR is.
+fn short_path(file: &File) -> PathBuf {
+    format!("/proc/{}/fd/{}", std::process::id(), file.as_raw_fd()).into()
 }
 
-fn copy_log(output: PipeReader, mut log: File, secrets: &[String]) -> io::Result<()> {
+/// Lists `secrets` for the agents, which mask them in the driver's replies. `directory` gets only a link to memory.
+fn list_secrets(secrets: &[String], directory: &Path) -> Result<File> {
+    let file = File::from(memfd_create(SECRETS, MFdFlags::MFD_CLOEXEC)?);
+    serde_json::to_writer(&file, secrets)?;
+    symlink(short_path(&file), directory.join(SECRETS))?;
+    Ok(file)
+}
+
+fn copy_log(output: PipeReader, mut log: File, mask: &Mask) -> io::Result<()> {
     let mut output = BufReader::new(output);
     for line in output.by_ref().take(LOG_MAX).split(b'\n') {
-        let line = String::from_utf8_lossy(&line?).into_owned();
-        writeln!(log, "{}", secrets.iter().fold(line, |line, secret| line.replace(secret, "***")))?;
+        writeln!(log, "{}", mask.apply(&String::from_utf8_lossy(&line?)))?;
     }
     if !output.fill_buf()?.is_empty() {
         writeln!(log, "lockbench: the log was cut after {LOG_MAX} bytes")?;

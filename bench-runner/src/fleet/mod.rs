@@ -24,6 +24,7 @@ use self::protocol::{Command, Identity, SiteOrder, VERSION};
 use crate::network::links::LinkPlan;
 use crate::os::terminal;
 use crate::plan::Plan;
+use crate::planning::drivers::inputs;
 
 /// A round of discovery ends when no host has replied for this long.
 const QUIET: Duration = Duration::from_millis(250);
@@ -61,6 +62,7 @@ impl Fleet {
             own_clocks: plan.own_clocks,
             secrets: plan.secrets(),
             files: files.collect(),
+            drivers: inputs(plan, &|name| std::env::var(name).ok())?,
         };
         let controller = Uuid::new_v4().to_string();
         let hosts = found.into_iter().map(|it| HostLink::claim(&broker, &controller, it)).collect();

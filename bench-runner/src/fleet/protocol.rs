@@ -16,6 +16,7 @@ use strategies::strategy::BackendKind;
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
 use crate::agent::relay::Inbox;
+use crate::drivers::inputs::DriverInputs;
 use crate::network::links::LinkPlan;
 use crate::plan::{Cell, Chosen, Fault, Setting};
 
@@ -99,6 +100,7 @@ pub(crate) struct SiteOrder {
     pub(crate) secrets: Vec<String>,
     /// The contents of TLS files, by their path on the controller.
     pub(crate) files: BTreeMap<String, String>,
+    pub(crate) drivers: DriverInputs,
 }
 
 /// The share of one host in a trial.

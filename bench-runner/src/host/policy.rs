@@ -15,6 +15,9 @@ pub(super) struct Policy {
     /// Allow downloading, building and running this library driver; repeatable.
     #[arg(long, value_name = "STRATEGY", value_parser = ["java-redisson", "java-curator", "go-redsync", "python-redis"])]
     allow_driver: Vec<String>,
+    /// Allow the `env` of an `external` command to set this variable; repeatable.
+    #[arg(long, value_name = "NAME")]
+    allow_env: Vec<String>,
 }
 
 fn command(text: &str) -> Result<Box<[String]>, &'static str> {
@@ -28,24 +31,26 @@ impl Policy {
     /// The driver of `strategy`, if it has one. Fails if it is not allowed.
     pub(super) fn admit(&self, Chosen { name, options }: &Chosen) -> Result<Option<Program>> {
         let entry = roster::find(name).with_context(|| format!("{name} is not in this build"))?;
-        let program = (entry.build)(options)?.driver().map(|it| it.program.clone());
-        let (allowed, flag) = match &program {
-            None => return Ok(None),
-            Some(Program::Library(..)) => {
-                (self.allow_driver.contains(name), format!("--allow-driver {name}"))
+        let Some(driver) = (entry.build)(options)?.driver().cloned() else { return Ok(None) };
+        let mut missing = Vec::new();
+        match &driver.program {
+            Program::Library(..) if !self.allow_driver.contains(name) => {
+                missing.push(format!("--allow-driver {name}"));
             }
-            Some(Program::Command(words, _)) => (
-                self.allow_exec.iter().any(|it| **it == **words),
-                format!(
-                    "--allow-exec {}",
-                    shell(shlex::try_join(words.iter().map(String::as_str))?)
-                ),
-            ),
-        };
+            Program::Command(words, _) if !self.allow_exec.iter().any(|it| **it == **words) => {
+                let command = shlex::try_join(words.iter().map(String::as_str))?;
+                missing.push(format!("--allow-exec {}", shell(command)));
+            }
+            _ => {}
+        }
+        // A variable such as PATH or LD_PRELOAD changes what an allowed command runs.
+        let variables = driver.env.keys().filter(|it| !self.allow_env.contains(it));
+        missing.extend(variables.map(|it| format!("--allow-env {it}")));
         ensure!(
-            allowed,
-            "the driver of {name} is not allowed here; if you trust it, restart the host with {flag}"
+            missing.is_empty(),
+            "the driver of {name} is not allowed here; if you trust it, restart the host with {}",
+            missing.join(" ")
         );
-        Ok(program)
+        Ok(Some(driver.program))
     }
 }

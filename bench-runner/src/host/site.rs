@@ -64,7 +64,7 @@ impl Site {
         let node = |(name, url): &(String, String)| (name.clone(), ServerAddress::new(url));
         let backends =
             order.backends.iter().map(|nodes| nodes.iter().map(node).collect()).collect_vec();
-        let testbed = Testbed::for_clients(
+        let mut testbed = Testbed::for_clients(
             &program,
             &order.links,
             &backends,
@@ -72,6 +72,7 @@ impl Site {
             order.secrets.clone(),
         )
         .await?;
+        testbed.drivers.inputs = order.drivers.clone();
         let folder = |name| testbed.folder(name).map_err(|it| it.error);
         let (logs, tls, trial) = (folder("logs")?, folder("tls")?, folder("trial")?);
         for (number, text) in order.files.values().enumerate() {
@@ -146,6 +147,10 @@ impl Site {
         let driver = self.testbed.drivers.active.get(number);
         assignment.folder = driver.map_or_else(|| self.trial.clone(), DriverProcess::directory);
         assignment.directory.clone_from(&self.trial);
+        if let Some(path) = assignment.strategy_options["config"].as_str() {
+            let text = self.order.drivers.configs.get(path).context("a config was not sent")?;
+            assignment.strategy_options["config-text"] = text.clone().into();
+        }
         let links = self.testbed.links().0.of_agent(number);
         for url in assignment.addresses() {
             let mut address =

@@ -7,7 +7,7 @@ use crate::planning::links::network_value;
 use crate::planning::loads::load_value;
 use crate::planning::matrix::cells::{clients_value, faults_value, lock_value};
 use crate::planning::matrix::pairs::Pair;
-use crate::scenario::syntax::secrets;
+use crate::scenario::syntax::secrets::Findings;
 use crate::scenario::syntax::values::Length;
 use crate::scenario::syntax::values::show;
 use crate::scenario::syntax::yaml::{Node, Shape};
@@ -62,35 +62,25 @@ fn settled(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) -> Val
 
 /// `effective` with what varies beside it, as it was written.
 pub fn varied(mut effective: Value, scenario: &Scenario) -> Value {
+    let found = Findings::of(&scenario.source.text).unwrap_or_default();
     if let Some(block) = effective.as_object_mut() {
         for pair in &scenario.varied {
-            block.insert(pair.key.clone(), plain(&pair.value));
+            block.insert(pair.key.clone(), plain(&pair.value, &found));
         }
     }
     effective
 }
 
-/// A tree as it was written, every value as its text, and addresses without their credentials.
-fn plain(node: &Node) -> Value {
+/// A tree as it was written, with every value as its text and without secrets.
+fn plain(node: &Node, found: &Findings) -> Value {
     match &node.shape {
-        Shape::Scalar(scalar)
-            if scalar.text.contains("://") || scalar.text.contains(['@', '?']) =>
-        {
-            secrets::removed(&scalar.text).into()
-        }
-        Shape::Scalar(scalar) => scalar.text.clone().into(),
-        Shape::List(items) => items.iter().map(plain).collect(),
+        Shape::Scalar(scalar) => match found.secrets.get(&node.place) {
+            Some(secret) => secret.masked().into(),
+            None => scalar.text.clone().into(),
+        },
+        Shape::List(items) => items.iter().map(|item| plain(item, found)).collect(),
         Shape::Map(pairs) => {
-            let map: Map<String, Value> = pairs
-                .iter()
-                .map(|pair| {
-                    (
-                        pair.key.clone(),
-                        if pair.key == "password" { "***".into() } else { plain(&pair.value) },
-                    )
-                })
-                .collect();
-            map.into()
+            pairs.iter().map(|pair| (pair.key.clone(), plain(&pair.value, found))).collect()
         }
     }
 }

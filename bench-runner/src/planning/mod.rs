@@ -2,6 +2,7 @@
 
 pub(crate) mod cleanup_time;
 pub mod clocks;
+pub(crate) mod drivers;
 pub mod duplicates;
 pub mod effective;
 pub mod faults;

@@ -8,6 +8,7 @@ use anyhow::Context as _;
 use crate::backends::provider::Setup;
 use crate::failure::Failure;
 use crate::plan::{Cell, Plan};
+use crate::planning::drivers::inputs;
 use crate::run::capacity::plan::widest;
 use crate::run::environment::Environment;
 use crate::run::{cleanup, limits, warmup};
@@ -35,13 +36,14 @@ impl Testbeds {
         directory: &RunDirectory,
     ) -> Result<(Testbed, Self), Failure> {
         let (mut all, connections) = (Vec::new(), limits::most_connections(&widest(whole)));
+        let inputs = inputs(whole, &|name| std::env::var(name).ok())?;
         let mark = directory.path().join(cleanup::PREFLIGHT);
         footprint::mark(&mark)?;
         for (prefix, plan) in whole.parts() {
             let logs = directory.path().join("logs").join(&prefix);
             std::fs::create_dir_all(&logs)
                 .with_context(|| format!("could not create {}", logs.display()))?;
-            let testbed = Testbed::start(Setup {
+            let mut testbed = Testbed::start(Setup {
                 plan: &plan,
                 program,
                 logs: &logs,
@@ -49,6 +51,7 @@ impl Testbeds {
                 connections,
             })
             .await?;
+            testbed.drivers.inputs = inputs.clone();
             all.push(Extra { prefix, plan, processes: testbed.pids().clone(), testbed });
         }
         footprint::unmark(&mark)?;

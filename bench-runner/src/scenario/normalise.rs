@@ -119,7 +119,11 @@ impl Forms {
         if let Some(name) = spelling::name(key, known.map(String::as_str)) {
             name.clone_into(key);
         }
-        self.0.iter().map(|it| &it["properties"][&*key]).fold(Self::default(), Self::add)
+        let form = |it: &&'static Value| match &it["additionalProperties"] {
+            any if is_text(any) => any,
+            _ => &it["properties"][&*key],
+        };
+        self.0.iter().map(form).fold(Self::default(), Self::add)
     }
 
     fn apply(&self, node: &mut Node, errors: &mut Vec<Complaint>) {

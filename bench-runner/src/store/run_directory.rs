@@ -247,7 +247,8 @@ fn inputs(mut plan: Value) -> Value {
         }
     }
     remove(&mut plan, "", &["warnings", "default_gates", "server_warmup"]);
-    remove(&mut plan, "/effective", &["lockbench", INVOCATION]);
+    // The cells show what the variants change, and releases mask their text differently.
+    remove(&mut plan, "/effective", &["lockbench", INVOCATION, "variants", "sweep"]);
     for (list, cell) in [("cells", ""), ("controls", "/cell")] {
         for entry in plan.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
             remove(entry, cell, &["counted", "history_bytes"]);

@@ -1,10 +1,15 @@
 package lockbench;
 
-import java.io.File;
+import com.google.gson.JsonObject;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.client.RedisConnectionException;
@@ -13,14 +18,14 @@ import org.redisson.config.SentinelServersConfig;
 
 /** The driver of java-redisson. It must compile against Redisson 3 and 4. */
 class RedissonDriver implements Driver.Client {
+    private static final Pattern LINE = Pattern.compile("line:? (\\d+), column");
+
     final RedissonClient redisson;
     private final String kind;
 
     RedissonDriver(Driver.Open open) throws Exception {
         kind = open.options().get("kind").getAsString();
-        Config config = open.options().has("config")
-                ? Config.fromYAML(new File(open.options().get("config").getAsString()))
-                : new Config();
+        Config config = open.options().has("config") ? load(open.options()) : new Config();
         config.setLockWatchdogTimeout(open.sessionMs());
         Driver.Server login = open.servers().get(0);
         for (Object section : List.of(config, useEndpoints(config, open))) {
@@ -43,6 +48,25 @@ class RedissonDriver implements Driver.Client {
 
     public static void main(String[] arguments) throws IOException {
         new Driver("Redisson", Driver.loadedVersion("org.redisson", "redisson"), RedissonDriver::new).serve();
+    }
+
+    /** Loads `config`. The messages of the parser quote the file, so an error keeps only their line. */
+    private static Config load(JsonObject options) throws IOException {
+        String path = options.get("config").getAsString();
+        String text = options.has("config-text")
+                ? options.get("config-text").getAsString()
+                : new String(Files.readAllBytes(Path.of(path)), StandardCharsets.UTF_8);
+        try {
+            return Config.fromYAML(text);
+        } catch (Exception error) {
+            String line = "";
+            for (Throwable cause = error; cause != null; cause = cause.getCause()) {
+                for (Matcher place = LINE.matcher(String.valueOf(cause.getMessage())); place.find(); ) {
+                    line = ":" + place.group(1);
+                }
+            }
+            throw new IOException(path + line + ": invalid YAML, key or value; quote a value that starts with a symbol");
+        }
     }
 
     /** Replaces every address of the configuration, and returns its section for this topology. */

@@ -1,5 +1,7 @@
 //! `external`: your own lock, in any language.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -36,6 +38,9 @@ Runs `command` as a [driver](drivers.md), so it needs `--allow-exec`. `lockbench
 struct Options {
     /// The program and its arguments, run without a shell in the current directory. Required.
     command: Vec<String>,
+    /// Environment variables for the command. Pass a secret as `${NAME}`, whose value is not saved. Default: none.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    env: BTreeMap<String, String>,
     /// What it offers besides exclusive locks: `lock` (nothing), `read-write` or `semaphore`. Default: `lock`.
     kind: Kind,
     /// Whether acquisitions carry fencing tokens. Default: false.
@@ -46,7 +51,7 @@ struct Options {
     verifies_release: bool,
     /// The server objects of a lock named `KEY`, which are deleted after a trial. Default: `[KEY]`.
     objects: Vec<String>,
-    /// Passed to the driver, and saved with the results: no secrets. Default: none.
+    /// Passed to the driver, and saved with the results, so secrets go in `env`. Default: none.
     #[serde(rename = "options")]
     settings: serde_json::Map<String, Value>,
     /// JSON pointers to the strings in `options` that are sent as numbers, digit for digit. The planner fills it in.
@@ -63,6 +68,7 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             command: Vec::new(),
+            env: BTreeMap::new(),
             kind: Kind::Lock,
             tokens: false,
             renews: false,
@@ -98,14 +104,25 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
             "each name must contain KEY, so that only objects of this run are deleted",
         );
     }
+    let is_name = |name: &str| {
+        !name.is_empty() && name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
+    };
+    if options.env.keys().any(|name| !is_name(name) || name == "LOCKBENCH_SOCKET") {
+        return invalid(
+            "env",
+            "a name has only letters, digits and _, and is not LOCKBENCH_SOCKET",
+        );
+    }
     let filled = options::filled(&options);
-    let Options { command, tokens, renews, verifies_release, objects, .. } = options;
+    let Options { command, env, tokens, renews, verifies_release, objects, .. } = options;
     let driver = Driver {
         program: Program::Command(command, options.start_timeout.0),
         tokens,
         renews,
         verifies_release,
         no_leak: false,
+        env,
+        config: None,
     };
     let modes = match options.kind {
         Kind::Lock => Modes::EXCLUSIVE,

@@ -33,7 +33,7 @@ Runs Redisson 3.19 or later in a [driver](drivers.md), which Maven builds on fir
 is passed as `leaseTime`; a renewed one uses the watchdog.
 
 `config` is loaded with `Config.fromYAML`. Its addresses, credentials, database and `lockWatchdogTimeout` are replaced by those
-of the scenario, and its topology must match `backend`.
+of the scenario, and its topology must match `backend`. Load hosts receive the controller's file.
 ";
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
@@ -46,6 +46,10 @@ struct Options {
     /// The path of your Redisson YAML file. Default: Redisson's defaults.
     #[serde(skip_serializing_if = "Option::is_none")]
     config: Option<String>,
+    /// Its text, which a load host fills in from the controller's file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
+    config_text: Option<String>,
     /// The length of a renewed lease. Default: the scenario's lease.
     watchdog_timeout: Period,
 }
@@ -56,6 +60,7 @@ impl Default for Options {
             version: "4.8.0".to_owned(),
             kind: Kind::Lock,
             config: None,
+            config_text: None,
             watchdog_timeout: Period::millis(30_000),
         }
     }
@@ -83,15 +88,12 @@ const fn twin(kind: Kind) -> &'static Entry {
 
 fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     let options: Options = options::read(block)?;
-    if options.config.as_ref().is_some_and(|path| !std::path::Path::new(path).is_file()) {
-        let message = "no such file: give the path of a Redisson YAML file, relative to the current directory".to_owned();
-        return Err(OptionError { path: "config".to_owned(), message });
-    }
     let owned = options.kind != Kind::Semaphore;
     let driver = Driver {
         tokens: options.kind == Kind::Fenced,
         verifies_release: owned,
         no_leak: owned,
+        config: options.config.clone(),
         ..Driver::of(library(Library::Redisson, &options.version)?)
     };
     Ok(Box::new(DriverStrategy {

@@ -14,6 +14,7 @@ use tokio::time::{sleep, timeout};
 use crate::clock::Moment;
 use crate::driver::channel::Channel;
 use crate::driver::protocol::{Open, Reply, Request};
+use crate::driver::secrets::{Mask, SECRETS};
 use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Release,
@@ -26,7 +27,7 @@ const REENTRY_MAX: Duration = Duration::from_millis(50);
 
 struct Shared {
     identity: Rc<str>,
-    secrets: Vec<String>,
+    mask: Mask,
     /// Whether every acquisition must have a fencing token.
     tokens: bool,
     /// The first failure of the driver itself. Nothing is sent after it.
@@ -37,10 +38,7 @@ impl Shared {
     /// The error for a reply that is no result of `op`.
     fn error(&self, op: &str, reply: Result<Reply, LockError>) -> LockError {
         let safe = |text: &str| {
-            let text = self
-                .secrets
-                .iter()
-                .fold(text.to_owned(), |text, secret| text.replace(secret, "***"));
+            let text = self.mask.apply(text);
             // Later lines may quote a configuration file.
             text.lines().next().unwrap_or_default().chars().take(300).collect()
         };
@@ -75,15 +73,17 @@ impl Instance {
     ) -> Result<Self, LockError> {
         let directory =
             setup.endpoints.folder.clone().ok_or(LockError::Unsupported("no driver is running"))?;
-        let secrets = open
+        let listed = std::fs::read(directory.join(SECRETS)).unwrap_or_default();
+        let secrets: Vec<_> = open
             .servers
             .iter()
             .filter_map(|server| server.password.clone())
             .chain(open.sentinel_password.clone())
+            .chain(serde_json::from_slice::<Vec<String>>(&listed).unwrap_or_default())
             .collect();
         let shared = Rc::new(Shared {
             identity: Rc::clone(&setup.identity),
-            secrets,
+            mask: Mask::new(&secrets),
             tokens,
             failure: OnceCell::new(),
         });

@@ -4,5 +4,6 @@ pub mod channel;
 mod client;
 mod digits;
 pub(crate) mod protocol;
+pub mod secrets;
 pub(crate) mod strategy;
 pub(crate) mod version;

@@ -7,7 +7,7 @@ use results::report::model::View;
 
 use crate::cli::arguments::{CapacityArgs, RunArgs};
 use crate::cli::commands::run::{asked_for, start};
-use crate::cli::usage::read;
+use crate::cli::usage::{read_with, variable};
 use crate::cli::view::Launch;
 use crate::exit::Exit;
 use crate::failure::Misuse;
@@ -25,7 +25,7 @@ pub(crate) fn run(
     launch: &Launch,
 ) -> anyhow::Result<Exit> {
     let CapacityArgs { scenario, out, resume, only, target, pause, probe, server_warmup } = args;
-    let (mut plan, source) = read(&scenario)?;
+    let (mut plan, source) = read_with(&scenario, &variable, resume.as_deref())?;
     let slo = plan.slo_response.ok_or_else(|| {
         Misuse(format!(
             "{} has no SLO to search against; add a line such as `slo: {{ response: 100ms }}`",

@@ -1,18 +1,22 @@
 //! `lockbench clean`: what a run that was cut off left on somebody's servers.
 
+mod restore;
+
 use results::capacity::Settings;
 use results::text::quantity::quantity;
 use tokio::runtime::Builder;
 
 use crate::cli::arguments::CleanArgs;
-use crate::cli::usage::{Misuse, plan_of};
+use crate::cli::usage::{Misuse, plan_of, variable};
 use crate::exit::Exit;
 use crate::os::terminal;
+use crate::plan::Plan;
 use crate::planning::selection::select;
 use crate::run::capacity::plan::convert;
 use crate::run::cleanup::clean;
 use crate::run::distribute::distribute;
-use crate::store::run_directory::RunDirectory;
+use crate::scenario::Scenario;
+use crate::store::run_directory::{RunDirectory, SCENARIO_FILE};
 use crate::store::saved_run::SavedRun;
 use crate::trial::schedule::keep_the_one_with;
 
@@ -25,13 +29,40 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
             return Ok(failure.exit);
         }
     };
-    let kept = directory.path().join("scenario.yaml");
-    let mut plan = plan_of(args.scenario.as_ref().unwrap_or(&kept))?;
-    // The run may have been of some cells only.
     let saved = SavedRun::open(directory.path())?;
+    let kept = directory.path().join(SCENARIO_FILE);
+    let text = std::fs::read_to_string(&kept).unwrap_or_default();
+    let plan = if args.scenario.is_none() && (text.is_empty() || text.contains("***")) {
+        // Masking may have damaged it.
+        let intact = Plan::from_scenario(&Scenario::parse("", &text, &variable)).ok();
+        match intact.and_then(|plan| as_run(plan, &saved, &directory).ok()) {
+            Some(plan) => plan,
+            None => restore::plan(saved.plan(), &text).map_err(|error| {
+                Misuse(format!(
+                    "neither {} nor its plan.json is usable: {error:#}; pass the original file with --scenario",
+                    kept.display()
+                ))
+            })?,
+        }
+    } else {
+        as_run(plan_of(args.scenario.as_ref().unwrap_or(&kept))?, &saved, &directory)?
+    };
+    let runtime = Builder::new_current_thread().enable_all().build()?;
+    let cleaned = runtime.block_on(clean(&directory, &plan))?;
+    terminal::print(&format!(
+        "aborted: {}; deleted with their resources: {}\n",
+        quantity(cleaned.trials, "trial"),
+        quantity(cleaned.locks, "lock")
+    ))?;
+    Ok(Exit::Pass)
+}
+
+/// `plan` as the `saved` run carried it out. Fails if it is the plan of another scenario.
+fn as_run(mut plan: Plan, saved: &SavedRun, directory: &RunDirectory) -> anyhow::Result<Plan> {
     if let Some(settings) = Settings::of(&saved.plan()["effective"]) {
         convert(&mut plan, settings)?;
     }
+    // The run may have been of some cells only.
     if let Some(pattern) = saved.asked_for() {
         select(&mut plan, pattern).map_err(Misuse)?;
     }
@@ -43,16 +74,7 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
     if let Some(hosts) = saved.hosts() {
         distribute(&mut plan, hosts)?;
     }
-    if let Err(failure) = directory.must_have_plan(&serde_json::to_value(&plan)?) {
-        terminal::error(&failure.error);
-        return Ok(failure.exit);
-    }
-    let runtime = Builder::new_current_thread().enable_all().build()?;
-    let cleaned = runtime.block_on(clean(&directory, &plan))?;
-    terminal::print(&format!(
-        "aborted: {}; deleted with their resources: {}\n",
-        quantity(cleaned.trials, "trial"),
-        quantity(cleaned.locks, "lock")
-    ))?;
-    Ok(Exit::Pass)
+    let same = directory.must_have_plan(&serde_json::to_value(&plan)?);
+    same.map_err(|failure| Misuse(format!("{:#}", failure.error)))?;
+    Ok(plan)
 }

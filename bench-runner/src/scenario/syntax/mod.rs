@@ -1,6 +1,7 @@
 //! YAML text, diagnostics and the schema of values.
 
 pub(crate) mod characters;
+mod complaint;
 pub mod diagnostic;
 pub mod fields;
 pub mod reference;

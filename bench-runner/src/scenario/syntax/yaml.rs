@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use results::text::escape;
 use serde_saphyr::granit_parser::{self, Event, Parser, ScalarStyle, Span, StrInput};
 
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::complaint::{Complaint, Place};
 
 /// Longest text that is parsed, in bytes.
 pub const MAX_BYTES: usize = 1 << 20;
@@ -93,6 +93,16 @@ impl Node {
 ///
 /// The complaint that there is no tree at all.
 pub fn read(text: &str, complaints: &mut Vec<Complaint>) -> Result<Node, Complaint> {
+    build(text, complaints, false)
+}
+
+/// The tree of `text`, if it shows every value. Collections may have tags, as in a Redisson configuration.
+pub(crate) fn complete(text: &str) -> Option<Node> {
+    let mut complaints = Vec::new();
+    build(text, &mut complaints, true).ok().filter(|_| complaints.is_empty())
+}
+
+fn build(text: &str, complaints: &mut Vec<Complaint>, tags: bool) -> Result<Node, Complaint> {
     if text.len() > MAX_BYTES {
         return Err(Complaint::of_file(format!(
             "the file is longer than {} KiB",
@@ -106,7 +116,7 @@ pub fn read(text: &str, complaints: &mut Vec<Complaint>) -> Result<Node, Complai
         disallow_directives: true,
     };
     let parser = Parser::new_from_str_with_options(text, options);
-    Builder { text, parser, anchors: HashMap::new(), nodes: 0, complaints }.document()
+    Builder { text, parser, anchors: HashMap::new(), nodes: 0, tags, complaints }.document()
 }
 
 struct Builder<'t, 'c> {
@@ -114,6 +124,8 @@ struct Builder<'t, 'c> {
     parser: Parser<'t, StrInput<'t>>,
     anchors: HashMap<usize, (Node, usize)>,
     nodes: usize,
+    /// Whether a list or mapping may have a tag.
+    tags: bool,
     complaints: &'c mut Vec<Complaint>,
 }
 
@@ -174,7 +186,7 @@ impl<'t> Builder<'t, '_> {
                 (Shape::Scalar(Scalar { text: text.into_owned(), plain }), place.end, anchor)
             }
             Event::SequenceStart(_, anchor, tag) | Event::MappingStart(_, anchor, tag)
-                if tag.is_some() =>
+                if tag.is_some() && !self.tags =>
             {
                 let _ = anchor;
                 let tag = tag.map(|tag| tag.original()).unwrap_or_default();

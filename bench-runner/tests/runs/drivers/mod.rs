@@ -8,6 +8,7 @@ mod leftovers;
 mod libraries;
 mod options;
 mod own;
+mod secrets;
 mod traces;
 
 use std::fs;

@@ -64,6 +64,31 @@ fn credentials_are_references_to_secrets() {
     }
 }
 
+#[test]
+fn drivers_get_their_variables_and_configurations() {
+    let rig = Rig::without_broker(true);
+    let public =
+        "singleServerConfig:\n  password: ${TEAM}\ncodec: !<org.redisson.codec.Kryo5Codec> {}\n";
+    fs::write(rig.path("public.yaml"), public).unwrap();
+    fs::write(rig.path("private.yaml"), "singleServerConfig: { password: hush }").unwrap();
+    rig.scenario(&[
+        "name: checkout@peak",
+        "strategies: [java-redisson: { config: public.yaml }, java-redisson: { config: private.yaml }, external: { command: [./run], env: { KEY: '${API}' } }]",
+    ]);
+    let print = rig.lockbench(&format!("{PRINT} --allow-exec"));
+    let yaml = exits(print, 0, "--from-file=file-0=private.yaml");
+    let objects: Vec<Value> = serde_saphyr::from_multiple(&yaml).unwrap();
+    assert_eq!(objects[0]["data"]["config-0"], public);
+    let [hosts, controller] =
+        [4, 5].map(|it| &objects[it]["spec"]["template"]["spec"]["containers"][0]);
+    assert!(hosts["command"].as_array().unwrap().contains(&json!("--allow-env=KEY")), "{hosts}");
+    assert_eq!([0, 1, 2].map(|it| &controller["env"][it]["name"]), ["API", "PW", "TEAM"]);
+    assert_eq!(
+        [4, 5].map(|it| &controller["volumeMounts"][it]["mountPath"]),
+        ["/lockbench/home/private.yaml", "/lockbench/home/public.yaml"]
+    );
+}
+
 /// An API server with the controllers that create pods, and no node.
 fn control_plane(rig: &Rig) -> [Process; 3] {
     assert!(

@@ -26,8 +26,10 @@ pub(super) struct Manifests<'a> {
     /// Its text, without secrets.
     pub(super) scenario: String,
     pub(super) variables: BTreeSet<String>,
-    /// The paths of its TLS files.
+    /// The paths of its TLS files, and of driver configurations with secrets.
     pub(super) files: Vec<String>,
+    /// The paths and texts of the other driver configurations.
+    pub(super) configs: Vec<(String, String)>,
 }
 
 impl Manifests<'_> {
@@ -35,8 +37,12 @@ impl Manifests<'_> {
         let gibibytes = 10 + (self.plan.history_bytes() >> 29);
         let claim = json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": format!("{gibibytes}Gi") } } });
         let service = json!({ "selector": self.labels("nats"), "ports": [{ "port": 4222 }] });
+        let mut texts = json!({ "scenario.yaml": self.scenario });
+        for (index, (_, text)) in self.configs.iter().enumerate() {
+            texts[format!("config-{index}")] = text.clone().into();
+        }
         let objects = [
-            ("v1", "ConfigMap", "scenario", json!({ "scenario.yaml": self.scenario })),
+            ("v1", "ConfigMap", "scenario", texts),
             ("v1", "PersistentVolumeClaim", "results", claim),
             ("v1", "Service", "nats", service),
             ("apps/v1", "Deployment", "nats", self.broker()),
@@ -155,13 +161,14 @@ impl Manifests<'_> {
     fn hosts(&self) -> Result<Value> {
         let mut allowed = BTreeSet::new();
         for cell in self.plan.resolved() {
-            allowed.insert(match cell.strategy.driver().map(|it| &it.program) {
-                Some(Program::Library(..)) => format!("--allow-driver={}", cell.entry.name),
-                Some(Program::Command(words, _)) => {
+            let Some(driver) = cell.strategy.driver() else { continue };
+            allowed.insert(match &driver.program {
+                Program::Library(..) => format!("--allow-driver={}", cell.entry.name),
+                Program::Command(words, _) => {
                     format!("--allow-exec={}", shlex::try_join(words.iter().map(String::as_str))?)
                 }
-                None => continue,
             });
+            allowed.extend(driver.env.keys().map(|name| format!("--allow-env={name}")));
         }
         let mut command = self.lockbench("host --once --name host-$(JOB_COMPLETION_INDEX)");
         command.extend(allowed.iter().map(|it| literal(it)));
@@ -210,6 +217,12 @@ impl Manifests<'_> {
             push(
                 &mut container["volumeMounts"],
                 json!({ "name": "tls", "subPath": format!("file-{index}"), "mountPath": in_pod(path) }),
+            );
+        }
+        for (index, (path, _)) in self.configs.iter().enumerate() {
+            push(
+                &mut container["volumeMounts"],
+                json!({ "name": "scenario", "subPath": format!("config-{index}"), "mountPath": in_pod(path) }),
             );
         }
         for name in &self.variables {

@@ -16,11 +16,10 @@ use crate::cli::usage::read_with;
 use crate::exit::Exit;
 use crate::failure::Misuse;
 use crate::os::terminal;
-use crate::plan::Plan;
+use crate::planning::drivers;
 use crate::run::distribute::distribute;
 use crate::run::limits::respect_ceilings;
-use crate::scenario::Scenario;
-use crate::scenario::syntax::secrets;
+use crate::scenario::syntax::secrets::{self, Findings};
 
 pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
     let variables = RefCell::new(BTreeSet::new());
@@ -33,14 +32,14 @@ pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
             if name.ends_with("PORT") { "1".to_owned() } else { format!("{name}.invalid") }
         }))
     };
-    let (mut plan, source) = read_with(&args.scenario, &environment)?;
+    let (mut plan, source) = read_with(&args.scenario, &environment, None)?;
     let reject = |problem: &str| Misuse(format!("{}: {problem}", source.file));
     let (scenario, addresses) = (secrets::removed(&source.text), plan.addresses());
-    let public = Plan::from_scenario(&Scenario::parse(&source.file, &scenario, &environment));
-    if !public.is_ok_and(|it| it.addresses() == addresses && it.effective == plan.effective) {
-        bail!(reject(
-            "it contains credentials, which a ConfigMap would expose; write `username: USER` and `password: ${NAME}` beside the address, and the pod reads NAME from a Secret"
-        ));
+    if let Some(place) = Findings::of(&source.text).and_then(|it| it.secrets.into_keys().next()) {
+        bail!(reject(&format!(
+            "line {} contains credentials, which a ConfigMap would expose; write `username: USER` and `password: ${{NAME}}` beside the address, and the pod reads NAME from a Secret",
+            source.line_and_column(place.start).0
+        )));
     }
     if let Some(address) = addresses.iter().find(|it| it.is_local()) {
         bail!(reject(&format!("pods cannot reach {address}; give the address of a Service")));
@@ -58,8 +57,18 @@ pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
         .iter()
         .cartesian_product(tls::FILES)
         .filter_map(|(address, option)| address.option(option));
-    let files = files.filter(|it| it != "system").unique().collect();
-    let manifests = Manifests { args, plan: &plan, scenario, variables: variables.take(), files };
+    let mut files = files.filter(|it| it != "system").unique().collect_vec();
+    let mut configs = Vec::new();
+    for path in drivers::inputs(&plan, &environment)?.configs.into_keys() {
+        let text = drivers::config(&path)?;
+        if Findings::of(&text).is_some_and(|it| it.secrets.is_empty()) {
+            configs.push((path, secrets::removed(&text)));
+        } else {
+            files.push(path);
+        }
+    }
+    let manifests =
+        Manifests { args, plan: &plan, scenario, variables: variables.take(), files, configs };
     if let Err(error) = Arguments::command().try_get_matches_from(manifests.controller_command()) {
         bail!(Misuse(format!(
             "the flags after `--` are invalid: {}",

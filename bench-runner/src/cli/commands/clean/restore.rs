@@ -1,0 +1,102 @@
+//! Rebuilds from `plan.json` as much of a plan as clean-up needs, for a run whose saved scenario is unusable.
+
+use anyhow::{Context as _, Result};
+use itertools::Itertools;
+use serde::Deserialize;
+use serde_json::Value;
+use strategies::catalog::roster;
+use strategies::strategy::{BackendKind, ServerAddress};
+
+use crate::fleet::protocol::FaultOrder;
+use crate::plan::{Backends, Ceiling, Cell, Control, Keep, Plan, RedisBackend, ServiceBackend};
+use crate::scenario::Scenario;
+use crate::scenario::backends::WantedBackends;
+
+/// The plan that was `saved`, without its managed servers.
+/// Its addresses have no credentials, so they come from the `backends` of the `damaged` scenario, as far as those parse.
+pub(super) fn plan(saved: &Value, damaged: &str) -> Result<Plan> {
+    let known = addresses(damaged);
+    let list = |name: &str| saved[name].as_array().into_iter().flatten();
+    let control = |it: &Value| {
+        anyhow::Ok(Control { cell: cell(&it["cell"], &known)?, guilty: it["guilty"] == true })
+    };
+    Ok(Plan {
+        name: field(saved, "name")?,
+        slug: field(saved, "slug")?,
+        seed: field(saved, "seed")?,
+        prefix: field(saved, "prefix")?,
+        own_clocks: false,
+        warmup: field(saved, "warmup")?,
+        server_warmup: field(saved, "server_warmup").unwrap_or_default(),
+        measure: field(saved, "measure")?,
+        trials: field(saved, "trials")?,
+        repeat: field(saved, "repeat")?,
+        keep: Keep::All,
+        slo_response: field(saved, "slo_response")?,
+        neighbour: None,
+        cells: list("cells").map(|it| cell(it, &known)).try_collect()?,
+        controls: list("controls").map(control).try_collect()?,
+        backends: backends(&saved["backends"], &known)?,
+        gates: field(saved, "gates")?,
+        default_gates: saved["default_gates"] == true,
+        left_out: None,
+        warnings: Vec::new(),
+        effective: saved["effective"].clone(),
+    })
+}
+
+fn field<'a, T: Deserialize<'a>>(saved: &'a Value, name: &str) -> Result<T> {
+    T::deserialize(&saved[name]).with_context(|| format!("invalid `{name}`"))
+}
+
+fn addresses(damaged: &str) -> Vec<ServerAddress> {
+    let is_inner = |line: &&str| line.is_empty() || line.starts_with([' ', '#']);
+    let mut lines = damaged.lines().skip_while(|it| !it.starts_with("backends:"));
+    let block = lines.next().into_iter().chain(lines.take_while(is_inner)).join("\n");
+    let scenario = Scenario::parse("", &block, &|name| std::env::var(name).ok());
+    let backends = scenario.backends.resolve(|_| true);
+    backends.specs().flat_map(|(_, spec)| spec.external().to_vec()).map(|it| it.address).collect()
+}
+
+fn cell(saved: &Value, known: &[ServerAddress]) -> Result<Cell> {
+    let mut cell = Cell::deserialize(saved).context("invalid cell")?;
+    let faults: Vec<FaultOrder> = field(saved, "faults")?;
+    cell.faults = faults.into_iter().map(FaultOrder::resolve).try_collect()?;
+    cell.needs = match field(&cell.head.options["strategy"], "backend")? {
+        Some(home) => vec![home],
+        None => roster::find(&cell.strategy.name).map(|it| it.needs.to_vec()).unwrap_or_default(),
+    };
+    cell.backends = saved.get("backends").map(|it| backends(it, known)).transpose()?;
+    Ok(cell)
+}
+
+fn backends(saved: &Value, known: &[ServerAddress]) -> Result<Backends> {
+    let mut backends = WantedBackends::default().resolve(|_| false);
+    for (name, servers) in saved.as_object().into_iter().flatten() {
+        let servers = servers.as_array().map_or(std::slice::from_ref(servers), Vec::as_slice);
+        for server in servers.iter().filter_map(|it| it.get("address")) {
+            let shown: String = field(server, "address")?;
+            let address = known.iter().find(|it| it.to_string() == shown).cloned();
+            let address = address.unwrap_or_else(|| ServerAddress::new(shown));
+            let ceiling = match &server["ceiling"] {
+                Value::Null => None,
+                it => Some(Ceiling {
+                    operations: field(it, "operations")?,
+                    connections: field(it, "connections")?,
+                }),
+            };
+            let disposable = server["disposable"] == true;
+            let redis = RedisBackend::Address { address: address.clone(), disposable, ceiling };
+            match BackendKind::deserialize(Value::from(&**name))? {
+                BackendKind::Redis => backends.redis = Some(redis),
+                BackendKind::RedisQuorum => backends.redis_quorum.push(redis),
+                BackendKind::Witness => backends.witness = redis,
+                kind => {
+                    let service = ServiceBackend::Address { address, disposable, ceiling };
+                    backends.services.insert(kind, service);
+                }
+            }
+        }
+    }
+    Ok(backends)
+}

@@ -1,0 +1,107 @@
+//! The variables and files of drivers. Only starting a driver needs them, so they are not a part of the plan.
+
+use std::cell::RefCell;
+use std::path::Path;
+
+use anyhow::{Context as _, Result, anyhow};
+use results::fs::regular_file;
+use serde_json::Value;
+use strategies::net::address::ServerAddress;
+
+use crate::drivers::inputs::DriverInputs;
+use crate::plan::Plan;
+use crate::scenario::Scenario;
+use crate::scenario::backends::addresses::{Environment, expand};
+use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::secrets::{self, Findings};
+use crate::scenario::syntax::yaml::{self, Node, Shape};
+
+/// What keeps the drivers of `scenario` from starting: an unset variable, a missing file, or a literal secret.
+/// A secret is allowed if the `resumed` plan has it, because an earlier release has already saved it.
+pub(crate) fn errors(
+    scenario: &Scenario,
+    environment: Environment<'_>,
+    resumed: &Value,
+) -> Vec<Complaint> {
+    let found = Findings::of(&scenario.source.text).unwrap_or_default();
+    let exposed = found.secrets.iter().filter(|(_, it)| it.for_driver && !has(resumed, it.value()));
+    let mut errors: Vec<_> = exposed
+        .map(|(place, _)| {
+            Complaint::at(*place, "this looks like a secret, and what a driver is given is saved with the results")
+                .remedy("write env: { NAME: \"${VARIABLE}\" } beside command, and read NAME in the driver; if it is no secret, rename it")
+        })
+        .collect();
+    let versions = scenario.versions.iter().map(|it| &it.scenario);
+    let all = versions.chain(scenario.versions.is_empty().then_some(scenario));
+    for wanted in all.flat_map(|it| &it.strategies) {
+        let option = |name| wanted.options.as_ref()?.get(name).filter(|it| !it.is_empty());
+        match (wanted.name, option("env"), option("config")) {
+            ("external", Some(Node { shape: Shape::Map(pairs), .. }), _) => {
+                for node in pairs.iter().map(|it| &it.value) {
+                    if let Shape::Scalar(value) = &node.shape {
+                        expand(&value.text, node.place, environment, &mut errors);
+                    }
+                }
+            }
+            ("java-redisson", _, Some(Node { shape: Shape::Scalar(path), place })) => {
+                errors.extend(config(&path.text).err().map(|error| {
+                    Complaint::at(*place, format!("{error:#}")).remedy(
+                        "give the path of a Redisson YAML file, relative to the current directory",
+                    )
+                }));
+            }
+            _ => {}
+        }
+    }
+    errors
+}
+
+fn has(plan: &Value, text: &str) -> bool {
+    match plan {
+        Value::Array(items) => items.iter().any(|it| has(it, text)),
+        Value::Object(map) => map.values().any(|it| has(it, text)),
+        Value::Number(number) => number.to_string() == text,
+        other => other == text,
+    }
+}
+
+/// The text of a `config`, as it is written.
+pub(crate) fn config(path: &str) -> Result<String> {
+    let bytes = regular_file::read(Path::new(path), yaml::MAX_BYTES as u64)
+        .with_context(|| format!("could not read {path}"))?;
+    Ok(String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned())
+}
+
+/// Reads the files of the drivers of `plan`, and expands their variables.
+pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<DriverInputs> {
+    let (mut inputs, taken) = (DriverInputs::default(), RefCell::new(Vec::new()));
+    let recorded = |name: &str| environment(name).inspect(|it| taken.borrow_mut().push(it.clone()));
+    for driver in plan.resolved().filter_map(|cell| cell.strategy.driver().cloned()) {
+        for (name, written) in driver.env {
+            let value = expand(&written, Place::default(), &recorded, &mut Vec::new())
+                .ok_or_else(|| anyhow!("a variable in env.{name} is not set"))?;
+            inputs.values.insert(written, value);
+        }
+        if let Some(path) = driver.config.filter(|it| !inputs.configs.contains_key(it)) {
+            let text = expand_known(&config(&path)?, environment);
+            inputs.secrets.extend(secrets::values(&text));
+            inputs.configs.insert(path, text);
+        }
+    }
+    for value in taken.take() {
+        inputs.secrets.extend(ServerAddress::new(&value).secrets());
+        inputs.secrets.push(value);
+    }
+    inputs.secrets.sort();
+    inputs.secrets.dedup();
+    Ok(inputs)
+}
+
+/// `text` with the variables that are set or have a default. Redisson looks for the others among its system properties.
+fn expand_known(text: &str, environment: Environment<'_>) -> String {
+    let expanded = |piece: &str| {
+        expand(piece, Place::default(), environment, &mut Vec::new())
+            .unwrap_or_else(|| piece.into())
+    };
+    text.split_inclusive(['}', '\n']).map(expanded).collect()
+}

@@ -1,0 +1,82 @@
+//! The secrets in a scenario or a driver's configuration: found by structure if the file parses, and otherwise by pattern.
+
+mod parts;
+pub(super) mod patterns;
+mod tree;
+
+use std::ops::Range;
+
+pub(crate) use self::parts::is_variable_name;
+use self::parts::{WORD_MIN, merged, replaced};
+pub(crate) use self::tree::Findings;
+use crate::scenario::syntax::complaint::Place;
+
+/// `text` with `***` in the place of each secret. A file that parses keeps its structure and all other values.
+pub fn removed(text: &str) -> String {
+    let Some(found) = Findings::of(text) else { return patterns::removed(text) };
+    let values = found.secrets.iter().map(|(place, secret)| {
+        let place = trimmed(text, *place);
+        (place.clone(), secret.rewritten(&text[place]))
+    });
+    let comments = found.in_comments(text).into_iter().map(|it| (it, "***".to_owned()));
+    let mut edits: Vec<_> = values.chain(comments).collect();
+    edits.sort_by_key(|(place, _)| place.start);
+    let mut clean = text.to_owned();
+    for (place, masked) in edits.into_iter().rev() {
+        clean.replace_range(place, &masked);
+    }
+    clean
+}
+
+/// `text` with each byte of a secret covered, so that every line and place stays where it is.
+pub fn covered(text: &str) -> String {
+    let cover = |byte: u8| if byte == b'\n' { '\n' } else { '*' };
+    replaced(text, &places(text), |secret| secret.bytes().map(cover).collect())
+}
+
+/// Where the secrets of `text` are, in order, and none within another.
+pub fn places(text: &str) -> Vec<Range<usize>> {
+    let Some(found) = Findings::of(text) else { return patterns::places(text) };
+    let mut all = found.in_comments(text);
+    for (place, secret) in &found.secrets {
+        let place = trimmed(text, *place);
+        let inner = secret.places_in(&text[place.clone()]);
+        all.extend(inner.into_iter().map(|it| place.start + it.start..place.start + it.end));
+    }
+    if found.misread {
+        all.extend(patterns::places(text));
+    }
+    merged(all)
+}
+
+/// The secrets of `text` themselves, to mask them elsewhere.
+pub(crate) fn values(text: &str) -> Vec<String> {
+    if let Some(found) = Findings::of(text) {
+        return found.words().map(str::to_owned).collect();
+    }
+    let all = patterns::places(text).into_iter();
+    all.map(|it| text[it].trim_matches(['"', '\'', '*', '&', '!']).to_owned()).collect()
+}
+
+/// `words` about a part of a text, without the `secrets` of that part: neither whole nor in pieces that are quoted.
+pub fn unquoted(words: &str, secrets: &[&str]) -> String {
+    let long = secrets.iter().filter(|secret| secret.len() >= WORD_MIN);
+    let words = long.fold(words.to_owned(), |words, secret| words.replace(secret, "***"));
+    let is_one = |quoted: &str| {
+        secrets.iter().any(|secret| secret.contains(quoted) || quoted.contains(secret))
+    };
+    let pieces = words.split('`').enumerate();
+    let pieces =
+        pieces.map(|(place, piece)| if place % 2 == 1 && is_one(piece) { "***" } else { piece });
+    pieces.collect::<Vec<_>>().join("`")
+}
+
+/// The place of a block scalar includes the indentation around it.
+fn trimmed(text: &str, place: Place) -> Range<usize> {
+    let written = text[place.start..place.end].trim_end();
+    let end = place.start + written.len();
+    end - written.trim_start().len()..end
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,176 @@
+//! The secret parts of one value: the credentials of a URL, or what is assigned to a name such as `password`.
+
+use std::ops::Range;
+
+use itertools::Itertools;
+use results::stats::intervals::union;
+
+/// A shorter secret is not searched for in other text, because it would be found everywhere.
+pub(super) const WORD_MIN: usize = 4;
+
+/// Whether `name`, such as `sslKeystorePassword` or `--auth-token`, names a secret itself. `password-file` does not.
+pub(super) fn is_secret_name(name: &str) -> bool {
+    const ENDINGS: [&str; 13] = [
+        "password",
+        "pasword",
+        "passwd",
+        "passphrase",
+        "pwd",
+        "secret",
+        "credential",
+        "apikey",
+        "accesskey",
+        "secretkey",
+        "requirepass",
+        "masterauth",
+        "密码",
+    ];
+    let letters = name.replace(|it: char| !it.is_alphabetic(), "").to_lowercase();
+    let stem = letters.strip_suffix('s').unwrap_or(&letters);
+    let last = name.rsplit(|it: char| !it.is_alphabetic()).find(|it| !it.is_empty());
+    let last = last.unwrap_or_default();
+    let hump = last.rfind(char::is_uppercase).map_or(last, |at| &last[at..]);
+    let of_a_lock = ["fenc", "owner", "lock"].iter().any(|it| letters.starts_with(it));
+    ENDINGS.iter().any(|it| letters.ends_with(it) || stem.ends_with(it))
+        || (letters.ends_with("token") && !of_a_lock)
+        || ["pass", "pw", "auth"]
+            .iter()
+            .any(|it| last.eq_ignore_ascii_case(it) || hump.eq_ignore_ascii_case(it))
+}
+
+/// Whether `value` is a switch, a relative path or a shell variable, and so no secret whatever its name.
+pub(super) fn is_harmless(value: &str) -> bool {
+    let value = value.trim_matches(['"', '\'']);
+    ["", "true", "false", "none", "null", "yes", "no", "on", "off"]
+        .contains(&&*value.to_lowercase())
+        || ["./", "../", "~/"].iter().any(|it| value.starts_with(it))
+        || value.strip_prefix('$').is_some_and(|it| is_variable_name(it) && it == it.to_uppercase())
+}
+
+/// Whether `name` can only be the name of an environment variable.
+pub(crate) fn is_variable_name(name: &str) -> bool {
+    name.chars().all(|sign| sign.is_ascii_alphanumeric() || sign == '_')
+}
+
+/// `range` of `text` without variable references. The default in `${NAME:-default}` is literal.
+pub(super) fn literals(text: &str, range: Range<usize>) -> Vec<Range<usize>> {
+    let references = text.match_indices("${").filter_map(|(start, _)| {
+        let end = start + text[start..].find('}')?;
+        let inner = &text[start + 2..end];
+        let default = inner.split_once(":-");
+        is_variable_name(default.map_or(inner, |it| it.0))
+            .then(|| [start..end - default.map_or(0, |it| it.1.len()), end..end + 1])
+    });
+    let (mut parts, mut from) = (Vec::new(), range.start);
+    for syntax in references.flatten() {
+        parts.push(from..syntax.start.min(range.end));
+        from = from.max(syntax.end);
+    }
+    parts.push(from..range.end);
+    parts.retain(|it| !it.is_empty());
+    parts
+}
+
+/// The secrets in the address of a backend, where everything before the last `@` is credentials.
+pub(super) fn in_address(text: &str) -> Vec<Range<usize>> {
+    let mut found = assigned(text, false);
+    if let Some(at) = text.rfind('@') {
+        let default = text[..at].strip_prefix("${").filter(|it| !it.contains('}'));
+        let mut begin = default.and_then(|it| it.find(":-")).map_or(0, |it| it + 4);
+        if let Some((scheme, _)) =
+            text[begin..at].split_once("://").filter(|it| !it.0.contains(':'))
+        {
+            begin += scheme.len() + 3;
+        }
+        match password(text, begin..at) {
+            // The path of a Unix socket.
+            _ if text[begin..].starts_with('/') => {}
+            Some(secret) => found.extend(secret),
+            None if text.starts_with("postgres") => {}
+            // Some Redis clients read a single word as the password.
+            None => found.extend(literals(text, begin..at)),
+        }
+    }
+    found
+}
+
+/// The secrets in any other text. With `colon`, `name:value` assigns wherever it is.
+pub(super) fn in_text(text: &str, colon: bool) -> Vec<Range<usize>> {
+    let (mut found, mut offset) = (assigned(text, colon), 0);
+    for word in text.split_inclusive(char::is_whitespace) {
+        if let Some((before, host)) = word.rsplit_once('@') {
+            let has_port =
+                host.split(':').nth(1).is_some_and(|it| it.starts_with(char::is_numeric));
+            let flag = before.split(':').next().and_then(|it| it.rfind('=')).map_or(0, |it| it + 1);
+            let begin = before.find("://").map(|it| it + 3);
+            let begin = begin.or((has_port && !host.starts_with("sha256:")).then_some(flag));
+            // In `https://host:80/path/@name`, the sign belongs to the path.
+            let is_login = |begin: &usize| {
+                let (user, rest) = before[*begin..].split_once(':').unwrap_or_default();
+                !user.contains('/')
+                    && rest.split_once('/').is_none_or(|it| it.0.parse::<u16>().is_err())
+            };
+            let login = begin.filter(is_login).map(|it| offset + it..offset + before.len());
+            found.extend(login.and_then(|it| password(text, it)).unwrap_or_default());
+        }
+        offset += word.len();
+    }
+    found
+}
+
+/// What to hide of `user:password`; `None` without a colon. If both are literal, the user is hidden too.
+fn password(text: &str, login: Range<usize>) -> Option<Vec<Range<usize>>> {
+    let all = literals(text, login.clone());
+    let colon = all.iter().find_map(|it| Some(it.start + text[it.clone()].find(':')?))?;
+    let secret = literals(text, colon + 1..login.end);
+    Some(if !secret.is_empty() && all.first() == Some(&login) { all } else { secret })
+}
+
+/// The values in `password=x`, `--password x` and `"password": "x"`.
+fn assigned(text: &str, colon: bool) -> Vec<Range<usize>> {
+    let (mut found, mut offset) = (Vec::new(), 0);
+    let ends_name = |it: char| !it.is_alphanumeric() && !"-_.".contains(it);
+    for piece in text.split_inclusive(ends_name) {
+        let (before, name) = (&text[..offset], piece.trim_end_matches(ends_name));
+        let behind = &text[offset + name.len()..];
+        offset += piece.len();
+        if !is_secret_name(name) || before.ends_with("${") {
+            continue;
+        }
+        let rest = behind.trim_start_matches(['"', '\'', ' ']);
+        // Elsewhere a colon separates a host from its port, or the parts of a key.
+        let colon = colon || before.ends_with([' ', '"', '\'']);
+        let flag = name.starts_with('-') && behind.starts_with(' ') && !rest.starts_with('-');
+        let value = rest.strip_prefix('=').or(rest.strip_prefix([':', '：']).filter(|_| colon));
+        let Some(value) = value.or(flag.then_some(behind)).map(str::trim_start) else { continue };
+        let word = value.split_whitespace().next().unwrap_or_default();
+        let length = if before.ends_with(['?', '&']) {
+            value.find('&').unwrap_or(value.len())
+        } else {
+            value.len()
+        };
+        let bare = word[..word.len().min(length)].trim_matches(['"', '\'', ',']);
+        if !is_harmless(bare) && !literals(bare, 0..bare.len()).is_empty() {
+            let begin = text.len() - value.len();
+            found.extend(literals(text, begin..begin + length));
+        }
+    }
+    found
+}
+
+/// `found` in order, and none within another.
+pub(super) fn merged(found: Vec<Range<usize>>) -> Vec<Range<usize>> {
+    let places = found.into_iter().filter(|it| !it.is_empty()).map(|it| (it.start, it.end));
+    union(places.sorted()).map(|(start, end)| start..end).collect()
+}
+
+/// `text` with each of `places`, which are [`merged`], replaced.
+pub(super) fn replaced(text: &str, places: &[Range<usize>], by: impl Fn(&str) -> String) -> String {
+    let (mut clean, mut from) = (String::with_capacity(text.len()), 0);
+    for place in places {
+        clean.push_str(&text[from..place.start]);
+        clean.push_str(&by(&text[place.clone()]));
+        from = place.end;
+    }
+    clean + &text[from..]
+}

@@ -1,0 +1,164 @@
+//! Finds secrets by pattern in text that has no structure: a file that does not parse, or a message.
+
+use std::ops::Range;
+
+use super::parts::{WORD_MIN, is_variable_name, merged, replaced};
+
+/// The separator between scheme and host, plain and JSON-escaped.
+const SCHEME_SEPARATORS: [&str; 2] = ["://", r":\/\/"];
+
+/// Substrings that mark a key as secret: `password`, `requirepass`, `auth`.
+const SECRET_NAMES: [&str; 6] = ["pass", "pwd", "auth", "secret", "credential", "token"];
+
+/// `text` with `***` in the place of each secret.
+pub(crate) fn removed(text: &str) -> String {
+    replaced(text, &places(text), |_| "***".to_owned())
+}
+
+/// The byte ranges of the secrets in `text`, sorted and disjoint.
+pub(super) fn places(text: &str) -> Vec<Range<usize>> {
+    let mut found = Vec::new();
+    for scheme in SCHEME_SEPARATORS {
+        for (at, _) in text.match_indices(scheme) {
+            in_address(text, at + scheme.len(), &mut found);
+        }
+    }
+    let without_scheme = text.match_indices('@').map(|(at, _)| value_begin(text, at)..at);
+    let has_scheme =
+        |place: &Range<usize>| SCHEME_SEPARATORS.iter().any(|sign| text[place.clone()].contains(sign));
+    found.extend(without_scheme.filter(|place| !has_scheme(place)));
+    let lower = text.to_ascii_lowercase();
+    for (at, _) in SECRET_NAMES.iter().flat_map(|name| lower.match_indices(name)) {
+        found.extend(value_of(text, at));
+    }
+    elsewhere(text, &mut found);
+    merged(found).into_iter().flat_map(|place| besides_variables(text, place)).collect()
+}
+
+/// The parts of `place` outside `${NAME}`. The name of a variable is not secret, and the user needs it to set the variable.
+fn besides_variables(text: &str, place: Range<usize>) -> Vec<Range<usize>> {
+    let mut parts = Vec::new();
+    let mut from = place.start;
+    while let Some(variable) = variable(text, from..place.end) {
+        parts.push(from..variable.start);
+        from = variable.end;
+    }
+    parts.push(from..place.end);
+    // The separator between user and password is not secret.
+    parts.retain(|part| !matches!(&text[part.clone()], "" | ":"));
+    parts
+}
+
+/// The first `${..}` of a part of `text`, if it is a variable.
+fn variable(text: &str, part: Range<usize>) -> Option<Range<usize>> {
+    let start = part.start + text[part.clone()].find("${")?;
+    let end = start + text[start..part.end].find('}')?;
+    is_variable_name(&text[start + 2..end]).then_some(start..end + 1)
+}
+
+/// Finds the credentials of the address whose scheme ends at `begin`, and its query string, which may also hold credentials.
+fn in_address(text: &str, begin: usize, found: &mut Vec<Range<usize>>) {
+    let end = value_end(text, begin);
+    let address = &text[begin..end];
+    let host = address.rfind('@').unwrap_or_default();
+    if host > 0 {
+        found.push(begin..begin + host);
+    }
+    if let Some(query) = address[host..].find('?') {
+        found.push(begin + host + query + 1..end);
+    }
+}
+
+/// The start of the value that contains `at`: after the preceding quote or space.
+fn value_begin(text: &str, at: usize) -> usize {
+    let behind = |sign: char| sign.is_whitespace() || "\"'[{,".contains(sign);
+    let word = text[..at].rsplit(behind).next().unwrap_or_default();
+    // The password of `user:password@host` may contain these characters too.
+    let line = text[..at].rsplit('\n').next().unwrap_or_default();
+    let value = line
+        .rsplit(": ")
+        .next()
+        .unwrap_or_default()
+        .trim_start_matches(|sign| behind(sign) || sign == '-');
+    at - if value.contains(':') && !value.contains("://") {
+        value.len().max(word.len())
+    } else {
+        word.len()
+    }
+}
+
+/// The value of the key that contains `at`, if there is one: `name: value`, `name=value`.
+fn value_of(text: &str, at: usize) -> Option<Range<usize>> {
+    let behind =
+        text[at..].trim_start_matches(|sign: char| sign.is_alphanumeric() || "-_".contains(sign));
+    let value = behind.trim_start_matches(['"', '\'', ' ']).strip_prefix([':', '=', '：'])?;
+    let begin = text.len() - value.trim_start_matches(' ').len();
+    let value = &text[begin..];
+    // A variable is no secret, and neither is the rest of its line.
+    let inner = begin + usize::from(value.starts_with(['"', '\'']));
+    if let Some(name) = variable(text, inner..text.len()).filter(|it| it.start == inner)
+        && text[name.end..].strip_prefix(&text[begin..inner]).is_some_and(|rest| {
+            rest.trim_start_matches(' ')
+                .chars()
+                .next()
+                .is_none_or(|it| "\r\n".contains(it) || (inner > begin && ",}#".contains(it)))
+        })
+    {
+        return None;
+    }
+    // A literal may continue on lines that are indented further.
+    let indent = |line: &str| line.len() - line.trim_start_matches([' ', '-']).len();
+    let own = indent(text[..at].rsplit('\n').next().unwrap_or_default());
+    let mut lines = value.split_inclusive('\n');
+    let first = lines.next()?;
+    let more: usize = lines
+        .take_while(|line| {
+            text[at..].get(..8).is_some_and(|it| it.eq_ignore_ascii_case("password"))
+                && indent(line) > own
+        })
+        .map(str::len)
+        .sum();
+    if more > 0 || inner > begin {
+        return Some(begin..begin + value[..first.len() + more].trim_end().len());
+    }
+    Some(begin..value_end(text, begin))
+}
+
+/// The end of the value that contains `at`: its closing quote, on any line, or else the end of the line or
+/// the start of a comment.
+fn value_end(text: &str, at: usize) -> usize {
+    let line = text[..at].rfind('\n').map_or(0, |end| end + 1);
+    let quoted = |quote: &char| text[line..at].matches(*quote).count() % 2 == 1;
+    if let Some(quote) = ['"', '\''].into_iter().find(quoted) {
+        return text[at..].find(quote).map_or(text.len(), |length| at + length);
+    }
+    let rest = text[at..].lines().next().unwrap_or_default();
+    let length = rest.find(" #").unwrap_or(rest.len());
+    at + rest[..length].trim_end_matches([' ', '}', ',']).len()
+}
+
+/// Finds the passwords of `found` again, such as in a comment.
+fn elsewhere(text: &str, found: &mut Vec<Range<usize>>) {
+    let words = found.iter().map(|place| &text[place.clone()]);
+    let words: Vec<&str> = words
+        .map(|secret| secret.split_once(':').map_or(secret, |(_, password)| password))
+        .flat_map(|word| [word, word.rsplit(":-").next().unwrap_or(word).trim_end_matches('}')])
+        .filter(|word| word.len() >= WORD_MIN)
+        .collect();
+    for word in words {
+        found.extend(text.match_indices(word).map(|(at, _)| at..at + word.len()));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_of_variables_are_no_secrets() {
+        let named = "redis: redis://${REDIS_USER}:${REDIS_PASSWORD}@h:1";
+        assert_eq!(removed(named), named);
+        assert_eq!(removed("redis: redis://${USER}:c4nary@h:1"), "redis: redis://${USER}***@h:1");
+        assert_eq!(removed("redis: redis://u:${c4nary$}@h:1"), "redis: redis://***@h:1");
+    }
+}

@@ -1,0 +1,203 @@
+//! Finds the secrets of a parsed file by their position in its tree.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use serde_json::Value;
+
+use super::parts::{self, WORD_MIN, is_harmless, is_secret_name, literals, merged, replaced};
+use crate::scenario::syntax::complaint::Place;
+use crate::scenario::syntax::spelling;
+use crate::scenario::syntax::yaml::{self, Node, Pair, Scalar, Shape};
+
+/// What a node is a part of.
+#[derive(Clone, Copy, PartialEq)]
+enum Zone {
+    /// The file, or one variant.
+    Scenario,
+    /// Keys here are names that the user chose.
+    Variants,
+    Backends,
+    /// Values here are addresses.
+    Backend,
+    /// The block of an `external` strategy.
+    Driver,
+    /// Text that names the run or its cells.
+    Public,
+    Other,
+}
+
+/// A scalar with literal secrets.
+pub(crate) struct Secret {
+    scalar: Scalar,
+    /// Where they are in its value.
+    parts: Vec<Range<usize>>,
+    /// Whether it goes to a driver.
+    pub(crate) for_driver: bool,
+}
+
+impl Secret {
+    pub(crate) fn value(&self) -> &str {
+        &self.scalar.text
+    }
+
+    pub(crate) fn masked(&self) -> String {
+        replaced(self.value(), &self.parts, |_| "***".to_owned())
+    }
+
+    /// Its masked value as YAML, to replace `written`.
+    pub(super) fn rewritten(&self, written: &str) -> String {
+        let masked = self.masked();
+        if self.scalar.plain && written == self.value() && !masked.starts_with('*') {
+            masked
+        } else if self.scalar.plain || written.starts_with(['"', '\'', '|', '>']) {
+            Value::from(masked).to_string()
+        } else {
+            // The content of a block scalar.
+            masked.trim().replace('\n', " ")
+        }
+    }
+
+    /// Where the secrets are in `written`: all of it if escapes or line breaks make it differ from the value.
+    pub(super) fn places_in(&self, written: &str) -> Vec<Range<usize>> {
+        let quote = usize::from(!self.scalar.plain);
+        if written.get(quote..written.len().saturating_sub(quote)) == Some(self.value()) {
+            self.parts.iter().map(|it| it.start + quote..it.end + quote).collect()
+        } else {
+            literals(written, 0..written.len())
+        }
+    }
+}
+
+/// The secrets of a file that parses.
+#[derive(Default)]
+pub(crate) struct Findings {
+    pub(crate) secrets: BTreeMap<Place, Secret>,
+    /// Whether YAML may have taken a part of a password for syntax, such as a comma or a leading `&`.
+    pub(super) misread: bool,
+    scalars: Vec<Place>,
+}
+
+impl Findings {
+    /// `None` if `text` does not parse.
+    pub(crate) fn of(text: &str) -> Option<Self> {
+        let mut found = Self::default();
+        found.walk(&yaml::complete(text)?, Zone::Scenario, false);
+        found.scalars.sort_unstable();
+        Some(found)
+    }
+
+    /// The secrets themselves. The password of `user:password` is also listed alone.
+    pub(super) fn words(&self) -> impl Iterator<Item = &str> {
+        let all = self.secrets.values();
+        let all = all.flat_map(|it| it.parts.iter().map(|part| &it.value()[part.clone()]));
+        all.flat_map(|word| [word].into_iter().chain(word.split_once(':').map(|it| it.1)))
+    }
+
+    /// The secrets in the comments of `text`: lines that were commented out, and copies of its passwords.
+    pub(super) fn in_comments(&self, text: &str) -> Vec<Range<usize>> {
+        let (mut found, mut from) = (Vec::new(), 0);
+        for next in self.scalars.iter().chain([&Place { start: text.len(), end: text.len() }]) {
+            for line in text.get(from..next.start).unwrap_or_default().split_inclusive('\n') {
+                if let Some(start) = line.find('#') {
+                    let (comment, offset) = (line[start..].trim_end(), from + start);
+                    let copies = self.words().filter(|it| it.len() >= WORD_MIN).flat_map(|word| {
+                        comment.match_indices(word).map(|(at, it)| at..at + it.len())
+                    });
+                    let all = copies.chain(parts::in_text(comment, true));
+                    found.extend(all.map(|it| offset + it.start.max(1)..offset + it.end));
+                }
+                from += line.len();
+            }
+            from = from.max(next.end);
+        }
+        merged(found)
+    }
+
+    /// With `secret`, the whole value is one.
+    fn walk(&mut self, node: &Node, zone: Zone, secret: bool) {
+        match &node.shape {
+            Shape::Scalar(scalar) => {
+                let text = &scalar.text;
+                self.misread |= secret && node.is_empty();
+                let parts = match zone {
+                    _ if node.is_empty() => Vec::new(),
+                    Zone::Public if !text.contains("://") => Vec::new(),
+                    _ if text.contains("PRIVATE KEY-----") => literals(text, 0..text.len()),
+                    _ if secret && (zone == Zone::Backend || !is_harmless(text)) => {
+                        literals(text, 0..text.len())
+                    }
+                    Zone::Backend => parts::in_address(text),
+                    _ => parts::in_text(text, false),
+                };
+                self.note(node.place, scalar, parts, zone);
+            }
+            Shape::List(items) => {
+                let mut before = "";
+                for item in items {
+                    let text = if let Shape::Scalar(it) = &item.shape { &*it.text } else { "" };
+                    let flag = before.starts_with('-') && !before.contains(['=', ' ']);
+                    let argument = flag && is_secret_name(before) && !text.starts_with("--");
+                    self.misread |= zone == Zone::Backend
+                        && !before.is_empty()
+                        && text.contains('@')
+                        && !text.contains("://");
+                    self.walk(item, zone, secret || argument);
+                    before = text;
+                }
+            }
+            Shape::Map(pairs) => {
+                for pair in pairs {
+                    // Without a space after its colon, `password:x` is a key.
+                    let key = Scalar { text: pair.key.clone(), plain: true };
+                    self.note(pair.place, &key, parts::in_text(&pair.key, true), zone);
+                    let (inner, named) = below(zone, pair);
+                    self.walk(&pair.value, inner, named || (secret && zone == Zone::Backend));
+                }
+            }
+        }
+    }
+
+    fn note(&mut self, place: Place, scalar: &Scalar, mut parts: Vec<Range<usize>>, zone: Zone) {
+        self.scalars.push(place);
+        if parts.is_empty() {
+            return;
+        }
+        // Aliases lead to one scalar from several zones.
+        let new = || Secret { scalar: scalar.clone(), parts: Vec::new(), for_driver: false };
+        let secret = self.secrets.entry(place).or_insert_with(new);
+        parts.append(&mut secret.parts);
+        secret.parts = merged(parts);
+        secret.for_driver |= zone == Zone::Driver;
+    }
+}
+
+/// The zone of the value of `pair`, and whether its key makes it a secret.
+fn below(zone: Zone, Pair { key, value, .. }: &Pair) -> (Zone, bool) {
+    let is = |key: &str, names: &str| spelling::name(key, names.split(' ')).is_some();
+    match zone {
+        Zone::Public => (zone, false),
+        Zone::Scenario if is(key, "name prefix gates") => (Zone::Public, false),
+        Zone::Scenario if is(key, "variants") => (Zone::Variants, false),
+        Zone::Scenario if is(key, "backends backend") => (Zone::Backends, false),
+        Zone::Variants => (Zone::Scenario, false),
+        Zone::Backends => {
+            let names =
+                "redis redis-quorum redis-replicated redis-cluster zookeeper etcd postgres witness";
+            (Zone::Backend, matches!(value.shape, Shape::Scalar(_)) && !is(key, names))
+        }
+        Zone::Backend if is(key, "address sentinels tls") => (zone, false),
+        Zone::Backend
+            if is(key, "managed ceiling disposable master username ca cert key server-name") =>
+        {
+            (Zone::Other, false)
+        }
+        // `password`, or an unknown key, which may be a misspelling of it.
+        Zone::Backend => (zone, true),
+        // The key of a sweep is a path.
+        _ if zone == Zone::Driver || key.split('.').any(|it| is(it, "external")) => {
+            (Zone::Driver, is_secret_name(key))
+        }
+        _ => (Zone::Other, is_secret_name(key)),
+    }
+}
