@@ -1,34 +1,30 @@
-//! The connection to NATS, and its object store.
+//! The connection to NATS.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow, bail};
-use async_nats::jetstream::object_store::{Config, ObjectMetadata, ObjectStore};
-use async_nats::{Client, ConnectErrorKind, ConnectOptions, ServerAddr, jetstream};
+use anyhow::{Result, anyhow, bail};
+use async_nats::{
+    Client, ConnectErrorKind, ConnectOptions, Event, ServerAddr, ServerError, jetstream,
+};
+use itertools::Itertools;
 use strategies::clock::Moment;
 use strategies::net::address::{ServerAddress, decode};
 use strategies::net::tls;
-use tokio::fs::File;
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::runtime::{Builder, Handle};
-use tokio::sync::oneshot;
-use tokio::time::{sleep, timeout};
+use tokio::sync::{oneshot, watch};
+use tokio::time::sleep;
 
 use crate::failure::Misuse;
 use crate::os::terminal;
 
 const RECONNECT: Duration = Duration::from_millis(200);
-/// A history that no controller collects is deleted after this time.
-const EXPIRY: Duration = Duration::from_hours(1);
-/// The longest pause in a download.
-const STALL: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Clone, clap::Args)]
 #[command(next_help_heading = "NATS")]
 pub(crate) struct BrokerArgs {
     /// The broker; off loopback, a TLS URL with authentication.
-    #[arg(long, value_name = "URL", env = "LOCKBENCH_NATS", hide_env_values = true, value_parser = |url: &str| anyhow::Ok(ServerAddress::new(url.trim())))]
+    #[arg(long, value_name = "URL", env = "LOCKBENCH_NATS", hide_env_values = true, value_parser = |url: &str| anyhow::Ok(one_url(url)))]
     pub(crate) nats: Option<ServerAddress>,
     /// The CA of the broker's certificate, instead of the system's.
     #[arg(long, value_name = "FILE")]
@@ -56,6 +52,27 @@ pub(crate) fn name(text: &str) -> Result<String, &'static str> {
     (safe && (1..=100).contains(&text.len()))
         .then(|| text.to_owned())
         .ok_or("use 1 to 100 letters, digits, `-` or `_`")
+}
+
+/// A list of full URLs as one URL with several hosts, if they agree in scheme and credentials.
+/// It cannot fail, because clap would print the value.
+fn one_url(text: &str) -> ServerAddress {
+    let whole = ServerAddress::new(text.trim());
+    let prefix = format!("{}://", whole.scheme());
+    let urls = text.trim().split(&prefix).skip(1);
+    let urls = urls.map(|it| it.trim_end().trim_end_matches(','));
+    let urls = urls.map(|it| ServerAddress::new(format!("{prefix}{it}"))).collect_vec();
+    match &urls[..] {
+        [first, rest @ ..]
+            if !rest.is_empty()
+                && rest
+                    .iter()
+                    .all(|it| [None, first.credentials()].contains(&it.credentials())) =>
+        {
+            first.at(whole.scheme(), &urls.iter().map(ServerAddress::servers).join(","))
+        }
+        _ => whole,
+    }
 }
 
 impl BrokerArgs {
@@ -102,6 +119,9 @@ impl BrokerArgs {
         let url = self.nats.as_ref().ok_or_else(|| {
             Misuse("no broker is given; pass --nats URL, or set LOCKBENCH_NATS".into())
         })?;
+        if url.reveal().matches("://").count() > 1 {
+            return Err(Misuse("the URLs in --nats differ in scheme or credentials; write nats://A:4222,nats://B:4222 or tls://USER:PASSWORD@A:4222,B:4222".into()));
+        }
         let server = |host: &str| {
             format!("{}://{host}", url.scheme()).parse().ok().filter(|_| !host.is_empty())
         };
@@ -127,12 +147,24 @@ impl BrokerArgs {
         Err(Misuse(format!("--nats {url} {problem}")))
     }
 
-    async fn connect(self) -> Result<[Client; 2]> {
+    async fn connect(self, denials: watch::Sender<String>) -> Result<[Client; 2]> {
         use ConnectErrorKind::{Authentication, AuthorizationViolation, Dns, Io, TimedOut};
         let (url, servers) = self.servers()?;
+        let options = || {
+            let denials = denials.clone();
+            anyhow::Ok(self.options(url, true)?.event_callback(move |event| {
+                // The protocol has only the text of this error.
+                if let Event::ServerError(ServerError::Other(text)) = event
+                    && text.to_lowercase().contains("permissions violation")
+                {
+                    denials.send_replace(text);
+                }
+                std::future::ready(())
+            }))
+        };
         let (began, mut noted) = (Moment::now(), false);
         let control = loop {
-            let error = match Box::pin(self.options(url, true)?.connect(&servers)).await {
+            let error = match Box::pin(options()?.connect(&servers)).await {
                 Ok(client) => break client,
                 Err(error) => error,
             };
@@ -165,7 +197,7 @@ impl BrokerArgs {
                 Err(_) => {}
             }
         }
-        Ok([control, Box::pin(self.options(url, true)?.connect(&servers)).await?])
+        Ok([control, Box::pin(options()?.connect(&servers)).await?])
     }
 }
 
@@ -173,9 +205,11 @@ impl BrokerArgs {
 pub(crate) struct Broker {
     pub(crate) control: Client,
     /// On a second connection, where a transfer cannot hold up heartbeats.
-    jetstream: jetstream::Context,
+    pub(super) jetstream: jetstream::Context,
     pub(crate) thread: Handle,
-    group: String,
+    pub(super) group: String,
+    /// The latest permission violation on either connection.
+    denials: watch::Receiver<String>,
     _stop: oneshot::Sender<()>,
 }
 
@@ -185,12 +219,14 @@ impl Broker {
         let runtime = Builder::new_current_thread().enable_all().build()?;
         let (thread, (stop, stopped)) = (runtime.handle().clone(), oneshot::channel());
         std::thread::Builder::new().name("nats".into()).spawn(move || runtime.block_on(stopped))?;
-        let [control, bulk] = thread.spawn(args.clone().connect()).await??;
+        let (sender, denials) = watch::channel(String::new());
+        let [control, bulk] = thread.spawn(args.clone().connect(sender)).await??;
         Ok(Self {
             control,
             jetstream: jetstream::new(bulk),
             thread,
             group: args.group.clone(),
+            denials,
             _stop: stop,
         })
     }
@@ -204,61 +240,27 @@ impl Broker {
         format!("lockbench.{}.host.{host}", self.group)
     }
 
-    /// Fails without an object store, or if a stream would save the orders to hosts.
-    pub(super) async fn check_jetstream(&self) -> Result<()> {
-        self.store().await?;
-        let subject = self.subject("*");
-        match self.jetstream.stream_by_subject(&subject).await {
-            Ok(stream) => bail!(
-                "the JetStream stream {stream} captures {subject}, and would store server passwords; change its subjects"
-            ),
-            Err(error)
-                if error.kind() == jetstream::context::GetStreamByNameErrorKind::NotFound =>
-            {
-                Ok(())
+    /// Completes when NATS next denies a subject. It drops such a message, so the sender would only time out.
+    pub(crate) fn denial(&self) -> impl Future<Output = anyhow::Error> + use<> {
+        let mut denials = self.denials.clone();
+        denials.mark_unchanged();
+        async move {
+            if denials.changed().await.is_err() {
+                return anyhow!("the connection to NATS was closed");
             }
-            Err(error) => bail!("could not check that no stream captures {subject}: {error}"),
+            anyhow!(
+                "NATS denied a request ({}); allow this user the subjects listed in docs/hosts.md",
+                *denials.borrow()
+            )
         }
     }
 
-    async fn store(&self) -> Result<ObjectStore> {
-        let bucket = format!("lockbench-{}", self.group);
-        if let Ok(store) = self.jetstream.get_object_store(&bucket).await {
-            return Ok(store);
+    /// The result of `work`, unless NATS denies a subject first.
+    pub(crate) async fn permitted<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
+        tokio::select! {
+            biased;
+            error = self.denial() => Err(error),
+            result = Box::pin(work) => result,
         }
-        let created = self
-            .jetstream
-            .create_object_store(Config { bucket, max_age: EXPIRY, ..Config::default() })
-            .await;
-        created.map_err(|error| {
-            anyhow!("NATS has no usable object store: {error}; start nats-server with --jetstream")
-        })
-    }
-
-    pub(crate) async fn upload(&self, path: &Path, object: &str) -> Result<()> {
-        let chunk_size = Some(self.control.server_info().max_payload.min(1 << 17));
-        let object =
-            ObjectMetadata { name: object.to_owned(), chunk_size, ..ObjectMetadata::default() };
-        let stored = Box::pin(self.store().await?.put(object, &mut File::open(path).await?)).await;
-        stored.map(drop).map_err(|error| {
-            anyhow!("could not upload a history: {error}; check the storage limits of JetStream")
-        })
-    }
-
-    /// Moves `object` to `path`. The client library verifies its digest.
-    pub(crate) async fn download(&self, object: &str, path: &Path) -> Result<()> {
-        let store = self.store().await?;
-        let mut source = BufReader::with_capacity(1 << 17, store.get(object).await?);
-        let mut file = File::create(path).await?;
-        while let chunk @ [_, ..] =
-            timeout(STALL, source.fill_buf()).await.context("the download stalled")??
-        {
-            let written = file.write(chunk).await?;
-            source.consume(written);
-        }
-        file.flush().await?;
-        // It expires anyway.
-        let _ = store.delete(object).await;
-        Ok(())
     }
 }

@@ -1,12 +1,14 @@
 //! The load hosts of a distributed run, as the controller sees them.
 
 pub(crate) mod broker;
+pub(crate) mod bucket;
 pub(crate) mod exchange;
 pub(crate) mod link;
 pub(crate) mod placement;
 pub(crate) mod protocol;
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
@@ -32,6 +34,7 @@ const QUIET: Duration = Duration::from_millis(250);
 pub(crate) struct Fleet {
     pub(crate) hosts: Vec<HostLink>,
     pub(crate) broker: Broker,
+    bucket: String,
     /// Without its `backends`, which depend on the trial.
     pub(crate) site: SiteOrder,
 }
@@ -40,8 +43,10 @@ impl Fleet {
     /// Finds and claims the hosts of `plan`.
     pub(crate) async fn claim(args: &BrokerArgs, plan: &Plan) -> Result<Self> {
         let broker = Broker::connect(args).await?;
-        broker.check_jetstream().await?;
-        let found = discover(&broker, args, plan.hosts().unwrap_or(1) as usize).await?;
+        let need = plan.cells.iter().map(|cell| cell.history_bytes).max().unwrap_or(0);
+        let bucket = bucket::choose(&broker, need).await?;
+        let found = discover(&broker, args, plan.hosts().unwrap_or(1) as usize);
+        let found = broker.permitted(found).await?;
         let (addresses, here) = (plan.addresses(), protocol::loopback()?);
         // Hosts with a server each would all acquire the same lock.
         if let Some(address) = addresses.iter().find(|it| it.is_local())
@@ -66,7 +71,27 @@ impl Fleet {
         };
         let controller = Uuid::new_v4().to_string();
         let hosts = found.into_iter().map(|it| HostLink::claim(&broker, &controller, it)).collect();
-        Ok(Self { hosts, broker, site })
+        let fleet = Self { hosts, broker, bucket, site };
+        if let Err(error) = fleet.check().await {
+            fleet.release().await;
+            return Err(error);
+        }
+        Ok(fleet)
+    }
+
+    /// Moves one object from each host, so that a missing permission shows before any load.
+    async fn check(&self) -> Result<()> {
+        let transfers = self.hosts.iter().map(async |host| {
+            let object = self.new_object();
+            host.order::<()>(Command::Check(object.clone())).await?;
+            bucket::download(&self.broker, &object, Path::new("/dev/null")).await
+        });
+        self.broker.permitted(try_join_all(transfers)).await.map(drop)
+    }
+
+    /// An unused name, or prefix of names, in the object store.
+    pub(crate) fn new_object(&self) -> String {
+        format!("{}/{}", self.bucket, Uuid::new_v4())
     }
 
     /// Has every host accept and build the drivers of `plan`.

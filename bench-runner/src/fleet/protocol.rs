@@ -77,6 +77,8 @@ pub(crate) struct Status {
 
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) enum Command {
+    /// Stores a small object under this name, to test the permissions.
+    Check(String),
     /// Checks that the drivers of these strategies are allowed, and builds them.
     Build(Vec<Chosen>),
     /// Starts agents, and waits until they are ready. Returns [`Prepared`].

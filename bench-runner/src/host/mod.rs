@@ -7,7 +7,7 @@ mod site;
 
 use std::fs::read_link;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use itertools::Itertools;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use strategies::net::address::decode;
@@ -63,13 +63,15 @@ async fn serve(args: &HostArgs, quiet: bool) -> Result<Exit> {
     let broker = Broker::connect(&args.broker).await?;
     let identity = identity(args)?;
     let (name, client) = (identity.name.clone(), &broker.control);
-    if client.request(broker.subject(&name), "".into()).await.is_ok_and(|reply| {
+    let twin = async { Ok(client.request(broker.subject(&name), "".into()).await?) };
+    if broker.permitted(twin).await.is_ok_and(|reply| {
         serde_json::from_slice(&reply.payload).is_ok_and(|it: Identity| it.name == name)
     }) {
         bail!(Misuse(format!(
             "a host named {name} is already running; stop it, or choose another --name"
         )));
     }
+    let mut denial = broker.denial();
     let requests = futures_util::stream::select(
         client.subscribe(broker.everyone()).await?,
         client.subscribe(broker.subject(&name)).await?,
@@ -88,7 +90,11 @@ async fn serve(args: &HostArgs, quiet: bool) -> Result<Exit> {
         if !quiet {
             terminal::note(&format!("host {name} is ready in group {}\n", args.broker.group));
         }
-        let Some(claim) = claims.recv().await else { bail!("the connection to NATS was closed") };
+        // No controller would learn that this host may not listen or reply.
+        let claim = tokio::select! {
+            error = denial => return Err(error),
+            claim = claims.recv() => claim.context("the connection to NATS was closed")?,
+        };
         let session = Session {
             name: &name,
             broker: &broker,
@@ -100,6 +106,7 @@ async fn serve(args: &HostArgs, quiet: bool) -> Result<Exit> {
             sites: Vec::new(),
         };
         let exit = session.serve(claim.jobs).await;
+        denial = broker.denial();
         if exit != Exit::Pass {
             terminal::note(
                 "warning: the controller was lost; faults are healed and the load is stopped\n",

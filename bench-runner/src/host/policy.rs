@@ -8,6 +8,7 @@ use strategies::program::Program;
 use crate::plan::Chosen;
 
 #[derive(Debug, clap::Args)]
+#[expect(clippy::struct_field_names, reason = "they are the names of the flags")]
 pub(super) struct Policy {
     /// Allow this `external` command, with exactly these arguments; repeatable.
     #[arg(long, value_name = "COMMAND", value_parser = command)]

@@ -8,6 +8,7 @@ use crate::agent::relay::Relay;
 use crate::drivers::build;
 use crate::exit::Exit;
 use crate::fleet::broker::Broker;
+use crate::fleet::bucket;
 use crate::fleet::protocol::{Command, Prepared, TrialOrder};
 use crate::host::policy::Policy;
 use crate::host::responder::Job;
@@ -57,6 +58,10 @@ impl Session<'_> {
     async fn execute(&mut self, command: Command) -> Result<Value> {
         let site = self.sites.last_mut().context("no trial is prepared");
         match command {
+            Command::Check(object) => {
+                let content = async || Ok(&b"check"[..]);
+                bucket::upload(self.broker, &object, content).await.map(|()| Value::Null)
+            }
             Command::Build(strategies) => {
                 let programs: Result<Vec<_>> =
                     strategies.iter().map(|it| self.policy.admit(it)).collect();

@@ -20,6 +20,7 @@ use crate::ceilings::{self, guard::Guard};
 use crate::drivers::process::DriverProcess;
 use crate::failure::Failure;
 use crate::fleet::broker::Broker;
+use crate::fleet::bucket;
 use crate::fleet::placement::Placement;
 use crate::fleet::protocol::{FaultOrder, SiteOrder, TrialOrder, TrialReport};
 use crate::network::links::{AgentLinks, NetworkFacts};
@@ -238,7 +239,8 @@ impl Site {
             let path = self.trial.join(name);
             // A history that cannot be compressed is sent as it is.
             let _ = tokio::task::spawn_blocking(move || compress(&path)).await;
-            broker.upload(&self.trial.join(name), &format!("{prefix}/{name}")).await?;
+            let open = async || tokio::fs::File::open(self.trial.join(name)).await;
+            bucket::upload(broker, &format!("{prefix}/{name}"), open).await?;
         }
         Ok(())
     }

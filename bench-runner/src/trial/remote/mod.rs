@@ -14,7 +14,6 @@ use itertools::Itertools;
 use results::hosts::RemoteHost;
 use strategies::clock::Moment;
 use tokio::sync::Semaphore;
-use uuid::Uuid;
 
 use crate::agent::pool::Agents;
 use crate::agent::protocol::Assignment;
@@ -25,7 +24,7 @@ use crate::failure::Failure;
 use crate::fleet::link::HostLink;
 use crate::fleet::placement::Placement;
 use crate::fleet::protocol::{Command, FaultOrder, Prepared, TrialOrder, TrialReport};
-use crate::fleet::{Fleet, broker, exchange};
+use crate::fleet::{Fleet, broker, bucket, exchange};
 use crate::trial::load::{Load, Loaded};
 use crate::trial::monitor::View;
 use crate::trial::timing;
@@ -34,7 +33,7 @@ use crate::trial::timing;
 const HEAD_START: Duration = Duration::from_millis(150);
 /// The most clock probes that a trial saves, over all hosts.
 const PROBES_MAX: usize = 500_000;
-/// Concurrent downloads, each of which buffers some megabytes.
+/// Concurrent downloads.
 const DOWNLOADS: usize = 4;
 
 /// The part of one host in a trial.
@@ -192,13 +191,15 @@ impl<'a> Share<'a> {
     }
 
     async fn download(&self, fleet: &Fleet, folder: &Path, downloads: &Semaphore) -> Result<()> {
-        let prefix = Uuid::new_v4().to_string();
+        let prefix = fleet.new_object();
         self.link.order::<()>(Command::Upload(prefix.clone())).await?;
         let _turn = downloads.acquire().await?;
         for name in self.assignments.iter().flat_map(Assignment::histories) {
             let (object, path) = (format!("{prefix}/{name}"), folder.join(&name));
-            let copied =
-                self.link.unless_lost(Box::pin(fleet.broker.download(&object, &path))).await;
+            let copied = self
+                .link
+                .unless_lost(Box::pin(bucket::download(&fleet.broker, &object, &path)))
+                .await;
             copied
                 .inspect_err(|_| drop(fs::remove_file(&path)))
                 .with_context(|| format!("could not download {name}"))?;

@@ -83,7 +83,7 @@ fn a_lost_broker_ends_the_run_and_a_quick_restart_does_not() {
 #[test]
 fn histories_that_jetstream_rejects_make_the_run_partial() {
     let mut rig = Rig::loopback(2);
-    fs::write(rig.path("small.conf"), "jetstream { max_file: 2048 }").unwrap();
+    fs::write(rig.path("small.conf"), "jetstream { max_file: 4096 }").unwrap();
     rig.start_broker(&format!("{BROKER} --config $RIG/small.conf"));
     rig.scenario(&[]);
     exits(rig.start(""), 4, "storage limits of JetStream");

@@ -1,0 +1,185 @@
+//! The NATS object store through which histories travel. Objects are named `BUCKET/PATH`.
+
+use std::error::Error as _;
+use std::io;
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use async_nats::jetstream::ErrorCode;
+use async_nats::jetstream::context::{
+    CreateStreamError, CreateStreamErrorKind, GetStreamByNameErrorKind, GetStreamErrorKind,
+};
+use async_nats::jetstream::object_store::{Config, ObjectMetadata};
+use bytesize::ByteSize;
+use itertools::Itertools;
+use strategies::clock::Moment;
+use tokio::fs::File;
+use tokio::io::{AsyncRead, AsyncWriteExt};
+use tokio::time::sleep;
+
+use crate::fleet::broker::Broker;
+use crate::os::terminal;
+
+/// A history that no controller collects is deleted after this time.
+const EXPIRY: Duration = Duration::from_hours(1);
+/// How long failed requests are repeated, so that a cluster can elect new leaders.
+const RECOVERY: Duration = Duration::from_secs(30);
+/// The size to ask for if the account requires one, and the least to accept.
+const SIZE: (u64, u64) = (256 << 20, 1 << 20);
+
+/// The name of a usable bucket. `need` is the estimated size of the histories of one trial.
+///
+/// Also fails if a stream would save the orders to hosts.
+pub(super) async fn choose(broker: &Broker, need: u64) -> Result<String> {
+    let subject = broker.subject("*");
+    let find = async || match broker.jetstream.stream_by_subject(&subject).await {
+        Err(error) if error.kind() == GetStreamByNameErrorKind::NotFound => Ok(None),
+        found => found.map(Some).map_err(|error| unavailable(broker, &error)),
+    };
+    if let Some(stream) = persist(broker, is_cluster(broker), find).await? {
+        bail!(
+            "the JetStream stream {stream} captures {subject}, and would store server passwords; change its subjects"
+        );
+    }
+    let first_online = async || {
+        // A bucket without replicas is offline while its node is.
+        for suffix in ["", "-2", "-3"] {
+            let bucket = format!("lockbench-{}{suffix}", broker.group);
+            let size = match broker.jetstream.get_stream(format!("OBJ_{bucket}")).await {
+                Ok(stream) => stream.cached_info().config.max_bytes.try_into().unwrap_or(0),
+                Err(error) => match error.kind() {
+                    GetStreamErrorKind::JetStream(it)
+                        if it.kind() == ErrorCode::STREAM_NOT_FOUND =>
+                    {
+                        create(broker, &bucket, need).await?
+                    }
+                    _ if is_cluster(broker) => continue,
+                    _ => return Err(unavailable(broker, &error)),
+                },
+            };
+            return Ok((bucket, size));
+        }
+        bail!(
+            "the object stores of this group are offline; restart their NATS nodes, or use another --group"
+        )
+    };
+    let (bucket, size) = Box::pin(persist(broker, is_cluster(broker), first_online)).await?;
+    if (1..need).contains(&size) {
+        terminal::note(&format!(
+            "warning: the object store {bucket} holds {}, and a trial may need {}; raise its max_bytes\n",
+            ByteSize(size),
+            ByteSize(need)
+        ));
+    }
+    Ok(bucket)
+}
+
+fn is_cluster(broker: &Broker) -> bool {
+    broker.control.server_info().cluster.is_some()
+}
+
+fn unavailable(broker: &Broker, error: &dyn std::fmt::Display) -> anyhow::Error {
+    let remedy = if !broker.control.server_info().jetstream {
+        "start nats-server with --jetstream"
+    } else if is_cluster(broker) {
+        "a majority of the cluster must be up, and the account must have JetStream enabled"
+    } else {
+        "enable JetStream for the account"
+    };
+    anyhow!("JetStream is unavailable: {error}; {remedy}")
+}
+
+/// Creates the largest and most replicated bucket that the account and the cluster accept. Returns its size, or 0 if unlimited.
+async fn create(broker: &Broker, bucket: &str, need: u64) -> Result<u64> {
+    let halves = std::iter::successors(Some(need.max(SIZE.0)), |size| Some(size / 2));
+    let sizes = [0].into_iter().chain(halves.take_while(|size| *size >= SIZE.1));
+    let replicas = if is_cluster(broker) { &[3, 1][..] } else { &[1] };
+    let mut refusal = String::new();
+    for (size, &num_replicas) in sizes.cartesian_product(replicas) {
+        let config = Config {
+            bucket: bucket.to_owned(),
+            max_age: EXPIRY,
+            max_bytes: size.try_into()?,
+            num_replicas,
+            ..Config::default()
+        };
+        let Err(error) = broker.jetstream.create_object_store(config).await else {
+            return Ok(size);
+        };
+        match error.source().and_then(|it| it.downcast_ref()).map(CreateStreamError::kind) {
+            Some(CreateStreamErrorKind::JetStream(it))
+                if it.kind() != ErrorCode::CLUSTER_NOT_AVAILABLE =>
+            {
+                refusal = it.to_string();
+            }
+            _ => return Err(unavailable(broker, &error)),
+        }
+    }
+    bail!(
+        "NATS refused the object store {bucket}: {refusal}; raise the JetStream limits of the account"
+    )
+}
+
+/// Runs `attempt`, and with `repeat` again until it has failed for [`RECOVERY`]. A missing permission ends it at once.
+async fn persist<T>(
+    broker: &Broker,
+    repeat: bool,
+    attempt: impl AsyncFn() -> Result<T>,
+) -> Result<T> {
+    let attempts = async {
+        let mut deadline = None;
+        loop {
+            let (result, now) = (Box::pin(attempt()).await, Moment::now());
+            if result.is_ok() || !repeat || now >= *deadline.get_or_insert(now + RECOVERY) {
+                return result;
+            }
+            sleep(Duration::from_millis(500)).await;
+        }
+    };
+    broker.permitted(attempts).await
+}
+
+/// Stores what `open` reads as `object`.
+pub(crate) async fn upload<R: AsyncRead + Unpin>(
+    broker: &Broker,
+    object: &str,
+    open: impl AsyncFn() -> io::Result<R>,
+) -> Result<()> {
+    let (bucket, name) = object.split_once('/').context("the object has no bucket")?;
+    let chunk_size = Some(broker.control.server_info().max_payload.min(1 << 17));
+    let put = async || {
+        let store = broker.jetstream.get_object_store(bucket).await;
+        let store = store.map_err(|error| unavailable(broker, &error))?;
+        let object = ObjectMetadata { name: name.to_owned(), chunk_size, ..Default::default() };
+        store.put(object, &mut open().await?).await.map(drop).map_err(|error| {
+            anyhow!("could not upload to {bucket}: {error}; check the storage limits of JetStream")
+        })
+    };
+    persist(broker, is_cluster(broker), put).await
+}
+
+/// Moves `object` to `path`. It reads the chunks directly, because an account may allow few consumers.
+pub(crate) async fn download(broker: &Broker, object: &str, path: &Path) -> Result<()> {
+    let (bucket, name) = object.split_once('/').context("the object has no bucket")?;
+    let stream = broker.jetstream.get_stream_no_info(format!("OBJ_{bucket}")).await?;
+    let mut file = File::create(path).await?;
+    let open = async || {
+        let store = broker.jetstream.get_object_store(bucket).await?;
+        Ok((store.info(name).await?, store))
+    };
+    let (info, store) = persist(broker, true, open).await?;
+    let subject = format!("$O.{bucket}.C.{}", info.nuid);
+    let (mut next, mut size) = (1, 0);
+    for _ in 0..info.chunks {
+        let get = async || Ok(stream.direct_get_next_for_subject(&subject, Some(next)).await?);
+        let chunk = persist(broker, true, get).await?;
+        file.write_all(&chunk.payload).await?;
+        (next, size) = (chunk.sequence + 1, size + chunk.payload.len());
+    }
+    ensure!(size == info.size, "{bucket} returned {size} of {} bytes", info.size);
+    file.flush().await?;
+    // It expires anyway.
+    let _ = Box::pin(store.delete(name)).await;
+    Ok(())
+}
