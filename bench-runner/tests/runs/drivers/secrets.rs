@@ -125,5 +125,7 @@ fn a_killed_run_is_cleaned_even_if_a_release_damaged_its_scenario() {
     let cleaned = start("clean runs/latest").ends();
     assert_eq!(cleaned.code, Some(0), "{cleaned:?}");
     let mut connection = redis::Client::open(admin).unwrap().get_connection().unwrap();
-    assert_eq!(redis::cmd("DBSIZE").query(&mut connection), Ok(0));
+    let left: Vec<String> = redis::cmd("KEYS").arg("*").query(&mut connection).unwrap();
+    // The latch of an interrupted release has a random name, and expires.
+    assert!(left.iter().all(|it| it.starts_with("redisson_unlock_latch")), "{left:?}");
 }
