@@ -21,6 +21,9 @@ use crate::ceilings::sockets::{Owner, Sockets, canonical};
 /// Reading the kernel's table of connections takes some milliseconds.
 const COUNT_EVERY: Duration = Duration::from_millis(400);
 
+/// How the advice after an exceeded ceiling begins.
+pub(crate) const REMEDY: &str = "; use fewer clients";
+
 /// Dropping it closes the connections of the drivers.
 #[derive(Debug, Default)]
 pub(crate) struct Guard {
@@ -67,12 +70,12 @@ impl Guard {
         Ok(guard)
     }
 
-    /// Routes the lock servers in `endpoints` through proxies, for a driver that the controller uses between loads.
-    pub(crate) async fn between_loads(endpoints: &mut Endpoints) -> Result<Self> {
+    /// Routes the lock servers in `endpoints` through proxies, if the controller is about to use a `driver` between loads.
+    pub(crate) async fn between_loads(endpoints: &mut Endpoints, driver: bool) -> Result<Self> {
         let mut guard = Self::default();
         let Endpoints { redis, redis_quorum, services, .. } = endpoints;
         for address in redis.iter_mut().chain(redis_quorum).chain(services.values_mut()) {
-            *address = guard.route(address, std::slice::from_ref(address), true).await?;
+            *address = guard.route(address, std::slice::from_ref(address), driver).await?;
         }
         Ok(guard)
     }
@@ -184,7 +187,7 @@ impl Deployment {
         let limit =
             limit(&format!("{}/s", ceiling.0), &format!("{:.0}/s", share.0), ceiling != share);
         Some(format!(
-            "{place}: the driver sent {commands} commands within {seconds:.2} s ({rate:.0}/s), above {limit}; use fewer clients or a lower rate, make the lock retry less often, or ask the server's owner for a higher ceiling"
+            "{place}: the driver sent {commands} commands within {seconds:.2} s ({rate:.0}/s), above {limit}{REMEDY} or a lower rate, make the lock retry less often, or ask the server's owner for a higher ceiling"
         ))
     }
 
@@ -200,7 +203,7 @@ impl Deployment {
         (opened > share.1).then(|| {
             let limit = limit(&quantity(ceiling.1, "connection"), &share.1.to_string(), ceiling != share);
             format!(
-                "{place}: the run opened {opened} connections, above {limit}; use fewer clients or smaller connection pools, or ask the server's owner for a higher ceiling"
+                "{place}: the run opened {opened} connections, above {limit}{REMEDY} or smaller connection pools, or ask the server's owner for a higher ceiling"
             )
         })
     }

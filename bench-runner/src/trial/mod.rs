@@ -37,6 +37,7 @@ use crate::agent::process::AgentEnd;
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::backends::lock_objects::Locks;
+use crate::ceilings::guard::Guard;
 use crate::failure::Failure;
 use crate::faults;
 use crate::faults::fault::Target;
@@ -213,7 +214,10 @@ async fn measure(
     if let Some(facts) = neighbour::facts(quiet, probe).await {
         write_json(&names.folder.join(NEIGHBOUR_FILE), &facts)?;
     }
-    let aftermath = aftermath(stage, job, names, keys).await;
+    // A driver that exceeded a ceiling was cut off, so it is not to blame for what it left.
+    let cut_off = driver.is_some() && watched.harm.broken.is_some();
+    let aftermath =
+        if cut_off { Aftermath::default() } else { aftermath(stage, job, names, keys).await };
     write_json(&names.folder.join(AFTERMATH_FILE), &aftermath)?;
     let hopeless = hopeless(stage, &watched, &ends).await;
     let partial = partial::reasons(
@@ -294,7 +298,7 @@ async fn aftermath(
     };
     let permits = match register.permits {
         Some(pools) if !interrupted => {
-            let census = Census {
+            let mut census = Census {
                 entry: job.cell.entry,
                 options: job.cell.saved.strategy.options.clone(),
                 endpoints: stage.testbed.endpoints(&job.cell.needs, Reach::Direct),
@@ -302,7 +306,11 @@ async fn aftermath(
                 lease: job.cell.lock.policy(),
                 patience,
             };
-            Some(permit_count::count(pools, census).await)
+            let driver = job.cell.strategy.driver().is_some();
+            match Guard::between_loads(&mut census.endpoints, driver).await {
+                Ok(_proxies) => Some(permit_count::count(pools, census).await),
+                Err(_) => Some(pools),
+            }
         }
         uncounted => uncounted,
     };

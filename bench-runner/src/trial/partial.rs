@@ -10,6 +10,7 @@ use results::text::quantity::quantity;
 
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
+use crate::ceilings::guard::REMEDY;
 use crate::store::run_directory::write_json;
 use crate::trial::monitor::Watched;
 
@@ -38,7 +39,9 @@ pub(super) fn unheard(assignment: &Assignment) -> AgentFacts {
 
 /// What is missing of a trial that was `watched` and whose agents came to these `ends`; `None` if it is whole.
 pub fn reasons(watched: &Watched, ends: &[AgentEnd], hopeless: Option<&str>) -> Option<String> {
-    let mut reasons: Vec<String> = hopeless.map(str::to_owned).into_iter().collect();
+    // The error of the run has the remedy.
+    let cause = hopeless.map(|it| it.split_once(REMEDY).map_or(it, |(cause, _)| cause));
+    let mut reasons: Vec<String> = cause.map(str::to_owned).into_iter().collect();
     if watched.interrupted {
         reasons.push("interrupted".to_owned());
     }

@@ -24,8 +24,9 @@ pub(super) fn places(text: &str) -> Vec<Range<usize>> {
         }
     }
     let without_scheme = text.match_indices('@').map(|(at, _)| value_begin(text, at)..at);
-    let has_scheme =
-        |place: &Range<usize>| SCHEME_SEPARATORS.iter().any(|sign| text[place.clone()].contains(sign));
+    let has_scheme = |place: &Range<usize>| {
+        SCHEME_SEPARATORS.iter().any(|sign| text[place.clone()].contains(sign))
+    };
     found.extend(without_scheme.filter(|place| !has_scheme(place)));
     let lower = text.to_ascii_lowercase();
     for (at, _) in SECRET_NAMES.iter().flat_map(|name| lower.match_indices(name)) {
