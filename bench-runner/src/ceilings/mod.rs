@@ -103,28 +103,44 @@ pub(crate) fn share(
     let all = assignments.first().map_or(1, |it| it.clients.instances.max(1));
     let probed =
         neighbour.and_then(|(server, rate)| Some((Allowance::of(server).ok()??.place, rate)));
-    each_allowance(assignments, |address, mut allowance| {
-        let (operations, connections) = allowance.ceiling;
-        let reserved = probed.as_ref().filter(|it| it.0 == allowance.place).map_or(0.0, |it| it.1);
-        let connections = u64::from(connections.saturating_sub(CONNECTIONS_ASIDE)) * u64::from(own);
-        allowance.share = (
-            (operations - reserved) * f64::from(own) / f64::from(all),
-            connections.div_ceil(all.into()).try_into().unwrap_or(u32::MAX),
-        );
+    each_allowance(
+        assignments.iter_mut().flat_map(Assignment::addresses),
+        |address, mut allowance| {
+            let (operations, connections) = allowance.ceiling;
+            let reserved =
+                probed.as_ref().filter(|it| it.0 == allowance.place).map_or(0.0, |it| it.1);
+            let connections =
+                u64::from(connections.saturating_sub(CONNECTIONS_ASIDE)) * u64::from(own);
+            allowance.share = (
+                (operations - reserved) * f64::from(own) / f64::from(all),
+                connections.div_ceil(all.into()).try_into().unwrap_or(u32::MAX),
+            );
+            allowance.on(address)
+        },
+    )
+}
+
+/// Gives each of `hosts` an equal part of the rate in `urls`, for the calibration of its links.
+pub(crate) fn share_equally<'a>(
+    urls: impl Iterator<Item = &'a mut String>,
+    hosts: usize,
+) -> Result<()> {
+    each_allowance(urls, |address, mut allowance| {
+        allowance.share.0 /= hosts as f64;
         allowance.on(address)
     })
 }
 
-/// Replaces the controller's meters in `assignments` with meters of this host.
-pub(crate) fn adopt(assignments: &mut [Assignment]) -> Result<()> {
-    each_allowance(assignments, Meter::attach)
+/// Replaces the controller's meters in `urls` with meters of this host.
+pub(crate) fn adopt<'a>(urls: impl Iterator<Item = &'a mut String>) -> Result<()> {
+    each_allowance(urls, Meter::attach)
 }
 
-fn each_allowance(
-    assignments: &mut [Assignment],
+fn each_allowance<'a>(
+    urls: impl Iterator<Item = &'a mut String>,
     change: impl Fn(&ServerAddress, Allowance) -> std::io::Result<ServerAddress>,
 ) -> Result<()> {
-    for url in assignments.iter_mut().flat_map(Assignment::addresses) {
+    for url in urls {
         let address = ServerAddress::new(&*url);
         if let Some(allowance) = Allowance::of(&address)? {
             change(&address, allowance)?.reveal().clone_into(url);

@@ -63,8 +63,9 @@ impl Site {
     pub(super) async fn open(order: SiteOrder, host: &str, number: usize) -> Result<Self> {
         let program = std::env::current_exe().context("cannot locate the lockbench executable")?;
         let node = |(name, url): &(String, String)| (name.clone(), ServerAddress::new(url));
-        let backends =
-            order.backends.iter().map(|nodes| nodes.iter().map(node).collect()).collect_vec();
+        let mut backends = order.backends.clone();
+        ceilings::adopt(backends.iter_mut().flatten().map(|it| &mut it.1))?;
+        let backends = backends.iter().map(|nodes| nodes.iter().map(node).collect()).collect_vec();
         let mut testbed = Testbed::for_clients(
             &program,
             &order.links,
@@ -132,7 +133,7 @@ impl Site {
         let shim = self.testbed.clocks_of_agents("trial/clocks")?;
         let groups = self.testbed.drivers.active.iter().map(DriverProcess::group).collect_vec();
         let extras = (&groups[..], !cell.faults.is_empty());
-        ceilings::adopt(&mut assignments)?;
+        ceilings::adopt(assignments.iter_mut().flat_map(Assignment::addresses))?;
         let nodes = self.order.backends.iter().flatten().map(|it| ServerAddress::new(&it.1));
         let mut guard = Guard::open(&mut assignments, &nodes.collect_vec(), &groups).await?;
         let mut agents =

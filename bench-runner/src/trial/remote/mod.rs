@@ -124,6 +124,10 @@ async fn prepare(
     site.backends = nodes.collect();
     // The witness goes first, because its PING calibrates best.
     site.backends.rotate_right(1);
+    ceilings::share_equally(
+        site.backends.iter_mut().flatten().map(|it| &mut it.1),
+        fleet.hosts.len(),
+    )?;
     let neighbour = load.visitor.as_ref().map(|it| (&it.server, it.neighbour.rate));
     let faults: Vec<_> = cell.faults.iter().map(FaultOrder::of).try_collect()?;
     let ready = join_all(shares.iter().zip(0..).map(async |(share, index)| {
