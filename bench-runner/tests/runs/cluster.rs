@@ -77,8 +77,9 @@ fn every_lock_whose_keys_are_in_one_slot_works_there() {
 
 #[test]
 fn unreplicated_lock_is_lost_with_its_master() {
-    let fault = "failover: { at: 300ms, replication: reset }";
-    let text = in_cluster(NATIVE, ("400ms", "500ms"), "operator", fault);
+    let fault = "failover: { at: 300ms, replication: reset, point: after-grant }";
+    // The replica keeps the previous holder's lock, which must expire early in the next hold.
+    let text = in_cluster(NATIVE, ("1500ms", "1600ms"), "operator", fault);
     let (bench, cell) = measured(&text);
     assert_eq!(proved(&cell), (1, 1), "{:?}", injections(&bench, &cell));
     assert!(proof(&bench, &cell).contains("was master after"), "{cell}");

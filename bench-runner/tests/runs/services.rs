@@ -138,15 +138,7 @@ backends:
             next_run.stderr.contains("was aborted") && next_run.stderr.contains("clean"),
             "{next_run:?}"
         );
-        let mut clean = vec!["clean", folder.to_str().unwrap()];
-        if only.starts_with("postgres") {
-            // The saved scenario has no credentials.
-            let refused = bench.command(&clean).ends();
-            assert_eq!(refused.code, Some(3), "{refused:?}");
-            assert!(refused.stderr.contains("with --scenario"), "{refused:?}");
-            clean.extend(["--scenario", "scenario.yaml"]);
-        }
-        let cleaned = bench.command(&clean).ends();
+        let cleaned = bench.command(&["clean", folder.to_str().unwrap()]).ends();
         assert_eq!(cleaned.code, Some(0), "{cleaned:?}");
         assert!(cleaned.stdout.contains("aborted: 1 trial;"), "{cleaned:?}");
         // PostgreSQL releases a lock when its holder disconnects.

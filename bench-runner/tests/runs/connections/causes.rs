@@ -82,6 +82,19 @@ fn a_full_redis() {
     }
 }
 
+/// A connection with a session of up to a minute, unless the server closes it.
+fn zookeeper_session(server: &str) -> Option<TcpStream> {
+    use std::io::{Read as _, Write as _};
+    let mut request = [0; 49];
+    // The length, the timeout, and the length of the password.
+    for (at, value) in [(0, 45_u32), (16, 60_000), (28, 16)] {
+        request[at..at + 4].copy_from_slice(&value.to_be_bytes());
+    }
+    let mut stream = TcpStream::connect(server).ok()?;
+    stream.write_all(&request).and_then(|()| stream.read_exact(&mut [0; 4])).ok()?;
+    Some(stream)
+}
+
 #[test]
 fn max_client_cnxns() {
     let ensemble = ZooKeeperEnsemble::with_connection_limit(6);
@@ -95,7 +108,11 @@ fn max_client_cnxns() {
         error.contains("other sessions connected") && error.contains("maxClientCnxns"),
         "{error}"
     );
-    let _others = [(); 20].map(|()| TcpStream::connect(ensemble.connect_string()).unwrap());
+    let mut others = Vec::new();
+    eventually("other sessions have taken every connection", || {
+        others.extend(zookeeper_session(&ensemble.connect_string()));
+        others.len() == 6
+    });
     diagnosed(&with(2), 3, "connection limit (maxClientCnxns)");
 }
 

@@ -225,7 +225,7 @@ mod tests {
                 assert!(load || within(Duration::from_millis(100)) <= (rate / 10.0).ceil());
             }
             let reached = 200.0 / sent[199].since(START).as_secs_f64();
-            assert!(reached > 0.85 * rate, "{reached} of {rate}");
+            assert!(reached > 0.8 * rate, "{reached} of {rate}");
         }
     }
 

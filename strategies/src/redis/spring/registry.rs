@@ -125,9 +125,9 @@ impl LockClient for RegistryClient {
         Modes::EXCLUSIVE.admit(request.mode)?;
         let ttl = lease_of(request, false)?;
         let give_up = Moment::now() + request.patience;
-        let reentrant = self.held.contains_key(&request.key);
-        let local_lock = if reentrant { None } else { self.registry.local_lock(request).await };
-        if !reentrant && local_lock.is_none() {
+        let nested = self.held.contains_key(&request.key);
+        let local_lock = if nested { None } else { self.registry.local_lock(request).await };
+        if !nested && local_lock.is_none() {
             return Ok(Acquisition::Denied);
         }
         let Some(lease) = self.take(&request.key, ttl, give_up).await? else {
