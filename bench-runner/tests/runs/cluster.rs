@@ -77,8 +77,8 @@ fn every_lock_whose_keys_are_in_one_slot_works_there() {
 
 #[test]
 fn unreplicated_lock_is_lost_with_its_master() {
-    let fault = "failover: { at: 300ms, replication: reset, point: after-grant }";
-    // The replica keeps the previous holder's lock, which must expire early in the next hold.
+    let fault = "failover: { at: 300ms, replication: reset, cut-for: 1800ms }";
+    // The master dies in the middle of the second hold, when the replica's copy of the first has expired.
     let text = in_cluster(NATIVE, ("1500ms", "1600ms"), "operator", fault);
     let (bench, cell) = measured(&text);
     assert_eq!(proved(&cell), (1, 1), "{:?}", injections(&bench, &cell));
