@@ -10,7 +10,7 @@ use super::{cached, exits};
 use crate::runs::transport::certificates;
 use crate::support::single::scenario;
 use crate::support::traffic::{Traffic, redis_traffic};
-use crate::support::{Bench, lockbench};
+use crate::support::{Bench, lockbench, promised};
 
 const RUN: [&str; 3] = ["run", "scenario.yaml", "--allow-exec"];
 
@@ -57,7 +57,8 @@ fn too_many_commands_stop_the_run_and_do_not_reach_the_server() {
     }
     traffic.assert_within(400, 20);
     // Two seconds at the ceiling, after the second that exceeded it.
-    assert!((400..=3 * 400 + 100).contains(&servers[0].calls_of("ping")), "{}", servers[0].calls());
+    let most = 400 * (1 + promised(2).as_secs()) + 100;
+    assert!((400..=most).contains(&servers[0].calls_of("ping")), "{}", servers[0].calls());
     assert_eq!(servers.each_ref().map(RedisServer::keys), [[""; 0]; 2]);
     assert_eq!(bench.run_json()["cells"][0]["verdict"], "unknown");
 }
