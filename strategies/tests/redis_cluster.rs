@@ -1,4 +1,4 @@
-//! The way to a key of a Redis Cluster, wherever it goes.
+//! Tests that commands follow a key when its Redis Cluster slot migrates.
 
 use redis::Cmd;
 use strategies::lock::Certainty;
@@ -39,14 +39,14 @@ async fn follows_a_key(cluster: &ClusteredRedis) {
     let get = command(&["GET", KEY]);
     link.query::<()>(&command(&["SET", KEY, "owner"])).await.unwrap();
 
-    // On its way it is asked for at its old place first, each time.
+    // During the migration, every command goes to the old master first.
     cluster.begin_to_move(KEY);
     for _ in 0..3 {
         assert_eq!(link.query::<String>(&get).await.unwrap(), "owner");
     }
     assert_eq!((first.refusals("ASK"), first.refusals("MOVED")), (3, 0));
 
-    // Once it has arrived it is found at once, after one command that did not know.
+    // After the migration, one command is redirected, and later ones go directly to the new master.
     cluster.end_to_move(KEY);
     for _ in 0..3 {
         assert_eq!(link.query::<String>(&get).await.unwrap(), "owner");

@@ -1,4 +1,4 @@
-//! `postgres-advisory-lock`: a number that the server locks for a session or a transaction.
+//! `postgres-advisory-lock`: a lock on a numeric key, scoped to a session or a transaction.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -77,7 +77,7 @@ different sessions: use `level: transaction`. At that level, all locks of a work
 together by the last release. A worker that is cancelled while waiting loses its connection and every lock held on it.
 ";
 
-/// From an attempt to connect that failed to the next one at the earliest.
+/// Minimum delay after a failed connection attempt.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// Options of the lock.
@@ -107,7 +107,7 @@ impl Default for PostgresOptions {
     }
 }
 
-/// The number that the server locks for a name: its 64-bit FNV-1a hash.
+/// The advisory lock key for a name: its 64-bit FNV-1a hash.
 fn number(name: &str) -> i64 {
     let step = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3);
     name.bytes().fold(0xcbf2_9ce4_8422_2325, step).cast_signed()
@@ -140,13 +140,13 @@ impl Strategy for PostgresAdvisoryLock {
         false
     }
 
-    /// The server wakes whoever is next.
+    /// The server wakes the next waiter.
     fn wake_bound(&self, _lease: LeasePolicy) -> Option<Duration> {
         Some(Duration::ZERO)
     }
 }
 
-/// What the callers of an instance share.
+/// State shared by the workers of an instance.
 struct Shared {
     address: ServerAddress,
     options: PostgresOptions,
@@ -176,15 +176,15 @@ impl Shared {
             Ok(Err(error)) => words(&error),
             Err(_) => format!("timed out after {} ms", patience.as_millis()),
         };
-        // Who is refused asks again at once.
+        // Without this delay, a rejected worker would retry immediately.
         sleep(PAUSE).await;
         Err(LockError::Unreachable { server, reason })
     }
 
-    /// The lock's error for an error after a request has left.
+    /// Converts an error that occurred after a request was sent.
     fn explain(&self, error: &Error) -> LockError {
         let (server, reason) = (self.address.to_string(), words(error));
-        // The server answers with a code where it refused; otherwise the connection broke.
+        // A rejection by the server has an error code; anything else is a connection failure.
         match error.as_db_error() {
             Some(_) => LockError::Refused { server, reason },
             None => LockError::Lost { server, reason },
@@ -192,7 +192,7 @@ impl Shared {
     }
 }
 
-/// An error in the words of the server, if they are its own.
+/// The error message, using the server's text if there is one.
 fn words(error: &Error) -> String {
     match (error.as_db_error(), diagnosis::io_cause(error)) {
         (Some(reply), _) => reply.message().to_owned(),
@@ -216,16 +216,16 @@ impl LockInstance for Instance {
     }
 }
 
-/// One caller with a connection, which ends with it.
+/// A worker with its own connection, which closes when the worker is dropped.
 struct Caller {
     shared: Rc<Shared>,
-    /// `None` while it waits for an answer, so that a caller who is cut short leaves no connection in an unknown state.
+    /// `None` while a reply is pending, so that a cancelled call leaves no connection in an unknown state.
     session: Option<PostgresSession>,
     owner: Rc<str>,
 }
 
 impl Caller {
-    /// The answer of the server, which must come within `patience`; otherwise the connection is given up.
+    /// Waits up to `patience` for the server's reply, and drops the connection on timeout.
     async fn ask<T>(
         &mut self,
         session: PostgresSession,
@@ -274,7 +274,7 @@ impl LockClient for Caller {
 
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
         if lease.lost() {
-            // A new session knows nothing of what an earlier one held.
+            // A new session holds none of the previous session's locks.
             return Ok(Release::NotHeld);
         }
         let Some(session) = self.session.take() else { return Ok(Release::NotHeld) };

@@ -1,4 +1,4 @@
-//! `redisson-fair-lock`: the reentrant lock of Redisson that serves its waiters in order.
+//! `redisson-fair-lock`: Redisson's reentrant lock that serves waiters in FIFO order.
 
 use std::time::Duration;
 
@@ -90,7 +90,7 @@ the current time. If the queue stays non-empty for a lease plus an acquire timeo
 This is reported as `fifo-inversion` and does not count towards the verdict.
 ";
 
-/// Drops heads of the queue whose time is up.
+/// Removes expired waiters from the head of the queue.
 const DROP_LATE: &str = "local function drop_late(now) \
      while true do \
      local head = redis.call('LINDEX', KEYS[2], 0) \
@@ -100,7 +100,7 @@ const DROP_LATE: &str = "local function drop_late(now) \
      redis.call('ZREM', KEYS[3], head) \
      redis.call('LPOP', KEYS[2]) end end ";
 
-/// Takes the lock if it is free and the caller is first, or one more hold of it: whether it did.
+/// Acquires the lock if it is free and the caller is first in the queue, or re-enters it. Returns whether it succeeded.
 const TAKE_IF_FIRST: &str = "local function take_if_first(wait) \
      if redis.call('EXISTS', KEYS[1]) == 0 and \
      (redis.call('EXISTS', KEYS[2]) == 0 or redis.call('LINDEX', KEYS[2], 0) == ARGV[2]) then \
@@ -117,8 +117,8 @@ const TAKE_IF_FIRST: &str = "local function take_if_first(wait) \
      return true end \
      return false end ";
 
-/// Takes the lock, nil; or stands in the queue, and answers how long the lock or the waiter before has time, below 0 if the
-/// lock is free and somebody else's turn.
+/// Acquires the lock and returns nil. Otherwise enqueues the caller and returns the time left for the lock or the preceding
+/// waiter, which is negative if the lock is free but another waiter is first.
 const TAKE: &str = "drop_late(ARGV[4]) \
      if take_if_first(ARGV[3]) then return nil end \
      if redis.call('ZSCORE', KEYS[3], ARGV[2]) ~= false then \
@@ -132,12 +132,12 @@ const TAKE: &str = "drop_late(ARGV[4]) \
      redis.call('RPUSH', KEYS[2], ARGV[2]) end \
      return ttl";
 
-/// Takes the lock, nil; or leaves it at that, 1. The last two arguments stand the other way round here.
+/// Returns nil if it acquires the lock, otherwise 1 without enqueuing. The last two arguments are swapped in this script.
 const TRY: &str = "drop_late(ARGV[3]) \
      if take_if_first(ARGV[4]) then return nil end \
      return 1";
 
-/// Leaves the queue, and gives those behind the time back that they would have had to wait longer.
+/// Leaves the queue, and moves the deadlines of later waiters earlier by the caller's wait time.
 const GIVE_UP: &str = "local queue = redis.call('LRANGE', KEYS[1], 0, -1) \
      local behind = false \
      for _, waiter in ipairs(queue) do \
@@ -146,8 +146,8 @@ const GIVE_UP: &str = "local queue = redis.call('LRANGE', KEYS[1], 0, -1) \
      redis.call('ZREM', KEYS[2], ARGV[1]) \
      redis.call('LREM', KEYS[1], 0, ARGV[1])";
 
-/// Gives one hold back and tells the head of the queue: what the latch says if this was asked before, nil if it is
-/// somebody else's, 0 if a hold remains, 1 if none, 2 if there was no lock at all.
+/// Releases one hold and notifies the head of the queue. Returns the latched result for a repeated request, nil if another
+/// client holds the lock, 0 if a hold remains, 1 if none remains, and 2 if the lock did not exist.
 const GIVE_BACK: &str = "local function tell_next() \
      local head = redis.call('LINDEX', KEYS[2], 0) \
      if head ~= false then redis.call(ARGV[5], KEYS[4] .. ':' .. head, ARGV[1]) end end \
@@ -168,13 +168,13 @@ const GIVE_BACK: &str = "local function tell_next() \
      tell_next() \
      return 1";
 
-/// The answer to a waiter that finds the lock free while another is first.
+/// The reply when the lock is free but another waiter is first.
 const NOT_YOUR_TURN: i64 = -2;
 
-/// How long such a waiter sleeps, unless a message comes: it is his turn when the first one has died and his time is up.
+/// How long such a waiter sleeps unless notified. It must poll, because the first waiter may have crashed and will then expire.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// The answer to the release of a lock that has expired.
+/// The reply to releasing an expired lock.
 const EXPIRED: i64 = 2;
 
 /// Options in addition to those of the Redisson client.
@@ -223,13 +223,13 @@ impl FairLock {
         }
     }
 
-    /// What the time of a waiter at the head is, in milliseconds.
+    /// How long a waiter may stay at the head of the queue, in milliseconds.
     fn wait(&self, ask: &Ask) -> String {
         let without = self.options.fair_lock_wait_timeout.0;
         millis(if ask.patience.is_zero() { without } else { ask.patience }).to_string()
     }
 
-    /// How long a waiter sleeps that finds the lock free while another is first.
+    /// How long a waiter sleeps when the lock is free but another waiter is first.
     const fn pause(&self) -> Duration {
         if self.options.hot_spin { Duration::ZERO } else { PAUSE }
     }
@@ -254,7 +254,7 @@ impl Wire for FairLock {
         vec![key.to_owned(), queue(key), timeouts(key)]
     }
 
-    /// Who stops waiting without a word stays in the queue until somebody asks for the lock.
+    /// A waiter that stops without dequeuing stays in the queue until the next acquire attempt.
     fn keeps(&self, key: &str) -> Vec<String> {
         vec![queue(key), timeouts(key)]
     }

@@ -1,4 +1,4 @@
-//! `redisson-read-write-lock`: the lock of Redisson that readers share.
+//! `redisson-read-write-lock`: Redisson's read-write lock.
 
 use std::rc::Rc;
 
@@ -78,7 +78,7 @@ until the observed TTL elapses.
 upgrade blocks on its own lock until the acquire timeout. The limitations of `redisson-lock` also apply.
 ";
 
-/// Lets a reader in, nil; or answers how long the lock is taken for. A writer may read what he writes.
+/// Acquires a read lock and returns nil, or returns the lock's TTL. The writer may also acquire a read lock.
 const READ: &str = "local mode = redis.call('HGET', KEYS[1], 'mode') \
      if mode == false then \
      redis.call('HSET', KEYS[1], 'mode', 'read') \
@@ -95,7 +95,7 @@ const READ: &str = "local mode = redis.call('HGET', KEYS[1], 'mode') \
      return nil end \
      return redis.call('PTTL', KEYS[1])";
 
-/// Lets a writer in, nil, one that is inside once more; or answers how long the lock is taken for.
+/// Acquires or re-enters the write lock and returns nil, or returns the lock's TTL.
 const WRITE: &str = "local mode = redis.call('HGET', KEYS[1], 'mode') \
      if mode == false then \
      redis.call('HSET', KEYS[1], 'mode', 'write') \
@@ -108,8 +108,8 @@ const WRITE: &str = "local mode = redis.call('HGET', KEYS[1], 'mode') \
      return nil end \
      return redis.call('PTTL', KEYS[1])";
 
-/// Gives one hold of a reader back: what the latch says if this was asked before, nil if it is not ours, 0 if somebody
-/// is still inside, 1 if nobody.
+/// Releases one read hold. Returns the latched result for a repeated request, nil if the caller is not a holder, 0 if the lock
+/// is still held, and 1 if it is free.
 const STOP_READING: &str = "local before = redis.call('GET', KEYS[5]) \
      if before ~= false then return tonumber(before) end \
      local function answer(left) redis.call('SET', KEYS[5], left, 'PX', ARGV[4]) return left end \
@@ -135,7 +135,7 @@ const STOP_READING: &str = "local before = redis.call('GET', KEYS[5]) \
      redis.call(ARGV[3], KEYS[2], ARGV[1]) \
      return answer(1)";
 
-/// Gives one hold of a writer back, with the same answers. One who also reads goes on reading, and the others may too.
+/// Releases one write hold, with the same replies. If the writer also holds a read lock, the lock is downgraded to read mode.
 const STOP_WRITING: &str = "local before = redis.call('GET', KEYS[3]) \
      if before ~= false then return tonumber(before) end \
      local function answer(left) redis.call('SET', KEYS[3], left, 'PX', ARGV[5]) return left end \
@@ -152,18 +152,18 @@ const STOP_WRITING: &str = "local before = redis.call('GET', KEYS[3]) \
      if redis.call('HLEN', KEYS[1]) == 1 then redis.call('DEL', KEYS[1]) \
      else redis.call('HSET', KEYS[1], 'mode', 'read') ";
 
-/// What follows where a writer that goes on reading keeps that to itself.
+/// The script ending with which a downgrade does not notify waiters.
 const IN_SILENCE: &str = "return answer(1) ";
 
-/// How it ends: all who wait are told.
+/// The script ending that notifies all waiters.
 const TELL_ALL: &str = "end \
      redis.call(ARGV[4], KEYS[2], ARGV[1]) \
      return answer(1)";
 
-/// What a writer says who leaves: all may come in.
+/// The message that a writer publishes on release: all waiters may proceed.
 const READ_ON: &str = "1";
 
-/// The end of a writer's mark.
+/// The suffix of a writer's id.
 const WRITER: &str = ":write";
 
 /// Options in addition to those of the Redisson client.
@@ -203,7 +203,7 @@ fn channel(key: &str) -> String {
     names::prefixed("redisson_rwlock", key)
 }
 
-/// What the names of a reader's holds begin with.
+/// The key prefix of a reader's holds.
 fn holds(key: &str, reader: &str) -> String {
     names::suffixed(key, &format!("{reader}:rwlock_timeout"))
 }

@@ -1,4 +1,4 @@
-//! What an error of the etcd client means for a lock: did anything happen, or may it have?
+//! Maps etcd client errors to lock errors, by whether the request may have taken effect.
 
 use std::io;
 
@@ -7,8 +7,8 @@ use etcd_client::Error;
 use crate::lock::LockError;
 use crate::net::diagnosis;
 
-/// Codes of gRPC with which a server refuses a request: invalid argument, not found, permission denied, resource
-/// exhausted, failed precondition, out of range, unimplemented, unauthenticated.
+/// The gRPC codes for a rejected request: invalid argument, not found, permission denied, resource exhausted, failed
+/// precondition, out of range, unimplemented, unauthenticated.
 const REFUSALS: [i32; 8] = [3, 5, 7, 8, 9, 11, 12, 16];
 
 /// Whether the server refused because it no longer knows the lease of a session.
@@ -16,7 +16,7 @@ pub(crate) fn is_lease_gone(error: &LockError) -> bool {
     matches!(error, LockError::Refused { reason, .. } if reason.contains("requested lease not found"))
 }
 
-/// Whether the request never left this machine: the member that was to have it refused the connection.
+/// Whether the request was never sent, because the target member refused the connection.
 pub(crate) fn never_left(error: &Error) -> bool {
     io_cause(error).is_some_and(|error| error.kind() == io::ErrorKind::ConnectionRefused)
 }
@@ -31,7 +31,7 @@ pub fn io_cause(error: &Error) -> Option<&io::Error> {
     }
 }
 
-/// The lock's error for an error after a request may have left.
+/// Converts an error that occurred after a request may have been sent.
 pub(crate) fn explain(server: &str, error: &Error) -> LockError {
     let (server, reason) = (server.to_owned(), words(error));
     match error {
@@ -47,7 +47,7 @@ pub(crate) fn explain(server: &str, error: &Error) -> LockError {
     }
 }
 
-/// An error in the words of who made it.
+/// The message of an error, as reported by its source.
 pub fn words(error: &Error) -> String {
     if let Some(tls) = io_cause(error).and_then(diagnosis::explain) {
         return tls;

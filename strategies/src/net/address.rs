@@ -2,13 +2,13 @@
 
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
-/// How the address of a master begins that is found by asking all its servers for their role.
+/// URL prefix for a master that is discovered by querying the role of each server.
 pub const REPLICATED: &str = "redis-replicated://";
 
-/// How the address of a master begins that is found by asking sentinels; its name stands behind them.
+/// URL prefix for a master that is discovered through Sentinels. The master name follows the hosts.
 pub const SENTINEL: &str = "redis-sentinel://";
 
-/// How the address of a Redis Cluster begins, of which some servers are named.
+/// URL prefix for a Redis Cluster, followed by its seed nodes.
 pub const CLUSTER: &str = "redis-cluster://";
 
 /// The URL of a server, or of several that serve together: `zookeeper://user:password@host:port,host:port/path`.
@@ -28,22 +28,22 @@ impl ServerAddress {
         Self { url: url.into() }
     }
 
-    /// The URL with its credentials: for connecting and for handing to our own processes, never for printing.
+    /// The URL with its credentials, for connecting and for passing to lockbench's own processes. Never print it.
     pub fn reveal(&self) -> &str {
         &self.url
     }
 
-    /// Whether it is that of a Cluster.
+    /// Whether this is a Redis Cluster address.
     pub fn is_cluster(&self) -> bool {
         self.url.starts_with(CLUSTER)
     }
 
-    /// Whether it is that of masters that may have replicas.
+    /// Whether this address refers to masters that may have replicas.
     pub(crate) fn is_replicated(&self) -> bool {
         [REPLICATED, SENTINEL, CLUSTER].iter().any(|scheme| self.url.starts_with(scheme))
     }
 
-    /// What stands before `://`.
+    /// The part before `://`.
     pub fn scheme(&self) -> &str {
         self.url.split_once("://").map_or("", |(scheme, _)| scheme)
     }
@@ -167,7 +167,7 @@ impl ServerAddress {
             .1
     }
 
-    /// The port of a host that names none.
+    /// The port for hosts that do not specify one.
     pub fn default_port(&self) -> u16 {
         let ports =
             [("redis-sentinel", 26379), ("zookeeper", 2181), ("etcd", 2379), ("postgres", 5432)];
@@ -213,7 +213,7 @@ impl ServerAddress {
     /// Hosts and path, without credentials and options: `host:port,host:port/path`.
     pub fn servers(&self) -> &str {
         let rest = self.rest();
-        // Credentials go first: a password may hold any sign.
+        // Strip the credentials first: a password may contain any character.
         let servers = rest.rsplit_once('@').map_or(rest, |(_, servers)| servers);
         servers.split('?').next().unwrap_or_default()
     }
@@ -280,7 +280,7 @@ pub fn mask(text: &str, secret: &str, cover: &str) -> String {
     masked + &text[from..]
 }
 
-/// Whether `host` is this one, by its name or address.
+/// Whether `host` is a loopback name or address.
 pub fn is_loopback(host: &str) -> bool {
     let host = host.trim_matches(['[', ']']);
     host == "localhost"

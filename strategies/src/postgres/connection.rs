@@ -1,4 +1,4 @@
-//! How a PostgreSQL server is reached: by the URL that its own tools take, and over TLS if it asks for that.
+//! Connects to PostgreSQL with a standard connection URL, over TLS if the URL requires it.
 
 use std::pin::Pin;
 use std::time::Duration;
@@ -13,16 +13,12 @@ use crate::net::stream::{Stream, server_name};
 use crate::net::{ceiling, tls};
 use crate::strategy::ServerAddress;
 
-/// What carries a connection: it must be polled for the client to work, and ends with it.
+/// The future that drives a connection. It must be polled for the client to work, and completes when the client is dropped.
 pub type Carrier = Pin<Box<dyn Future<Output = Result<(), Error>> + Send>>;
 
 /// Connects to the server at `address`, over TLS if its `sslmode` is `require` or stricter.
 ///
-/// `patience`: how long connecting may take.
-///
-/// # Errors
-///
-/// What the client or the server said; an address that makes no sense is one.
+/// `patience` is the connect timeout.
 pub async fn connect(
     address: &ServerAddress,
     patience: Duration,
@@ -32,7 +28,7 @@ pub async fn connect(
     let name = config.get_application_name().unwrap_or("lockbench").to_owned();
     config.connect_timeout(patience).application_name(name);
     let mut tls = encrypted(address);
-    // Only our own stream limits replies and requests. The client also dials to word a failure.
+    // Only lockbench's stream limits replies and requests. After a failure, the client library also dials, to produce the error.
     if !is_dialled_by_client(address)
         && let Some(tls) =
             MakeTlsConnect::<Stream>::make_tls_connect(&mut tls, &server_name(address))
@@ -54,11 +50,7 @@ pub fn is_dialled_by_client(address: &ServerAddress) -> bool {
         || address.options().any(|(name, _)| dialling.iter().any(|it| name.starts_with(it)))
 }
 
-/// The client's settings, without the TLS options that it does not know.
-///
-/// # Errors
-///
-/// If an option is unknown or invalid.
+/// The client's settings, without the TLS options that it does not support. Fails on an unknown or invalid option.
 pub fn config(address: &ServerAddress) -> Result<Config, Error> {
     let bare = address.with_option(ceiling::OPTION, None);
     let mut bare = tls::OPTIONS.iter().fold(bare, |it, (_, option)| it.with_option(option, None));

@@ -1,4 +1,4 @@
-//! What an error of the ZooKeeper client means for a lock: did anything happen, or may it have?
+//! Maps ZooKeeper client errors to lock errors, by whether the request may have taken effect.
 
 use zookeeper_client::Error;
 
@@ -6,18 +6,18 @@ use crate::lock::LockError;
 use crate::net::address::ServerAddress;
 use crate::net::diagnosis;
 
-/// Whether the connection broke under a request, so that its outcome is unknown and asking again may help.
+/// Whether the connection broke during a request, so that its outcome is unknown and a retry may help.
 pub(crate) const fn is_connection_loss(error: &Error) -> bool {
-    // What broke it comes as it is: an error of the operating system, or of a server that was silent too long.
+    // The client passes the cause through unchanged: an operating system error or a server timeout.
     matches!(error, Error::ConnectionLoss | Error::Custom(_))
 }
 
-/// Whether the session is over, and all of its nodes with it.
+/// Whether the session has ended, which deletes its ephemeral nodes.
 pub(crate) const fn is_session_over(error: &Error) -> bool {
     matches!(error, Error::SessionExpired | Error::SessionMoved | Error::ClientClosed)
 }
 
-/// The lock's error for an error after a request may have left.
+/// Converts an error that occurred after a request may have been sent.
 pub(crate) fn explain(server: &str, error: &Error) -> LockError {
     let (server, words) = (server.to_owned(), error.to_string());
     match error {

@@ -1,4 +1,4 @@
-//! The session of an instance, and the next one when it has ended.
+//! The session of an instance, replaced when it ends.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -23,7 +23,7 @@ pub(crate) struct ZooKeeperSessions {
 }
 
 impl ZooKeeperSessions {
-    /// Opens the first.
+    /// Opens the first session.
     pub(crate) async fn open(
         address: &ServerAddress,
         options: SessionOptions,
@@ -44,7 +44,7 @@ impl ZooKeeperSessions {
         })
     }
 
-    /// The one that lasts; opened anew if the last one has ended.
+    /// The live session. Opens a new one if the previous session has ended.
     pub(crate) async fn current(&self) -> Result<Rc<ZooKeeperSession>, LockError> {
         if let Some(session) = self.lasting() {
             return Ok(session);
@@ -66,12 +66,12 @@ impl ZooKeeperSessions {
         (!current.is_over()).then(|| Rc::clone(&current))
     }
 
-    /// The last one, whether it has ended or not.
+    /// The most recent session, even if it has ended.
     pub(crate) fn last(&self) -> Rc<ZooKeeperSession> {
         Rc::clone(&self.current.borrow())
     }
 
-    /// Ends the session, once nobody uses it any more.
+    /// Closes the session once it is no longer in use.
     pub(crate) async fn close(self) {
         if let Some(session) = Rc::into_inner(self.current.into_inner()) {
             session.close().await;

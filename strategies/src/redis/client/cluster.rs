@@ -1,9 +1,9 @@
-//! The masters of a Redis Cluster, among whom the slots are dealt out, and with them the keys.
+//! A Redis Cluster client, which routes commands to masters by hash slot.
 //!
-//! A command goes to the master that has its key, as far as we know. One that does not have it has done nothing and says
-//! who has: `MOVED` for good, and then it is asked anew where all slots are; `ASK` for this command alone, because the
-//! slot is on its way. The command is then sent there. Whatever else a server refuses with is told as it is, such as that
-//! the Cluster is down (`CLUSTERDOWN`) or that the keys of one command are apart for a moment (`TRYAGAIN`).
+//! A command goes to the master that owns its key according to the cached slot map. Any other master redirects it without
+//! executing it, and the command is resent to the target. `MOVED` is permanent and triggers a refresh of the slot map; `ASK`
+//! applies to one command while the slot is migrating. Other error replies are returned unchanged, such as `CLUSTERDOWN`, or
+//! `TRYAGAIN` when the keys of a command are temporarily on different nodes.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -20,26 +20,26 @@ use crate::redis::client::slot::read_slots;
 use crate::redis::client::slot::slot_of;
 use crate::strategy::ServerAddress;
 
-/// How often one command is sent elsewhere before the last answer is told as it is.
+/// Maximum redirects per command, after which the last reply is returned unchanged.
 const MOST_TURNS: u32 = 16;
 
-/// The way to all masters.
+/// The connections to all masters.
 #[derive(Debug)]
 pub(crate) struct RedisCluster {
     address: ServerAddress,
     transport: Transport,
     speaker: Speaker,
-    /// A link to each server that we have heard of, by host and port. The first command opens it.
+    /// A link to each known server, by host and port. It connects on first use.
     servers: RefCell<BTreeMap<String, Rc<ServerLink>>>,
-    /// Who has which slots, as far as we know.
+    /// The cached slot map.
     shares: RefCell<Vec<Share>>,
-    /// Whether that may be wrong, because a master was not reached.
+    /// Whether the slot map may be stale because a master was unreachable.
     doubtful: Cell<bool>,
-    /// How many commands were sent elsewhere.
+    /// The number of redirects so far.
     turns: Cell<u64>,
 }
 
-/// Slots that one master has.
+/// A slot range and its master.
 #[derive(Debug)]
 struct Share {
     slots: RangeInclusive<u16>,
@@ -47,7 +47,7 @@ struct Share {
 }
 
 impl RedisCluster {
-    /// Finds out where the slots are.
+    /// Connects and loads the slot map.
     pub(crate) async fn open(
         address: &ServerAddress,
         transport: Transport,
@@ -57,7 +57,7 @@ impl RedisCluster {
         Ok(cluster)
     }
 
-    /// One that finds that out with the first command.
+    /// Creates a client that loads the slot map on its first command.
     pub(crate) fn unopened(
         address: &ServerAddress,
         transport: Transport,
@@ -82,7 +82,7 @@ impl RedisCluster {
         &self.speaker.server
     }
 
-    /// Changes whenever a connection broke or a key was found elsewhere.
+    /// Changes whenever a connection breaks or a command is redirected.
     pub(crate) fn generation(&self) -> u64 {
         let servers = self.servers.borrow();
         self.turns.get() + servers.values().map(|link| link.generation()).sum::<u64>()
@@ -102,7 +102,7 @@ impl RedisCluster {
         self.at(slot, async |link| link.pipeline(pipeline).await).await
     }
 
-    /// Runs a script by its hash where its first key is; `None` when that master does not know it.
+    /// Runs a script by its hash on the master of its first key. Returns `None` if the script is not cached there.
     pub(crate) async fn run_known<T: FromRedisValue>(
         &self,
         script: &Script,
@@ -113,11 +113,7 @@ impl RedisCluster {
         self.at(slot, async |link| link.run_known(script, keys, arguments).await).await
     }
 
-    /// Makes every master know `script` that can be reached; another learns it when it needs it.
-    ///
-    /// # Errors
-    ///
-    /// That of the last master, if none was reached.
+    /// Loads `script` on every reachable master; the others load it on demand. If none is reachable, returns the last error.
     pub(crate) async fn load(&self, script: &Script) -> Result<(), LockError> {
         self.master_of(None).await?;
         let mut loaded = Err(self.without_slots());
@@ -130,7 +126,7 @@ impl RedisCluster {
         loaded
     }
 
-    /// Does `work` at the master that has `slot`, or at any for `None`; again elsewhere if it is told to go there.
+    /// Runs `work` on the master of `slot`, or on any master for `None`, and follows redirects.
     pub(crate) async fn at<T>(
         &self,
         slot: Option<u16>,
@@ -143,7 +139,7 @@ impl RedisCluster {
             self.turns.set(self.turns.get() + 1);
             server = self.server(&server.resolve(&turn.to))?;
             match turn.lasts {
-                // If it cannot tell where the others are, somebody else is asked next time.
+                // If this server cannot provide the slot map, the next command refreshes it from another.
                 Lasts::ForGood => self.doubtful.set(self.learn_from(&server).await.is_err()),
                 Lasts::ThisTime => {
                     let asking = server.query::<()>(&redis::cmd("ASKING")).await;
@@ -158,12 +154,12 @@ impl RedisCluster {
         answer
     }
 
-    /// The error for an answer that the caller's protocol does not know.
+    /// The error for a reply that the caller's protocol does not expect.
     pub(crate) fn unexpected(&self, answer: &Value) -> LockError {
         self.speaker.unexpected(answer)
     }
 
-    /// The link to the server at this host and port, whom we tell the same as all others.
+    /// The link to the server at this host and port. All links use the same settings.
     fn server(&self, at: &str) -> Result<Rc<ServerLink>, LockError> {
         if let Some(known) = self.servers.borrow().get(at) {
             return Ok(Rc::clone(known));
@@ -181,12 +177,12 @@ impl RedisCluster {
         }
         let shares = self.shares.borrow();
         let has = |share: &&Share| slot.is_none_or(|slot| share.slots.contains(&slot));
-        // Where nobody has it, any of them says so.
+        // If the slot is unassigned, any master reports that.
         let share = shares.iter().find(has).or_else(|| shares.first());
         share.map(|share| Rc::clone(&share.master)).ok_or_else(|| self.without_slots())
     }
 
-    /// Each master once.
+    /// The distinct masters.
     fn masters(&self) -> Vec<Rc<ServerLink>> {
         let mut masters: Vec<Rc<ServerLink>> = Vec::new();
         for Share { master, .. } in self.shares.borrow().iter() {
@@ -197,7 +193,7 @@ impl RedisCluster {
         masters
     }
 
-    /// Asks one server after the other where the slots are until one tells; those that were not reached just now last.
+    /// Queries the servers in turn until one returns the slot map. Recently unreachable servers are tried last.
     async fn learn(&self) -> Result<(), LockError> {
         let mut servers: Vec<_> = self.servers.borrow().values().cloned().collect();
         servers.sort_by_key(|server| server.resting().is_some());
@@ -231,7 +227,7 @@ impl RedisCluster {
     }
 }
 
-/// Where a command is to be sent instead.
+/// A redirect.
 #[derive(Debug, PartialEq, Eq)]
 struct Turn {
     to: String,
@@ -245,7 +241,7 @@ enum Lasts {
 }
 
 impl Turn {
-    /// What a server said, if it was that: `MOVED 3999 127.0.0.1:7002`.
+    /// Parses a redirect such as `MOVED 3999 127.0.0.1:7002`.
     fn told_by(error: &LockError) -> Option<Self> {
         let LockError::Refused { reason, .. } = error else { return None };
         let mut words = reason.split(' ');
@@ -258,7 +254,7 @@ impl Turn {
     }
 }
 
-/// The error of a question of our own: whatever became of it, the caller's command has not left yet.
+/// Converts the error of an internal query. Whatever its outcome, the caller's command has not been sent.
 fn before_anything(error: LockError) -> LockError {
     match error {
         LockError::Lost { server, reason } => LockError::Unreachable { server, reason },
@@ -266,14 +262,14 @@ fn before_anything(error: LockError) -> LockError {
     }
 }
 
-/// Where the key of a command is; `None` for a command that names none.
+/// The slot of a command's key; `None` for a command without keys.
 fn slot_of_command(command: &Cmd) -> Option<u16> {
     let mut words = command.args_iter().map(|word| match word {
         Arg::Simple(word) => std::str::from_utf8(word).unwrap_or_default(),
         _ => "",
     });
     let key = match words.next()? {
-        // Before the keys stand the script and how many they are.
+        // The script and the key count precede the keys.
         "EVAL" | "EVALSHA" => words.nth(2),
         "COMMAND" | "INFO" | "PING" | "SCRIPT" | "TIME" => None,
         _ => words.next(),

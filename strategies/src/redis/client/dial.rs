@@ -13,11 +13,8 @@ use tokio::io::AsyncWriteExt;
 use crate::net::address::ServerAddress;
 use crate::net::stream::Stream;
 
-/// The credentials and the database of one server. Locks use RESP2, and send no `CLIENT SETINFO`, on which some proxies disconnect.
-///
-/// # Errors
-///
-/// If `address` is not a Redis URL.
+/// The credentials and the database of one server. Fails if `address` is not a Redis URL. Locks use RESP2, and send no
+/// `CLIENT SETINFO`, on which some proxies disconnect.
 pub fn settings(address: &ServerAddress) -> RedisResult<RedisConnectionInfo> {
     let mut settings =
         address.with_login("", "").reveal().into_connection_info()?.redis_settings().clone();
@@ -32,10 +29,6 @@ pub fn settings(address: &ServerAddress) -> RedisResult<RedisConnectionInfo> {
 }
 
 /// Connects and authenticates. `limit` applies to that, and to each reply.
-///
-/// # Errors
-///
-/// Those of the network, of TLS and of the server.
 pub async fn connect(
     address: &ServerAddress,
     limit: Duration,
@@ -43,11 +36,7 @@ pub async fn connect(
     within(limit, async { over(log_in(address, true).await?, limit).await }).await
 }
 
-/// Like [`connect`], but also fails if the server turns away a client without a password.
-///
-/// # Errors
-///
-/// Those of [`connect`], a server that [is full](is_full), and one in protected mode.
+/// Like [`connect`], but also fails if the server requires a missing password, [is full](is_full) or is in protected mode.
 pub async fn connect_and_ping(
     address: &ServerAddress,
     limit: Duration,

@@ -1,4 +1,4 @@
-//! What an error of the Redis client means for a lock: did anything happen, or may it have?
+//! Maps Redis client errors to lock errors, by whether the request may have taken effect.
 
 use redis::{ErrorKind, RedisError};
 
@@ -7,19 +7,19 @@ use crate::net::address::mask;
 use crate::net::diagnosis;
 use crate::redis::client::dial::is_full;
 
-/// How much of a server's words is kept, in characters.
+/// Maximum length of a server message, in characters.
 const MOST: usize = 300;
 
-/// Where an error came up.
+/// When an error occurred.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Phase {
     /// Before any request: resolving, connecting, authenticating.
     Connecting,
-    /// After a request may have left.
+    /// After a request may have been sent.
     Asking,
 }
 
-/// The server's name for errors, and the words that must never be printed.
+/// The server name for error messages, and the secrets to mask in them.
 pub(crate) struct Speaker {
     pub(crate) server: String,
     pub(crate) secrets: Vec<String>,
@@ -32,7 +32,7 @@ impl std::fmt::Debug for Speaker {
 }
 
 impl Speaker {
-    /// The lock's error for an error of the client.
+    /// Converts a client error to a lock error.
     pub(crate) fn explain(&self, error: &RedisError, phase: Phase) -> LockError {
         let server = self.server.clone();
         if let Some(words) = server_words(error) {
@@ -50,7 +50,7 @@ impl Speaker {
         }
         match error.kind() {
             ErrorKind::Io => LockError::Lost { server, reason: words },
-            // The request was found wanting before it was sent.
+            // The client rejected the request before sending it.
             ErrorKind::Client | ErrorKind::InvalidClientConfig => {
                 LockError::Unreachable { server, reason: words }
             }
@@ -58,7 +58,7 @@ impl Speaker {
         }
     }
 
-    /// The error for an answer that no protocol of ours knows.
+    /// The error for a reply that the lock protocol does not expect.
     pub(crate) fn unexpected(&self, answer: &redis::Value) -> LockError {
         LockError::Unexpected {
             server: self.server.clone(),
@@ -81,7 +81,7 @@ impl Speaker {
     }
 }
 
-/// The words of an error reply: `NOAUTH Authentication required.`; `None` if the server said no such thing.
+/// The text of an error reply, such as `NOAUTH Authentication required.`; `None` for other errors.
 fn server_words(error: &RedisError) -> Option<String> {
     let replies = error.clone().into_server_errors()?;
     let (_, reply) = replies.first()?;

@@ -1,9 +1,9 @@
-//! The way to the server that a lock talks to: the one at its address, or whoever is the master among several now.
+//! Resolves the server that a lock connects to: a fixed address, or the current master of several servers.
 //!
-//! `redis-replicated://host:port,host:port` names the servers themselves: who says that it is the master is asked for
-//! locks. `redis-sentinel://host:port,host:port/name` names sentinels, who know where the master of that name is. Both
-//! are asked anew for each connection, as clients do. `redis-cluster://host:port,host:port` leads to any master of a Cluster,
-//! each of which passes on the messages of all.
+//! `redis-replicated://host:port,host:port` lists the servers, and locks use the one that reports the master role.
+//! `redis-sentinel://host:port,host:port/name` lists Sentinels, which return the address of the named master. As in client
+//! libraries, both are resolved again for each connection. `redis-cluster://host:port,host:port` resolves to any master of a
+//! Cluster, because each one forwards the messages of all the others.
 
 use std::pin::Pin;
 use std::task::Poll;
@@ -14,12 +14,12 @@ use redis::{ErrorKind, RedisConnectionInfo, RedisError, RedisResult, Value};
 use crate::redis::client::dial;
 use crate::strategy::{SENTINEL, ServerAddress};
 
-/// The way to one server.
+/// Resolves an address to one server.
 #[derive(Debug)]
 pub(crate) struct Route(pub(super) ServerAddress);
 
 impl Route {
-    /// The way to `address`, and the login for its servers; nothing is connected yet.
+    /// The route to `address` and the credentials for its servers. Does not connect.
     pub(crate) fn of(address: &ServerAddress) -> RedisResult<(Self, RedisConnectionInfo)> {
         let first = address
             .hosts()
@@ -29,7 +29,7 @@ impl Route {
         Ok((Self(address.clone()), dial::settings(first.as_ref().unwrap_or(address))?))
     }
 
-    /// Whether it leads to whoever is the master: then one that is not any more is the wrong server.
+    /// Whether the route follows the current master, so that a demoted server must no longer be used.
     pub(crate) fn leads_to_master(&self) -> bool {
         self.0.is_replicated()
     }
@@ -44,7 +44,7 @@ impl Route {
         }
         let master =
             first(self.0.sentinels().map(|sentinel| self.told_by(sentinel, limit))).await?;
-        // A sentinel may be late.
+        // A Sentinel's view may be stale.
         self.master_at(&master, limit).await
     }
 
@@ -59,7 +59,7 @@ impl Route {
         }
     }
 
-    /// Where a sentinel says that the master is.
+    /// The master's address according to `sentinel`.
     async fn told_by(&self, sentinel: ServerAddress, limit: Duration) -> RedisResult<String> {
         let mut connection = dial::connect(&sentinel, limit).await?;
         let told: Option<(String, u16)> = redis::cmd("SENTINEL")
@@ -80,7 +80,7 @@ fn no_master(why: &'static str) -> RedisError {
     RedisError::from((ErrorKind::Io, why))
 }
 
-/// The first good answer of several that are asked at once; the others are not waited for.
+/// Returns the first success among concurrent queries, without waiting for the rest.
 async fn first<T>(
     asked: impl Iterator<Item = impl Future<Output = RedisResult<T>>>,
 ) -> RedisResult<T> {

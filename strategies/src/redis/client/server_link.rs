@@ -1,9 +1,9 @@
-//! One connection to a Redis server that keeps errors errors.
+//! A connection to a Redis server that does not hide errors behind retries.
 //!
-//! It multiplexes: callers on one thread may use it at the same time. What it does not do is retry: a command is sent
-//! at most once, and who sent it learns whether it may have had an effect. After a connection broke, the next
-//! operation connects anew; attempts that fail are spaced by up to 100 ms, which the operation that comes too early
-//! waits out. A time-out also drops the connection, as most clients do: a late answer then belongs to nobody.
+//! It is multiplexed: callers on one thread may use it concurrently. A command is sent at most once, and its error says whether
+//! it may have taken effect. After a connection breaks, the next operation reconnects. Failed attempts back off by up to 100 ms,
+//! and an operation that arrives during the backoff waits for it to end. As in most clients, a timeout also drops the
+//! connection, so a late reply is discarded.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -37,7 +37,7 @@ pub struct Transport {
 }
 
 impl Default for Transport {
-    /// No delay, 2 s for an answer, 2 s to connect.
+    /// `TCP_NODELAY` on, with response and connect timeouts of 2 s.
     fn default() -> Self {
         Self {
             nodelay: true,
@@ -54,26 +54,26 @@ pub(crate) struct ServerLink {
     transport: Transport,
     login: Login,
     speaker: Speaker,
-    /// The living connection, if there is one.
+    /// The open connection, if any.
     connection: RefCell<Option<Connection>>,
-    /// Counts connections that broke, so that a late error of an old one does no harm to its successor.
+    /// Counts broken connections, so that a late error from an old connection does not affect its replacement.
     generation: Cell<u64>,
     reconnecting: Mutex<BackOff>,
     /// Attempts to connect so far.
     attempts: Cell<u64>,
-    /// Replicas that the server at the other end of the living connection is known to have.
+    /// The replica count of the connected server, if known.
     replicas: Cell<Option<u32>>,
 }
 
 impl ServerLink {
-    /// Connects, authenticates and hears the server answer.
+    /// Connects, authenticates and checks that the server responds.
     ///
     /// `rediss://` verifies the certificate against the roots of the system; `#insecure` at the end of the URL does not.
     ///
     /// # Errors
     ///
-    /// [`LockError::Unreachable`] when there is no connection in time or the URL is none, [`LockError::Refused`] with
-    /// the server's words when it does not let us in.
+    /// [`LockError::Unreachable`] on a connect timeout or an invalid URL; [`LockError::Refused`] with the server's message if it
+    /// rejects the client.
     pub(crate) async fn open(
         address: &ServerAddress,
         transport: Transport,
@@ -84,11 +84,7 @@ impl ServerLink {
         Ok(link)
     }
 
-    /// A connection that the first operation opens.
-    ///
-    /// # Errors
-    ///
-    /// [`LockError::Unreachable`] when the URL is none.
+    /// Creates a link that connects on first use. An invalid URL yields [`LockError::Unreachable`].
     pub(crate) fn unopened(
         address: &ServerAddress,
         transport: Transport,
@@ -112,8 +108,7 @@ impl ServerLink {
         })
     }
 
-    /// Why there is no connection, while the next attempt to connect is not due: for callers that have another server to
-    /// ask and would rather not wait for this one.
+    /// The last connection error while reconnection is backing off, so that callers can try another server instead of waiting.
     pub(crate) fn resting(&self) -> Option<LockError> {
         if self.is_connected() {
             return None;
@@ -143,27 +138,27 @@ impl ServerLink {
         self.route.0.resolve(announced)
     }
 
-    /// Changes whenever a connection broke: what two commands had in between only if it is the same before and after.
+    /// Changes whenever a connection breaks. Two commands used the same connection only if the value is equal before and after.
     pub(crate) fn generation(&self) -> u64 {
         self.generation.get()
     }
 
-    /// Whether it leads to whoever is the master of several servers.
+    /// Whether the link follows the current master of several servers.
     pub(crate) fn leads_to_master(&self) -> bool {
         self.route.leads_to_master()
     }
 
-    /// How many replicas the server has, if somebody found out since it was connected to.
+    /// The server's replica count, if it was recorded on the current connection.
     pub(crate) fn replicas(&self) -> Option<u32> {
         self.replicas.get()
     }
 
-    /// Notes how many replicas the server has.
+    /// Records the server's replica count.
     pub(crate) fn set_replicas(&self, replicas: Option<u32>) {
         self.replicas.set(replicas);
     }
 
-    /// The lock's error for what the server said to one command of a pipeline.
+    /// Converts the error reply to one command of a pipeline.
     pub(crate) fn refused(&self, error: &RedisError) -> LockError {
         self.failed(error, self.generation.get())
     }
@@ -172,7 +167,7 @@ impl ServerLink {
     ///
     /// # Cancellation
     ///
-    /// Dropping the future does not take back a command that was sent.
+    /// Dropping the future does not cancel a command that was already sent.
     pub(crate) async fn query<T: FromRedisValue>(&self, command: &Cmd) -> Result<T, LockError> {
         let (connection, generation) = self.connected().await?;
         connection.query(command).await.map_err(|error| self.failed(&error, generation))
@@ -182,8 +177,7 @@ impl ServerLink {
     ///
     /// # Errors
     ///
-    /// When the server refused some commands and carried out others, that is [`LockError::Unexpected`], whose
-    /// certainty is unknown.
+    /// If the server rejects some commands and executes others, returns [`LockError::Unexpected`], whose outcome is unknown.
     pub(crate) async fn pipeline<T: FromRedisValue>(
         &self,
         pipeline: &Pipeline,
@@ -193,7 +187,7 @@ impl ServerLink {
         answers.map_err(|error| self.pipeline_failed(&error, pipeline, generation))
     }
 
-    /// Runs a script by its hash, one round trip; `None` when the server does not know it.
+    /// Runs a script by its hash in one round trip. Returns `None` if the server has not cached it.
     pub(crate) async fn run_known<T: FromRedisValue>(
         &self,
         script: &Script,
@@ -208,21 +202,21 @@ impl ServerLink {
         }
     }
 
-    /// Makes the server know `script`.
+    /// Loads `script` into the server's script cache.
     pub(crate) async fn load(&self, script: &Script) -> Result<(), LockError> {
         self.query(&script.load()).await
     }
 
-    /// The error for an answer that the caller's protocol does not know.
+    /// The error for a reply that the caller's protocol does not expect.
     pub(crate) fn unexpected(&self, answer: &redis::Value) -> LockError {
         self.speaker.unexpected(answer)
     }
 
-    /// The living connection, or a new one, and its generation.
+    /// The open connection, or a new one, and its generation.
     async fn connected(&self) -> Result<(Connection, u64), LockError> {
         match self.current() {
             Some(current) => Ok(current),
-            // Boxed, because whoever sends a command would carry its state around: kilobytes, moved for each command.
+            // Boxed, because this future would otherwise add kilobytes to the state that is moved for every command.
             None => Box::pin(self.connect_anew()).await,
         }
     }
@@ -234,7 +228,7 @@ impl ServerLink {
     async fn connect_anew(&self) -> Result<(Connection, u64), LockError> {
         let seen = self.attempts.get();
         let mut back_off = self.reconnecting.lock().await;
-        // Somebody else may have tried while we waited for our turn: his result is ours.
+        // Another task may have tried to connect while this one waited; reuse its result.
         if let Some(current) = self.current() {
             return Ok(current);
         }
@@ -298,7 +292,7 @@ impl ServerLink {
         } else {
             self.speaker.explain(error, Phase::Asking)
         };
-        // Who was the master and is not any more is the wrong server.
+        // A demoted master must no longer be used.
         let demoted = self.route.leads_to_master() && error.code() == Some("READONLY");
         let broken = demoted || error.is_io_error() || error.is_unrecoverable_error();
         if broken && generation == self.generation.get() {
@@ -319,7 +313,7 @@ impl ServerLink {
     }
 }
 
-/// Spaces attempts to connect: the first after a break comes at once, the next ones after 10, 20, 40, 80, 100 ms.
+/// Reconnect backoff: the first attempt after a break is immediate, and later ones wait 10, 20, 40, 80 and 100 ms.
 #[derive(Debug)]
 struct BackOff {
     failures: u32,

@@ -1,13 +1,13 @@
-//! The slots of a Redis Cluster: each key is in one of them, and each of them on one master.
+//! Redis Cluster hash slots. Each key maps to one slot, and each slot to one master.
 
 use std::ops::RangeInclusive;
 
 use redis::Value;
 
-/// How many there are.
+/// The number of hash slots.
 pub const SLOTS: u16 = 16_384;
 
-/// The slot of `key`: told by what stands between its first braces, if anything does, else by all of it.
+/// The slot of `key`, computed from its hash tag (the text in the first braces) if that is non-empty, or from the whole key.
 pub fn slot_of(key: &str) -> u16 {
     checksum(tag(key).as_bytes()) % SLOTS
 }
@@ -17,7 +17,7 @@ fn tag(key: &str) -> &str {
     inner.map(|(tag, _)| tag).filter(|tag| !tag.is_empty()).unwrap_or(key)
 }
 
-/// CRC-16 as XMODEM has it.
+/// CRC-16/XMODEM.
 fn checksum(bytes: &[u8]) -> u16 {
     bytes.iter().fold(0, |sum, byte| {
         (0..8).fold(sum ^ (u16::from(*byte) << 8), |sum, _| {
@@ -26,7 +26,7 @@ fn checksum(bytes: &[u8]) -> u16 {
     })
 }
 
-/// The answer to `CLUSTER SLOTS`: first and last slot, the master as host, port and more, and replicas.
+/// Parses a `CLUSTER SLOTS` reply. Each entry has the first and last slot, the master (host, port and more) and the replicas.
 ///
 /// The host is empty if it is that of the server that was asked, as with `cluster-preferred-endpoint-type unknown-endpoint`.
 pub fn read_slots(answer: &Value) -> Option<Vec<(RangeInclusive<u16>, String)>> {
@@ -53,7 +53,7 @@ mod tests {
 
     #[test]
     fn keys_are_where_a_server_looks_for_them() {
-        // What `CLUSTER KEYSLOT` answers.
+        // Expected values from `CLUSTER KEYSLOT`.
         for (key, slot) in [("123456789", 12_739), ("foo", 12_182), ("", 0)] {
             assert_eq!(slot_of(key), slot, "{key}");
         }
