@@ -1,4 +1,4 @@
-//! A ZooKeeper ensemble of one test alone, or of all tests of a program.
+//! A ZooKeeper ensemble for one test, or shared by all tests of a binary.
 
 use std::fs;
 use std::path::Path;
@@ -13,26 +13,26 @@ use crate::free_port;
 use crate::wait::eventually;
 use crate::zookeeper_server::ZooKeeperServer;
 
-/// The tick of a stock server.
+/// The default `tickTime`.
 const STOCK: Duration = Duration::from_secs(2);
 
-/// Sessions of the tests' own questions outlive every standstill of a busy machine.
+/// The timeout of the tests' own sessions, long enough to survive stalls on a busy machine.
 const SESSION: Duration = Duration::from_secs(40);
 
-/// So many `zookeeper` servers with synced logs, of which any majority serves; killed when dropped.
+/// A set of `zookeeper` servers with synced logs, available while a majority is up. Killed on drop.
 #[derive(Debug)]
 pub struct ZooKeeperEnsemble {
     servers: Vec<ZooKeeperServer>,
 }
 
 impl ZooKeeperEnsemble {
-    /// One server with the tick of a stock one, which leaves empty containers alone: whoever lists or deletes nodes is the only one.
+    /// One server with the default tick that does not delete empty containers, so only the test lists or deletes nodes.
     pub fn single() -> Self {
         let flags = &["-Dznode.container.checkIntervalMs=2000000000"];
         Self::with(1, &Config { tick: STOCK, flags, ..Config::default() })
     }
 
-    /// One server that looks for empty containers all the time, and not once a minute.
+    /// One server that checks for empty containers continuously instead of once a minute.
     pub fn tidy() -> Self {
         let flags = &["-Dznode.container.checkIntervalMs=100"];
         Self::with(1, &Config { tick: STOCK, flags, ..Config::default() })
@@ -44,22 +44,22 @@ impl ZooKeeperEnsemble {
         Self::with(1, &Config { tick: STOCK, lines, ..Config::default() })
     }
 
-    /// So many servers; sessions are looked after once in `tick`, and none is shorter than two.
+    /// Starts `servers` servers. Sessions are checked once per `tick`, and the minimum session timeout is two ticks.
     pub fn start(servers: usize, tick: Duration) -> Self {
         Self::with(servers, &Config { tick, ..Config::default() })
     }
 
-    /// Two servers that both have to agree to everything, and behind them two that only pass on.
+    /// Two voting servers, both required for a quorum, and two observers.
     pub fn with_observers(tick: Duration) -> Self {
         Self::with(4, &Config { tick, observers: 2, ..Config::default() })
     }
 
-    /// The same for measurements, with what its Java is told besides.
+    /// Starts an ensemble with additional JVM flags, for measurements.
     pub fn start_with(flags: &'static [&'static str], servers: usize, tick: Duration) -> Self {
         Self::with(servers, &Config { tick, flags, ..Config::default() })
     }
 
-    /// One server that also speaks TLS, at the second address, with `server.crt` and `server.key` of this folder.
+    /// One server that also accepts TLS on the returned address, using `server.crt` and `server.key` in `certificates`.
     pub fn behind_tls(certificates: &Path) -> (Self, String) {
         Self::with_tls(certificates, "none")
     }
@@ -68,7 +68,7 @@ impl ZooKeeperEnsemble {
     pub fn with_tls(certificates: &Path, client_auth: &str) -> (Self, String) {
         let [certificate, key] =
             ["server.crt", "server.key"].map(|name| fs::read(certificates.join(name)).unwrap());
-        // It wants both in one file.
+        // ZooKeeper expects the key and the certificate in one file.
         let both = certificates.join("server.pem");
         fs::write(&both, [key, certificate].concat()).unwrap();
         let (port, file) = (free_port(), both.display());
@@ -89,12 +89,12 @@ impl ZooKeeperEnsemble {
         ensemble
     }
 
-    /// One server for all tests of this program, which choose names of their own. It goes with the program.
+    /// One server shared by all tests of this binary, which must use distinct node names. It stops when the process exits.
     pub fn shared() -> &'static Self {
         static SHARED: OnceLock<ZooKeeperEnsemble> = OnceLock::new();
         SHARED.get_or_init(|| {
             let (sender, receiver) = channel();
-            // Its servers die with the thread that starts them, and threads of tests end before the program does.
+            // Servers die with the thread that starts them, and test threads end before the process does.
             std::thread::spawn(move || {
                 sender.send(Self::single()).unwrap();
                 loop {
@@ -117,7 +117,7 @@ impl ZooKeeperEnsemble {
         &mut self.servers
     }
 
-    /// The first of them.
+    /// The first server.
     pub fn first(&self) -> &ZooKeeperServer {
         &self.servers[0]
     }
@@ -140,7 +140,7 @@ impl ZooKeeperEnsemble {
         self.with_client(async |client| client.check_stat(path).await).unwrap().is_some()
     }
 
-    /// The names below `path`; none if it is not there.
+    /// The names of the children of `path`; empty if it does not exist.
     pub fn children(&self, path: &str) -> Vec<String> {
         match self.with_client(async |client| client.list_children(path).await) {
             Err(Error::NoNode) => Vec::new(),
@@ -169,7 +169,7 @@ impl ZooKeeperEnsemble {
         self.with_client(async |client| client.delete(path, None).await).unwrap();
     }
 
-    /// Runs `work` with a session of its own on a thread of its own, since the caller may be in a runtime already.
+    /// Runs `work` with a new session on a separate thread, because the caller may already be in a runtime.
     fn with_client<T: Send>(
         &self,
         work: impl AsyncFnOnce(&Client) -> Result<T, Error> + Send,
