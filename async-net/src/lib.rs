@@ -1,9 +1,9 @@
-//! The sockets of `zookeeper-client`, which asks the crate `async-net` for them: connections of tokio, in the runtime of their
-//! caller, that send at once.
+//! A replacement for `async-net`, from which `zookeeper-client` gets its sockets: tokio connections that run in the caller's
+//! runtime and send without delay.
 //!
-//! The crate of that name on crates.io reads and writes on a thread of its own. Each answer then wakes two threads, the second
-//! of them the one that waits for it, and requests are kept back until earlier ones are acknowledged. The workspace puts this
-//! one in its place (`[patch.crates-io]`); it has what `zookeeper-client` uses, and adds a reply limit, host aliases and throttles.
+//! The crates.io version does its I/O on a separate thread, so each reply wakes that thread before the waiting one. It also
+//! delays requests until earlier ones are acknowledged. The workspace substitutes this crate (`[patch.crates-io]`), which
+//! implements what `zookeeper-client` uses and adds a reply limit, host aliases and throttles.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -15,14 +15,10 @@ use std::task::{Context, Poll, ready};
 use futures_io::{AsyncRead, AsyncWrite};
 use tokio::io::{AsyncRead as _, AsyncWrite as _, ReadBuf};
 
-/// The most bytes of one reply, from any server.
+/// The maximum size of a reply from any server, in bytes.
 pub const REPLY_MAX: usize = 16 << 20;
 
-/// Checks the size of a reply so far.
-///
-/// # Errors
-///
-/// If it exceeds [`REPLY_MAX`].
+/// Fails if the bytes of a reply received so far exceed [`REPLY_MAX`].
 pub fn check_reply_size(bytes: usize) -> Result<()> {
     if bytes > REPLY_MAX {
         return Err(std::io::Error::new(
@@ -77,11 +73,8 @@ pub struct TcpStream(
 );
 
 impl TcpStream {
-    /// Connects to a host and port, or to an [`alias`]. Must be called within a tokio runtime.
-    ///
-    /// # Errors
-    ///
-    /// What the system said of the last address.
+    /// Connects to a host and port, or to an [`alias`]. Must be called within a tokio runtime. If every address fails, returns
+    /// the last error.
     pub async fn connect((host, port): (&str, u16)) -> Result<Self> {
         let aliased = ALIASES
             .lock()
