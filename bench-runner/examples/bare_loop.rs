@@ -1,5 +1,5 @@
-//! The same two commands as `redis-lua`, over the same connections, with nothing around them: no history, no clock
-//! reads, no owner values of their own. `make perf` sets lockbench beside it, to show what measuring costs.
+//! Sends the same two commands as `redis-lua` over the same connections, without history, clock reads or unique owner values.
+//! `make perf` compares lockbench with this baseline to show the measurement overhead.
 //!
 //! ```text
 //! bare_loop redis://127.0.0.1:6379 WORKERS CONNECTIONS SECONDS
@@ -66,7 +66,7 @@ async fn loop_until(
     script: Rc<Script>,
     pairs: Rc<Cell<u64>>,
 ) -> Result<()> {
-    // As long as lockbench's: the server pays for each byte.
+    // Same key length as in lockbench, because server cost depends on it.
     let key = format!("lockbench:bare-loop:0:1:lock:{worker}");
     let owner = format!("4c9a8978d9ca6a41-bare-0:{worker}:1");
     while Instant::now() < end {
