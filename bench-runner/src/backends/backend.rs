@@ -1,5 +1,4 @@
-//! The servers on which the locks of a trial live, whatever kind they are of: what a run reads from them and clears on
-//! them.
+//! The common interface for inspecting and cleaning up the servers that store a trial's locks.
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,29 +21,29 @@ use crate::os::local_ports;
 use crate::os::process::Process;
 use crate::plan::Plan;
 
-/// Counters of a server of ours at one moment.
+/// A snapshot of a managed server's counters.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Counters {
-    /// The process that counted: one that was started again counts anew.
+    /// The server process. A restart resets the counters.
     pub process: u32,
     /// Commands executed.
     pub commands: u64,
-    /// Bytes in and out; `None` if it does not tell.
+    /// Bytes received and sent, if reported.
     pub bytes: Option<u64>,
-    /// CPU time in microseconds; `None` if it does not tell.
+    /// CPU time in microseconds, if reported.
     pub cpu_us: Option<u64>,
-    /// How often its log was put on the disk; `None` if it does not tell.
+    /// Log syncs to disk, if reported.
     pub syncs: Option<u64>,
-    /// How long it waited for that, microseconds; `None` if it does not tell.
+    /// Time spent in log syncs in microseconds, if reported.
     pub sync_us: Option<u64>,
-    /// How often it told a client of a change that it had watched for; `None` if it does not tell.
+    /// Watch notifications sent to clients, if reported.
     pub watches: Option<u64>,
-    /// Requests of clients; `None` if it does not tell them from those of its peers.
+    /// Client requests; `None` if the server does not count them separately from peer requests.
     pub requests: Option<u64>,
 }
 
 impl Counters {
-    /// What was done since `before`; nobody knows where the server was started again in between.
+    /// The activity since `before`, which is unknown if the server restarted in between.
     pub fn since(self, before: Self) -> ServerFacts {
         if self.process != before.process {
             return ServerFacts::default();
@@ -83,24 +82,24 @@ impl Readings {
     }
 }
 
-/// Counters of servers at one moment, by name; `None` for somebody's, because others use it too.
+/// Counters by server name; `None` for an external server, whose counters include other clients.
 pub type Snapshot = BTreeMap<String, Option<Counters>>;
 
-/// The servers of one kind, ours or somebody's, all of which passed the preflight.
+/// The managed or external servers of one backend, all of which passed the preflight.
 ///
-/// Every method gives up by itself where servers do not answer.
+/// Every method times out if the servers do not respond.
 #[async_trait(?Send)]
 pub trait Backend: Debug {
-    /// What kind.
+    /// The backend kind.
     fn kind(&self) -> BackendKind;
 
-    /// What its servers said about themselves, by name.
+    /// Server information, by server name.
     fn infos(&self) -> BTreeMap<String, ServerInfo>;
 
-    /// Enters where it is into what strategies are told; through `links`, if callers reach it that way.
+    /// Adds this backend's address to the `endpoints` that strategies use, routed through `links` if clients use proxies.
     fn enter(&self, endpoints: &mut Endpoints, links: Option<AgentLinks<'_>>);
 
-    /// What a reader should know about other users of somebody's servers; asked while none of our agents runs.
+    /// Warnings about other clients of external servers. Called while no agent is running.
     async fn company(&mut self) -> Vec<String>;
 
     /// Checks that external servers admit the connections of `plan`.
@@ -113,17 +112,16 @@ pub trait Backend: Debug {
         Vec::new()
     }
 
-    /// Empties servers of ours; somebody's lose nothing.
+    /// Empties managed servers. Leaves external servers untouched.
     async fn refresh(&mut self) -> Result<()>;
 
-    /// How many of `objects` exist. On servers of ours there is nothing but what this trial made.
+    /// Counts the `objects` that exist. Managed servers hold only this trial's data.
     async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64>;
 
-    /// Deletes exactly `objects`; on servers of ours, what of them is there.
+    /// Deletes exactly `objects`; on managed servers, only those that exist.
     async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64>;
 
-    /// Objects of locks that are still there, and not by design, once everything that ends by itself within `patience`
-    /// has ended.
+    /// Waits up to `patience` for lock objects to expire and returns the rest, except those that persist by design.
     async fn leftovers(
         &mut self,
         objects: LockObjects<'_>,
@@ -133,7 +131,7 @@ pub trait Backend: Debug {
     /// The counters of its servers.
     async fn counters(&mut self) -> Snapshot;
 
-    /// What its servers did between two looks, by name: unless there is more to tell, what they counted.
+    /// Activity between two snapshots, by server name. Defaults to the counter differences.
     async fn facts(
         &mut self,
         before: &Snapshot,
@@ -147,13 +145,13 @@ pub trait Backend: Debug {
         facts.collect()
     }
 
-    /// Its servers that do not answer. One that refuses has answered.
+    /// The unresponsive servers. An error reply counts as a response.
     async fn silent(&mut self) -> Vec<String>;
 
-    /// Where it is, for messages; without credentials.
+    /// The address without credentials, for messages.
     fn place(&self) -> String;
 
-    /// The servers that a proxy can stand in front of, by name.
+    /// The servers that can be proxied, by name.
     fn nodes(&self) -> Vec<(String, ServerAddress)> {
         Vec::new()
     }
@@ -168,17 +166,17 @@ pub trait Backend: Debug {
         None
     }
 
-    /// Its server `name` as a process, if it has one of that name that is ours.
+    /// The process handle of the managed server `name`, if there is one.
     fn own_server(&mut self, _name: &str) -> Option<&mut dyn OwnServer> {
         None
     }
 
-    /// What its server `name` is among its like, such as `leader`; `None` while it serves nobody.
+    /// The role of server `name`, such as `leader`; `None` while it is not serving.
     async fn role(&self, _name: &str) -> Option<String> {
         None
     }
 
-    /// Ends all sessions that a process of this host has with its servers, as if they had expired; how many there were.
+    /// Ends all sessions of a local process as if they had expired, and returns their number.
     async fn end_sessions(&self, of: Process) -> Result<usize> {
         self.expire_sessions(of, &local_ports::connections(of)?).await
     }

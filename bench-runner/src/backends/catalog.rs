@@ -41,7 +41,7 @@ pub(crate) fn services() -> impl Iterator<Item = &'static Entry> {
     PROVIDERS.iter().filter_map(|provider| provider.service())
 }
 
-/// The service of this `kind`.
+/// The catalogue entry for `kind`.
 pub fn find(kind: BackendKind) -> Option<&'static Entry> {
     provider(kind)?.service()
 }

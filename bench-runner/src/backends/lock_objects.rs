@@ -4,20 +4,19 @@ use std::collections::HashSet;
 
 use strategies::strategy::Strategy;
 
-/// Names that go into one command at most.
+/// The maximum number of names per command.
 pub const BATCH: usize = 500;
 
-/// Which objects on the server belong to the locks of a trial. Their names are made when they are needed: there may be
-/// millions.
+/// Identifies the server objects of a trial's locks. Names are generated on demand because there may be millions.
 #[derive(Clone, Copy)]
 pub struct LockObjects<'a> {
     /// Their common prefix; the key of lock `k` is `<prefix>:<k>`.
     pub prefix: &'a str,
     /// How many locks there are.
     pub keys: u32,
-    /// What a lock of this key may leave on the server.
+    /// The objects that a lock with the given key may leave on the server.
     pub of: &'a dyn Fn(&str) -> Vec<String>,
-    /// What of that stays there by design.
+    /// The subset that persists by design.
     pub kept: &'a dyn Fn(&str) -> Vec<String>,
 }
 
@@ -26,12 +25,12 @@ impl LockObjects<'_> {
         (0..self.keys).flat_map(|key| (self.of)(&format!("{}:{key}", self.prefix)))
     }
 
-    /// Names that stay there by design.
+    /// The names that persist by design.
     pub fn kept(&self) -> HashSet<String> {
         (0..self.keys).flat_map(|key| (self.kept)(&format!("{}:{key}", self.prefix))).collect()
     }
 
-    /// All names that they can have, in pieces for one command each.
+    /// All possible names, in batches of one command each.
     pub fn batches(&self) -> impl Iterator<Item = Vec<String>> {
         let mut names = self.names();
         std::iter::from_fn(move || {
@@ -40,7 +39,7 @@ impl LockObjects<'_> {
         })
     }
 
-    /// The ranges that contain all names and no foreign ones. A driver may put words of its own before the prefix.
+    /// Key ranges that cover all these names and no others. A driver may prepend its own prefix.
     #[cfg(feature = "etcd")]
     pub(crate) fn ranges(&self) -> std::collections::BTreeSet<String> {
         let own = format!("{}:", self.prefix);

@@ -1,4 +1,4 @@
-//! A server of ours as a process: it can be killed and started again at its place, whatever it serves.
+//! Process control for managed servers of any backend: kill and restart in place.
 
 use std::fmt::Debug;
 use std::time::Duration;
@@ -21,14 +21,10 @@ pub trait OwnServer: Debug {
         Ok(())
     }
 
-    /// Starts it again after its end, at the same address and in the same folder, and does not wait for it.
-    ///
-    /// # Errors
-    ///
-    /// When it cannot be started.
+    /// Restarts the stopped server with the same address and directory. Does not wait for readiness.
     async fn launch(&mut self, link: &mut SupervisorLink) -> Result<()>;
 
-    /// Whether it, and nobody in its place, serves now. Gives up soon.
+    /// Whether this server, rather than another process at its address, is serving. Uses a short timeout.
     async fn serves(&self) -> bool;
 }
 

@@ -18,22 +18,22 @@ use crate::plan::Plan;
 use crate::plan::backend_spec::BackendSpec;
 use crate::supervisor::client::SupervisorLink;
 
-/// How a testbed is begun.
+/// The parameters for starting a testbed.
 #[derive(Debug, Clone, Copy)]
 pub struct Setup<'a> {
-    /// What will run on it.
+    /// The plan to run.
     pub plan: &'a Plan,
     /// The binary `lockbench`, for the supervisor.
     pub program: &'a Path,
-    /// Where logs of servers go.
+    /// The directory for server logs.
     pub logs: &'a Path,
     /// Prefix of every key of the run.
     pub prefix: &'a str,
-    /// Connections that each server must take.
+    /// The number of connections each server must accept.
     pub connections: u64,
 }
 
-/// What a provider starts servers with.
+/// The context in which a provider starts servers.
 pub(crate) struct Provision<'a> {
     pub(crate) setup: Setup<'a>,
     pub(crate) supervisor: &'a mut SupervisorLink,
@@ -71,7 +71,7 @@ pub(crate) trait Provider: Sync {
     fn access_rules(&self, plan: &Plan, address: Option<&ServerAddress>) -> Option<String>;
 }
 
-/// The provider of servers that have one address together, such as an ensemble or a database.
+/// The provider for servers that share one address, such as an ensemble or a database.
 pub(crate) struct ServiceProvider {
     pub(crate) entry: &'static Entry,
     pub(crate) capabilities: &'static [Capability],

@@ -1,4 +1,4 @@
-//! A cluster of etcd of a run, ours or somebody's: what is read from it and what is cleared on it.
+//! Inspection and cleanup of a managed or external etcd cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -31,24 +31,24 @@ use crate::network::links::AgentLinks;
 use crate::os::process::Process;
 use crate::os::process::cpu_us;
 
-/// The longest time to wait for an answer.
+/// The request timeout.
 pub const PATIENCE: Duration = Duration::from_secs(5);
 
-/// How often keys that go with their leases are looked at again.
+/// The polling interval while waiting for leased keys to expire.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
 /// One member of a cluster.
 #[derive(Debug)]
 pub struct EtcdMember {
-    /// `etcd-1`.
+    /// The member name, such as `etcd-1`.
     pub name: String,
-    /// Its place (from 0) in the address of the cluster, where there may be others that are dead.
+    /// Its zero-based index in the cluster address, which may also list dead members.
     pub place: usize,
     /// Host and port for clients.
     pub address: String,
-    /// Its process, if it is ours.
+    /// Its process, if managed.
     pub process: Option<ManagedMember>,
-    /// What it said about itself.
+    /// The information it reported.
     pub info: ServerInfo,
 }
 
@@ -65,11 +65,7 @@ impl std::fmt::Debug for EtcdCluster {
     }
 }
 
-/// The answer to a request that any member can answer, within [`PATIENCE`]: others are asked where one is dead.
-///
-/// # Errors
-///
-/// What the cluster said, or that it said nothing.
+/// Sends a request that any member can serve, trying other members if one is down. Times out after [`PATIENCE`].
 pub async fn answered_by_any<T>(request: impl AsyncFnMut() -> Result<T, Error>) -> Result<T> {
     in_words(answer(PATIENCE, request).await)
 }
@@ -78,7 +74,7 @@ fn in_words<T>(answer: Option<Result<T, Error>>) -> Result<T> {
     Ok(answer.ok_or(RequestError::Silent)?.map_err(|it| RequestError::Failed(Box::new(it)))?)
 }
 
-/// What member `place` (from 0) of those in `address` says about itself. etcd 3.6 wants credentials for that.
+/// The status of the member at zero-based index `place` in `address`. etcd 3.6 requires credentials for this.
 pub async fn status(address: &ServerAddress, place: usize) -> Result<StatusResponse> {
     let url = members(address).swap_remove(place);
     let asking = async {
@@ -123,7 +119,7 @@ impl EtcdCluster {
         answer.with_context(|| format!("{} failed", self.place()))
     }
 
-    /// The keys of the locks of a trial, and no others: its prefix is its own.
+    /// The trial's lock keys. Its prefix is unique, so no other keys match.
     async fn keys(&mut self, objects: LockObjects<'_>) -> Result<Vec<KeyValue>> {
         let (options, mut keys) = (GetOptions::new().with_prefix().with_keys_only(), Vec::new());
         for range in objects.ranges() {
@@ -133,7 +129,7 @@ impl EtcdCluster {
         Ok(keys)
     }
 
-    /// What of them is left now, and for how long.
+    /// The remaining lock keys and their TTLs.
     async fn look(&mut self, objects: LockObjects<'_>) -> Result<Vec<Leftover>> {
         let mut leases: BTreeMap<i64, Option<u64>> = BTreeMap::new();
         let mut found = Vec::new();
@@ -156,7 +152,7 @@ impl EtcdCluster {
 }
 
 impl EtcdMember {
-    /// `None` for somebody's, because others use it too.
+    /// Reads the counters; `None` for an external cluster, whose counters include other clients.
     async fn look_at_counters(&self) -> Option<Counters> {
         let pid = self.process.as_ref()?.pid;
         let page = fetch(&self.address, "/metrics").await.ok()?;
@@ -177,7 +173,7 @@ impl EtcdMember {
     }
 }
 
-/// A count that came as a decimal number.
+/// Converts a floating-point metric to a count.
 #[allow(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
@@ -212,7 +208,7 @@ impl Backend for EtcdCluster {
         vec!["etcd: could not check for other clients during the run".to_owned()]
     }
 
-    /// Deletes all keys, and what is remembered of them: a history that grows makes later trials slower.
+    /// Deletes all keys and compacts the revision history, whose growth would slow later trials.
     async fn refresh(&mut self) -> Result<()> {
         if !self.is_managed() {
             return Ok(());
@@ -222,7 +218,7 @@ impl Backend for EtcdCluster {
         let now = deleted.header().map_or(0, ResponseHeader::revision);
         let compacted = async |client: &mut Client| {
             match client.compact(now, Some(CompactionOptions::new().with_physical())).await {
-                // Nothing happened since the last time.
+                // No writes since the last compaction.
                 Err(Error::GRpcStatus(status)) if status.message().contains("compacted") => Ok(()),
                 done => done.map(|_| ()),
             }
@@ -312,7 +308,7 @@ impl Backend for EtcdCluster {
         Ok(Client::connect(members(node), None).await?.get(marker, Some(local)).await?.count() > 0)
     }
 
-    /// A member that knows no leader serves nobody.
+    /// A member without a leader is not serving.
     async fn role(&self, name: &str) -> Option<String> {
         let member = self.members.iter().find(|member| member.name == name)?;
         role(&status(&self.address, member.place).await.ok()?)

@@ -1,4 +1,4 @@
-//! Clusters of etcd of our own: found, configured without anything implicit, started, waited for.
+//! Finds the etcd binary and starts managed clusters with explicit configuration.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -47,12 +47,12 @@ impl OwnServer for ManagedMember {
     }
 }
 
-/// Whether a member can decide something together with others. Gives up soon.
+/// Whether the member is part of a working quorum. Uses a short timeout.
 async fn is_healthy(address: &str) -> Result<bool> {
     Ok(fetch(address, "/health").await?.contains("\"true\""))
 }
 
-/// The program with which members are started.
+/// Finds the etcd binary.
 pub fn find() -> Result<PathBuf, Failure> {
     server_setup::etcd::find().map_err(Failure::environment)
 }

@@ -1,4 +1,4 @@
-//! What a member of etcd says when it is asked in plain HTTP: its health, and what it counts.
+//! Reads an etcd member's health and metrics over plain HTTP.
 
 use std::time::Duration;
 
@@ -8,14 +8,10 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-/// The longest time to wait for an answer.
+/// The request timeout.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// The page `path` of the member at `address` (`host:port`).
-///
-/// # Errors
-///
-/// When it cannot be reached, or does not answer in time. A page that tells of an error is an answer.
+/// Fetches `path` from the member at `address` (`host:port`). An HTTP error page is returned like any other page.
 pub async fn fetch(address: &str, path: &str) -> Result<String> {
     let asking = async {
         let mut stream = TcpStream::connect(address).await?;
@@ -33,7 +29,7 @@ pub async fn fetch(address: &str, path: &str) -> Result<String> {
     }
 }
 
-/// The sum of all figures `name` on a page of metrics, whatever their labels; `None` if there is none.
+/// Sums the metric `name` over all labels on a metrics page; `None` if it is absent.
 pub fn sum(page: &str, name: &str) -> Option<f64> {
     let figures = page.lines().filter_map(|line| {
         let (labels, value) = line.strip_prefix(name)?.rsplit_once(' ')?;

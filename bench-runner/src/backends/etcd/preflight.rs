@@ -1,4 +1,4 @@
-//! Looks at a cluster of etcd before anything is measured on it: can we reach it, may we use it, is it one?
+//! Preflight checks for etcd: connectivity, permissions and cluster identity.
 
 use anyhow::Result;
 use etcd_client::{Client, Compare, CompareOp, Txn, TxnOp};
@@ -17,7 +17,7 @@ use crate::backends::refusal::Refusal;
 use crate::backends::server_info::ServerInfo;
 use crate::failure::Failure;
 
-/// Looks at the cluster of ours that `started` is, whose members all served `ready_ms` after their start.
+/// Checks the managed cluster `started`, whose members were all ready after `ready_ms`.
 pub async fn check_ours(
     started: Vec<ManagedMember>,
     ready_ms: Option<u64>,
@@ -43,7 +43,7 @@ pub async fn check_ours(
     Ok(EtcdCluster::new(address, looked_at, client))
 }
 
-/// Looks at somebody's cluster at `address`; the permission to write `probe` is checked there.
+/// Checks the external cluster at `address`, including permission to write `probe`.
 pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, Failure> {
     let mut found = Vec::new();
     let mut refusals = Vec::new();
@@ -56,7 +56,7 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, F
             Err(refusal) => refusals.push(refusal),
         }
     }
-    // Some of a cluster may be down, not all.
+    // At least one member must be up.
     let Some(first) = found.first_mut() else { return Err(refusals.remove(0)) };
     first.info.warnings.push(SYNCS.to_owned());
     if !address.path().is_empty() {
@@ -81,7 +81,7 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, F
 
 const SYNCS: &str = "etcd: could not check whether members fsync each write before replying";
 
-/// Member `place` (from 0) of those in `address`.
+/// Checks the member at zero-based index `place` in `address`.
 async fn look_at(address: &ServerAddress, place: usize) -> Result<EtcdMember, Failure> {
     let name = format!("etcd-{}", place + 1);
     let url = members(address).swap_remove(place);

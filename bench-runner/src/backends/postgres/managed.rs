@@ -1,4 +1,4 @@
-//! PostgreSQL servers of our own: found, laid out, configured without anything implicit, started, waited for.
+//! Finds the PostgreSQL binaries, and initializes and starts managed servers with explicit configuration.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -17,35 +17,35 @@ use crate::failure::Failure;
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::{Account, Farewell, Manners, ServerCommand};
 
-/// How long laying out its data and starting it may take, each.
+/// The timeout for each of initialization and startup.
 const READY_WITHIN: Duration = Duration::from_secs(30);
 
-/// How it is set up besides its port and its connections: as durable as it comes.
+/// Settings other than the port and connection limit: full durability.
 const SETTINGS: [&str; 2] = ["fsync=on", "synchronous_commit=on"];
 
-/// Counts statements as they come; the server's own counters are up to a second late.
+/// Counts statements immediately; the built-in counters lag by up to a second.
 const COUNTER: &str = "pg_stat_statements";
 
-/// Connections that it keeps for its superuser, and ours.
+/// Connections reserved for the superuser and the controller.
 const CONNECTIONS_ASIDE: u64 = 10;
 
-/// A server.
+/// A managed PostgreSQL server.
 #[derive(Debug, Clone)]
 pub struct ManagedServer {
     /// Its process.
     pub pid: u32,
-    /// Where it is.
+    /// Its address.
     pub address: ServerAddress,
-    /// How it is set up, for the result.
+    /// Its settings, recorded in the result.
     pub settings: Vec<String>,
 }
 
-/// The program with which it is started. Beside it is the one that lays out its data.
+/// Finds the server binary. `initdb` is in the same directory.
 pub fn find() -> Result<PathBuf, Failure> {
     postgres::find().map_err(Failure::environment)
 }
 
-/// Lays out a server's data, starts it on a free loopback port and waits until it serves.
+/// Initializes a data directory, starts the server on a free loopback port and waits until it is ready.
 pub async fn start(order: Order<'_>) -> Result<ManagedServer, Failure> {
     let program = find()?;
     let account = postgres::account().map_err(Failure::environment)?;
@@ -53,7 +53,7 @@ pub async fn start(order: Order<'_>) -> Result<ManagedServer, Failure> {
     launch(order, &program, account).await.map_err(Failure::environment)
 }
 
-/// What its programs are started with.
+/// The context for running the PostgreSQL binaries.
 struct Programs<'a> {
     link: &'a mut SupervisorLink,
     log: PathBuf,
@@ -77,9 +77,9 @@ impl Programs<'_> {
         self.link.start_with(command, Manners { account: self.account, farewell }).await
     }
 
-    /// Lays out the data of a server.
+    /// Initializes the data directory.
     async fn lay_out(&mut self, program: PathBuf) -> Result<()> {
-        // It need not survive a crash of the machine: without a sync at the end this takes a third of the time.
+        // The data need not survive a host crash, and skipping the final sync cuts the time to a third.
         let arguments = LAYOUT.map(str::to_owned).to_vec();
         let pid = self.start(program, arguments, Farewell::Quit).await?;
         let give_up = Moment::now() + READY_WITHIN;
@@ -128,7 +128,7 @@ async fn launch(
     Ok(ManagedServer { pid, address, settings })
 }
 
-/// Whether the library that counts statements is installed; some systems have it in a package of its own.
+/// Whether `pg_stat_statements` is installed; some systems package it separately.
 fn counts_statements(program: &Path) -> bool {
     let folder = program.parent().and_then(Path::parent).unwrap_or(program);
     ["lib", "lib/pgsql", "lib64/pgsql", "lib/postgresql"]

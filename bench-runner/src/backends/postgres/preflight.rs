@@ -1,4 +1,4 @@
-//! Looks at a PostgreSQL server before anything is measured on it: can we reach it, may we use it, is it the right one?
+//! Preflight checks for PostgreSQL: connectivity, permissions and server suitability.
 
 use strategies::net::diagnosis;
 use strategies::strategy::ServerAddress;
@@ -13,15 +13,15 @@ use crate::backends::server_info::ServerInfo;
 use crate::failure::Failure;
 use crate::os::process::Family;
 
-/// What is asked of every server: is it a copy, which version is it, and does it sync what it writes?
+/// Queries the server's recovery state, version and durability settings.
 const ABOUT: &str = "SELECT pg_is_in_recovery(), current_setting('server_version'),
     current_setting('fsync'), current_setting('synchronous_commit')";
 
-/// Takes and frees a lock of ours.
+/// Acquires and releases a probe lock.
 const TRY_OUT: &str =
     "SELECT pg_try_advisory_lock(hashtext($1), 0), pg_advisory_unlock(hashtext($1), 0)";
 
-/// Looks at the server of ours that `started` is.
+/// Checks the managed server `started`.
 pub async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failure> {
     let ManagedServer { pid, address, settings } = started;
     let mut server = look_at(&address).await?;
@@ -39,7 +39,7 @@ pub async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failur
     Ok(server)
 }
 
-/// Looks at somebody's server at `address`; a lock called `probe` is taken there and freed again.
+/// Checks the external server at `address` by acquiring and releasing the lock `probe`.
 pub async fn check(address: &ServerAddress, probe: &str) -> Result<PostgresServer, Failure> {
     let mut server = look_at(address).await?;
     let tried = server
@@ -91,7 +91,7 @@ fn refuse(address: &ServerAddress, why: impl Into<Refusal>) -> Failure {
     why.into().at("postgres", address.servers())
 }
 
-/// Why there is no connection: cause and remedy.
+/// The cause of a connection failure and its remedy.
 fn no_connection(expected: Expected, error: &Error) -> Refusal {
     let Some(reply) = error.as_db_error() else { return no_answer(expected, error) };
     let with = |remedy: &str| format!("{remedy} ({})", reply.message());
@@ -113,7 +113,7 @@ fn no_connection(expected: Expected, error: &Error) -> Refusal {
     }
 }
 
-/// Why there is not even a refusal.
+/// Diagnoses a connection failure without an error reply from the server.
 fn no_answer(expected: Expected, error: &Error) -> Refusal {
     if let Some(io) = diagnosis::io_cause(error) {
         return expected.io(io);

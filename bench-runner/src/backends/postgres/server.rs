@@ -1,4 +1,4 @@
-//! A PostgreSQL server of a run, ours or somebody's: what is read from it and what is cleared on it.
+//! Inspection and cleanup of a managed or external PostgreSQL server.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -26,32 +26,32 @@ use crate::os::local_ports;
 use crate::os::process::{Family, Process};
 use crate::plan::Plan;
 
-/// The longest time to wait for an answer.
+/// The request timeout.
 pub const PATIENCE: Duration = Duration::from_secs(5);
 
-/// How often locks that go with their sessions are looked at again.
+/// The polling interval while waiting for session locks to be released.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
-/// The numbers that are locked in our database, and by whom.
+/// The advisory lock ids held in the current database, with their holders.
 const LOCKED: &str = "SELECT (classid::bigint << 32) | objid::bigint, pid FROM pg_locks
     WHERE locktype = 'advisory' AND objsubid = 1 AND granted
     AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
 
-/// Ends sessions that a trial left behind, so that the next one begins alone.
+/// Terminates sessions left by a trial so that they do not affect the next one.
 const END_OTHERS: &str = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity
     WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()";
 
-/// Ends the sessions whose callers have these ports, and tells of each that is gone within a second. With `AND` instead of
-/// `CASE`, the planner may call the function before it compares the port.
+/// Terminates the sessions with these client ports and returns those that end within a second. With `AND` instead of `CASE`, the
+/// planner may call the function before it compares the port.
 const END_FROM: &str = "SELECT pid FROM pg_stat_activity
     WHERE CASE WHEN client_port = ANY($1) THEN pg_terminate_backend(pid, 1000) END";
 
-/// Statements so far, looks at them not counted.
+/// The number of statements executed, excluding queries of this counter.
 const STATEMENTS: &str = "SELECT coalesce(sum(calls), 0)::bigint FROM pg_stat_statements
     WHERE query NOT LIKE '%pg_stat_%'";
 
-/// How often its log was put on the disk so far, and in how many microseconds if it takes the time. Some versions do not
-/// tell, and all are up to a second late.
+/// The WAL sync count and, if timing is enabled, the sync time in microseconds. Some versions do not report these, and all lag by
+/// up to a second.
 const SYNCS: &str = "SELECT wal_sync, CASE WHEN current_setting('track_wal_io_timing')::boolean
     THEN (wal_sync_time * 1000)::bigint END FROM pg_stat_wal";
 
@@ -60,7 +60,7 @@ const SYNCS_18: &str =
     "SELECT sum(fsyncs)::bigint, CASE WHEN current_setting('track_wal_io_timing')::boolean
     THEN (sum(fsync_time) * 1000)::bigint END FROM pg_stat_io WHERE object = 'wal'";
 
-/// A connection that is open for as long as this lives.
+/// A connection that closes on drop.
 #[derive(Debug)]
 pub struct PostgresConnection {
     client: Client,
@@ -72,12 +72,12 @@ impl PostgresConnection {
     pub async fn open(address: &ServerAddress) -> Result<Self, Error> {
         let (client, connection) = connect(address, PATIENCE).await?;
         let mut carrier = JoinSet::new();
-        // Whoever asks next hears why it ended.
+        // The next query reports a connection failure.
         carrier.spawn(async move { drop(connection.await) });
         Ok(Self { client, _carrier: carrier })
     }
 
-    /// The rows that answer `query`.
+    /// Runs `query` and returns its rows.
     pub async fn ask(&self, query: &str, values: &[&(dyn ToSql + Sync)]) -> Result<Vec<Row>> {
         // A query with values is prepared, which fails behind a transaction-mode pooler: those are for managed servers.
         let asking = async {
@@ -97,15 +97,15 @@ impl PostgresConnection {
 /// A server that passed the preflight.
 #[derive(Debug)]
 pub struct PostgresServer {
-    /// Where it is.
+    /// Its address.
     pub address: ServerAddress,
-    /// Its processes, if it is ours.
+    /// Its processes, if managed.
     pub processes: Option<Family>,
-    /// What it said about itself.
+    /// The information it reported.
     pub info: ServerInfo,
-    /// Whether it counts statements for us.
+    /// Whether statement counting is available.
     pub counts: bool,
-    /// Our own connection.
+    /// The controller's connection.
     pub connection: PostgresConnection,
 }
 
@@ -119,7 +119,7 @@ impl PostgresServer {
         answer.with_context(|| format!("{} failed", self.place()))
     }
 
-    /// How often its log was put on the disk, and how many microseconds that took, as far as it tells.
+    /// The WAL sync count and time in microseconds, if reported.
     async fn syncs(&mut self) -> (Option<u64>, Option<u64>) {
         let major =
             self.info.version.as_ref().and_then(|it| {
@@ -189,7 +189,7 @@ impl Backend for PostgresServer {
         Ok(self.held(objects).await?.len() as u64)
     }
 
-    /// A lock cannot be taken from a session; but one that holds a lock of ours is ours, and can be ended.
+    /// A lock cannot be revoked, so this terminates its session. Only this run's sessions hold these locks.
     async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
         let held = self.held(objects).await?;
         if !held.is_empty() {
@@ -232,7 +232,7 @@ impl Backend for PostgresServer {
 
     async fn silent(&mut self) -> Vec<String> {
         let answer = timeout(PATIENCE, PostgresConnection::open(&self.address)).await;
-        // One that refuses has answered.
+        // An error reply counts as a response.
         let answered = answer.is_ok_and(|opened| match opened {
             Ok(_) => true,
             Err(error) => error.as_db_error().is_some(),

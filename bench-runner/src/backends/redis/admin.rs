@@ -6,23 +6,23 @@ use crate::backends::redis::server::RedisServer;
 use crate::backends::redis::statistics::is_other;
 
 impl RedisServer {
-    /// How many keys are on it.
+    /// The number of keys on the server.
     pub async fn keys(&mut self) -> Result<u64> {
         self.ask(&["DBSIZE"]).await
     }
 
-    /// Deletes everything on it; how many keys that were.
+    /// Deletes all keys and returns their number.
     pub async fn flush(&mut self) -> Result<u64> {
         let (keys, ()) = self.ask_together(&[&["DBSIZE"], &["FLUSHALL"]]).await?;
         Ok(keys)
     }
 
-    /// Has it forget its scripts.
+    /// Flushes the script cache.
     pub async fn forget_scripts(&mut self) -> Result<()> {
         self.ask(&["SCRIPT", "FLUSH"]).await
     }
 
-    /// Breaks every `nth` connection of its clients, ours and those of sentinels left out; how many that were.
+    /// Kills every `nth` client connection, except the controller's and the sentinels'. Returns the number killed.
     pub async fn break_connections(&mut self, nth: usize) -> Result<usize> {
         let me: u64 = self.ask(&["CLIENT", "ID"]).await?;
         let clients: String = self.ask(&["CLIENT", "LIST", "TYPE", "normal"]).await?;

@@ -1,4 +1,4 @@
-//! The channels on which locks tell of their release, after all who listened should be gone.
+//! Detects subscriptions to lock release channels that remain after all clients have exited.
 
 use std::time::Duration;
 
@@ -13,11 +13,10 @@ use crate::network::redis_connection::ask;
 /// How long a server may take to notice that a connection was closed.
 const NOTICED_WITHIN: Duration = Duration::from_secs(2);
 
-/// How often it is asked meanwhile.
+/// The polling interval during that wait.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
-/// The channels with `prefix` in their names to which somebody still listens, although nobody should. Where the server does
-/// not tell, none is known.
+/// The channels containing `prefix` that still have subscribers. Empty if the server does not list channels.
 pub async fn channels_left(connection: &mut MultiplexedConnection, prefix: &str) -> Vec<Leftover> {
     let give_up = Moment::now() + NOTICED_WITHIN;
     let (pattern, ours) = (format!("*{}*", pattern(prefix)), format!("{prefix}:"));
@@ -31,7 +30,7 @@ pub async fn channels_left(connection: &mut MultiplexedConnection, prefix: &str)
     }
 }
 
-/// Whether the server tells its channels to who is connected here.
+/// Whether this connection may list the server's channels.
 pub async fn tells_channels(connection: &mut MultiplexedConnection) -> bool {
     ask::<Vec<String>>(connection, &["PUBSUB", "CHANNELS", ""]).await.is_ok()
 }

@@ -1,4 +1,4 @@
-//! A Redis Cluster of ours: masters among whom the slots are dealt out, each with a replica.
+//! A managed Redis Cluster with one replica per master.
 
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -28,21 +28,17 @@ use crate::plan::Promotion;
 #[derive(Debug)]
 pub struct RedisCluster {
     parts: Vec<RedisReplicated>,
-    /// The place of the one that faults hit.
+    /// The index of the master that faults target.
     struck: usize,
 }
 
 impl RedisCluster {
-    /// Makes a Cluster of `nodes` that know nothing of each other: the slots are dealt out to the first half of them, and
-    /// each of the others follows one of these. Waits until all agree.
-    ///
-    /// # Errors
-    ///
-    /// When they do not come together.
+    /// Forms a Cluster from unconnected `nodes`: the first half share the slots, and each of the rest replicates one of them.
+    /// Waits until all nodes agree.
     pub async fn form(mut nodes: Vec<Replica>, promotion: Promotion) -> Result<Self> {
         introduce(&mut nodes).await?;
         let mut replicas = nodes.split_off(nodes.len() / 2);
-        // All at once, because each takes a while to get its data.
+        // Assign all replicas first, because each initial sync takes time.
         for (master, replica) in nodes.iter_mut().zip(&mut replicas) {
             master.hurry().await?;
             assign(replica, master.port()?).await?;
@@ -65,16 +61,12 @@ impl RedisCluster {
         &mut self.parts
     }
 
-    /// The part that faults hit.
+    /// The shard that faults target.
     pub fn struck(&mut self) -> &mut RedisReplicated {
         &mut self.parts[self.struck]
     }
 
-    /// A key that exists now, and the place of its master; while callers work, it is that of a lock.
-    ///
-    /// # Errors
-    ///
-    /// When a master does not answer.
+    /// An existing key and the index of its master. While clients are running, this is a lock key.
     pub async fn some_key(&mut self) -> Result<Option<(usize, String)>> {
         for (place, part) in self.parts.iter_mut().enumerate() {
             let key: Option<String> = part.master().server.ask(&["RANDOMKEY"]).await?;
@@ -85,11 +77,7 @@ impl RedisCluster {
         Ok(None)
     }
 
-    /// Has faults hit the master of a lock that is held now; whether one is.
-    ///
-    /// # Errors
-    ///
-    /// When a master does not answer.
+    /// Targets faults at the master of a currently held lock. Returns whether one was found.
     pub async fn aim(&mut self) -> Result<bool> {
         let found = self.some_key().await?;
         if let Some((place, _)) = &found {
@@ -98,11 +86,7 @@ impl RedisCluster {
         Ok(found.is_some())
     }
 
-    /// Waits until all replicas follow their masters, and every node finds the Cluster whole.
-    ///
-    /// # Errors
-    ///
-    /// What is not as it should be after a long while.
+    /// Waits until all replicas follow their masters and every node reports a healthy Cluster.
     async fn settle(&mut self) -> Result<()> {
         for part in &mut self.parts {
             part.settle().await?;
@@ -120,19 +104,19 @@ impl RedisCluster {
         Ok(None)
     }
 
-    /// Where clients find all nodes.
+    /// The client address that lists all nodes.
     fn address(&self) -> ServerAddress {
         let hosts: Vec<String> = self.parts.iter().flat_map(RedisReplicated::hosts).collect();
         ServerAddress::new(format!("{CLUSTER}{}", hosts.join(",")))
     }
 }
 
-/// Deals out the slots to the first half of `nodes`, and tells each of all others.
+/// Assigns the slots to the first half of `nodes` and introduces all nodes to each other.
 async fn introduce(nodes: &mut [Replica]) -> Result<()> {
     let masters = nodes.len() / 2;
     let ports = nodes.iter().map(Replica::port).collect::<Result<Vec<u16>>>()?;
     for (place, node) in nodes.iter_mut().enumerate() {
-        // They would have to settle first whose word counts more.
+        // Distinct epochs spare the nodes from resolving epoch collisions first.
         let epoch = (place + 1).to_string();
         node.server.ask::<()>(&["CLUSTER", "SET-CONFIG-EPOCH", &epoch]).await?;
         if place < masters {
@@ -153,7 +137,7 @@ async fn introduce(nodes: &mut [Replica]) -> Result<()> {
     Ok(())
 }
 
-/// Has `replica` follow the master at `port` as soon as it knows that one.
+/// Makes `replica` replicate the master at `port` once it has discovered that master.
 async fn assign(replica: &mut Replica, port: u16) -> Result<()> {
     let give_up = Moment::now() + SETTLED_WITHIN;
     while replica.replication().await?.follows != Some(port) {

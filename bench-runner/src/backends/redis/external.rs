@@ -33,7 +33,7 @@ pub(super) struct ExternalTopology {
     kind: BackendKind,
     address: ServerAddress,
     masters: Vec<Master>,
-    /// Of the masters at the start.
+    /// Server information for the initial masters.
     infos: BTreeMap<String, ServerInfo>,
     failovers: Vec<String>,
     /// How long to wait for a missing master; zero once that has failed.

@@ -1,4 +1,4 @@
-//! Redis (or Valkey) servers of our own: found, configured without anything implicit, started, waited for.
+//! Finds the Redis or Valkey binary and starts managed servers with explicit configuration.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -26,7 +26,7 @@ use crate::supervisor::protocol::ServerCommand;
 /// How long a server may take to answer its first PING.
 const READY_WITHIN: Duration = Duration::from_secs(10);
 
-/// How often another port is tried when somebody was faster.
+/// The number of ports to try, since another process may bind a free port first.
 const ATTEMPTS: u32 = 5;
 
 /// A server to start.
@@ -34,24 +34,24 @@ const ATTEMPTS: u32 = 5;
 pub struct Order<'a> {
     /// Its name in the scenario: `redis` or `witness`.
     pub name: &'a str,
-    /// Whether it keeps its data.
+    /// Its persistence mode.
     pub persistence: Persistence,
-    /// Connections that it must take.
+    /// The number of connections it must accept.
     pub clients: u64,
-    /// Where its log goes.
+    /// The path for its log.
     pub log: &'a Path,
     /// Its wall clock, if not that of the host.
     pub clock: Option<&'a WallClock>,
-    /// If it is to be a node of a Cluster: who replaces masters there.
+    /// The promotion mode, if it is a Cluster node.
     pub cluster: Option<Promotion>,
 }
 
-/// A server that answers.
+/// A running managed server.
 #[derive(Debug, Clone)]
 pub struct ManagedRedis {
     /// Its process.
     pub pid: u32,
-    /// Where it is.
+    /// Its address.
     pub address: ServerAddress,
     /// How it was started.
     command: ServerCommand,
@@ -64,10 +64,10 @@ pub fn find() -> Result<PathBuf, Failure> {
     server_setup::redis::find().map_err(Failure::environment)
 }
 
-/// How far the port on which a node of a Redis Cluster hears the others is above that for its clients.
+/// The offset of the cluster bus port from the client port.
 const TO_OTHERS: u16 = 10_000;
 
-/// A free port for a node of a Redis Cluster, which takes another one with it.
+/// A free client port whose cluster bus port is also free.
 fn free_port_of_node() -> io::Result<u16> {
     loop {
         let port = free_port()?;
@@ -125,17 +125,17 @@ pub(super) async fn start_custom(
 }
 
 impl ManagedRedis {
-    /// What its wall clock is ahead of the monotonic clock of this host, nanoseconds, give or take the way there and back.
+    /// The offset of its wall clock from the host's monotonic clock in nanoseconds, accurate to one round trip.
     pub async fn clock_ahead(&self) -> Result<i64> {
         clock_ahead(&self.address).await
     }
 
-    /// Has it be a replica of the server at `port` from its first moment when it is started again.
+    /// Makes it start as a replica of the server at `port` on its next restart.
     pub fn will_follow(&mut self, port: u16) {
         self.restart_as(Some(port));
     }
 
-    /// Makes its next start that of a replica of the server at the port `master`, or of a master.
+    /// Configures the next start: as a replica of the port `master`, or as a master if `None`.
     pub(super) fn restart_as(&mut self, master: Option<u16>) {
         const FIRST: &str = "--repl-diskless-sync-delay";
         let arguments = &mut self.command.arguments;
@@ -215,10 +215,10 @@ fn configured(custom: &CustomServer, port: u16, directory: &Path) -> io::Result<
     Ok(words)
 }
 
-/// What makes a server a node of a Cluster.
+/// The settings for a Cluster node.
 fn node_settings(promotion: Promotion) -> [(&'static str, &'static str); 5] {
     let (silent, waits_for_operator) = match promotion {
-        // Less would end masters that live, where a machine is busy.
+        // A shorter timeout would fail over healthy masters on a busy host.
         Promotion::Automatic => ("2000", "no"),
         Promotion::Operator => ("15000", "yes"),
     };
@@ -227,12 +227,12 @@ fn node_settings(promotion: Promotion) -> [(&'static str, &'static str); 5] {
         ("--cluster-announce-ip", "127.0.0.1"),
         ("--cluster-node-timeout", silent),
         ("--cluster-replica-no-failover", waits_for_operator),
-        // A replica may take over however long it has heard nothing.
+        // Allow promotion however long the replica has been disconnected.
         ("--cluster-replica-validity-factor", "0"),
     ]
 }
 
-/// `false` when the server ended by itself: somebody took its port first.
+/// Returns `false` if the server exited because another process took its port.
 async fn wait_until_ready(
     link: &mut SupervisorLink,
     pid: u32,
@@ -253,7 +253,7 @@ async fn wait_until_ready(
     }
 }
 
-/// Whoever answers must be ours, and not the one who was faster.
+/// The pid of the responding server, to detect another process that took the port.
 async fn answering_process(address: &ServerAddress) -> Option<u64> {
     let mut connection = connect(address).await.ok()?;
     let info: String = ask(&mut connection, &["INFO", "server"]).await.ok()?;

@@ -1,4 +1,4 @@
-//! The memory that a Redis server of ours may use: taken away and given back.
+//! Restricts and restores the memory limit of a managed Redis server.
 
 use std::collections::HashMap;
 
@@ -9,10 +9,10 @@ use strategies::clock::Moment;
 use crate::backends::redis::server::RedisServer;
 use crate::backends::server_info::Info;
 
-/// A key of the controller's own, gone as soon as it was written.
+/// The controller's probe key, removed immediately after it is written.
 const TRIAL_KEY: &str = "lockbench:memory";
 
-/// How much memory a server may use, and what it does when that is used up.
+/// A server's memory limit and eviction policy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Memory {
     limit: String,
@@ -20,12 +20,12 @@ pub struct Memory {
 }
 
 impl Memory {
-    /// Nothing more is taken, and nothing thrown out.
+    /// A limit that rejects new writes and evicts nothing.
     pub fn none() -> Self {
         Self { limit: "1".to_owned(), policy: "noeviction".to_owned() }
     }
 
-    /// The commands that set it, in an order in which nothing is evicted that should stay.
+    /// The commands that apply these settings, ordered to avoid unintended evictions.
     fn settings(&self) -> [[&str; 4]; 2] {
         [
             ["CONFIG", "SET", "maxmemory-policy", &self.policy],
@@ -35,7 +35,7 @@ impl Memory {
 }
 
 impl RedisServer {
-    /// What it may use now.
+    /// The current memory settings.
     pub async fn memory(&mut self) -> Result<Memory> {
         let mut settings: HashMap<String, String> =
             self.ask(&["CONFIG", "GET", "maxmemory*"]).await?;
@@ -43,7 +43,7 @@ impl RedisServer {
         Ok(Memory { limit: take("maxmemory")?, policy: take("maxmemory-policy")? })
     }
 
-    /// Sets what it may use.
+    /// Applies the memory settings.
     pub async fn set_memory(&mut self, memory: &Memory) -> Result<()> {
         for setting in memory.settings() {
             self.ask::<()>(&setting).await?;
@@ -51,12 +51,12 @@ impl RedisServer {
         Ok(())
     }
 
-    /// Has it throw out what it may by `policy`; when it was told to, and how many keys that were.
+    /// Evicts every key that `policy` allows. Returns the time of the request and the number evicted.
     pub async fn evict(&mut self, policy: &str) -> Result<(Moment, u64)> {
         let evicted = async |server: &mut Self| server.stat("stats", "evicted_keys").await;
         let (usual, before) = (self.memory().await?, evicted(self).await?);
         let short = Memory { policy: policy.to_owned(), ..Memory::none() };
-        // In one piece, so that no command of a caller comes in between: it would be refused.
+        // Send one batch, because a client command in between would be rejected.
         let mut piece: Vec<&[&str]> = Vec::new();
         let (short, usual) = (short.settings(), usual.settings());
         piece.extend(short.iter().map(<[&str; 4]>::as_slice));
@@ -67,7 +67,7 @@ impl RedisServer {
         Ok((told, evicted(self).await?.saturating_sub(before)))
     }
 
-    /// Whether it takes a key now, or refuses for want of memory.
+    /// Whether a write succeeds now instead of failing with OOM.
     pub async fn takes_a_key(&mut self) -> Result<bool> {
         let answer: RedisResult<Value> = self.try_ask(&["SET", TRIAL_KEY, "1", "PX", "1000"]).await;
         match answer {
@@ -80,10 +80,10 @@ impl RedisServer {
         }
     }
 
-    /// How many commands it has refused for want of memory since it was started.
+    /// The number of commands rejected with OOM since startup.
     pub async fn refused_for_memory(&mut self) -> Result<u64> {
         let info: String = self.ask(&["INFO", "errorstats"]).await?;
-        // `errorstat_OOM:count=3`; not there as long as there was none.
+        // `errorstat_OOM:count=3`; absent until the first such error.
         let count = info.lines().find_map(|line| line.strip_prefix("errorstat_OOM:count="));
         count.map_or(Ok(0), |count| count.trim().parse().context("errorstat_OOM"))
     }

@@ -1,4 +1,4 @@
-//! What a run does on a server and no more: for the preflight, and for the ACL that `lockbench plan --acl` prints.
+//! The minimal permissions a run needs, used by the preflight and by `lockbench plan --acl`.
 
 mod libraries;
 
@@ -11,13 +11,13 @@ use strategies::strategy::{BackendKind, ServerAddress, Strategy};
 
 use crate::plan::{Cell, Plan};
 
-/// What the controller itself sends to any server: is it there, away with what is ours.
+/// Commands the controller sends to every server, for liveness checks and cleanup.
 const CONTROLLER: &[&str] = &["PING", "DEL"];
 
-/// What it sends besides where locks are: are their names free, is one of them left.
+/// Additional commands for lock servers, to check for name collisions and leftover locks.
 const LOOK_AT_LOCKS: &[&str] = &["EXISTS", "PTTL"];
 
-/// What the controller would like to know; a run goes on without it, and says what is not known.
+/// Optional commands. Without them, the run continues and reports what it could not determine.
 pub const WELCOME: &[&str] = &["INFO", "CONFIG|GET", "CLIENT|ID", "CLIENT|LIST", "PUBSUB|CHANNELS"];
 
 /// What a run needs on one server.
@@ -42,7 +42,7 @@ pub struct Permissions {
 }
 
 impl Permissions {
-    /// What `plan` needs on the servers of this kind on which locks live.
+    /// The permissions `plan` needs on lock servers of this kind.
     pub fn on_locks(plan: &Plan, kind: BackendKind) -> Self {
         let faults =
             plan.resolved().flat_map(|cell| cell.saved.faults).flat_map(|fault| fault.commands);
@@ -56,10 +56,10 @@ impl Permissions {
             Self::new(plan, lock_commands(plan, kind).chain(faults).chain(routing.iter().copied()));
         let all = format!("{}:*", pattern(&plan.prefix));
         for lock in locks_on(plan, kind) {
-            // A name below the prefix is one of them; what else a lock needs is named after its key.
+            // The prefix pattern covers names under the prefix; a lock's other names derive from its key.
             let names = lock.objects(&all).into_iter().chain(lock.passing(&all));
             permissions.keys.extend(names.filter(|name| !name.starts_with(&all)));
-            // Redisson names a channel among the keys of its scripts too, where the server takes it for one.
+            // Redisson also passes a channel in a script's key list, so the server checks it as a key.
             permissions.keys.extend(lock.channels(&all));
             permissions.channels.extend(lock.channels(&all));
             if let Some(driver) = lock.driver() {
@@ -74,7 +74,7 @@ impl Permissions {
         permissions
     }
 
-    /// What `plan` needs on the witness.
+    /// The permissions `plan` needs on the resource store.
     pub fn on_witness(plan: &Plan) -> Self {
         let registers = plan.resolved().flat_map(|cell| cell.register_commands());
         Self::new(plan, lock_commands(plan, BackendKind::Witness).chain(registers))
@@ -91,7 +91,7 @@ impl Permissions {
         Self { commands: all, keys, ..Self::default() }
     }
 
-    /// The command that gives `user` these permissions and no others; its owner puts a password in.
+    /// The command that grants `user` exactly these permissions. The operator fills in the password.
     pub fn acl(&self, user: &str) -> impl fmt::Display {
         let keys: Vec<String> = self.keys.iter().map(|keys| format!("~{keys}")).collect();
         let channels = self.channels.iter().map(|channels| format!("&{channels}"));
@@ -140,13 +140,13 @@ fn allow<'a>(commands: impl Iterator<Item = &'a &'static str>) -> String {
     commands.unique().map(|command| format!("+{}", command.to_lowercase())).join(" ")
 }
 
-/// The commands of all locks that `plan` runs on this kind of server, and of those who look at them.
+/// The commands used by the locks that `plan` runs on this kind of server, and by their observers.
 fn lock_commands(plan: &Plan, on: BackendKind) -> impl Iterator<Item = &'static str> {
     let cells = plan.resolved().filter(move |cell| cell.needs.contains(&on));
     cells.flat_map(|cell| [cell.lock_commands(), LOOK_AT_LOCKS].concat())
 }
 
-/// What the callers of `cell` send to the register; nothing for a workload without one.
+/// The commands that clients of `cell` send to the protected resource; empty if the workload has none.
 pub fn register_commands(cell: &Cell) -> Vec<&'static str> {
     cell.resolve().map(|cell| cell.register_commands()).unwrap_or_default()
 }
@@ -156,7 +156,7 @@ pub(crate) fn locks_on(plan: &Plan, on: BackendKind) -> impl Iterator<Item = Box
     plan.resolved().filter(move |cell| cell.needs.contains(&on)).map(|cell| cell.strategy)
 }
 
-/// A text as a pattern that matches itself alone.
+/// Escapes `text` so that it matches literally in a glob pattern.
 pub fn pattern(text: &str) -> String {
     text.chars().fold(String::new(), |mut escaped, letter| {
         if matches!(letter, '*' | '?' | '[' | ']' | '\\') {

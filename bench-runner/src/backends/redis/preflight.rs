@@ -1,6 +1,6 @@
-//! Looks at a server before anything is measured on it: can we reach it, may we use it, is it the right one?
+//! Preflight checks for Redis: connectivity, permissions and server suitability.
 //!
-//! Whatever is wrong ends the run here, with the server named, the cause and the remedy, before any load.
+//! Any failure stops the run before load starts, and names the server, the cause and the remedy.
 
 mod samples;
 
@@ -16,14 +16,14 @@ use crate::backends::server_info::{Info, ServerInfo};
 use crate::failure::Failure;
 use crate::network::redis_connection::{PATIENCE, ask};
 
-/// `SET key value NX PX milliseconds`, without which no lock of ours works, came with this version of Redis.
+/// The first Redis version with `SET key value NX PX milliseconds`, which the locks require.
 const OLDEST: (u64, u64, u64) = (2, 6, 12);
 
-/// Takes the probe away again.
+/// Deletes the probe key.
 const REMOVE: &str = "DEL";
 
-/// First what only reads, which tells whether a replica has lost its master; then [`REMOVE`], so that nothing is
-/// written before it is known that it can be taken away again.
+/// The probe order. Reads come first and reveal a replica that has lost its master. [`REMOVE`] comes next, so nothing is written
+/// until deletion is known to work.
 fn turn(command: &str) -> u8 {
     match command {
         "GET" => 0,
@@ -32,14 +32,14 @@ fn turn(command: &str) -> u8 {
     }
 }
 
-/// A server, and what the run means to do on it.
+/// A server and the run's requirements for it.
 #[derive(Debug, Clone, Copy)]
 pub struct Candidate<'a> {
     /// Its name in the scenario: `redis` or `witness`.
     pub name: &'a str,
-    /// Where it is.
+    /// Its address.
     pub address: &'a ServerAddress,
-    /// A key that nobody else uses; it is gone afterwards.
+    /// A unique key, deleted after the check.
     pub probe_key: &'a str,
     /// Commands that the run needs there, in upper case.
     pub commands: &'a [&'static str],
@@ -86,7 +86,7 @@ impl Candidate<'_> {
         why.into().at(self.name, self.address)
     }
 
-    /// The cause and the remedy of an error of the client.
+    /// The cause of a client error and its remedy.
     pub(super) fn answer(&self, error: &RedisError) -> Refusal {
         let encrypted = self.address.is_encrypted();
         let expected = Expected { product: "Redis", limit: "maxclients", encrypted };
@@ -140,7 +140,7 @@ impl Candidate<'_> {
         self.without_secrets(error.detail().unwrap_or("no details"))
     }
 
-    /// What a server says may echo what we sent.
+    /// Redacts credentials, which a server reply may echo.
     fn without_secrets(&self, text: &str) -> String {
         self.address
             .secrets()
@@ -189,7 +189,7 @@ impl Candidate<'_> {
             }
             reply => reply.and_then(Result::ok).map(|text| Info::parse(&text)),
         };
-        // Not allowed on many servers: then it is not known whether the server saves.
+        // Many servers deny this, which leaves snapshot persistence unknown.
         let save = self
             .try_out::<Vec<String>>(connection, &["CONFIG", "GET", "save"])
             .await?
@@ -225,7 +225,7 @@ impl Candidate<'_> {
         Ok(())
     }
 
-    /// Tries every command once on a key of our own; names all that are missing.
+    /// Tries every command once on the probe key and reports all that are unavailable.
     async fn try_commands(&self, connection: &mut MultiplexedConnection) -> Result<(), Failure> {
         let (mut missing, mut unknown) = (Vec::new(), Vec::new());
         let mut keys = false;
@@ -297,7 +297,7 @@ fn is_unknown(error: &RedisError) -> bool {
             .any(|it| text.contains(it))
 }
 
-/// Whether a command was allowed, and then not carried out because of what stood behind it.
+/// Whether a command was permitted but failed because of its arguments.
 fn is_misuse(details: &str) -> bool {
     ["not an integer", "syntax error", "only support SYNC|ASYNC", "wrong number of arguments"]
         .iter()

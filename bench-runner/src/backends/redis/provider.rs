@@ -1,4 +1,4 @@
-//! The providers of the Redis topologies and of the witness.
+//! The providers for the Redis topologies and the resource store.
 
 use anyhow::Context;
 use async_trait::async_trait;

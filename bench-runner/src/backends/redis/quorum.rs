@@ -1,4 +1,4 @@
-//! Several Redis servers that know nothing of each other: what concerns all of them together.
+//! Operations across a quorum of independent Redis servers.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,7 +19,7 @@ use crate::backends::several;
 use crate::failure::Failure;
 use crate::network::links::AgentLinks;
 
-/// Servers of which a majority decides.
+/// Independent servers that decide by majority.
 #[derive(Debug)]
 pub struct RedisQuorum {
     nodes: Vec<RedisServer>,
@@ -28,11 +28,7 @@ pub struct RedisQuorum {
 }
 
 impl RedisQuorum {
-    /// The quorum of `nodes`, each of which passed the preflight.
-    ///
-    /// # Errors
-    ///
-    /// A [`Failure`] if two of them are the same server: that would fake a majority.
+    /// Builds a quorum of `nodes` that passed the preflight. Fails if two are the same server, which would fake a majority.
     pub fn new(nodes: Vec<RedisServer>) -> Result<Self, Failure> {
         for (place, node) in nodes.iter().enumerate() {
             let same = |other: &&RedisServer| node.info.is_same(&other.info);
@@ -89,7 +85,7 @@ impl Backend for RedisQuorum {
         several::delete(&mut self.nodes, objects).await
     }
 
-    /// What is left on several nodes is left once, for as long as the last of them keeps it.
+    /// An object left on several nodes is reported once, with its longest TTL.
     async fn leftovers(
         &mut self,
         objects: LockObjects<'_>,

@@ -1,4 +1,4 @@
-//! One server of a replicated Redis, or of a Cluster: what it says about master and replicas, and whom it follows.
+//! Replication state and control for one server of a replicated Redis or a Cluster.
 
 use anyhow::Result;
 use async_trait::async_trait;
@@ -13,36 +13,32 @@ use crate::supervisor::client::SupervisorLink;
 /// A server that is master or replica, and may change from one to the other.
 #[derive(Debug)]
 pub struct Replica {
-    /// What is asked of it.
+    /// The handle for sending commands.
     pub server: RedisServer,
     /// Its process.
     pub process: ManagedRedis,
 }
 
-/// What a server says about replication.
+/// The replication state a server reports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Replication {
-    /// The port of whom it follows; `None` for a master.
+    /// The port of its master; `None` for a master.
     pub follows: Option<u16>,
-    /// Whether it hears of its master; of a master whether it is one.
+    /// Whether its link to the master is up; always true for a master.
     pub connected: bool,
-    /// How far it is in the stream of writes.
+    /// Its replication offset.
     pub offset: u64,
-    /// How many follow it, and have all that it had when they came.
+    /// The number of its replicas that have completed the initial sync.
     pub followers: u64,
 }
 
 impl Replica {
-    /// A server of ours.
+    /// Wraps a managed server.
     pub const fn new(server: RedisServer, process: ManagedRedis) -> Self {
         Self { server, process }
     }
 
     /// The loopback port at which its peers reach it.
-    ///
-    /// # Errors
-    ///
-    /// When its address has no port, which those of ours have.
     pub fn port(&self) -> Result<u16> {
         self.process.announced.map_or_else(|| address::port(&self.server.address), Ok)
     }
@@ -53,22 +49,14 @@ impl Replica {
         self.server.ask(&["CONFIG", "SET", "replica-announce-port", &port.to_string()]).await
     }
 
-    /// What it says about it now.
-    ///
-    /// # Errors
-    ///
-    /// When it does not answer.
+    /// Its current replication state.
     pub async fn replication(&mut self) -> Result<Replication> {
         let info = Info::parse(&self.server.ask::<String>(&["INFO", "replication"]).await?);
         Ok(Replication::of(&info))
     }
 
-    /// Has it follow the server at `port`, or nobody: then it is a master, in a Cluster with the slots of the one that it
-    /// followed.
-    ///
-    /// # Errors
-    ///
-    /// When it does not answer.
+    /// Makes it a replica of the server at `port`. `None` promotes it to master; in a Cluster it takes over its former master's
+    /// slots.
     pub async fn follow(&mut self, port: Option<u16>) -> Result<()> {
         let node = self.server.info.is_node();
         match port {
@@ -79,10 +67,10 @@ impl Replica {
         }
     }
 
-    /// Has a node of a Cluster follow the one at `port`, if it knows that one already and has no slots of its own any more:
-    /// who wants to be sure looks whether it does, and asks again.
+    /// Makes a Cluster node replicate the node at `port`, provided it knows that node and no longer owns slots. The caller must
+    /// verify the result and retry.
     async fn join(&mut self, port: u16) -> Result<()> {
-        // Told a second time it would begin anew.
+        // Repeating the command would restart the sync.
         if self.replication().await?.follows == Some(port) {
             return Ok(());
         }
@@ -94,44 +82,28 @@ impl Replica {
         }
     }
 
-    /// Starts it again after its end as a follower of the server at `port`, and does not wait for it.
-    ///
-    /// # Errors
-    ///
-    /// When it cannot be started.
+    /// Restarts the stopped server as a replica of the server at `port`. Does not wait for readiness.
     pub async fn raise(&mut self, port: u16, supervisor: &mut SupervisorLink) -> Result<()> {
-        // A node of a Cluster hears from the others whom it has to follow.
+        // A Cluster node learns its master from the other nodes.
         if !self.server.info.is_node() {
             self.process.will_follow(port);
         }
         self.process.launch(supervisor).await
     }
 
-    /// Has it turn away all who follow it, until [`Replica::admit`].
-    ///
-    /// # Errors
-    ///
-    /// When it does not answer.
+    /// Rejects all its replicas until [`Replica::admit`] is called.
     pub async fn turn_away(&mut self) -> Result<()> {
         self.server.ask::<()>(&["ACL", "SETUSER", "default", "-psync", "-sync"]).await?;
         self.server.ask::<u64>(&["CLIENT", "KILL", "TYPE", "replica"]).await?;
         Ok(())
     }
 
-    /// Has it take followers again; harmless if it does.
-    ///
-    /// # Errors
-    ///
-    /// When it does not answer.
+    /// Accepts replicas again. Idempotent.
     pub async fn admit(&mut self) -> Result<()> {
         self.server.ask(&["ACL", "SETUSER", "default", "+psync", "+sync"]).await
     }
 
-    /// Has it send its data at once to whoever begins to follow it; it would wait for others else.
-    ///
-    /// # Errors
-    ///
-    /// When it does not answer.
+    /// Makes it sync a new replica immediately instead of waiting for more replicas.
     pub async fn hurry(&mut self) -> Result<()> {
         self.server.ask::<()>(&["CONFIG", "SET", "repl-diskless-sync-delay", "0"]).await
     }
@@ -176,7 +148,7 @@ impl Replication {
     }
 }
 
-/// What the node at `port` is called in the answer to `CLUSTER NODES`, once it is known for certain.
+/// The id of the node at `port` in a `CLUSTER NODES` reply, once the handshake is complete.
 fn node_at(nodes: &str, port: u16) -> Option<&str> {
     let at = format!("127.0.0.1:{port}@");
     let line = nodes.lines().find(|line| line.contains(&at) && !line.contains("handshake"))?;

@@ -1,5 +1,4 @@
-//! A Redis master and the replicas that can take its place, all of them ours: alone, with sentinels that see to it, or as
-//! the part of a Cluster that has some of its slots.
+//! A managed Redis master and its replicas: on their own, monitored by sentinels, or as one shard of a Cluster.
 
 mod backend;
 
@@ -17,40 +16,36 @@ use crate::backends::redis::server::RedisServer;
 use crate::os::process::Process;
 use crate::supervisor::client::SupervisorLink;
 
-/// How long all may take to agree again after a change of master. Sentinels look at replicas every ten seconds.
+/// The time allowed for convergence after a failover. Sentinels poll replicas every ten seconds.
 pub const SETTLED_WITHIN: Duration = Duration::from_secs(30);
 
-/// How often they are looked at meanwhile.
+/// The polling interval during that wait.
 pub const LOOK_AGAIN: Duration = Duration::from_millis(20);
 
-/// Who puts a replica in the place of a master that is gone.
+/// What promotes a replica when the master fails.
 #[derive(Debug)]
 pub enum Successors {
-    /// We do.
+    /// The controller, acting as an operator.
     ByOperator,
-    /// Sentinels, who also tell clients.
+    /// Sentinels, which also announce the new master to clients.
     BySentinels(Vec<Sentinel>),
     /// The other masters of the Cluster.
     ByVote,
 }
 
-/// One master, its replicas, and who watches over them.
+/// A master, its replicas and their failover mechanism.
 #[derive(Debug)]
 pub struct RedisReplicated {
     members: Vec<Replica>,
     successors: Successors,
-    /// The place of the master among them.
+    /// The index of the master.
     master: usize,
-    /// The place of the one before, until it follows.
+    /// The index of the former master, until it rejoins as a replica.
     former: Option<usize>,
 }
 
 impl RedisReplicated {
-    /// Servers that follow the first of them from now on; waits until they do, and all sentinels know.
-    ///
-    /// # Errors
-    ///
-    /// When they do not come together.
+    /// Makes the first of `members` the master of the rest, and waits until all replicas and sentinels agree.
     pub async fn new(members: Vec<Replica>, successors: Successors) -> Result<Self> {
         let mut together = Self { members, successors, master: 0, former: None };
         let port = together.master().port()?;
@@ -61,7 +56,7 @@ impl RedisReplicated {
             replica.follow(Some(port)).await?;
         }
         together.settle().await?;
-        // They have told what they were before they came together.
+        // The server information was collected before replication was set up.
         let followers = together.members.len() - 1;
         together.master().server.info.replicas = Some(followers as u64);
         for replica in together.replicas() {
@@ -75,7 +70,7 @@ impl RedisReplicated {
         &mut self.members[self.master]
     }
 
-    /// All of them.
+    /// The master and all replicas.
     pub fn members(&mut self) -> impl Iterator<Item = &mut Replica> {
         self.members.iter_mut()
     }
@@ -91,7 +86,7 @@ impl RedisReplicated {
         others.map(|(_, member)| member)
     }
 
-    /// Whether a replica takes the place of a master that is gone without our doing.
+    /// Whether failover is automatic.
     pub const fn heals_itself(&self) -> bool {
         !matches!(self.successors, Successors::ByOperator)
     }
@@ -103,22 +98,14 @@ impl RedisReplicated {
         }
     }
 
-    /// How many bytes the master has written that no replica has.
-    ///
-    /// # Errors
-    ///
-    /// When one does not answer.
+    /// The number of bytes written by the master that no replica has received.
     pub async fn unreplicated(&mut self) -> Result<u64> {
-        // The master first: what it writes in between is on its way.
+        // Read the master first, so writes between the two reads do not count as lost.
         let written = self.master().replication().await?.offset;
         Ok(written.saturating_sub(self.heard().await?))
     }
 
-    /// How far the replica that has heard the most is in the stream of writes.
-    ///
-    /// # Errors
-    ///
-    /// When one does not answer.
+    /// The highest replication offset of any replica.
     pub async fn heard(&mut self) -> Result<u64> {
         let mut most = 0;
         for replica in self.replicas() {
@@ -127,11 +114,7 @@ impl RedisReplicated {
         Ok(most)
     }
 
-    /// Whether a replica has become a master; it counts as the master from now on.
-    ///
-    /// # Errors
-    ///
-    /// When a replica does not answer.
+    /// Whether a replica has been promoted. If so, records it as the master.
     pub async fn has_successor(&mut self) -> Result<bool> {
         for place in (0..self.members.len()).filter(|place| *place != self.master) {
             if self.members[place].replication().await?.follows.is_none() {
@@ -142,16 +125,12 @@ impl RedisReplicated {
         Ok(false)
     }
 
-    /// Whom another took the place of; `None` once it follows.
+    /// The former master; `None` once it has rejoined as a replica.
     pub fn former(&mut self) -> Option<&mut Replica> {
         self.former.map(|place| &mut self.members[place])
     }
 
-    /// Makes the replica that has the most a master, as an operator does.
-    ///
-    /// # Errors
-    ///
-    /// When one does not answer.
+    /// Promotes the most up-to-date replica, as an operator would.
     pub async fn promote(&mut self) -> Result<()> {
         let mut best: Option<(u64, &mut Replica)> = None;
         for replica in self.replicas() {
@@ -164,12 +143,8 @@ impl RedisReplicated {
         heir.follow(None).await
     }
 
-    /// Starts a master that was killed again, as a replica of who took its place, as soon as somebody has; whether it serves.
-    /// Asked again and again, and waits for nothing.
-    ///
-    /// # Errors
-    ///
-    /// When it cannot be started, or a replica does not answer.
+    /// Restarts a killed master as a replica once it has a successor, and returns whether it is serving. Does not wait, so
+    /// callers poll it.
     pub async fn raise_former(&mut self, supervisor: &mut SupervisorLink) -> Result<bool> {
         if self.former.is_none() && !self.has_successor().await? {
             if !self.heals_itself() {
@@ -189,11 +164,7 @@ impl RedisReplicated {
         Ok(serves)
     }
 
-    /// Whether all sentinels lead clients to whoever is the master now.
-    ///
-    /// # Errors
-    ///
-    /// When one does not answer.
+    /// Whether all sentinels report the current master.
     pub async fn is_announced(&mut self) -> Result<bool> {
         let port = self.master().port()?;
         for sentinel in self.sentinels() {
@@ -204,22 +175,14 @@ impl RedisReplicated {
         Ok(true)
     }
 
-    /// Has everybody follow the master directly, and waits until they do and the sentinels know.
-    ///
-    /// # Errors
-    ///
-    /// What is not as it should be after a long while.
+    /// Points all replicas directly at the master, and waits until replicas and sentinels agree.
     pub async fn settle(&mut self) -> Result<()> {
         settled(async || self.unsettled().await).await
     }
 
-    /// What is not as [`RedisReplicated::settle`] wants it, if anything; what a word to a server can change is changed.
-    ///
-    /// # Errors
-    ///
-    /// When a server does not answer.
+    /// Describes what still keeps [`RedisReplicated::settle`] waiting, if anything, and corrects what a command can correct.
     pub async fn unsettled(&mut self) -> Result<Option<String>> {
-        // A master may have been replaced that only was slow.
+        // A master that was merely slow may have been replaced.
         if self.heals_itself()
             && (self.former.is_none() || self.master().replication().await?.follows.is_some())
         {
@@ -267,7 +230,7 @@ impl RedisReplicated {
         self.members.iter().map(at)
     }
 
-    /// Where clients find whoever is the master.
+    /// The address through which clients find the current master.
     fn address(&self) -> ServerAddress {
         ServerAddress::new(if self.sentinels().is_empty() {
             format!("{REPLICATED}{}", self.hosts().collect::<Vec<_>>().join(","))
@@ -278,11 +241,7 @@ impl RedisReplicated {
     }
 }
 
-/// Waits until `look` finds nothing any more that is not as it should be.
-///
-/// # Errors
-///
-/// What it still finds after a long while.
+/// Polls `look` until it reports no problem. On timeout, fails with the last problem reported.
 pub async fn settled(mut look: impl AsyncFnMut() -> Result<Option<String>>) -> Result<()> {
     let give_up = Moment::now() + SETTLED_WITHIN;
     while let Some(why) = look().await? {

@@ -43,7 +43,7 @@ pub(super) async fn masters(address: &ServerAddress) -> Result<Masters, Failure>
             Err(failure) => failures.push(failure),
         }
     }
-    // A server that answered says more than one that is down.
+    // An error reply is more informative than a connection failure.
     Err(failures
         .into_iter()
         .min_by_key(|it| it.cause() == Cause::Down)

@@ -38,7 +38,7 @@ pub(super) fn sample<'a>(command: &'static str, key: &'a str) -> Vec<&'a str> {
         | "PSUBSCRIBE" | "PUBLISH" => {
             vec![command]
         }
-        // Allowed or not, but with an option that nobody knows nothing is deleted.
+        // The ACL check still applies, but the invalid option prevents any deletion.
         "FLUSHALL" => vec![command, "probe"],
         "SCRIPT|FLUSH" => vec!["SCRIPT", "FLUSH", "probe"],
         "SCRIPT|LOAD" => vec!["SCRIPT", "LOAD", "return 1"],
