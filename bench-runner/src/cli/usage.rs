@@ -1,4 +1,4 @@
-//! Mistakes of the user that are not complaints about a scenario: exit 2.
+//! Usage errors other than scenario validation errors (exit code 2).
 
 use std::path::Path;
 
@@ -14,21 +14,18 @@ use crate::scenario::syntax::characters::root_causes;
 use crate::scenario::syntax::diagnostic::Source;
 use crate::store::saved_run::SavedRun;
 
-/// The plan of the scenario in the file `path`, without checking what only its drivers need; complaints go to standard error.
-///
-/// # Errors
-///
-/// [`Misuse`] when the file cannot be read or is no scenario.
+/// Plans the scenario at `path`, without checking driver prerequisites. Prints validation errors to standard error, and returns
+/// [`Misuse`] if the file is unreadable or invalid.
 pub fn plan_of(path: &Path) -> anyhow::Result<Plan> {
     planned(&open(path, &variable)?)
 }
 
-/// The plan of a scenario that can run, with its text, which may come from a pipe and be read only once.
+/// Returns the plan of a runnable scenario together with its text, because a pipe can be read only once.
 pub fn read(path: &Path) -> anyhow::Result<(Plan, Source)> {
     read_with(path, &variable, None)
 }
 
-/// The same with these variables, and for the run that is `resumed`.
+/// Like `read`, with the given variables and the `resumed` run, if any.
 pub(super) fn read_with(
     path: &Path,
     environment: Environment<'_>,

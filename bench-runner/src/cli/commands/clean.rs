@@ -1,4 +1,4 @@
-//! `lockbench clean`: what a run that was cut off left on somebody's servers.
+//! `lockbench clean`: deletes the keys that an aborted run left on external servers.
 
 mod restore;
 
@@ -20,7 +20,7 @@ use crate::store::run_directory::{RunDirectory, SCENARIO_FILE};
 use crate::store::saved_run::SavedRun;
 use crate::trial::schedule::keep_the_one_with;
 
-/// Deletes exactly the keys that the run may have left, and says how many there were.
+/// Deletes only the keys that the run may have left, and prints their number.
 pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
     let directory = match RunDirectory::resume(&args.run) {
         Ok(directory) => directory,
@@ -57,16 +57,16 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
     Ok(Exit::Pass)
 }
 
-/// `plan` as the `saved` run carried it out. Fails if it is the plan of another scenario.
+/// Narrows `plan` to what the `saved` run executed. Fails if the plan belongs to a different scenario.
 fn as_run(mut plan: Plan, saved: &SavedRun, directory: &RunDirectory) -> anyhow::Result<Plan> {
     if let Some(settings) = Settings::of(&saved.plan()["effective"]) {
         convert(&mut plan, settings)?;
     }
-    // The run may have been of some cells only.
+    // The run may have selected a subset of the cells.
     if let Some(pattern) = saved.asked_for() {
         select(&mut plan, pattern).map_err(Misuse)?;
     }
-    // Or of one trial only.
+    // It may also have selected a single trial.
     if let (Some(1), Some(seed)) = (saved.plan()["trials"].as_u64(), saved.plan()["seed"].as_u64())
     {
         keep_the_one_with(&mut plan, seed);

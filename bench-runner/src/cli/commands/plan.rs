@@ -44,7 +44,7 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
         return plan.parts().iter().try_fold(Exit::Pass, |_, (_, part)| acl(part));
     }
     respect_ceilings(&plan, &source)?;
-    // A report words these in its own language, so they are not part of a saved plan.
+    // Reports localise these warnings, so they are not part of a saved plan.
     let weak = plan.gates.iter().filter_map(|rule| weakness(rule, &plan.effective, Lang::En));
     plan.warnings.extend(weak);
     plan.warnings.extend(ceilings::warnings(&plan));
@@ -60,7 +60,7 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
     Ok(Exit::Pass)
 }
 
-/// One command per server that somebody owns, or per server at all if we start them all.
+/// Prints one ACL command per external server, or per managed server if there are no external ones.
 fn acl(plan: &Plan) -> anyhow::Result<Exit> {
     let any_external = plan.backends.specs().any(|(_, spec)| !spec.external().is_empty());
     let welcome: Vec<String> =
@@ -162,7 +162,7 @@ fn text(plan: &Plan) -> String {
     text
 }
 
-/// In the words that `scripts/setup` takes.
+/// The requirements of `plan`, named as `scripts/setup` expects them.
 fn needs(plan: &Plan) -> BTreeSet<&'static str> {
     let mut names = BTreeSet::new();
     for (_, part) in plan.parts() {
@@ -182,7 +182,7 @@ fn whole_seconds(duration: Duration) -> String {
     show(Duration::from_secs(duration.as_secs().max(1)))
 }
 
-/// Each load once: what it is, and how many operations its schedule holds.
+/// Describes each distinct load, with the number of operations in its schedule.
 fn loads(plan: &Plan) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for cell in &plan.cells {

@@ -111,9 +111,9 @@ pub(super) fn start(
     }
 }
 
-/// Complains about a repetition that no run of `plan` comes to.
+/// Rejects a trial number that no run of `plan` can reach.
 fn must_have(plan: &Plan, trial: u32) -> Result<(), Misuse> {
-    // What looks worse than its base is repeated as often once more.
+    // A suspected regression is confirmed with a second set of trials of the same size.
     let second = if plan.second_look().is_zero() { 0 } else { plan.trials.saturating_mul(2) };
     let last = plan.trials.max(plan.repeat.unwrap_or_default()).max(second);
     if trial <= last {
@@ -122,7 +122,7 @@ fn must_have(plan: &Plan, trial: u32) -> Result<(), Misuse> {
     Err(Misuse(format!("there is no trial {trial} of this scenario, only 1 to {last}")))
 }
 
-/// On this thread alone: agents and servers are tied to its life.
+/// Runs on the current thread only, because agents and servers are tied to its lifetime.
 fn carry_out(order: Order<'_>, view: View, broker: Option<&BrokerArgs>) -> Result<Exit, Failure> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let done = runtime.block_on(async {
@@ -134,15 +134,15 @@ fn carry_out(order: Order<'_>, view: View, broker: Option<&BrokerArgs>) -> Resul
             exit = abort.abort() => Err(Failure { exit, error: anyhow!("aborted; completed trials are saved") }),
         }
     });
-    // A judge that is still at work has nothing to say any more.
+    // Do not wait for a running checker: its result is no longer needed.
     runtime.shutdown_background();
     done
 }
 
-/// Which cells are asked for: by this command, or by the one that began the run which it finishes.
+/// The cell filter of this command, or else that of the run being resumed.
 pub(super) fn asked_for(args: &RunArgs) -> Option<String> {
     let begun = || {
-        // A folder that is no run is a complaint of who goes on with it.
+        // An invalid run directory is reported later, when the run is resumed.
         let run = SavedRun::open(args.resume.as_deref()?).ok()?;
         run.asked_for().map(str::to_owned)
     };

@@ -1,4 +1,4 @@
-//! Pages under `docs/` that are made from the code, so that they cannot fall behind it.
+//! Pages under `docs/` that are generated from the code, so that they stay up to date.
 
 use crate::cli::arguments::Kind;
 use crate::cli::docs::glossary::{Word, of};
