@@ -103,7 +103,7 @@ impl Drivers {
         self.active.first().and(self.active.iter().map(DriverProcess::cpu_us).sum())
     }
 
-    /// What is known of the active drivers once their `agents` have ended. Stops those that may still hold or renew a lock.
+    /// Collects facts about the active drivers after their `agents` exit. Stops drivers that may still hold or renew a lock.
     pub(crate) fn inspect(
         &mut self,
         cell: &ResolvedCell,
