@@ -21,7 +21,7 @@ use crate::fleet::protocol::{Command, HOST_TIMEOUT, Identity, Request, Status};
 const PROBE_EVERY: Duration = Duration::from_millis(100);
 /// An unanswered request is repeated after this time.
 const RESEND: Duration = Duration::from_secs(2);
-/// The probes before a trial that its start is based on. The first of a run are sent without a pause.
+/// The number of recent probes used to schedule the start of a trial. The first probes of a run are sent back to back.
 const RECENT: usize = 10;
 
 #[derive(Default)]
