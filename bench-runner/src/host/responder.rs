@@ -34,7 +34,7 @@ struct Controller {
     jobs: UnboundedSender<Job>,
     wish: watch::Sender<Wish>,
     relay: Relay,
-    /// The number of its latest order, and how far that is.
+    /// The number and progress of the latest order.
     order: (u64, Progress),
 }
 

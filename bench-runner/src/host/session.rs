@@ -20,12 +20,12 @@ pub(super) struct Session<'a> {
     pub(super) name: &'a str,
     pub(super) broker: &'a Broker,
     pub(super) policy: &'a Policy,
-    /// The host's own, which a driver could find in its environment.
+    /// The secrets of this host, which a driver could find in its environment.
     pub(super) secrets: &'a [String],
     pub(super) display: &'a mut Display,
     pub(super) signals: Signals,
     pub(super) relay: Relay,
-    /// The one of the current trial is last.
+    /// The site of the current trial is last.
     pub(super) sites: Vec<Site>,
 }
 
