@@ -1,4 +1,4 @@
-//! Ctrl-C, SIGTERM and the end of the terminal: once to stop and save, twice to stop at once.
+//! Handles Ctrl-C, SIGTERM and SIGHUP: the first signal stops and saves the run, the second aborts it.
 
 use std::time::Duration;
 
@@ -10,28 +10,28 @@ use tokio::time::sleep;
 
 use crate::exit::Exit;
 
-/// How long each server that is asked something at the end may take to answer once somebody wants to stop.
+/// The timeout of each final request to a server after a stop has been requested.
 const LAST_WORD: Duration = Duration::from_millis(300);
 
-/// What the user has asked for so far.
+/// The shutdown state requested by the user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Wish {
-    /// Go on.
+    /// Keep running.
     GoOn,
-    /// Stop, save, judge, and end like this.
+    /// Stop, save and check the results, then exit with this status.
     Stop(Exit),
-    /// End like this at once.
+    /// Exit immediately with this status.
     Abort(Exit),
 }
 
-/// Listens to signals; clones hear the same.
+/// A signal listener; all clones observe the same signals.
 #[derive(Debug, Clone)]
 pub struct Signals {
     wish: watch::Receiver<Wish>,
 }
 
 impl Signals {
-    /// Begins to listen, in a task of `tasks`.
+    /// Starts listening in a task spawned on `tasks`.
     pub fn listen(tasks: &mut JoinSet<()>) -> Result<Self> {
         let interrupt = signal(SignalKind::interrupt()).context("cannot listen to SIGINT")?;
         let terminate = signal(SignalKind::terminate()).context("cannot listen to SIGTERM")?;
@@ -51,7 +51,7 @@ impl Signals {
         (sender, Self { wish })
     }
 
-    /// How to end, if somebody asked for it.
+    /// The exit status, if a stop has been requested.
     pub fn exit(&self) -> Option<Exit> {
         match *self.wish.borrow() {
             Wish::GoOn => None,
@@ -59,7 +59,7 @@ impl Signals {
         }
     }
 
-    /// Returns when somebody has asked to stop.
+    /// Waits for a stop request.
     pub async fn stop(&mut self) -> Exit {
         loop {
             if let Some(exit) = self.exit() {
@@ -69,7 +69,7 @@ impl Signals {
         }
     }
 
-    /// Returns when somebody has asked twice.
+    /// Waits for a second stop request.
     pub async fn abort(&mut self) -> Exit {
         loop {
             if let Wish::Abort(exit) = *self.wish.borrow() {
@@ -79,13 +79,13 @@ impl Signals {
         }
     }
 
-    /// What `work` comes to; nothing if it lasts on after somebody has asked to stop. A server that is silent would keep him
-    /// waiting.
+    /// Returns the result of `work`, or `None` if it is still running shortly after a stop request. This keeps an unresponsive
+    /// server from delaying shutdown.
     pub async fn spare<T>(&self, work: impl Future<Output = T>) -> Option<T> {
         self.spare_for(LAST_WORD, work).await
     }
 
-    /// The same, where `work` may go on for `limit` after the request to stop.
+    /// Like `spare`, but `work` may continue for `limit` after the stop request.
     pub(crate) async fn spare_for<T>(
         &self,
         limit: Duration,
@@ -104,18 +104,18 @@ impl Signals {
 
     async fn next(&mut self) {
         if self.wish.changed().await.is_err() {
-            // Nobody listens to signals any more: no wish will ever come.
+            // The sender is gone, so no further request can arrive.
             std::future::pending::<()>().await;
         }
     }
 }
 
-/// Whether whoever started us had SIGHUP ignored, as `nohup` does: then it stays so.
+/// Whether the parent process set SIGHUP to be ignored, as `nohup` does. If so, it stays ignored.
 fn outlives_terminal() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
     let ignored = ignored.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
-    // The first signal is SIGHUP.
+    // The lowest bit is SIGHUP.
     ignored.is_some_and(|mask| mask & 1 != 0)
 }
 
