@@ -1,4 +1,4 @@
-//! Which checks are made on the histories of a cell, and which of them count.
+//! Selects the checks for the histories of a cell, and the violations that count against it.
 
 use std::time::Duration;
 
@@ -14,19 +14,19 @@ use crate::plan::resolved::ResolvedCell;
 /// The most permits that are counted after a trial, over all keys that it used.
 pub(crate) const PERMITS_COUNTED_MAX: u64 = 10_000;
 
-/// What connecting and one count of them may take.
+/// The time allowed for connecting and counting the permits once.
 pub(crate) const PERMITS_COUNTED_WITHIN: std::time::Duration = std::time::Duration::from_secs(10);
 
-/// How much longer than its own longest sleep a waiter may take to wake on a busy machine.
+/// The extra time, beyond its longest sleep, that a waiter may need to wake up on a busy machine.
 const WAKE_SLACK: Duration = Duration::from_millis(250);
 
-/// The fault after which two servers decide at the same time who has a lock.
+/// The fault that makes two servers grant the same lock independently.
 const SPLIT_BRAIN: &str = "split-brain";
 
 /// The fault that puts servers and clients on two sides of a partition.
 pub(crate) const ISOLATE_LEADER: &str = "isolate-leader";
 
-/// Everything that is looked for in the histories of `cell`.
+/// All checks to run on the histories of `cell`.
 pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
     let (entry, workload) = (&cell.entry.refined(&*cell.strategy), &*cell.workload);
     let (exclusion, permits) = match workload.demand() {
@@ -36,10 +36,10 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
     };
     let mut checks = vec![exclusion];
     if entry.claims.mutual_exclusion && workload.lapses() {
-        // Nobody gives back, and nobody waits.
+        // Clients neither release nor wait.
         checks.extend([Check::GrantBornDead, Check::Leak]);
     } else if entry.claims.mutual_exclusion && permits {
-        // Whose permit a release gave back nobody can tell, and there is no moment at which all are free.
+        // A release cannot be attributed to a specific permit, and the permits are never all free at once.
         checks.extend([Check::GrantBornDead, Check::Starvation, Check::Leak]);
     } else if entry.claims.mutual_exclusion {
         checks.extend([
@@ -55,7 +55,7 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
     }
     if cell.faults.iter().any(|fault| [SPLIT_BRAIN, ISOLATE_LEADER].contains(&&*fault.name)) {
         checks.extend((!permits).then_some(Check::SplitGrant));
-        // A holder may remove its own grant on one server while another has given the lock away.
+        // A holder may release its own lock on one server after another server has granted it to a different client.
         checks.retain(|check| *check != Check::NonOwnerRelease);
     }
     if !permits {
@@ -102,8 +102,8 @@ fn hygiene(cell: &ResolvedCell, entry: &Entry, permits: bool) -> Vec<Check> {
     checks
 }
 
-/// What is looked for between the lock and the register. With `cas` a holder who came after a later one writes only what
-/// nobody else has changed: that the register takes it does no harm.
+/// The checks between the lock and the protected resource. With `cas`, a stale holder can write only a value that no other client
+/// has changed, so accepting the write is harmless.
 fn guarded(cell: &ResolvedCell, entry: &Entry, workload: &dyn Workload) -> Vec<Check> {
     let by_holder = [Guard::None, Guard::Fence].map(Guard::name).contains(&cell.guard.as_str());
     let writes = entry.claims.mutual_exclusion && workload.register() && by_holder;
@@ -111,7 +111,7 @@ fn guarded(cell: &ResolvedCell, entry: &Entry, workload: &dyn Workload) -> Vec<C
     stale.into_iter().chain(entry.claims.tokens.then_some(Check::TokenNotMonotonic)).collect()
 }
 
-/// How long a waiter of a free lock may sleep, in nanoseconds; `None` if that has no bound, or is not all that he waits for.
+/// The longest a waiter may sleep while the lock is free, in nanoseconds; `None` if that is unbounded or other delays apply.
 fn wake_bound(cell: &ResolvedCell) -> Option<u64> {
     let strategy = &*cell.strategy;
     if scarce_connections(strategy, cell.clients).is_some() {
@@ -121,14 +121,14 @@ fn wake_bound(cell: &ResolvedCell) -> Option<u64> {
     u64::try_from(bound.as_nanos()).ok()
 }
 
-/// How many connections the workers of an instance share by turns, if there are fewer than workers: then who is awake may still
-/// queue for one, while the lock is free and knows nothing of him.
+/// The number of connections that the workers of an instance share, if it is less than the number of workers. A woken worker may
+/// then queue for a connection while the lock is free and has no record of that waiter.
 pub fn scarce_connections(strategy: &dyn Strategy, clients: Clients) -> Option<u64> {
     let pooled = strategy.options()["connections"]["pool"].as_u64()?;
     (pooled < u64::from(clients.workers)).then_some(pooled)
 }
 
-/// The kinds that count as violations of `cell`: what it is checked for, less what the guard excuses and what nobody claims.
+/// The violation kinds that count for `cell`: those checked, except any that the guard tolerates or that no guarantee covers.
 pub(crate) fn counted(cell: &ResolvedCell) -> Vec<ViolationKind> {
     let guarded = cell.guard != Guard::None.name();
     let best_effort = cell.strategy.queue_positions_expire();
@@ -145,7 +145,7 @@ pub(crate) fn counted(cell: &ResolvedCell) -> Vec<ViolationKind> {
 
 fn claimed(kind: ViolationKind, entry: &Entry) -> bool {
     let Claims { no_leak, no_starvation, wake_up, fifo, .. } = entry.claims;
-    // A control has one answer to give: whether there is exclusion.
+    // A control tests mutual exclusion only.
     let lock = !matches!(entry.role, Role::Control { .. });
     lock && match kind {
         ViolationKind::Leak => no_leak,
@@ -157,7 +157,7 @@ fn claimed(kind: ViolationKind, entry: &Entry) -> bool {
     }
 }
 
-/// The kind of violation that `check` looks for.
+/// The kind of violation that `check` detects.
 pub const fn kind(check: &Check) -> ViolationKind {
     match check {
         Check::MutualExclusion => ViolationKind::MutualExclusion,
