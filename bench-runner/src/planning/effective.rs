@@ -1,4 +1,4 @@
-//! The scenario with every default, without secrets, as it is stored with each result.
+//! The effective scenario stored with each result: defaults filled in, secrets removed.
 
 use serde_json::{Map, Value, json};
 
@@ -13,10 +13,10 @@ use crate::scenario::syntax::values::show;
 use crate::scenario::syntax::yaml::{Node, Shape};
 use crate::scenario::{DEFAULT_LEASE, DEFAULT_PATIENCE, Scenario};
 
-/// The effective scenario of `plan`, whose own `effective` is not looked at.
+/// Builds the effective scenario of `plan`, ignoring its existing `effective` field.
 pub fn effective(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) -> Value {
     let mut effective = settled(scenario, plan, pairs);
-    // Said only where it was: a run without is like one of before.
+    // Written only when set, so that other runs still match those saved earlier.
     if let (Some(block), Some(repeat)) = (effective.as_object_mut(), plan.repeat) {
         block.insert("repeat".to_owned(), repeat.into());
     }
@@ -60,7 +60,7 @@ fn settled(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) -> Val
     })
 }
 
-/// `effective` with what varies beside it, as it was written.
+/// Adds the variations of `scenario` to `effective`, as written.
 pub fn varied(mut effective: Value, scenario: &Scenario) -> Value {
     let found = Findings::of(&scenario.source.text).unwrap_or_default();
     if let Some(block) = effective.as_object_mut() {
@@ -71,7 +71,7 @@ pub fn varied(mut effective: Value, scenario: &Scenario) -> Value {
     effective
 }
 
-/// A tree as it was written, with every value as its text and without secrets.
+/// Converts a tree as written, with every value as text and secrets removed.
 fn plain(node: &Node, found: &Findings) -> Value {
     match &node.shape {
         Shape::Scalar(scalar) => match found.secrets.get(&node.place) {
@@ -93,7 +93,7 @@ fn strategies(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Value {
         .filter_map(|(wanted, row)| {
             let pair = row.iter().flatten().next()?;
             let mut block = pair.all_strategy_options();
-            // What stands here is what the lock is asked for, whatever the file says elsewhere.
+            // Records the lock settings actually used, which override those elsewhere in the file.
             if let (Some(block), Value::Object(lock)) =
                 (block.as_object_mut(), lock_value(pair.lock))
             {

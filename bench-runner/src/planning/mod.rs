@@ -1,4 +1,4 @@
-//! From a scenario to a plan, or to everything that is wrong with it.
+//! Turns a scenario into a plan, or into a list of validation errors.
 
 pub(crate) mod cleanup_time;
 pub mod clocks;
@@ -40,18 +40,14 @@ use crate::scenario::syntax::values::show;
 use crate::scenario::{DEFAULT_TRIALS, Scenario, digits};
 use sense::scarce_connections;
 
-/// What a trial takes besides its window, as a guess: connecting, preparing, draining, judging.
+/// The estimated time of a trial outside its window: connecting, preparing, draining and checking.
 pub const OVERHEAD: Duration = Duration::from_millis(500);
 
 /// The default limit of the warm-up of a backend.
 const SERVER_WARMUP: Duration = Duration::from_secs(90);
 
 impl Plan {
-    /// The plan of `scenario`.
-    ///
-    /// # Errors
-    ///
-    /// Everything that is wrong with it, sorted by place.
+    /// Plans `scenario`, or returns all its validation errors, sorted by location.
     pub fn from_scenario(scenario: &Scenario) -> Result<Self, Vec<Complaint>> {
         let mut complaints = scenario.complaints.clone();
         let mut plan = if scenario.versions.is_empty() {
@@ -73,7 +69,7 @@ impl Plan {
             }
             plan.warnings.extend(links::warning(plan));
             plan.warnings.extend(links::too_far(plan));
-            // A rule may be about what is misspelt or refused.
+            // A rule may refer to something that is misspelt or was rejected.
             if complaints.is_empty() {
                 complaints.extend(gates::idle(scenario, plan));
             }
@@ -86,14 +82,14 @@ impl Plan {
         }
     }
 
-    /// How long the run takes, controls included; a guess.
+    /// The estimated duration of the run, including controls.
     pub fn duration(&self) -> Duration {
         self.of_trials(self.quiet() + self.warmup + OVERHEAD)
             + self.of_controls(Control::WARMUP + Control::MEASURE + OVERHEAD)
             + self.cleanup()
     }
 
-    /// How long of that it takes to check and delete keys; a guess.
+    /// The estimated part of the duration spent checking and deleting keys.
     pub(crate) fn cleanup(&self) -> Duration {
         let cells = self.cells.iter().filter(|cell| cell.head.applicable);
         cells
@@ -101,28 +97,28 @@ impl Plan {
             .fold(Duration::ZERO, Duration::saturating_add)
     }
 
-    /// How much longer it takes if all that is set against a base looks worse, and is measured again; a guess.
+    /// The estimated extra time if every cell compared with a base looks like a regression and is measured again.
     pub fn second_look(&self) -> Duration {
         let cells = u32::try_from(second_look::cells(self).len()).unwrap_or(u32::MAX);
         self.each_trial().saturating_mul(cells.saturating_mul(self.trials))
     }
 
-    /// What lies between callers and servers, the nearest first; empty where callers reach the servers directly.
+    /// The simulated networks between clients and servers, lowest latency first; empty if clients connect directly.
     pub fn networks(&self) -> BTreeSet<Network> {
         self.cells.iter().filter_map(|cell| cell.network).collect()
     }
 
-    /// How often `cell` is repeated.
+    /// The number of trials of `cell`.
     pub fn trials_of(&self, cell: &Cell) -> u32 {
         self.repeat.filter(|_| !cell.faults.is_empty()).unwrap_or(self.trials)
     }
 
-    /// How long one trial takes; a guess.
+    /// The estimated duration of one trial.
     pub fn each_trial(&self) -> Duration {
         self.quiet() + self.warmup + self.measure + OVERHEAD
     }
 
-    /// How long of that there is load.
+    /// The time under load.
     pub fn loaded(&self) -> Duration {
         self.of_trials(self.warmup) + self.of_controls(Control::WARMUP + Control::MEASURE)
     }
@@ -144,12 +140,12 @@ impl Plan {
         each.saturating_mul(u32::try_from(self.controls.len()).unwrap_or(u32::MAX))
     }
 
-    /// Time before the load of each trial in which the neighbour is alone.
+    /// The time before the load of each trial during which only the neighbour runs.
     pub fn quiet(&self) -> Duration {
         self.neighbour.map_or(Duration::ZERO, |neighbour| neighbour.quiet)
     }
 
-    /// Bytes of history foreseen for the whole run, with all that may be measured again.
+    /// The estimated history size of the whole run in bytes, including possible re-runs.
     pub fn history_bytes(&self) -> u64 {
         let cells = self.cells.iter().filter(|cell| cell.head.applicable);
         let cells = cells.chain(second_look::cells(self));
@@ -160,7 +156,7 @@ impl Plan {
     }
 }
 
-/// The plan of every version, as one.
+/// Merges the plans of all versions into one.
 fn all_versions(scenario: &Scenario, complaints: &mut Vec<Complaint>) -> Option<Plan> {
     let mut plans = Vec::new();
     let mut cells = 0;
@@ -230,7 +226,7 @@ fn draft(
     Some(plan)
 }
 
-/// Every strategy under every workload. Without the other axis each is built alone, for the sake of its complaints.
+/// Pairs every strategy with every workload. If one axis is empty, the other is still built to collect its validation errors.
 fn all_pairs(scenario: &Scenario, complaints: &mut Vec<Complaint>) -> Vec<Vec<Option<Pair>>> {
     let alone =
         Yardsticks { lease: Some(Duration::from_secs(1)), work: Some(Duration::from_secs(1)) };
@@ -289,7 +285,7 @@ fn ceilings(scenario: &Scenario, complaints: &mut Vec<Complaint>) {
     }
 }
 
-/// Why nobody looks whether the lock of `pair` wakes its waiters, if it is for want of connections.
+/// Explains why wake-ups are not checked for `pair`, if the reason is too few connections.
 fn unjudged_wake_ups(pair: &Pair, clients: Clients) -> Option<String> {
     let pooled = scarce_connections(&*pair.strategy, clients)?;
     let claimed = pair.strategy_entry.claims.wake_up;

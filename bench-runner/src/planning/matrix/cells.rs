@@ -22,9 +22,9 @@ const BYTES_PER_HISTORY: u64 = 8 << 10;
 
 /// The facts, result and histograms of a trial.
 const BYTES_PER_TRIAL: u64 = 32 << 10;
-/// What an operation takes besides its work, as a guess for the size of histories.
+/// The estimated duration of an operation excluding its work, used to estimate history sizes.
 const OVERHEAD: Duration = Duration::from_micros(500);
-/// More operations per second than a host carries.
+/// An upper bound on the operations per second that one host can generate.
 pub(crate) const MOST_PER_SECOND: f64 = 150_000.0;
 
 /// A point of the matrix besides the strategy and the workload.
@@ -32,27 +32,28 @@ pub(crate) const MOST_PER_SECOND: f64 = 150_000.0;
 pub struct Point {
     /// Id of the cell.
     pub id: String,
-    /// When operations are due.
+    /// The arrival schedule of operations.
     pub load: Load,
-    /// The caller.
+    /// The client behaviour.
     pub caller: Caller,
-    /// The guard.
+    /// The resource-side protection.
     pub guard: Guard,
-    /// What is broken meanwhile, side by side.
+    /// The faults injected concurrently during the load.
     pub faults: Vec<Fault>,
-    /// How the lock is asked for.
+    /// The lock acquisition settings.
     pub lock: Lock,
-    /// Who asks.
+    /// The numbers of agents, instances and workers.
     pub clients: Clients,
     /// Time before the measured window of a trial.
     pub warmup: Duration,
     /// The measured window of a trial.
     pub measure: Duration,
-    /// How long the work is.
+    /// The duration of the work.
     pub work: Duration,
 }
 
-/// The cell at `point`; `options` are those of strategy and workload with every default, `nonsense` why it is not run.
+/// Builds the cell at `point`. `options` are the strategy and workload options, including defaults; `nonsense` is the reason for
+/// skipping the cell, if any.
 pub fn cell(
     point: &Point,
     (strategy, workload): (Chosen, Chosen),
@@ -119,7 +120,7 @@ pub(crate) fn planned_operations(cell: &Cell) -> f64 {
     cell.history_bytes.saturating_sub(fixed) as f64 / BYTES_PER_OPERATION
 }
 
-/// About how many operations a trial carries out at most.
+/// Estimates the maximum number of operations in a trial.
 fn operations(point: &Point) -> f64 {
     let most =
         |per_second: f64, length: Duration| per_second.min(MOST_PER_SECOND) * length.as_secs_f64();
@@ -137,14 +138,14 @@ fn operations(point: &Point) -> f64 {
     }
 }
 
-/// How the lock is asked for, as it is stored.
+/// The lock settings in their stored form.
 pub fn lock_value(lock: Lock) -> Value {
     let lease: Value =
         if lock.renewed { json!({ "renewed": show(lock.lease) }) } else { show(lock.lease).into() };
     json!({ "lease": lease, "patience": show(lock.patience) })
 }
 
-/// What is broken side by side, as it is stored: one fault, or a list of several.
+/// The concurrent faults in their stored form: a single fault or a list.
 pub fn faults_value(faults: &[Fault]) -> Value {
     match faults {
         [] => NONE.into(),
@@ -173,7 +174,7 @@ fn fault_value(fault: &Fault) -> Value {
     json!({ &fault.name: block })
 }
 
-/// Who asks, as it is stored.
+/// The client counts in their stored form.
 pub fn clients_value(clients: Clients) -> Value {
     json!({ "agents": clients.agents, "instances": clients.instances, "workers": clients.workers })
 }
