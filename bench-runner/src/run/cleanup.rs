@@ -1,7 +1,7 @@
-//! What an aborted run may have left on external servers, and how exactly that is deleted.
+//! Deletes the keys that an aborted run may have left on external servers, and no others.
 //!
-//! Every phase that writes keys has a mark in the run's folder until they are deleted. The names follow from the plan and
-//! the histories. Nothing is searched for.
+//! Every phase that writes keys keeps a marker file in the run directory until they are deleted. Key names are derived from the
+//! plan and the histories; the servers are never scanned.
 
 use std::fmt::Display;
 use std::fs;
@@ -30,23 +30,23 @@ use crate::trial::footprint::{self, is_uncleaned};
 use crate::trial::names::TrialNames;
 use crate::trial::schedule::Job;
 
-/// The mark of the preflight.
+/// The marker file of the preflight.
 pub(super) const PREFLIGHT: &str = "uncleaned-preflight";
-/// How the mark of a warm-up begins.
+/// The prefix of warm-up marker files.
 const WARMUP: &str = "uncleaned-warmup-";
 /// The keys that a driver is warmed with.
 pub(super) const WARMUP_KEYS: [u32; 8] = [0, 1, 2, 3, 4, 5, 6, 7];
 
-/// The mark and the lock prefix of the warm-up of the drivers of the cell with this `tag`.
+/// The marker file and the lock prefix for the driver warm-up of the cell with this `tag`.
 pub(super) fn warmup_names(directory: &RunDirectory, tag: &str) -> (PathBuf, String) {
     let prefix = format!("{}:{tag}:warmup", directory.journal().prefix);
     (directory.path().join(format!("{WARMUP}{tag}")), prefix)
 }
 
-/// What was done about leftovers.
+/// The result of a clean-up.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Cleaned {
-    /// Trials that had been cut off.
+    /// The number of aborted trials.
     pub trials: usize,
     /// Locks that were deleted.
     pub locks: u64,
@@ -117,7 +117,7 @@ async fn clean_trial(directory: &RunDirectory, job: &Job<'_>, backends: &Backend
 /// Deletes the key of a preflight that the user interrupted. Under a ceiling, its own deletion may not have been sent.
 pub(super) async fn after_interrupt(directory: &RunDirectory, plan: &Plan, signals: &Signals) {
     if signals.exit().is_some() {
-        // A silent server may be why the user gave up. The mark then stays for `clean`.
+        // The user may have interrupted because a server is unresponsive. The marker then remains for `clean`.
         signals.spare_for(Duration::from_secs(2), Box::pin(clean_preflight(directory, plan))).await;
     }
 }
@@ -158,14 +158,14 @@ async fn delete(
     deleted.into_iter().sum()
 }
 
-/// The scenario that a run keeps has no passwords.
+/// The error for an unusable address: the scenario saved with a run has no passwords.
 fn unusable(address: &impl Display) -> String {
     format!(
         "cannot access {address} with this scenario; if credentials are missing, pass the original file with --scenario"
     )
 }
 
-/// What a user should know about the latest run in `out`, if it was cut off on somebody's servers.
+/// A hint for the user if the latest run in `out` was aborted and may have left keys on external servers.
 pub fn hint(out: &Path) -> Option<String> {
     let run: PathBuf = fs::canonicalize(out.join("latest")).ok()?;
     let journal: Journal = read_json(&run.join(JOURNAL_FILE)).ok()?;
@@ -186,7 +186,7 @@ pub fn hint(out: &Path) -> Option<String> {
     let trials: usize = cells.map(|cell| uncleaned_trials(&cell.path()).len()).sum();
     let mut files = fs::read_dir(&run).ok()?.flatten();
     let warming = files.any(|it| it.file_name().to_string_lossy().starts_with(WARMUP));
-    // One that is still being written is nobody's business but its own.
+    // A run that is still in progress cleans up after itself.
     if servers.is_empty() || trials == 0 && !warming || RunDirectory::is_busy(&run) {
         return None;
     }

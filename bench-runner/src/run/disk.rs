@@ -1,4 +1,4 @@
-//! The disk that recordings fill: whether there is room for a run, and a little that it keeps for its last words.
+//! Disk space for histories: checks that a run fits, and reserves space for its final result.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,24 +11,24 @@ use crate::plan::{Keep, Plan};
 use crate::planning::matrix::cells::{MOST_PER_SECOND, history_bytes_at_full_speed};
 use crate::store::run_directory::DEFAULT_OUT;
 
-/// More than run.json takes.
+/// Exceeds the size of run.json.
 const RESERVED: usize = 4 << 20;
 
-/// Where runs go that name no folder, as far as it is there.
+/// The default output directory, or the part of its path that exists.
 pub fn usual_folder() -> &'static Path {
     let runs = Path::new(DEFAULT_OUT);
     if runs.is_dir() { runs } else { Path::new(".") }
 }
 
-/// Bytes that are free where `folder` is.
+/// The free bytes on the file system that holds `folder`.
 pub fn free(folder: &Path) -> nix::Result<u64> {
     let disk = statvfs(folder)?;
     Ok(disk.blocks_available() * disk.fragment_size())
 }
 
-/// What to say before `plan` is run if its histories may not fit where `folder` is.
+/// A warning if the histories of `plan` may not fit on the file system that holds `folder`.
 pub fn warning(plan: &Plan, folder: &Path) -> Option<String> {
-    // A disk that cannot be looked at may be large enough.
+    // No warning if the free space is unknown.
     shortage(plan, free(folder).ok()?)
 }
 
@@ -38,7 +38,7 @@ fn shortage(plan: &Plan, free: u64) -> Option<String> {
             plan.history_bytes().saturating_add(running(plan)),
             "shorten the run, or set `keep: violations`",
         ),
-        // One trial after the other, as long as nothing is violated.
+        // Only one trial's histories exist at a time, unless there are violations.
         Keep::Violations => (running(plan), "measure for a shorter time"),
     };
     (needed > free).then(|| {
@@ -50,15 +50,15 @@ fn shortage(plan: &Plan, free: u64) -> Option<String> {
     })
 }
 
-/// Room on the disk that nothing else takes until this is dropped.
+/// Disk space that stays reserved until this is dropped.
 #[derive(Debug)]
 pub struct Reserve(PathBuf);
 
 impl Reserve {
-    /// Takes it in `folder`, as far as there is any.
+    /// Reserves space in `folder`, on a best-effort basis.
     pub fn new(folder: &Path) -> Self {
         let path = folder.join("reserve");
-        // On a disk that is full already the run says so by itself.
+        // If the disk is already full, the run reports that itself.
         let _ = fs::write(&path, vec![0; RESERVED]);
         Self(path)
     }
@@ -66,12 +66,12 @@ impl Reserve {
 
 impl Drop for Reserve {
     fn drop(&mut self) {
-        // Nobody could do anything about it.
+        // There is no way to recover from a failure here.
         let _ = fs::remove_file(&self.0);
     }
 }
 
-/// Compresses the histories of a checked trial on another thread. One that cannot be, as on a full disk, stays readable as it is.
+/// Compresses the histories of a checked trial on another thread. If that fails, as on a full disk, they stay readable.
 pub(crate) async fn compress(folder: &Path, facts: &TrialFacts) {
     for name in facts.agents.iter().flat_map(|agent| &agent.histories) {
         let path = folder.join(name);
@@ -80,7 +80,7 @@ pub(crate) async fn compress(folder: &Path, facts: &TrialFacts) {
     }
 }
 
-/// The room that the largest trial needs until its histories are compressed.
+/// The disk space that the largest trial needs until its histories are compressed.
 fn running(plan: &Plan) -> u64 {
     plan.cells.iter().map(|cell| cell.history_bytes).max().unwrap_or_default().saturating_mul(7)
 }

@@ -145,7 +145,7 @@ pub(super) async fn rehearse(
     Ok(())
 }
 
-/// The servers for the warm-up. Its load has no limit, so a managed witness stands in for a Redis with a ceiling.
+/// The servers for the warm-up. Its load is unlimited, so a managed resource store replaces a Redis that has a ceiling.
 fn target(stage: &Stage<'_>, plan: &Plan, cell: &ResolvedCell) -> Option<Endpoints> {
     let mut specs = cell.needs.iter().filter_map(|kind| plan.backends_of(cell).spec(*kind));
     if specs.all(|spec| spec.external().iter().all(|it| it.ceiling.is_none())) {

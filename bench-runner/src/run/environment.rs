@@ -1,4 +1,4 @@
-//! The machine that a run was measured on: recorded with every result, never judged.
+//! The environment of a run: recorded with every result, but never part of a verdict.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -27,10 +27,10 @@ pub use crate::run::warmup::Warmup;
 /// Rounds of the clock check between two cores.
 const ROUNDS: u32 = 2_000;
 
-/// How long that may take: where others keep both cores busy, the two wait for each other most of the time.
+/// The time limit of the clock check. If both cores are busy, the two threads mostly wait for each other.
 const PLAYED_WITHIN: Duration = Duration::from_millis(500);
 
-/// What a run was measured on. `None` where it cannot be read.
+/// The environment of a run. A field is `None` if it cannot be read.
 #[derive(Debug, Clone, Serialize)]
 pub struct Environment {
     /// Version of lockbench.
@@ -39,25 +39,25 @@ pub struct Environment {
     pub kernel: Option<String>,
     /// Model of the processor.
     pub cpu_model: Option<String>,
-    /// Cores that we may use.
+    /// The number of cores available to this process.
     pub cpu_count: Option<usize>,
     /// Load average over one minute before the run.
     pub load_before: Option<f64>,
     /// Memory of the machine in kibibytes.
     pub memory_kib: Option<u64>,
-    /// Identity of this boot: times of one boot can be compared.
+    /// The boot id; timestamps from the same boot are comparable.
     pub boot_id: Option<String>,
     /// Soft and hard limit of open files.
     pub open_files: Option<(u64, u64)>,
-    /// How far the monotonic clock steps back from one core to another, nanoseconds; overlaps shorter than that prove nothing.
+    /// The largest backward step of the monotonic clock between cores, in nanoseconds. Shorter overlaps are inconclusive.
     pub clock_step_back_ns: Option<u64>,
     /// Whether generator and servers share the cores of one machine.
     pub shared_cores: bool,
-    /// How controller and agents speak to servers.
+    /// How the controller and the agents connect to servers.
     pub transport: Transport,
-    /// How callers reach the register.
+    /// How clients connect to the protected resource.
     pub register: RegisterLink,
-    /// The proxies between callers and servers, once for each distance; empty where callers reach the servers directly.
+    /// The proxies between clients and servers, one entry per simulated network; empty if clients connect directly.
     pub networks: Vec<NetworkFacts>,
     /// The machine of each load host, if the run is distributed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -70,14 +70,14 @@ pub struct Environment {
     pub server_warmup: BTreeMap<BackendKind, Warmup>,
     /// Processes that the controller started for the whole run.
     pub processes: BTreeMap<String, u32>,
-    /// What the last selftest of this very build found; `None` if it was not run.
+    /// The result of the last selftest of this exact build; `None` if it was not run.
     pub selftest: Option<Score>,
-    /// Things that a reader of the results should know.
+    /// Warnings that affect the interpretation of the results.
     pub warnings: Vec<String>,
 }
 
 impl Environment {
-    /// The machine and the servers of `testbed`, read on another thread so that signals are heard meanwhile.
+    /// Inspects the machine and the servers of `testbed` on another thread, so that signals are still handled.
     pub async fn of(testbed: &Testbed) -> Result<Self> {
         let (servers, processes) = (testbed.server_infos(), testbed.pids().clone());
         let looking = tokio::task::spawn_blocking(|| Self::observe(servers));
@@ -88,7 +88,7 @@ impl Environment {
         Ok(Self { transport, networks, processes, warnings, ..environment })
     }
 
-    /// As `run.json` has it, with the source revision if the build knows it.
+    /// The form saved in `run.json`, with the source revision if the build recorded it.
     pub(crate) fn saved(&self) -> Result<Value> {
         let mut saved = serde_json::to_value(self)?;
         saved["revision"] = Some(env!("BUILT_REVISION")).filter(|it| !it.is_empty()).into();
@@ -128,7 +128,7 @@ impl Environment {
     }
 }
 
-/// A file of the kernel.
+/// Reads a kernel pseudo-file.
 fn read(path: &str) -> Option<String> {
     Some(fs::read_to_string(path).ok()?.trim().to_owned())
 }
@@ -137,7 +137,7 @@ fn kernel() -> Option<String> {
     Some(format!("{} {}", std::env::consts::OS, read("/proc/sys/kernel/osrelease")?))
 }
 
-/// The name of the processor; one of ARM has none, but numbers.
+/// The CPU model name. ARM processors report only numeric ids.
 fn cpu_model(cpuinfo: &CpuInfo) -> Option<String> {
     if let Some(name) = cpuinfo.get_field(0, "model name") {
         return Some(name.to_owned());
@@ -147,7 +147,7 @@ fn cpu_model(cpuinfo: &CpuInfo) -> Option<String> {
     Some(numbers.into_iter().collect::<Option<Vec<_>>>()?.join(", "))
 }
 
-/// Two threads on two cores hand a time back and forth; each must see a later one than it was handed.
+/// Two threads on different cores exchange timestamps; each must read a later time than the one it received.
 ///
 /// `None` with one core, or where threads cannot be pinned.
 pub fn clock_step_back() -> Option<u64> {
@@ -184,7 +184,7 @@ fn play(ball: &AtomicU64, side: u64, give_up: Moment) -> Option<u64> {
     pinned.then_some(worst)
 }
 
-/// The threads end after the check, so nothing has to be put back.
+/// The threads exit after the check, so their affinity need not be restored.
 fn pin(core: usize) -> bool {
     let mut cores = CpuSet::new();
     cores.set(core).is_ok() && sched_setaffinity(Pid::from_raw(0), &cores).is_ok()

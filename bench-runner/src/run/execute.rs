@@ -1,4 +1,4 @@
-//! The one straight path: folder, servers, trial after trial, verdicts, matrix, exit.
+//! The main sequence of a run: create the directory, start servers, run and check trials, report, and exit.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -39,15 +39,15 @@ use crate::trial::{self, Stage, Taken};
 /// What is to be run, and how.
 #[derive(Debug, Clone)]
 pub struct Order<'a> {
-    /// What.
+    /// The plan to run.
     pub plan: &'a Plan,
     /// The scenario as its author wrote it, without secrets.
     pub scenario: &'a str,
     /// Where runs are kept; the default folder if `None`.
     pub out: Option<&'a Path>,
-    /// The run to finish, if not a new one.
+    /// The run to resume; `None` starts a new one.
     pub resume: Option<&'a Path>,
-    /// Where how far it is can be asked for, if anywhere.
+    /// The address of the metrics endpoint, if enabled.
     pub metrics: Option<SocketAddr>,
     /// Whether progress is shown.
     pub loudness: Loudness,
@@ -55,7 +55,7 @@ pub struct Order<'a> {
     pub program: PathBuf,
 }
 
-/// Runs a plan and returns how it ended, with everything saved in the folder of the run.
+/// Runs a plan, saves everything in the run directory, and returns the exit status.
 pub async fn execute(order: Order<'_>, signals: Signals) -> Result<Exit, Failure> {
     execute_with(order, signals, View::default(), None).await
 }
@@ -117,7 +117,7 @@ async fn execute_on(
     let mut ledger = Ledger::new(order.plan, directory.journal(), &environment)?;
     ledger.follow_search(directory.path())?;
     let run_file = directory.path().join(RUN_FILE);
-    // A run that is killed in its first trial can be reported too; one that is resumed has had its say.
+    // Save now, so that a run killed in its first trial can be reported. A resumed run keeps its existing result.
     if !run_file.exists() {
         ledger.save(&run_file)?;
     }
@@ -138,13 +138,13 @@ async fn execute_on(
     ledger.warn(stage.testbed.company().await);
     stage.testbed.end().await;
     others.end().await;
-    // The reason is part of the result, also where the disk is full.
+    // Free the reserve, so that the stop reason can be saved even on a full disk.
     drop(reserve);
     ledger.warn(stopped.iter().map(Failure::to_string).collect());
     conclude(&directory, &ledger, stopped, interrupted, view)
 }
 
-/// Until the run ends.
+/// Serves metrics until the run ends.
 async fn serve_metrics(
     order: &Order<'_>,
     display: &Display,
@@ -210,7 +210,7 @@ async fn measure(
     Ok(())
 }
 
-/// Every trial that has no result yet; the result is what ended it early, if anything did.
+/// Runs every trial that has no result yet. Returns the reason for stopping early, if any.
 async fn carry_out(
     stage: &mut Stage<'_>,
     order: &Order<'_>,
@@ -319,13 +319,13 @@ fn conclude(
     let (run, mut exit, written) = ledger.close(&directory.path().join(RUN_FILE), whole);
     output::present(&run, directory.path(), view)?;
     match written {
-        // The disk is still full: what was finished is on it, and the run.json before this one is whole.
+        // The disk is still full, but the finished trials and the previous run.json are intact.
         Err(failure) if failure.is_disk_full() && stopped.is_some() => exit = exit.or(failure.exit),
         other => other?,
     }
     if let Some(failure) = stopped {
         terminal::error(&failure.error);
-        // What was measured before is worth keeping: then this is a run in part.
+        // Earlier measurements are still useful, so the run counts as partial.
         let cut = failure.exit == Exit::Environment && ledger.measured();
         exit = exit.or(if cut { Exit::Partial } else { failure.exit });
     }

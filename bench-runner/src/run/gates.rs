@@ -1,4 +1,4 @@
-//! The gates of a run, with the saved runs that they set it against.
+//! The gates of a run, and the baseline runs that they compare it with.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -12,7 +12,7 @@ use serde_json::Value;
 use crate::failure::Misuse;
 use crate::store::saved_run::SavedRun;
 
-/// What a run is held to against a saved run that only the command line names.
+/// The default rules for a baseline that is named only on the command line.
 const AGAINST_ANY: [&str; 3] = [
     "violations versus baseline RUN",
     "throughput -5% versus baseline RUN",
@@ -27,17 +27,13 @@ pub struct Gates {
 }
 
 impl Gates {
-    /// Reads `rules` and the runs that they name. A run that cannot be read is no data for its rules.
+    /// Parses `rules` and loads their baselines. The rules of an unreadable baseline evaluate to no data.
     pub fn read<'a>(rules: impl IntoIterator<Item = &'a str>) -> anyhow::Result<Self> {
         let read = |rule: &str| Gate::parse(rule).with_context(|| format!("gate `{rule}`"));
         Ok(Self::of(rules.into_iter().map(read).collect::<anyhow::Result<_>>()?))
     }
 
-    /// The rules that a saved run was held to.
-    ///
-    /// # Errors
-    ///
-    /// [`Misuse`] if its plan does not tell them: without rules everything passes.
+    /// Loads the rules of a saved run. Returns [`Misuse`] if its plan does not record them, because any run would then pass.
     pub fn of_run(run: &SavedRun) -> anyhow::Result<Self> {
         let unfit = |why: &str| Misuse(format!("{}/plan.json: {why}", run.path().display()));
         let rules: Option<Vec<&str>> = run.planned("gates")?.iter().map(Value::as_str).collect();
@@ -46,7 +42,7 @@ impl Gates {
         Ok(gates.implicit_if(run.plan()["default_gates"] == true))
     }
 
-    /// The same rules, as the default of a scenario without gates if `implicit`.
+    /// If `implicit`, marks the rules as the default for a scenario without gates.
     pub(crate) fn implicit_if(mut self, implicit: bool) -> Self {
         if implicit {
             self.rules = self.rules.into_iter().map(Gate::implicit).collect();
@@ -64,8 +60,7 @@ impl Gates {
         Self { rules, baselines }
     }
 
-    /// The same rules with the saved run `baseline` in the place of every one that they name; without any such rule, the
-    /// usual ones are added.
+    /// Replaces the baseline of every rule with `baseline`. Adds the default rules if no rule names a baseline.
     pub fn against(self, baseline: &str) -> anyhow::Result<Self> {
         let saved = |gate: &Gate| matches!(gate.base(), Some(Base::Baseline(_)));
         let mut rules = self.rules;
@@ -81,16 +76,12 @@ impl Gates {
         Ok(Self::of(rules.into_iter().map(moved).collect()))
     }
 
-    /// Whether there is nothing that a run could fail.
+    /// Whether there are no rules.
     pub const fn is_empty(&self) -> bool {
         self.rules.is_empty()
     }
 
-    /// An error if a saved run cannot be read: better before anything is measured than after.
-    ///
-    /// # Errors
-    ///
-    /// [`Misuse`] that names the run.
+    /// Returns a [`Misuse`] that names an unreadable baseline, if any, so that the run fails before measuring starts.
     pub fn must_have_baselines(&self) -> Result<(), Misuse> {
         match self.baselines.values().find_map(|run| run.as_ref().err()) {
             Some(why) => Err(Misuse(why.clone())),
@@ -98,7 +89,7 @@ impl Gates {
         }
     }
 
-    /// What becomes of each rule.
+    /// Evaluates each rule against `run`.
     pub fn evaluate(&self, run: &RunResult) -> Vec<GateResult> {
         self.rules.iter().map(|gate| gate.evaluate(run, &self.baselines)).collect()
     }

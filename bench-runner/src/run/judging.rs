@@ -1,4 +1,4 @@
-//! From saved trials to the result of the run.
+//! Checks saved trials and aggregates them into the result of the run.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -35,8 +35,8 @@ const ALWAYS_SAVED: usize = 12;
 /// After that, the time between checkpoints is this multiple of their cost.
 const CHECKPOINT_SPACING: u32 = 100;
 
-/// The result of a trial that needs not be carried out again, if its folder holds one: of a whole one, or of one that proves
-/// something against its `cell`, which no other attempt can take back. A control has no cell of the matrix: `None`.
+/// The saved result of a trial that need not be repeated: it either completed or found a violation in `cell`, which a retry
+/// cannot undo. `cell` is `None` for a control, which is not part of the matrix.
 pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<Judgement>> {
     if !folder.join(RESULT_FILE).exists() {
         return Ok(None);
@@ -70,7 +70,7 @@ pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<Judgement>>
     Ok((proves || judgement.result.partial.is_none()).then_some(judgement))
 }
 
-/// Judges what is saved in a trial's folder, and saves the result beside it.
+/// Checks the trial saved in `folder`, and writes the result there.
 pub fn judge(folder: &Path) -> Result<Judgement> {
     let judgement = judgement::judge(folder)
         .with_context(|| format!("could not check {}", folder.display()))?;
@@ -79,7 +79,7 @@ pub fn judge(folder: &Path) -> Result<Judgement> {
     Ok(judgement)
 }
 
-/// [`judge`] on another thread: it is work for the processor alone, and a signal must not wait for it.
+/// Runs [`judge`] on another thread, because it is CPU-bound and must not delay signal handling.
 pub async fn judge_aside(folder: &Path) -> Result<Judgement> {
     let folder = folder.to_owned();
     tokio::task::spawn_blocking(move || judge(&folder)).await.context("the checker failed")?
@@ -91,7 +91,7 @@ pub fn violations(judgement: &Judgement, cell: &Cell) -> u64 {
     findings.filter(|found| cell.counted.contains(&found.kind)).map(|found| found.count).sum()
 }
 
-/// Removes the histories of a whole trial without any violation.
+/// Removes the histories of a complete trial that has no violations.
 pub fn drop_clean_histories(
     folder: &Path,
     facts: &TrialFacts,
@@ -110,7 +110,7 @@ pub fn drop_clean_histories(
     Ok(())
 }
 
-/// The results so far: those of each cell are kept merged, those of its trials stay on disk.
+/// The results so far. Merged cell results are kept in memory; trial results stay on disk.
 #[derive(Debug)]
 pub struct Ledger<'a> {
     plan: &'a Plan,
@@ -133,7 +133,7 @@ pub struct Ledger<'a> {
 }
 
 impl<'a> Ledger<'a> {
-    /// Without any result yet.
+    /// Creates an empty ledger.
     pub fn new(plan: &'a Plan, journal: &Journal, environment: &Environment) -> Result<Self> {
         Ok(Self {
             plan,
@@ -154,7 +154,7 @@ impl<'a> Ledger<'a> {
         })
     }
 
-    /// Warnings that the result of the run carries, each once.
+    /// Adds warnings to the result of the run, without duplicates.
     pub fn warn(&mut self, warnings: Vec<String>) {
         for warning in warnings {
             if !self.warnings.contains(&warning) {
@@ -168,7 +168,7 @@ impl<'a> Ledger<'a> {
         self.warnings.splice(..0, warnings);
     }
 
-    /// One more trial, the result of which is saved in `folder`.
+    /// Adds a trial whose result is saved in `folder`.
     pub fn add(&mut self, cell: &'a Cell, folder: &Path, judgement: Judgement) -> Result<()> {
         let Judgement { result, .. } = judgement;
         self.record(cell, folder, &result);
@@ -229,7 +229,7 @@ impl<'a> Ledger<'a> {
         Ok(Some(run))
     }
 
-    /// Cells that look worse than their base, and that base: no gate fails for them unless they do so once more.
+    /// The cells with a suspected regression, and their bases. A gate fails only if a re-run confirms the regression.
     pub fn suspects(&self) -> BTreeSet<String> {
         self.gates.suspects(&self.run_result(!self.troubles.is_empty()))
     }
@@ -239,14 +239,14 @@ impl<'a> Ledger<'a> {
         self.plan.cells.iter().any(|cell| self.cells.contains_key(cell.head.id.as_str()))
     }
 
-    /// Writes what there is as run.json, marked partial, and returns it.
+    /// Writes the results so far to run.json, marked partial, and returns them.
     pub fn save(&self, path: &Path) -> Result<RunResult, Failure> {
         let run = self.run_result(true);
         write(path, &run)?;
         Ok(run)
     }
 
-    /// The result of the run, how the run ended, and whether its run.json could be written. `whole`: every trial was carried out.
+    /// Returns the final result, the exit status and the outcome of writing run.json. `whole` means that every trial ran.
     pub fn close(&self, path: &Path, whole: bool) -> (RunResult, Exit, Result<(), Failure>) {
         let run = self.run_result(!whole || !self.troubles.is_empty());
         let written = write(path, &run);
@@ -301,7 +301,7 @@ impl<'a> Ledger<'a> {
     }
 }
 
-/// How fast the strategies of `plan` are beside their originals, where that was measured.
+/// The speed of the strategies of `plan` relative to their upstream client libraries, where measured.
 fn calibrations(plan: &Plan) -> BTreeMap<String, String> {
     let entries =
         plan.cells.iter().filter_map(|cell| strategies::catalog::find(&cell.head.strategy));
@@ -314,7 +314,7 @@ fn write(path: &Path, run: &RunResult) -> Result<(), Failure> {
     saved.map_err(Failure::from)
 }
 
-/// What became of a control, given what was measured of it.
+/// The verdict on a control, based on its measured result.
 pub fn control_result(head: &CellHead, guilty: bool, found: Option<&CellResult>) -> ControlResult {
     let verdict = found.and_then(|cell| cell.verdict);
     let expected = if guilty { Verdict::Violated } else { Verdict::Valid };
@@ -328,26 +328,26 @@ pub fn control_result(head: &CellHead, guilty: bool, found: Option<&CellResult>)
     }
 }
 
-/// What a result means to the caller of a command. A bug of ours is not in it.
+/// Maps a result to an exit status. Internal errors are not covered.
 pub fn exit(run: &RunResult) -> Exit {
     let mut exit = Exit::Pass;
     if run.partial {
         exit = exit.or(Exit::Partial);
     }
-    // In a run in part, data that is missing is what "in part" means.
+    // Missing data is expected in a partial run.
     let green =
         |outcome| outcome == GateOutcome::Pass || (run.partial && outcome == GateOutcome::NoData);
     if !run.gates.iter().all(|gate| green(gate.outcome)) {
         exit = exit.or(Exit::Gate);
     }
-    // A whole run can be untrusted for another reason too.
+    // A complete run can also be untrusted for other reasons.
     if run.controls.iter().any(ControlResult::wrong) || (!run.trusted && !run.partial) {
         exit = exit.or(Exit::Environment);
     }
     exit
 }
 
-/// Why a control gave the wrong answer: what was found of the first kind that decided it.
+/// Explains an unexpected control verdict by the findings of the first violation kind that caused it.
 fn reason(cell: &CellResult) -> Option<String> {
     let verdict = cell.verdict?;
     let findings = cell.counted.iter().filter_map(|kind| Some((kind, cell.finding(*kind)?)));

@@ -32,7 +32,7 @@ pub fn connections(cell: &Cell) -> u64 {
     cell.resolve().map_or(cell.clients.total().into(), |cell| cell.connections())
 }
 
-/// The most connections that any cell opens to one server, the witness included (one per worker at most).
+/// The most connections that any cell opens to one server, including the resource store (at most one per worker).
 pub fn most_connections(plan: &Plan) -> u64 {
     plan.resolved()
         .map(|cell| cell.connections().max(u64::from(cell.clients.total())))
@@ -41,7 +41,7 @@ pub fn most_connections(plan: &Plan) -> u64 {
         + CONNECTIONS_ASIDE
 }
 
-/// Raises the soft limit of open files to what the run needs, for us and all our children.
+/// Raises the soft limit of open files to what the run needs, for this process and its children.
 pub fn raise_open_files(plan: &Plan) -> Result<(), Failure> {
     let busiest_agent = plan
         .resolved()
@@ -49,12 +49,12 @@ pub fn raise_open_files(plan: &Plan) -> Result<(), Failure> {
             let clients = cell.clients;
             let instances = u64::from(clients.instances.div_ceil(clients.agents.max(1)));
             let to_redis = instances * cell.connections_per_instance();
-            // A connection to the witness per worker, and two files per instance.
+            // One connection to the resource store per worker, and two files per instance.
             to_redis + instances * (u64::from(clients.workers) + 2)
         })
         .max()
         .unwrap_or_default();
-    // Behind proxies the supervisor holds both ends of every connection to each node and to the witness.
+    // With proxies, the supervisor holds both ends of every connection to each node and to the resource store.
     let nodes = plan
         .cells
         .iter()
@@ -91,7 +91,7 @@ pub fn open_files() -> Result<(u64, u64), Failure> {
     })
 }
 
-/// Refuses what the owner of a server has not allowed, where the scenario `source` says so.
+/// Rejects a plan that exceeds the ceiling of an external server, and points to the location in `source`.
 pub fn respect_ceilings(plan: &Plan, source: &Source) -> Result<(), Misuse> {
     let Some((kind, complaint)) = plan.parts().iter().find_map(|(_, part)| excess(part)) else {
         return Ok(());
@@ -101,7 +101,7 @@ pub fn respect_ceilings(plan: &Plan, source: &Source) -> Result<(), Misuse> {
     Err(Misuse(format!("{} exceeds a server's configured ceiling", source.file)))
 }
 
-/// The first thing that goes beyond a ceiling, and on what kind of server.
+/// The first exceeded ceiling, and the kind of server it applies to.
 fn excess(plan: &Plan) -> Option<(BackendKind, Complaint)> {
     let external = |(kind, spec): (_, BackendSpec)| repeat(kind).zip(spec.external().to_vec());
     plan.backends.specs().flat_map(external).find_map(|(kind, server)| {
@@ -114,7 +114,7 @@ fn excess(plan: &Plan) -> Option<(BackendKind, Complaint)> {
     })
 }
 
-/// What of `cell` goes beyond `ceiling`, and what can be done about it.
+/// Describes how `cell` exceeds `ceiling`, and suggests a fix.
 fn beyond(
     plan: &Plan,
     cell: &ResolvedCell,
@@ -172,7 +172,7 @@ fn connections_to(cell: &ResolvedCell, kind: BackendKind) -> (u64, u64) {
     (cell.connections(), nodes)
 }
 
-/// Whether a cell loads servers of that kind: every cell may load the witness.
+/// Whether a cell generates load on servers of this kind. Any cell may use the resource store.
 fn uses(cell: &Cell, kind: BackendKind) -> bool {
     kind == BackendKind::Witness || cell.needs.contains(&kind)
 }

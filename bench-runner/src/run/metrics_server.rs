@@ -1,4 +1,4 @@
-//! The page of a run under way for Prometheus: how far it is, and the figures of the cells so far.
+//! The Prometheus endpoint of a run in progress: its progress and the cell metrics so far.
 
 use std::io;
 use std::net::SocketAddr;
@@ -20,7 +20,7 @@ use crate::trial::progress::Outlook;
 const OPENMETRICS: HeaderValue =
     HeaderValue::from_static("application/openmetrics-text; version=1.0.0; charset=utf-8");
 
-/// A page that is served until it is dropped.
+/// A metrics endpoint that is served until it is dropped.
 #[derive(Debug)]
 pub struct MetricsServer {
     address: SocketAddr,
@@ -28,11 +28,7 @@ pub struct MetricsServer {
 }
 
 impl MetricsServer {
-    /// Serves `/metrics` at `address`; port 0 is any free one.
-    ///
-    /// # Errors
-    ///
-    /// An environment failure if nobody can listen there.
+    /// Serves `/metrics` at `address`; port 0 selects a free port. A bind error is an environment failure.
     pub async fn start(address: SocketAddr, outlook: Outlook) -> Result<Self, Failure> {
         let listener = TcpListener::bind(address).await.map_err(|error| {
             Failure::environment(anyhow!(
@@ -46,7 +42,7 @@ impl MetricsServer {
         Ok(Self { address, _task: task })
     }
 
-    /// Where it is served.
+    /// The address that the server listens on.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
@@ -66,7 +62,7 @@ fn page(outlook: &Outlook) -> io::Result<Vec<u8>> {
     let so_far = outlook.so_far.borrow().clone();
     let reporter = REPORTERS.iter().find(|entry| entry.name == "openmetrics");
     match (so_far, reporter) {
-        // The report ends with the mark that ends a page.
+        // The report already includes the end-of-file marker.
         (Some(run), Some(entry)) => entry.reporter.render(&run, &mut page)?,
         _ => page.extend_from_slice(b"# EOF\n"),
     }

@@ -1,4 +1,4 @@
-//! How a run ends for its user: `report.html`, and the summary on standard output.
+//! The final output of a run: `report.html`, and the summary on standard output.
 
 use std::path::Path;
 
@@ -30,7 +30,7 @@ pub(crate) fn present(run: &RunResult, folder: &Path, view: View) -> Result<()> 
         |en, zh, what: String| steps.push(format!("{}{}\n", view.lang.pick(en, zh), plain(&what)));
     match write_page(&mut report, folder, &page) {
         Ok(()) => step("Report:  ", "报告：", shell(page.display())),
-        // The page can be made again from the saved results, so the exit code stays theirs.
+        // The report can be regenerated from the saved results, so this error does not change the exit code.
         Err(error) => {
             terminal::note(&format!("warning: could not write {}: {error:#}\n", page.display()));
         }

@@ -1,4 +1,4 @@
-//! A saved run judged again, from its files alone.
+//! Re-checks a saved run, using only its files.
 
 use std::fs;
 
@@ -17,12 +17,12 @@ use crate::run::judging::{control_result, judge};
 use crate::store::run_directory::CUT_OFF;
 use crate::store::saved_run::{SavedRun, SavedTrial};
 
-/// Which trials are judged.
+/// Which trials to check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Which {
-    /// Every one, and its result is saved.
+    /// All trials; their results are saved.
     All,
-    /// Those that have no result; nothing is saved.
+    /// Only trials without a result; nothing is saved.
     Missing,
 }
 
@@ -43,10 +43,10 @@ pub fn completed(saved: &SavedRun) -> Result<RunResult> {
     Ok(run)
 }
 
-/// The result of `saved`, made anew from the recordings of its trials. Each trial's result and the run's figures,
-/// controls and gates are replaced; its environment, scenario and warnings stay as they are in `before`.
+/// Recomputes the result of `saved` from its histories. Replaces the trial results and the run's metrics, controls and gates;
+/// keeps the environment, scenario and warnings of `before`.
 ///
-/// A trial whose histories were dropped after the first judgement, as `keep: violations` has it, keeps that judgement.
+/// A trial whose histories were deleted after the first check (`keep: violations`) keeps its original result.
 pub fn rejudge(saved: &SavedRun, before: RunResult) -> Result<RunResult> {
     made_anew(saved, before, Which::All)
 }
@@ -77,24 +77,24 @@ fn made_anew(saved: &SavedRun, before: RunResult, which: Which) -> Result<RunRes
     Ok(run)
 }
 
-/// What the trials say about the whole run while they are judged again.
+/// Run-level state accumulated while the trials are re-checked.
 struct Rejudging<'a> {
     saved: &'a SavedRun,
     which: Which,
     cores: Option<f64>,
-    /// Trials of each cell with a fault, if not as many as of the others.
+    /// The number of trials of each cell with a fault, if it differs from that of other cells.
     repeat: Option<u64>,
     /// Whether histories of trials without a violation were not kept.
     drops: bool,
-    /// Whether something that was planned is missing: not measured, or damaged since.
+    /// Whether any planned data is missing, because it was never measured or was corrupted later.
     partial: bool,
-    /// Whether every recording holds what its agents say that they did.
+    /// Whether every history matches the counts reported by its agents.
     balanced: bool,
 }
 
 impl Rejudging<'_> {
-    /// Every cell of a list of the plan, in its order, for each of which `planned` trials were planned; those without
-    /// any are empty.
+    /// The results of the cells in one list of the plan, in order, each with `planned` expected trials. A cell without trials has
+    /// an empty result.
     fn cells(&mut self, list: &str, at: &str, planned: u64) -> Result<Vec<CellResult>> {
         let saved = self.saved;
         saved.planned(list)?.iter().map(|entry| self.cell(entry, at, planned)).collect()

@@ -1,4 +1,4 @@
-//! How the servers of a run are reached, as far as no strategy says it: part of what is recorded with every result.
+//! The connection settings that strategies do not control. They are recorded with every result.
 
 use serde::Serialize;
 use strategies::redis::client::link::Transport as Connection;
@@ -19,13 +19,13 @@ pub struct Transport {
 }
 
 impl Transport {
-    /// To servers without TLS.
+    /// The transport to servers without TLS.
     pub fn plain() -> Self {
         let options = "with each cell's strategy options";
         Self { protocol: "tcp".to_owned(), options }
     }
 
-    /// To the servers of `testbed`.
+    /// The transport to the servers of `testbed`.
     pub fn of(testbed: &Testbed) -> Self {
         let (secret, open): (Vec<_>, Vec<_>) =
             testbed.backends().partition(|backend| is_behind_tls(*backend));
@@ -41,19 +41,19 @@ impl Transport {
     }
 }
 
-/// The one connection of an instance to the register, which no scenario changes.
+/// The settings of an instance's connection to the protected resource. Scenarios cannot change them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct RegisterLink {
     /// `TCP_NODELAY`.
     pub nodelay: bool,
-    /// How long callers wait for an answer before the outcome is unknown.
+    /// How long a client waits for a response before it treats the outcome as unknown.
     pub response_timeout: String,
-    /// How long connecting may take.
+    /// The connect timeout.
     pub connect_timeout: String,
 }
 
 impl RegisterLink {
-    /// As every instance opens it.
+    /// The settings that every instance uses.
     pub fn usual() -> Self {
         let Connection { nodelay, response_timeout, connect_timeout } = Register::transport();
         let (response_timeout, connect_timeout) = (show(response_timeout), show(connect_timeout));
@@ -69,7 +69,7 @@ fn is_behind_tls(backend: &dyn Backend) -> bool {
     redis.map(ServerAddress::reveal).chain(services).any(asks_for_tls)
 }
 
-/// Whether an address says that its server is to be reached over TLS.
+/// Whether `url` requires TLS.
 fn asks_for_tls(url: &str) -> bool {
     let (server, options) = url.rsplit_once('?').unwrap_or((url, ""));
     ["rediss://", "etcds://", "zookeepers://"].iter().any(|scheme| server.starts_with(scheme))
