@@ -1,4 +1,4 @@
-//! Where the servers are: managed ones and addresses.
+//! The `backends` block: managed servers and the addresses of external ones.
 
 pub mod addresses;
 pub mod cluster;
@@ -38,7 +38,7 @@ pub struct WantedBackends {
     pub redis_quorum: Vec<Placed<RedisBackend>>,
     /// Servers of other kinds under test, and external Sentinel deployments and Clusters.
     pub services: BTreeMap<BackendKind, Placed<ServiceBackend>>,
-    /// The witness.
+    /// The resource store.
     pub witness: Option<Placed<RedisBackend>>,
     /// The programs and configurations of managed Redis servers.
     pub custom: BTreeMap<BackendKind, CustomServer>,
@@ -47,7 +47,7 @@ pub struct WantedBackends {
 /// Reads the value of one backend.
 type Reader<T> = fn(&Node, Environment<'_>, &mut Vec<Complaint>) -> Option<T>;
 
-/// The block `backends`.
+/// Reads the `backends` block.
 pub fn read_backends(
     node: &Node,
     environment: Environment<'_>,
@@ -132,7 +132,7 @@ fn services(
 }
 
 impl WantedBackends {
-    /// The witness and the backends of the kinds in `needs`; managed where the scenario does not name them.
+    /// The resource store and the backends of the kinds in `needs`. Those that the scenario does not name are managed.
     pub(crate) fn resolve(&self, needs: impl Fn(BackendKind) -> bool) -> Backends {
         fn or<T: Clone>(given: Option<&Placed<T>>, default: T) -> T {
             given.map_or(default, |given| given.value.clone())
@@ -181,7 +181,7 @@ impl WantedBackends {
         self.redis.iter().chain(&self.redis_quorum).chain(&self.witness)
     }
 
-    /// Complains of servers that must be different and are not.
+    /// Reports a validation error if backends that must be distinct share a server.
     fn complain_of_twins(&self, complaints: &mut Vec<Complaint>) {
         let under_test = || self.redis.iter().chain(&self.redis_quorum);
         if let Some(witness) = &self.witness
