@@ -1,11 +1,11 @@
-//! What a Redis server says about itself.
+//! The information a server reports about itself.
 
 use std::collections::HashMap;
 
 use serde::Serialize;
 use strategies::clock::Moment;
 
-/// What a server says about itself, for the environment record and the preconditions. `None` where it does not say.
+/// Server information for the environment record and the preconditions. Fields that are not reported are `None`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct ServerInfo {
     /// `redis` or `valkey`.
@@ -16,29 +16,29 @@ pub struct ServerInfo {
     pub mode: Option<String>,
     /// `master` or `slave`.
     pub role: Option<String>,
-    /// `none`, `aof`, `rdb` or `aof+rdb`, as far as it can be seen.
+    /// `none`, `aof`, `rdb` or `aof+rdb`, as far as can be determined.
     pub persistence: Option<String>,
-    /// What it forgets when memory runs out.
+    /// Its eviction policy.
     pub maxmemory_policy: Option<String>,
-    /// Replicas that must be there for a write to be taken; only where the server shows it.
+    /// The number of replicas required to accept a write, if reported.
     pub min_replicas: Option<u64>,
     /// Replicas connected.
     pub replicas: Option<u64>,
-    /// Settings of one of ours that matter to what is measured.
+    /// The settings of a managed server that affect measurements.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub settings: Vec<String>,
-    /// Whether the server is ours.
+    /// Whether the server is managed.
     pub managed: bool,
-    /// How long one of ours took from its start until it served, milliseconds; of servers that serve together, until all did.
+    /// The startup time of a managed server in milliseconds; for a group of servers, the time until all were ready.
     pub ready_ms: Option<u64>,
     /// Whether it runs on this host, sharing cores with the generator.
     pub same_host: bool,
-    /// Where it is, without credentials; only for somebody's server.
+    /// The address of an external server, without credentials.
     pub address: Option<String>,
-    /// What tells this process from every other server; only where the server shows it.
+    /// The unique id of the server process, if reported.
     #[serde(skip)]
     pub run_id: Option<String>,
-    /// Things that a reader of the results should know.
+    /// Warnings to show with the results.
     pub warnings: Vec<String>,
 }
 
@@ -47,42 +47,42 @@ pub fn millis_since(began: Moment) -> Option<u64> {
     u64::try_from(Moment::now().since(began).as_millis()).ok()
 }
 
-/// The answer to INFO, field by field.
+/// The fields of an INFO reply.
 #[derive(Debug, Clone, Default)]
 pub struct Info(HashMap<String, String>);
 
 impl Info {
-    /// Reads the answer to INFO.
+    /// Parses an INFO reply.
     pub fn parse(text: &str) -> Self {
         let fields = text.lines().filter_map(|line| line.trim_end().split_once(':'));
         Self(fields.map(|(name, value)| (name.to_owned(), value.to_owned())).collect())
     }
 
-    /// One field in words.
+    /// A text field.
     pub fn text(&self, field: &str) -> Option<&str> {
         self.0.get(field).map(String::as_str)
     }
 
-    /// One field that counts something.
+    /// An integer field.
     pub fn count(&self, field: &str) -> Option<u64> {
         self.text(field)?.parse().ok()
     }
 
-    /// One field in seconds with a fraction, as whole microseconds.
+    /// A field in fractional seconds, converted to whole microseconds.
     pub fn micros(&self, field: &str) -> Option<u64> {
         let (seconds, fraction) = self.text(field)?.split_once('.')?;
         let micros: u64 = format!("{fraction:0<6}").get(..6)?.parse().ok()?;
         Some(seconds.parse::<u64>().ok()? * 1_000_000 + micros)
     }
 
-    /// Whether a field says yes.
+    /// Whether a Boolean field is set.
     pub fn flag(&self, field: &str) -> bool {
         self.text(field) == Some("1")
     }
 }
 
 impl ServerInfo {
-    /// Whether both are one server, whatever its address; not if it does not show that.
+    /// Whether both describe the same server, regardless of address; `false` if the id is not reported.
     pub fn is_same(&self, other: &Self) -> bool {
         self.run_id.is_some() && self.run_id == other.run_id
     }
@@ -92,9 +92,9 @@ impl ServerInfo {
         self.mode.as_deref() == Some("cluster")
     }
 
-    /// Picks what matters out of INFO.
+    /// Extracts the relevant fields from INFO.
     ///
-    /// `save`: its save points, where it may be asked for them.
+    /// `save` is the server's save points, if reading them is permitted.
     pub fn from_info(info: &Info, save: Option<&str>) -> Self {
         let text = |field: &str| info.text(field).map(str::to_owned);
         let valkey = text("valkey_version");
@@ -117,7 +117,7 @@ impl ServerInfo {
         }
     }
 
-    /// What a reader of the results should know about somebody's server.
+    /// Warnings about an external server, to show with the results.
     pub fn precondition_warnings(&self, name: &str) -> Vec<String> {
         let mut warnings = Vec::new();
         if let Some(policy) = self.maxmemory_policy.as_deref()

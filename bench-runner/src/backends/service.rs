@@ -1,4 +1,4 @@
-//! What a service is: servers of one kind that is no Redis, and all that a run must know of them.
+//! The description and interface of a service, which is any backend other than Redis.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -17,33 +17,33 @@ use crate::supervisor::client::SupervisorLink;
 /// An entry of the catalogue of services. Its name in scenarios is that of its kind.
 #[derive(Debug)]
 pub struct Entry {
-    /// What strategies call it.
+    /// The kind by which strategies refer to it.
     pub kind: BackendKind,
-    /// The key of a scenario that says where they are: `backends.` and the name of its kind.
+    /// Its scenario key: `backends.` followed by the name of its kind.
     pub key: &'static str,
     /// For the reference page: what is started, and what an address looks like.
     pub meaning: &'static str,
-    /// How many servers can be started.
+    /// The supported numbers of managed servers.
     pub sizes: &'static [usize],
-    /// How many are if nobody says.
+    /// The default number of managed servers.
     pub size: usize,
-    /// What an address begins with, before `://`.
+    /// The accepted URL schemes, without `://`.
     pub schemes: &'static [&'static str],
-    /// An address, as an example.
+    /// An example address.
     pub example: &'static str,
-    /// The program with which its servers are started.
+    /// Finds the server binary.
     pub program: fn() -> Result<PathBuf, Failure>,
-    /// The commands with which its owner lets a user called `lockbench` do what a run needs, for names that begin with
-    /// this prefix, and nothing else. A line that begins with `#` says what to do then.
+    /// The commands with which an operator grants the user `lockbench` only what a run needs on names with this prefix. Lines
+    /// that start with `#` describe follow-up steps.
     pub rights: fn(&ServerAddress, &str) -> String,
-    /// How such servers are had.
+    /// Starts or connects to the servers.
     pub service: &'static dyn Service,
 }
 
-/// How servers of a kind are had: started, or looked at where somebody else runs them.
+/// Starts managed servers of one kind, or checks external ones.
 #[async_trait(?Send)]
 pub trait Service: Debug + Sync {
-    /// Starts servers of ours on free loopback ports and waits until they serve.
+    /// Starts managed servers on free loopback ports and waits until they are ready.
     async fn start(&self, order: Order<'_>) -> Result<Started, Failure>;
 
     /// The same, with proxies between the servers if there are `peers` to receive them.
@@ -55,7 +55,7 @@ pub trait Service: Debug + Sync {
         self.start(order).await
     }
 
-    /// Looks at somebody's servers, as a run needs them. What is called `probe` there is ours, and is gone afterwards.
+    /// Runs the preflight on external servers. May create an object named `probe`, and removes it afterwards.
     async fn look_at(
         &self,
         address: &ServerAddress,
@@ -63,25 +63,25 @@ pub trait Service: Debug + Sync {
     ) -> Result<Box<dyn Backend>, Failure>;
 }
 
-/// What is to be started.
+/// A request to start servers.
 #[derive(Debug)]
 pub struct Order<'a> {
-    /// Who starts and stops it.
+    /// The supervisor that starts and stops them.
     pub link: &'a mut SupervisorLink,
-    /// How many servers.
+    /// The number of servers.
     pub servers: usize,
-    /// Connections that each must take.
+    /// The number of connections each must accept.
     pub connections: u64,
-    /// Where logs go.
+    /// The directory for logs.
     pub logs: &'a Path,
 }
 
-/// Servers of ours that serve.
+/// Running managed servers.
 #[derive(Debug)]
 pub struct Started {
     /// Their processes, by name.
     pub pids: BTreeMap<String, u32>,
-    /// What a run reads from them and clears on them.
+    /// The interface for inspecting and cleaning them up.
     pub backend: Box<dyn Backend>,
 }
 

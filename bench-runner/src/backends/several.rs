@@ -1,4 +1,4 @@
-//! Several backends asked one after the other, as if they were one.
+//! Queries several backends in sequence and combines the results.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +9,6 @@ use crate::backends::backend::{Backend, Snapshot};
 use crate::backends::lock_objects::LockObjects;
 
 /// The sum of [`Backend::count`].
-///
-/// # Errors
-///
-/// The first of any.
 pub async fn count<'b, B: Backend + ?Sized + 'b>(
     all: impl IntoIterator<Item = &'b mut B>,
     objects: LockObjects<'_>,
@@ -25,10 +21,6 @@ pub async fn count<'b, B: Backend + ?Sized + 'b>(
 }
 
 /// The sum of [`Backend::delete`].
-///
-/// # Errors
-///
-/// The first of any.
 pub async fn delete<'b, B: Backend + ?Sized + 'b>(
     all: impl IntoIterator<Item = &'b mut B>,
     objects: LockObjects<'_>,
@@ -64,7 +56,7 @@ pub async fn facts<'b, B: Backend + ?Sized + 'b>(
     facts
 }
 
-/// All that [`Backend::silent`] names.
+/// The combined [`Backend::silent`] lists.
 pub async fn silent<'b, B: Backend + ?Sized + 'b>(
     all: impl IntoIterator<Item = &'b mut B>,
 ) -> Vec<String> {

@@ -1,4 +1,4 @@
-//! How the servers of a replicated Redis or of a Redis Cluster come to be there, and sentinels.
+//! Starts the servers and sentinels of a replicated Redis or a Redis Cluster.
 
 use anyhow::{Context, Result};
 use server_setup::port::free_port;
@@ -19,7 +19,7 @@ use crate::plan::{ClusterBackend, ReplicatedBackend, server_name};
 use crate::proxy::adapter::Adapter;
 use crate::supervisor::client::SupervisorLink;
 
-/// Starts the replicated Redis of the plan, if it has one, and waits until it is whole.
+/// Starts the plan's replicated Redis, if any, and waits until it is healthy.
 pub async fn start(
     setup: &Setup<'_>,
     link: &mut SupervisorLink,
@@ -81,7 +81,7 @@ pub(super) async fn start_with(
     Ok(Some(together))
 }
 
-/// Starts the Redis Cluster of the plan, if it has one, and waits until it is whole.
+/// Starts the plan's Redis Cluster, if any, and waits until it is healthy.
 pub async fn start_cluster(
     setup: &Setup<'_>,
     link: &mut SupervisorLink,
@@ -104,7 +104,7 @@ pub async fn start_cluster(
     Ok(Some(together))
 }
 
-/// Notes that servers which were started at `began` are together now.
+/// Records the time from `began` until all `members` were ready.
 fn served_together<'a>(members: impl Iterator<Item = &'a mut Replica>, began: Moment) {
     let ready_ms = millis_since(began);
     members.for_each(|member| member.server.info.ready_ms = ready_ms);

@@ -1,4 +1,4 @@
-//! Sentinels of a run: three processes that watch a master and put a replica in its place.
+//! Managed sentinels: three processes that monitor a master and fail over to a replica.
 
 use std::collections::HashMap;
 use std::fmt::Write as _;
@@ -20,27 +20,28 @@ use crate::proxy::adapter::Adapter;
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::ServerCommand;
 
-/// What they call the master.
+/// The master's name in the sentinel configuration.
 pub const MASTER: &str = "lockbench";
 
-/// How long a master may be silent until a sentinel takes it for dead. Less would end masters that live, where a machine is busy.
+/// How long a master may be unresponsive before a sentinel marks it down. A shorter timeout would fail over healthy masters on a
+/// busy host.
 pub const DOWN_AFTER: Duration = Duration::from_millis(500);
 
 /// After a failover, a sentinel may take a second to connect to the new master. With a shorter timeout it declares that one
 /// down too, and fails over again if another replica is available.
 pub(super) const STABLE_DOWN_AFTER: Duration = Duration::from_millis(1300);
 
-/// How long a sentinel leaves a replica alone that follows something else than the master, and half of how long it waits
-/// until it tries again to replace one.
+/// How long a sentinel waits before reconfiguring a replica that follows the wrong master. It retries a failover after twice this
+/// time.
 const FAILOVER_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// How long it may take to answer its first PING.
 const READY_WITHIN: Duration = Duration::from_secs(10);
 
-/// How often another port is tried when somebody was faster.
+/// The number of ports to try, since another process may bind a free port first.
 const ATTEMPTS: u32 = 5;
 
-/// A sentinel that answers.
+/// A running sentinel.
 #[derive(Debug)]
 pub struct Sentinel {
     /// Host and port.
@@ -48,22 +49,18 @@ pub struct Sentinel {
     pub(super) address: ServerAddress,
 }
 
-/// What a sentinel thinks.
+/// A sentinel's view of the deployment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Opinion {
-    /// Where the master is.
+    /// The master's port.
     pub master: Option<u16>,
-    /// Whether the master lives, and so many replicas that it could put in its place.
+    /// The number of promotable replicas; `None` unless the master is healthy.
     pub replicas: Option<usize>,
     /// How many other sentinels it knows.
     pub others: usize,
 }
 
-/// Starts sentinel `number` of so many that watch the master at `port`.
-///
-/// # Errors
-///
-/// When it does not come up.
+/// Starts sentinel `number` of the group that monitors the master at `port`.
 pub async fn start(
     link: &mut SupervisorLink,
     (number, of): (usize, usize),
@@ -115,7 +112,7 @@ pub(super) async fn start_with(
     bail!("could not start sentinel {number} after {ATTEMPTS} attempts")
 }
 
-/// A sentinel writes what it learns into its settings, so they need a file of their own.
+/// A sentinel rewrites its configuration at run time, so each needs its own file.
 fn write_settings(
     folder: &Path,
     own: u16,
@@ -140,7 +137,7 @@ fn write_settings(
     })
 }
 
-/// `false` when it ended by itself: somebody took its port first.
+/// Returns `false` if the sentinel exited because another process took its port.
 async fn answers(link: &mut SupervisorLink, pid: u32, address: &ServerAddress) -> Result<bool> {
     let give_up = Moment::now() + READY_WITHIN;
     loop {
@@ -174,11 +171,7 @@ impl Sentinel {
         .await
     }
 
-    /// What it thinks now.
-    ///
-    /// # Errors
-    ///
-    /// When it does not answer.
+    /// Its current view of the deployment.
     pub async fn opinion(&self) -> Result<Opinion> {
         let mut connection = connect(&self.address).await.map_err(|error| anyhow!("{error}"))?;
         let master: HashMap<String, String> =

@@ -1,4 +1,4 @@
-//! One Redis server of a run, ours or somebody's: what is read from it and what is cleared on it.
+//! Inspection and cleanup of a managed or external Redis server.
 
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -28,31 +28,31 @@ use crate::backends::server_info::{Info, ServerInfo};
 use crate::network::links::AgentLinks;
 use crate::network::redis_connection::{ask, connect};
 
-/// How long a server that was silent the last time has for its next answer: a run asks many things of each.
+/// The timeout after a previous request timed out. It is short because a run sends each server many requests.
 const SHORT_PATIENCE: Duration = Duration::from_millis(500);
 
-/// How often expiring objects are looked at again.
+/// The polling interval while waiting for objects to expire.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
-/// How often clients are looked at until none but us is seen.
+/// The maximum number of client list polls while waiting for other clients to disconnect.
 const LOOKS: u32 = 4;
 
 /// The most commands in one pipeline. Each pipeline has its own timeout.
 const PIPELINE: usize = 64;
 
-/// A server that answers.
+/// A reachable Redis server.
 #[derive(Debug)]
 pub struct RedisServer {
-    /// As what it serves the run.
+    /// The backend it belongs to.
     pub kind: BackendKind,
     /// `redis`, `redis-quorum-1`, `witness`.
     pub name: String,
-    /// Where it is.
+    /// Its address.
     pub address: ServerAddress,
-    /// What it said about itself.
+    /// The information it reported.
     pub info: ServerInfo,
     connection: MultiplexedConnection,
-    /// Whether the last question got no answer in time.
+    /// Whether the last request timed out.
     silent: bool,
     readings: Readings,
     /// Its process, if it is a managed server without replication.
@@ -79,7 +79,7 @@ impl RedisServer {
         }
     }
 
-    /// Where callers find it.
+    /// The address that clients use.
     pub fn as_seen_through(&self, links: Option<AgentLinks<'_>>) -> ServerAddress {
         links.map_or_else(|| self.address.clone(), |links| links.address(&self.name, &self.address))
     }
@@ -89,7 +89,7 @@ impl RedisServer {
         answer.with_context(|| format!("{} at {} failed", self.name, self.address))
     }
 
-    /// The answer, waited for only briefly if there was none the last time.
+    /// Sends a command, with a short timeout if the previous one timed out.
     pub(crate) async fn try_ask<T: FromRedisValue>(&mut self, command: &[&str]) -> RedisResult<T> {
         let patience = if self.silent { SHORT_PATIENCE } else { Duration::MAX };
         let answer = timeout(patience, self.ask_twice(command)).await;
@@ -99,7 +99,7 @@ impl RedisServer {
         answer
     }
 
-    /// Once more over a new connection if the one we have is broken.
+    /// Retries once on a new connection if the current one is broken.
     async fn ask_twice<T: FromRedisValue>(&mut self, command: &[&str]) -> RedisResult<T> {
         match ask(&mut self.connection, command).await {
             Err(error) if error.is_unrecoverable_error() => {
@@ -112,7 +112,7 @@ impl RedisServer {
         }
     }
 
-    /// Commands that it carries out one right after the other, in one piece on the wire; all their answers.
+    /// Sends commands in one write so that they run back to back, and returns all replies.
     pub(crate) async fn ask_together<T: FromRedisValue>(
         &mut self,
         commands: &[&[&str]],
@@ -129,7 +129,7 @@ impl RedisServer {
         answer.with_context(|| format!("{} at {} failed", self.name, self.address))
     }
 
-    /// Whether it answers. One that refuses, because it cannot save or loads its data, has answered.
+    /// Whether it responds. An error reply, such as for a failed save or while loading data, counts as a response.
     pub async fn answers(&mut self) -> bool {
         match self.try_ask::<Value>(&["PING"]).await {
             Ok(_) => true,
@@ -137,11 +137,11 @@ impl RedisServer {
         }
     }
 
-    /// How many clients besides us it has now, while none of our agents runs; `None` if it does not tell.
+    /// The number of other clients, if reported. Called while no agent is running.
     async fn others(&mut self) -> Option<usize> {
         let me: u64 = self.ask(&["CLIENT", "ID"]).await.ok()?;
         let mut seen = 0;
-        // Our agents and the register of the last trial are just gone, perhaps not yet everywhere.
+        // The last trial's agent and resource connections have just closed, and may still be listed.
         for _ in 0..LOOKS {
             let clients: String = self.ask(&["CLIENT", "LIST"]).await.ok()?;
             seen = clients.lines().filter(|client| is_other(client, me)).count();
@@ -184,7 +184,7 @@ impl RedisServer {
         Ok(self.each::<u64>(verb, names).await?.iter().sum())
     }
 
-    /// `None` for somebody's, because others use it too.
+    /// Reads the counters; `None` for an external server, whose counters include other clients.
     async fn look_at_counters(&mut self) -> Option<Counters> {
         if !self.info.managed {
             return None;
@@ -193,7 +193,7 @@ impl RedisServer {
         Some(self.readings.deduct(counters(&Info::parse(&reply))?, reply.len() as u64))
     }
 
-    /// What it did between two looks, and its slow log.
+    /// Its activity between two snapshots, and its slow log.
     async fn between(&mut self, before: Option<Counters>, after: Option<Counters>) -> ServerFacts {
         let slowlog = if self.info.managed { self.slow_log().await.ok() } else { None };
         let Some((before, after)) = before.zip(after) else {
@@ -217,7 +217,7 @@ impl RedisServer {
         }
         for mut batch in objects.batches() {
             batch.retain(|name| !kept.contains(name));
-            // On a Cluster, EXISTS would cost as much as the look that it is meant to save.
+            // On a Cluster, EXISTS would cost as much as the per-key check it is meant to avoid.
             if !batch.is_empty() && (self.info.is_node() || self.over("EXISTS", &batch).await? > 0)
             {
                 names.append(&mut batch);
@@ -226,13 +226,13 @@ impl RedisServer {
         Ok(names)
     }
 
-    /// Which of `names` are there, and how long; forgets the others, because nobody makes them any more.
+    /// Returns the `names` that exist, with their TTLs. Drops the rest from the list, because nothing recreates them.
     async fn look(&mut self, prefix: &str, names: &mut Vec<String>) -> Result<Vec<Leftover>> {
         let (mut found, mut left) = (Vec::new(), Vec::new());
         let ours = format!("{prefix}:");
         let times: Vec<i64> = self.each("PTTL", names).await?;
         for (name, remaining) in names.drain(..).zip(times) {
-            // -2: not there (any more); -1: there for ever.
+            // -2: the key does not exist; -1: it has no expiry.
             if remaining >= -1 {
                 found.push(Leftover {
                     name: name.replace(&ours, ""),
@@ -245,7 +245,7 @@ impl RedisServer {
         Ok(found)
     }
 
-    /// Names with `prefix` in them: some locks put words of their own before it.
+    /// The keys that contain `prefix`; some locks prepend their own prefix.
     async fn scan(&mut self, prefix: &str) -> Result<Vec<String>> {
         let pattern = format!("*{}*", pattern(prefix));
         let mut names = Vec::new();

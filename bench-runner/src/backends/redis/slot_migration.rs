@@ -1,43 +1,35 @@
-//! A slot of a Redis Cluster on its way from one master to another, step by step as an operator moves it.
+//! Migrates a Redis Cluster slot between masters step by step, as an operator would.
 
 use anyhow::Result;
 
 use crate::backends::redis::cluster::RedisCluster;
 
-/// How many keys are looked for at once.
+/// The number of keys listed per batch.
 const AT_ONCE: &str = "100";
 
-/// How long one key may take, milliseconds.
+/// The timeout for migrating one key, in milliseconds.
 const KEY_WITHIN: &str = "5000";
 
-/// A slot that is moved.
+/// A slot migration.
 #[derive(Debug, Clone, Copy)]
 pub struct SlotMigration {
-    /// Its number.
+    /// The slot number.
     pub slot: u16,
-    /// The place of the master that has it.
+    /// The index of the source master.
     pub from: usize,
-    /// The place of the one that gets it.
+    /// The index of the target master.
     pub to: usize,
 }
 
 impl SlotMigration {
-    /// Tells both masters: one takes its keys from now on, the other sends clients there for keys that it does not have.
-    ///
-    /// # Errors
-    ///
-    /// When one does not answer.
+    /// Starts the migration: the target accepts the slot's keys, and the source redirects clients there for keys it lacks.
     pub async fn begin(self, cluster: &mut RedisCluster) -> Result<()> {
         let (from, to) = (name(cluster, self.from).await?, name(cluster, self.to).await?);
         self.set(cluster, self.to, &["IMPORTING", &from]).await?;
         self.set(cluster, self.from, &["MIGRATING", &to]).await
     }
 
-    /// Moves one key in a single step; whether it was still there.
-    ///
-    /// # Errors
-    ///
-    /// When one of the masters does not answer.
+    /// Moves one key atomically, and returns whether it still existed.
     pub async fn carry(self, cluster: &mut RedisCluster, key: &str) -> Result<bool> {
         let port = cluster.parts()[self.to].master().port()?.to_string();
         let command = ["MIGRATE", "127.0.0.1", &port, key, "0", KEY_WITHIN];
@@ -45,11 +37,7 @@ impl SlotMigration {
         Ok(answer != "NOKEY")
     }
 
-    /// Moves what is left, and has all masters know who has the slot for good.
-    ///
-    /// # Errors
-    ///
-    /// When one does not answer.
+    /// Moves the remaining keys and announces the slot's new owner to all masters.
     pub async fn finish(self, cluster: &mut RedisCluster) -> Result<()> {
         let slot = self.slot.to_string();
         loop {
@@ -64,7 +52,7 @@ impl SlotMigration {
             }
         }
         let to = name(cluster, self.to).await?;
-        // First who has it: else nobody would for a moment.
+        // Tell the new owner first, or the slot would briefly have no owner.
         let others = (0..cluster.parts().len()).filter(|place| *place != self.to);
         for place in std::iter::once(self.to).chain(others) {
             self.set(cluster, place, &["NODE", &to]).await?;
@@ -79,7 +67,7 @@ impl SlotMigration {
     }
 }
 
-/// What the others call the master at `place`.
+/// The node id of the master at index `place`.
 async fn name(cluster: &mut RedisCluster, place: usize) -> Result<String> {
     cluster.parts()[place].master().server.ask(&["CLUSTER", "MYID"]).await
 }

@@ -19,7 +19,7 @@ use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Plan, Promotion};
 use crate::supervisor::client::SupervisorLink;
 
-/// What a server is for, and what the run sends to it.
+/// A server's purpose and the commands the run sends to it.
 pub struct Needs {
     kind: BackendKind,
     name: String,
@@ -30,7 +30,7 @@ pub struct Needs {
 }
 
 impl Needs {
-    /// A server on which locks live.
+    /// The requirements for a lock server.
     pub fn of_locks(plan: &Plan, kind: BackendKind, name: String) -> Self {
         Self {
             kind,
@@ -41,7 +41,7 @@ impl Needs {
         }
     }
 
-    /// A node of a Cluster that is not there yet: no command with a key can be tried on it.
+    /// The requirements for a node of a Cluster that is not formed yet, where commands with keys cannot be tried.
     pub const fn of_node(name: String, promotion: Promotion) -> Self {
         let kind = BackendKind::RedisCluster;
         Self {
@@ -53,7 +53,7 @@ impl Needs {
         }
     }
 
-    /// The witness.
+    /// The requirements for the resource store.
     pub fn of_witness(plan: &Plan) -> Self {
         let commands = Permissions::on_witness(plan).commands;
         let (kind, name) = (BackendKind::Witness, "witness".to_owned());
@@ -69,7 +69,7 @@ pub(super) enum Origin<'a> {
 }
 
 impl Setup<'_> {
-    /// One Redis server, and how it was started if it is ours.
+    /// Opens one Redis server, and also returns its process if it is managed.
     pub(super) async fn server(
         &self,
         link: &mut SupervisorLink,
@@ -109,7 +109,7 @@ impl Setup<'_> {
         info.ready_ms = ready_ms;
         info.same_host = info.managed || address.is_local();
         if info.managed {
-            // Chosen by the scenario, and stored with it: no surprise to warn of.
+            // The scenario chose these settings and records them, so they need no warning.
             info.warnings.clear();
         } else {
             info.address = Some(address.to_string());

@@ -1,4 +1,4 @@
-//! A ZooKeeper ensemble of a run, ours or somebody's: what is read from it and what is cleared on it.
+//! Inspection and cleanup of a managed or external ZooKeeper ensemble.
 
 mod nodes;
 
@@ -29,22 +29,22 @@ use crate::os::local_ports;
 use crate::os::process::{Process, cpu_us};
 use crate::plan::Plan;
 
-/// How often nodes that go with their sessions are looked at again.
+/// The polling interval while waiting for ephemeral nodes to disappear.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
-/// What the servers themselves keep.
+/// The node reserved for the servers' internal data.
 const THEIR_OWN: &str = "zookeeper";
 
 /// One server of an ensemble.
 #[derive(Debug)]
 pub struct ZooKeeperServer {
-    /// `zookeeper-1`.
+    /// The server name, such as `zookeeper-1`.
     pub name: String,
     /// Host and port for clients.
     pub address: String,
-    /// Its process, if it is ours.
+    /// Its process, if managed.
     pub process: Option<ManagedServer>,
-    /// What it said about itself.
+    /// The information it reported.
     pub info: ServerInfo,
 }
 
@@ -57,11 +57,7 @@ pub struct ZooKeeperEnsemble {
     readings: Readings,
 }
 
-/// Connects to `address` with a session of our own.
-///
-/// # Errors
-///
-/// When no server grants one in [`PATIENCE`].
+/// Opens a new session at `address`. Times out after [`PATIENCE`].
 pub async fn connect(address: &ServerAddress) -> Result<Client> {
     match timeout(PATIENCE, zookeeper_connection::connect(address, Client::connector())).await {
         Ok(connected) => Ok(connected?),
@@ -83,7 +79,7 @@ impl ZooKeeperEnsemble {
         self.servers.iter().all(|server| server.info.managed)
     }
 
-    /// The answer to a request; once more over a new session if the one we have has ended or does not get through.
+    /// Sends a request, and retries once on a new session if the current one has ended or lost its connection.
     async fn ask<T>(&mut self, request: impl AsyncFn(&Client) -> Result<T, Error>) -> Result<T> {
         let once = async |client: &Client| {
             let answer = timeout(PATIENCE, request(client)).await;
@@ -105,7 +101,7 @@ impl ZooKeeperEnsemble {
 }
 
 impl ZooKeeperServer {
-    /// `None` for somebody's, because others use it too.
+    /// Reads the counters; `None` for an external ensemble, whose counters include other clients.
     async fn look_at_counters(&self) -> Option<Counters> {
         let pid = self.process.as_ref()?.pid;
         let answer = ask(&self.address, "mntr").await.ok()?;
@@ -116,14 +112,14 @@ impl ZooKeeperServer {
             bytes: None,
             cpu_us: cpu_us(pid),
             syncs: figure(&answer, "cnt_fsynctime"),
-            // Each counts as whole milliseconds, rounded down.
+            // Each sync is rounded down to whole milliseconds.
             sync_us: figure(&answer, "sum_fsynctime").map(|millis| millis * 1000),
             watches: watches_told(&answer),
         })
     }
 }
 
-/// How many watches were answered, of all kinds of events, by an answer to `mntr`.
+/// The number of watches triggered, over all event types, according to an `mntr` reply.
 fn watches_told(answer: &str) -> Option<u64> {
     let of = |event| figure(answer, &format!("sum_node_{event}_watch_count"));
     ["created", "deleted", "changed", "children"].into_iter().map(of).sum()
@@ -246,7 +242,7 @@ impl Backend for ZooKeeperEnsemble {
     async fn expire_sessions(&self, _: Process, own: &BTreeSet<(u16, u16)>) -> Result<usize> {
         let mut ended = 0;
         for server in self.servers.iter().filter(|server| server.process.is_some()) {
-            // One that is down has no connections.
+            // A server that is down has no connections.
             let Ok(connections) = ask(&server.address, "cons").await else { continue };
             let port = server.address.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
             let port = port.with_context(|| format!("{} has no port", server.name))?;

@@ -1,5 +1,5 @@
-//! Ends a session of somebody else on a ZooKeeper server of ours, as if it had expired: takes it over, as its own client does
-//! after a broken connection, and closes it.
+//! Simulates the expiry of another client's session on a managed ZooKeeper server: resumes the session, as its client would after
+//! a disconnect, and closes it.
 
 use std::collections::BTreeSet;
 
@@ -10,24 +10,20 @@ use tokio::time::timeout;
 
 use crate::backends::zookeeper::four_letter_words::PATIENCE;
 
-/// The sessions that an answer to `cons` names whose clients connect from one of `ports`.
+/// The sessions in a `cons` reply whose clients connect from one of `ports`.
 pub fn sessions(answer: &str, ports: &BTreeSet<u16>) -> Vec<i64> {
     let session = |line: &str| {
         let (client, figures) = line.trim().split_once('[')?;
         let port = client.rsplit_once(':')?.1.parse().ok()?;
         let number = figures.split_once("sid=0x")?.1.split(',').next()?;
-        // Its highest bit may be set: it is the number of the server that made it.
+        // The top bit may be set, because the high bits hold the id of the server that created the session.
         let number = u64::from_str_radix(number, 16).ok()?.cast_signed();
         ports.contains(&port).then_some(number)
     };
     answer.lines().filter_map(session).collect()
 }
 
-/// Ends `session`, whose client is connected to the server at `address`.
-///
-/// # Errors
-///
-/// When the server does not let us, or still knows the session afterwards.
+/// Ends `session`, whose client is connected to the server at `address`. Fails if the server refuses or the session survives.
 pub async fn evict(address: &str, session: i64) -> Result<()> {
     let evicting = async {
         let (mut stream, alive) = take_over(address, session).await?;
@@ -41,26 +37,26 @@ pub async fn evict(address: &str, session: i64) -> Result<()> {
     timeout(PATIENCE, evicting).await?
 }
 
-/// A request with the number 1 and of the kind -11: close the session.
+/// A close-session request: xid 1, opcode -11.
 const CLOSE: [u8; 12] = [0, 0, 0, 8, 0, 0, 0, 1, 0xff, 0xff, 0xff, 0xf5];
 
-/// Connects as the client of `session` would; and whether the server still knows it.
+/// Connects as the client of `session`, and also returns whether the session is still alive.
 async fn take_over(address: &str, session: i64) -> Result<(TcpStream, bool)> {
     let mut stream = TcpStream::connect(address).await?;
     let mut request = vec![0, 0, 0, 44];
-    request.extend([0; 12]); // Version of the protocol, and the last transaction that was seen.
-    request.extend(10_000_i32.to_be_bytes()); // Time-out in milliseconds.
+    request.extend([0; 12]); // Protocol version and last seen transaction id.
+    request.extend(10_000_i32.to_be_bytes()); // Timeout in milliseconds.
     request.extend(session.to_be_bytes());
     request.extend(16_i32.to_be_bytes());
     request.extend(password(session));
     stream.write_all(&request).await?;
     let answer = frame(&mut stream).await?;
-    // The time-out that it grants follows the version: none for a session that is over.
+    // The negotiated timeout follows the version, and is zero for an expired session.
     let alive = answer.get(4..8).is_some_and(|granted| granted != [0; 4]);
     Ok((stream, alive))
 }
 
-/// The next piece that the server sends.
+/// Reads the next frame from the server.
 async fn frame(stream: &mut TcpStream) -> Result<Vec<u8>> {
     let length = stream.read_u32().await?;
     ensure!(length < 4096, "not a ZooKeeper response");
@@ -69,7 +65,7 @@ async fn frame(stream: &mut TcpStream) -> Result<Vec<u8>> {
     Ok(frame)
 }
 
-/// The password of a session, as every ZooKeeper server derives it from its number: the first bytes of `java.util.Random`.
+/// The session password, which every ZooKeeper server derives from the session id: the first bytes of `java.util.Random`.
 fn password(session: i64) -> [u8; 16] {
     const MULTIPLIER: u64 = 0x5_DEEC_E66D;
     const MASK: u64 = (1 << 48) - 1;

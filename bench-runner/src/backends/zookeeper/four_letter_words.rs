@@ -1,4 +1,4 @@
-//! What a ZooKeeper server says when it is asked with one of its words of four letters.
+//! Sends ZooKeeper's four-letter-word commands and parses the replies.
 
 use std::time::Duration;
 
@@ -8,14 +8,11 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-/// The longest time to wait for an answer.
+/// The request timeout.
 pub const PATIENCE: Duration = Duration::from_secs(5);
 
-/// The answer of the server at `address` (`host:port`) to `word`.
-///
-/// # Errors
-///
-/// When it cannot be reached, does not answer within [`PATIENCE`], or does not know such words.
+/// Sends `word` to the server at `address` (`host:port`) and returns the reply. Fails if the server is unreachable, does not
+/// reply within [`PATIENCE`], or does not support these commands.
 pub async fn ask(address: &str, word: &str) -> Result<String> {
     let asking = async {
         let mut stream = TcpStream::connect(address).await?;
@@ -30,11 +27,8 @@ pub async fn ask(address: &str, word: &str) -> Result<String> {
     }
 }
 
-/// Connects to the server at `address`, and says nothing: one that speaks TLS has no answer to a word in plain text.
-///
-/// # Errors
-///
-/// When nobody listens there, or lets us in within [`PATIENCE`].
+/// Checks that `address` accepts a connection within [`PATIENCE`]. Sends nothing, because a TLS server does not reply to
+/// plain-text commands.
 pub async fn reach(address: &str) -> Result<()> {
     match timeout(PATIENCE, TcpStream::connect(address)).await {
         Ok(connected) => connected.map(|_| ()).map_err(Into::into),
@@ -42,10 +36,10 @@ pub async fn reach(address: &str) -> Result<()> {
     }
 }
 
-/// A server that takes longer to say what it is serves nobody now: it stands still, or has just begun.
+/// A server that takes longer to report its role is not serving: it is paused or still starting.
 const SERVES: Duration = Duration::from_millis(500);
 
-/// What the server at `address` is: `leader`, `follower` or `standalone`; `None` while it serves nobody.
+/// The role of the server at `address`: `leader`, `follower` or `standalone`; `None` while it is not serving.
 pub async fn role(address: &str) -> Option<String> {
     let answer = timeout(SERVES, ask(address, "srvr")).await.ok()?.ok()?;
     match Srvr::read(&answer).ok()? {
@@ -54,7 +48,7 @@ pub async fn role(address: &str) -> Option<String> {
     }
 }
 
-/// The figure `name` of an answer to `mntr`.
+/// The metric `name` in an `mntr` reply.
 pub fn figure(answer: &str, name: &str) -> Option<u64> {
     let value = answer.lines().find_map(|line| {
         let (known, value) = line.strip_prefix("zk_")?.split_once('\t')?;
@@ -63,28 +57,24 @@ pub fn figure(answer: &str, name: &str) -> Option<u64> {
     value.trim().parse().ok()
 }
 
-/// What a server says of itself when it is asked with `srvr`.
+/// A server's reply to `srvr`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Srvr {
     /// It serves clients.
     Serves {
-        /// `3.8.0`.
+        /// The version, such as `3.8.0`.
         version: String,
         /// `leader`, `follower` or `standalone`; `read-only` where it may serve readers without a quorum.
         mode: String,
     },
-    /// It serves nobody now.
+    /// It is not serving requests.
     Waits,
-    /// It is not allowed to say.
+    /// The command is not permitted.
     Withheld,
 }
 
 impl Srvr {
-    /// Reads the answer to `srvr`.
-    ///
-    /// # Errors
-    ///
-    /// When this is not how a ZooKeeper server answers.
+    /// Parses a `srvr` reply. Fails if it is not from a ZooKeeper server.
     pub fn read(answer: &str) -> Result<Self> {
         let field = |name: &str| answer.lines().find_map(|line| line.strip_prefix(name));
         let version = field("Zookeeper version: ").and_then(|long| long.split(['-', ',']).next());

@@ -1,4 +1,4 @@
-//! ZooKeeper ensembles of our own: found, configured without anything implicit, started, waited for.
+//! Finds the ZooKeeper installation and starts managed ensembles with explicit configuration.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -18,13 +18,13 @@ use crate::proxy::adapter::{Adapter, Rewrite};
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::ServerCommand;
 
-/// The unit of its clock: sessions are looked after so often.
+/// The tick time, which is the interval between session expiry checks.
 const TICK: Duration = Duration::from_millis(100);
 
-/// The shortest session that it grants.
+/// The minimum session timeout.
 const SHORTEST_SESSION: Duration = Duration::from_millis(400);
 
-/// The longest.
+/// The maximum session timeout.
 const LONGEST_SESSION: Duration = Duration::from_mins(1);
 
 /// Detects a partition after one second instead of five.
@@ -68,13 +68,13 @@ pub async fn start(
     launch(link, servers, logs, None).await.map_err(Failure::environment)
 }
 
-/// How its servers are set up, for the result.
+/// The server settings, recorded in the result.
 pub fn settings() -> Vec<String> {
     let fixed = ["forceSync=yes".to_owned(), format!("tickTime={}", TICK.as_millis())];
     fixed.into_iter().chain(JVM.map(str::to_owned)).collect()
 }
 
-/// The Java runtime and the archives with which servers are started.
+/// Finds the Java runtime and the server class path.
 pub fn find() -> Result<(PathBuf, String), Failure> {
     java().and_then(|java| Ok((java, class_path()?))).map_err(Failure::environment)
 }

@@ -1,4 +1,4 @@
-//! Looks at a ZooKeeper ensemble before anything is measured on it: can we reach it, may we use it, is it one?
+//! Preflight checks for ZooKeeper: connectivity, permissions and ensemble identity.
 
 use anyhow::Error;
 use strategies::net::diagnosis;
@@ -13,7 +13,7 @@ use crate::backends::zookeeper::four_letter_words::{Srvr, ask, reach};
 use crate::backends::zookeeper::managed::{ManagedServer, settings};
 use crate::failure::Failure;
 
-/// Looks at the ensemble of ours that `servers` are, which all served `ready_ms` after their start.
+/// Checks the managed ensemble of `servers`, which were all ready after `ready_ms`.
 pub async fn check_ours(
     servers: Vec<ManagedServer>,
     ready_ms: Option<u64>,
@@ -38,7 +38,7 @@ pub async fn check_ours(
     Ok(ZooKeeperEnsemble::new(address, looked_at, client))
 }
 
-/// Looks at somebody's ensemble at `address`; a node called `probe` is created there and deleted again.
+/// Checks the external ensemble at `address` by creating and deleting the node `probe`.
 pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsemble, Failure> {
     let (mut servers, mut said) = (Vec::new(), Vec::new());
     let mut refusals = Vec::new();
@@ -52,7 +52,7 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsem
             Err(refusal) => refusals.push(refusal),
         }
     }
-    // Some of an ensemble may be down, not all.
+    // At least one server must be up.
     let Some(first) = servers.first_mut() else { return Err(refusals.remove(0)) };
     if let Some(what) = without_quorum(&said) {
         return Err(refuse(&address, what));
@@ -71,7 +71,7 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsem
 
 const SYNCS: &str = "zookeeper: could not check whether servers fsync each write before replying";
 
-/// Why nobody can take a lock from servers that said this of themselves, if nobody can.
+/// The reason, if any, why servers with these `srvr` replies cannot serve locks.
 fn without_quorum(said: &[Srvr]) -> Option<&'static str> {
     let only_reads = |srvr: &Srvr| matches!(srvr, Srvr::Serves { mode, .. } if mode == "read-only");
     if said.iter().all(|srvr| *srvr == Srvr::Waits) {
@@ -82,7 +82,7 @@ fn without_quorum(said: &[Srvr]) -> Option<&'static str> {
         .then_some("writes are rejected: there is no quorum; start more servers")
 }
 
-/// The server of `ensemble` with this number and place, and what it says of itself.
+/// Checks one server of `ensemble`, and returns it with its `srvr` reply.
 async fn look_at(
     ensemble: &ServerAddress,
     (number, host): (usize, &str),
@@ -90,7 +90,7 @@ async fn look_at(
     let (name, address) = (format!("zookeeper-{number}"), with_port(host));
     let (expected, fail) = (expected(ensemble), |why: Refusal| why.at(&name, &address));
     let said = if is_encrypted(ensemble) {
-        // It answers to words in plain text only where it speaks no TLS.
+        // Four-letter words work only without TLS.
         reach(&address).await.map(|()| Ok(Srvr::Withheld))
     } else {
         ask(&address, "srvr").await.map(|answer| match &*answer {
@@ -128,7 +128,7 @@ fn expected(address: &ServerAddress) -> Expected {
     Expected { product: "ZooKeeper", limit: "maxClientCnxns", encrypted: is_encrypted(address) }
 }
 
-/// Without a port, ZooKeeper's own.
+/// Appends ZooKeeper's default port if `host` has none.
 fn with_port(host: &str) -> String {
     match host.rsplit_once(':') {
         Some((_, port)) if !port.ends_with(']') => host.to_owned(),
@@ -161,7 +161,7 @@ async fn try_out(client: &Client, probe: &str) -> Result<(), ZooKeeperError> {
     let path = format!("/{probe}");
     let options = CreateMode::Ephemeral.with_acls(Acls::anyone_all());
     match client.create(&path, b"", &options).await {
-        // What is left of a run that was killed here.
+        // A killed run may have left the node behind.
         Ok(_) | Err(ZooKeeperError::NodeExists) => client.delete(&path, None).await,
         Err(error) => Err(error),
     }
