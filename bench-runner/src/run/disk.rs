@@ -14,7 +14,7 @@ use crate::store::run_directory::DEFAULT_OUT;
 /// Exceeds the size of run.json.
 const RESERVED: usize = 4 << 20;
 
-/// The default output directory, or the part of its path that exists.
+/// The default output directory if it exists, otherwise the current directory.
 pub fn usual_folder() -> &'static Path {
     let runs = Path::new(DEFAULT_OUT);
     if runs.is_dir() { runs } else { Path::new(".") }
