@@ -1,5 +1,5 @@
-//! What an operation costs its worker besides the lock: `lock-only` under `control-none`, which needs no network, from
-//! the start to the recorded end.
+//! Measures a worker's overhead per operation, from its start to its recorded end. Runs `lock-only` under `control-none`, which
+//! needs no network, to exclude the cost of the lock.
 
 use std::path::Path;
 use std::rc::Rc;
@@ -63,7 +63,7 @@ async fn session(recorder: Rc<Recorder>) -> Session {
     Session::new(lock.client(0).await.expect("anybody may"), around)
 }
 
-/// How long so many operations take, one after the other, with a history of their own.
+/// The time to run `operations` sequential operations with a fresh history.
 async fn carry_out(operations: u64) -> Duration {
     let folder = tempfile::tempdir().expect("there is a temporary directory");
     let recorder = recorder(folder.path());
@@ -93,7 +93,7 @@ fn one_operation(criterion: &mut Criterion) {
 
 criterion_group! {
     name = benches;
-    // What warms up in one go is one history: this keeps it below half a gigabyte.
+    // Each warm-up batch records one history; this limit keeps it below half a gigabyte.
     config = Criterion::default().warm_up_time(Duration::from_millis(500));
     targets = one_operation
 }

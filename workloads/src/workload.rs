@@ -1,4 +1,4 @@
-//! What a workload is: an entry in the catalogue, its register, its operation, its invariants.
+//! The definition of a workload: its catalogue entry, resource, operation and invariants.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -18,30 +18,30 @@ pub use crate::register::RegisterSetup;
 use crate::register::guard::Guard;
 use crate::session::Session;
 
-/// How the operations of a workload want their lock.
+/// The lock mode that a workload's operations need.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Demand {
-    /// Each wants it alone.
+    /// Every operation needs exclusive access.
     Alone,
-    /// Some only read, and share it with other readers where the lock has them; the others want it alone.
+    /// Readers share the lock if it supports that; writers need exclusive access.
     ReadWrite,
-    /// Each wants one of so many permits.
+    /// Every operation needs one of this many permits.
     Permits(NonZeroU32),
 }
 
-/// What one operation does around a lock, and what must stay true.
+/// An operation that uses a lock, and the invariants that must hold.
 #[async_trait(?Send)]
 pub trait Workload {
     /// Its options with every default filled in.
     fn options(&self) -> Value;
 
-    /// Its option block in the shape that exposes a missing lock: one key, work longer than a round trip.
+    /// The options that expose a missing lock: one key, and work longer than a round trip.
     fn exposed(&self) -> Value;
 
-    /// How many lock keys it uses, given how many workers there are.
+    /// The number of lock keys for this number of workers.
     fn keys(&self, workers: u32) -> u32;
 
-    /// How arrivals choose among them.
+    /// The distribution of arrivals over the keys.
     fn pick(&self) -> Pick;
 
     /// The key of each arrival in a trial with this `seed`.
@@ -49,36 +49,36 @@ pub trait Workload {
         KeyPicker::new(self.pick(), self.keys(workers), seed)
     }
 
-    /// The longest time it means to work under the lock, for the check against the lease.
+    /// The longest intended work time under the lock, which is validated against the lease.
     fn work(&self) -> Duration;
 
-    /// How its operations want their lock. What is looked for at the lock follows from it.
+    /// The lock mode that its operations need. It determines which checks apply to the lock.
     fn demand(&self) -> Demand {
         Demand::Alone
     }
 
-    /// Whether its operations keep their lock until its lease has run out, instead of giving it back.
+    /// Whether its operations let the lease expire instead of releasing the lock.
     fn lapses(&self) -> bool {
         false
     }
 
-    /// Whether its operations touch a register.
+    /// Whether its operations access a protected resource.
     fn register(&self) -> bool;
 
-    /// Whether its register keeps books of who did what, which the oracle reads afterwards.
+    /// Whether its resource keeps a ledger of operations, which the oracle reads afterwards.
     fn books(&self) -> bool {
         true
     }
 
-    /// Whether `guard` means anything for it; the reason if not.
+    /// Whether it supports `guard`; the reason if not.
     fn supports(&self, guard: Guard) -> Result<(), &'static str>;
 
     /// Opens the resource before the agents start. Called by the controller. Its cost must not depend on the number of keys:
     /// the first operation on a key initializes it.
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError>;
 
-    /// Carries out one operation: acquire, work, release in one stack frame. It ends with the last event that the session
-    /// records of it, or when it has waited for something after that.
+    /// Runs one operation: acquire, work and release in one stack frame. The operation ends at its last event recorded by the
+    /// session, or at the end of any wait that follows that event.
     ///
     /// # Cancellation
     ///
@@ -95,7 +95,7 @@ pub trait Workload {
         Ok(Aftermath::default())
     }
 
-    /// Deletes what [`Workload::prepare`] and operations on `keys` may have written to the witness, and nothing else.
+    /// Deletes only what [`Workload::prepare`] and operations on `keys` may have written to the resource store.
     async fn clear_keys(&self, _setup: &RegisterSetup, _keys: &[u32]) -> Result<(), RegisterError> {
         Ok(())
     }
@@ -110,23 +110,22 @@ pub trait Workload {
         self.clear_keys(setup, &(0..self.keys(0)).collect::<Vec<_>>()).await
     }
 
-    /// Whether the caller behind `arrival` submits the same thing twice at once. Bound to the arrival and the seed of the
-    /// trial, so that every strategy meets the same traffic.
+    /// Whether the client of `arrival` submits the same request twice concurrently. Determined by the arrival and the trial's
+    /// seed, so that every strategy receives the same traffic.
     fn doubles(&self, _arrival: u64, _seed: u64) -> bool {
         false
     }
 
-    /// How long the caller behind `op` waits before it tries again, after `op` ended as `outcome`; `None` if it goes away.
+    /// How long the client waits before retrying after `op` ended with `outcome`; `None` if it does not retry.
     fn again(&self, _op: &Op, _outcome: Outcome) -> Option<Duration> {
         None
     }
 
-    /// The commands that it sends to the witness beside those of every register ([`crate::register::COMMANDS`]) and of
-    /// books ([`crate::register::BOOK_COMMANDS`]), those in
-    /// its steps included, in upper case, and no others: they are the smallest rights.
+    /// The commands that it sends to the resource store, including from its steps, in addition to [`crate::register::COMMANDS`]
+    /// and [`crate::register::BOOK_COMMANDS`]. List exactly those used, in upper case: they define the minimum permissions.
     fn commands(&self) -> &'static [&'static str];
 
-    /// What must stay true, besides what every lock must keep that is wanted in this way.
+    /// Its invariants, in addition to those of every lock used in this mode.
     fn checks(&self) -> Vec<Check>;
 }
 
@@ -140,6 +139,6 @@ pub struct Entry {
     pub page: &'static str,
     /// JSON Schema of its option block.
     pub schema: fn() -> Value,
-    /// Makes it from its option block (`null` or an object); called when the plan is made.
+    /// Builds the workload from its option block (`null` or an object). Called during planning.
     pub build: fn(&Value) -> Result<Box<dyn Workload>, OptionError>,
 }

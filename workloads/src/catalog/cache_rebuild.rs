@@ -1,4 +1,4 @@
-//! `cache-rebuild`: a read-through cache. Many readers, a value that expires, and one of them should rebuild it.
+//! `cache-rebuild`: a read-through cache with many readers, only one of which should rebuild an expired value.
 
 use std::time::Duration;
 
@@ -194,7 +194,7 @@ impl Workload for CacheRebuild {
 }
 
 impl CacheRebuild {
-    /// Read again, rebuild, write. An error is how the operation ends.
+    /// Rereads, rebuilds and writes the value. `Err` holds the outcome of the operation.
     async fn rebuild(
         &self,
         [key, epoch]: [i64; 2],
@@ -214,7 +214,7 @@ impl CacheRebuild {
             _ => &STEPS.put,
         };
         let fresh = i64::try_from(self.options.expire_after.0.as_micros()).unwrap_or(i64::MAX);
-        // A value that is refused is served all the same: the register has a newer one.
+        // The value is served even if the write is rejected, which means that the cache has a newer one.
         session.write(held, write, &[key, epoch, fresh]).await.map(|_| ())
     }
 }

@@ -1,4 +1,4 @@
-//! `concurrency-limit`: resources that stand only so many callers at one time.
+//! `concurrency-limit`: resources that support a limited number of concurrent clients.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -67,7 +67,7 @@ losses are still reported, because some locks never recover them.
 | `work` | `1ms` | time spent using the resource |
 ";
 
-/// How long a caller waits whom the resource itself turned away, before he tries again.
+/// The retry delay after the resource itself rejects a client.
 const AGAIN: Duration = Duration::from_millis(1);
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
@@ -181,7 +181,7 @@ impl Workload for ConcurrencyLimit {
 }
 
 impl ConcurrencyLimit {
-    /// Comes, works and goes. Both arms are how the operation ends.
+    /// Enters the resource, works and leaves. `Ok` and `Err` both hold the outcome of the operation.
     async fn visit(
         &self,
         resource: i64,

@@ -1,4 +1,4 @@
-//! `read-mostly`: documents that most callers only read, and a few write anew.
+//! `read-mostly`: documents that are read often and rewritten occasionally.
 
 use std::time::Duration;
 
@@ -190,14 +190,14 @@ impl Workload for ReadMostly {
     }
 }
 
-/// Both arms of what they answer are how the operation ends.
+/// In these methods, `Ok` and `Err` both hold the outcome of the operation.
 impl ReadMostly {
     /// Whether `op` only reads.
     fn reads(&self, op: OpId) -> bool {
         lot(0, op.0) < self.options.reads
     }
 
-    /// Reads from beginning to end; under compare-and-set anew if it was written meanwhile.
+    /// Reads the whole document. Under compare-and-set, retries after a concurrent write.
     async fn read(
         &self,
         document: i64,
@@ -225,7 +225,7 @@ impl ReadMostly {
         }
     }
 
-    /// Reads, works and writes; under compare-and-set again after a conflict.
+    /// Reads, works and writes. Under compare-and-set, retries after a conflict.
     async fn write(
         &self,
         document: i64,
@@ -250,7 +250,7 @@ impl ReadMostly {
         }
     }
 
-    /// Works, and does everything else in one step.
+    /// Works, then accesses the document in one atomic step.
     async fn at_once(
         &self,
         document: i64,

@@ -1,4 +1,4 @@
-//! `reentrant`: code under a lock that calls other code, which takes the same lock.
+//! `reentrant`: code that holds a lock calls other code that acquires the same lock.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! `scheduled-job`: every instance wakes at every tick, and one of them is to run the job.
+//! `scheduled-job`: every instance wakes on each tick, and only one should run the job.
 
 use std::time::Duration;
 
@@ -183,13 +183,13 @@ impl Workload for ScheduledJob {
 }
 
 impl ScheduledJob {
-    /// Which tick `op` is due in.
+    /// The tick that contains the scheduled start of `op`.
     fn tick(&self, op: &Op) -> i64 {
         let tick = u128::from(op.intended) / self.options.every.0.as_nanos();
         i64::try_from(tick).unwrap_or(i64::MAX)
     }
 
-    /// Read, work, write. Both arms are how the operation ends.
+    /// Reads, works and writes. `Ok` and `Err` both hold the outcome of the operation.
     async fn run(
         &self,
         [job, tick]: [i64; 2],
@@ -213,7 +213,7 @@ impl ScheduledJob {
         Ok(if took_effect { Outcome::Granted } else { Outcome::Refused })
     }
 
-    /// Claim the tick, then work. Both arms are how the operation ends.
+    /// Claims the tick, then works. `Ok` and `Err` both hold the outcome of the operation.
     async fn claim(
         &self,
         due: [i64; 2],

@@ -1,4 +1,4 @@
-//! `serial-number`: numbers without repetition and without gaps, from a counter that knows neither.
+//! `serial-number`: issues unique, gapless numbers from a counter that enforces neither property.
 
 use std::time::Duration;
 
@@ -171,9 +171,9 @@ impl Workload for SerialNumber {
     }
 }
 
-/// Both arms of what they answer are how the operation ends.
+/// In these methods, `Ok` and `Err` both hold the outcome of the operation.
 impl SerialNumber {
-    /// Read, work, write, use.
+    /// Reads the counter, works, writes the next number and then uses it.
     async fn draw(&self, series: i64, held: &Held, session: &Session) -> Result<Outcome, Outcome> {
         let last = session.read(held, &STEPS.read, &[series]).await?.value;
         session.work(self.options.work.0).await;
@@ -187,11 +187,11 @@ impl SerialNumber {
             return Ok(Outcome::Unknown);
         }
         let used = session.write(held, &STEPS.issue, &[series, number]).await;
-        // The number is drawn: whatever became of its use, the operation was not without effect.
+        // The number is already allocated, so the operation has taken effect even if using the number failed.
         Ok(used.map_or(Outcome::Unknown, |_| Outcome::Granted))
     }
 
-    /// Read, work, write and use at once; again after a conflict.
+    /// Reads and works, then writes and uses the number in one step, retrying after a conflict.
     async fn exchange(
         &self,
         series: i64,
@@ -216,7 +216,7 @@ impl SerialNumber {
         }
     }
 
-    /// Work, then everything in one step.
+    /// Works, then allocates and uses the number in one atomic step.
     async fn take(&self, series: i64, held: &Held, session: &Session) -> Result<Outcome, Outcome> {
         session.work(self.options.work.0).await;
         session.write(held, &STEPS.take, &[series]).await?;

@@ -1,4 +1,4 @@
-//! Registers that keep books: lists of records, written by steps and read by the oracle.
+//! Helpers for resources that keep ledgers: lists of records, written by steps and read by the oracle.
 
 use redis::pipe;
 
@@ -7,7 +7,7 @@ use crate::register::{Register, RegisterError, RegisterSetup, Step};
 /// How many keys one command deletes.
 const KEYS_PER_COMMAND: usize = 500;
 
-/// Makes the witness know every one of `steps`.
+/// Loads `steps` into the resource store.
 pub(crate) async fn load(register: &Register, steps: &[&Step]) -> Result<(), RegisterError> {
     for step in steps {
         register.load(step).await?;
@@ -15,7 +15,7 @@ pub(crate) async fn load(register: &Register, steps: &[&Step]) -> Result<(), Reg
     Ok(())
 }
 
-/// Loads `steps` and allows them to initialize keys. A witness that loses its data also loses this permission, so its
+/// Loads `steps` and allows them to initialize keys. A resource store that loses its data also loses this permission, so its
 /// steps fail instead of starting again from the initial values.
 pub(crate) async fn open(setup: &RegisterSetup, steps: &[&Step]) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
@@ -44,7 +44,7 @@ pub(crate) async fn numbers(
     Ok(numbers)
 }
 
-/// The books `keys` (without the prefix), in their order, each a list of records of `N` numbers.
+/// The ledgers at `keys` (without the prefix), in order. Each is a list of records of `N` numbers.
 pub(crate) async fn records<const N: usize>(
     register: &Register,
     keys: impl IntoIterator<Item = String>,
@@ -74,7 +74,7 @@ pub(crate) async fn unlink(
     Ok(())
 }
 
-/// Deletes each of these `kinds` for each of `keys`, and what the whole resource shares.
+/// Deletes each of `kinds` for each of `keys`, and the keys shared by the whole resource.
 pub(crate) async fn clear(
     register: &Register,
     kinds: &[&str],

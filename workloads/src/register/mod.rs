@@ -1,7 +1,8 @@
-//! The deliberately fragile thing that a lock protects, kept on the witness, and the steps that callers take at it.
+//! The resource that a lock protects, and the steps that access it. It lives in the resource store and is deliberately unsafe
+//! under concurrent access.
 //!
-//! A step is one small Lua script. The witness runs it as one indivisible step and raises its sequence number in
-//! it, so that the sequence numbers order all steps of a trial whatever the clocks of the callers say.
+//! A step is a small Lua script. The resource store runs it atomically and increments a sequence number in it, so sequence
+//! numbers order all steps of a trial independently of client clocks.
 
 pub(crate) mod certainty;
 pub mod guard;
@@ -17,30 +18,30 @@ use strategies::redis::client::link::{RedisLink, Transport};
 use strategies::redis::client::script::Script;
 use strategies::strategy::ServerAddress;
 
-/// What every register asks the witness for: its steps, those who are in the section, and their removal. `SCRIPT|LOAD` is
+/// The commands that every resource needs, to run steps, track operations in the critical section and clean up. `SCRIPT|LOAD` is
 /// a command with its subcommand.
 pub const COMMANDS: &[&str] =
     &["EVALSHA", "EVAL", "SCRIPT|LOAD", "INCR", "SADD", "SREM", "SCARD", "UNLINK"];
 
-/// What a register that keeps books asks for besides: they are lists.
+/// Additional commands for a resource that keeps ledgers, which are lists.
 pub const BOOK_COMMANDS: &[&str] = &["RPUSH", "LRANGE"];
 
-/// What a register that looks at fencing tokens asks for besides.
+/// Additional commands for a resource that checks fencing tokens.
 pub const FENCE_COMMANDS: &[&str] = &["GET", "SET"];
 
 /// The most commands in one pipeline. Each pipeline has its own timeout.
 const PIPELINE: usize = 64;
 
-/// Where the register of a trial is: on the witness, under a prefix of this trial alone.
+/// The location of a trial's resource: the resource store, and a prefix unique to the trial.
 #[derive(Debug, Clone)]
 pub struct RegisterSetup {
-    /// The witness.
+    /// The address of the resource store.
     pub witness: ServerAddress,
-    /// Prefix of every register key of this trial.
+    /// Prefix of every resource key of this trial.
     pub prefix: String,
 }
 
-/// Why a step at the register could not be carried out. A refusal by the guard is an answer, not an error.
+/// A failure to run a step on the resource. A rejection by the resource-side protection is a reply, not an error.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("the resource store (witness) failed: {0}")]
 pub struct RegisterError(LockError);
@@ -56,7 +57,7 @@ impl RegisterError {
         self.0.certainty()
     }
 
-    /// A short name of the class, for counting; set apart from the classes of locks.
+    /// A short name of the error class, for counting. It is distinct from the lock error classes.
     pub const fn class(&self) -> &'static str {
         match self.0 {
             LockError::Unreachable { .. } => "register-unreachable",
@@ -67,34 +68,34 @@ impl RegisterError {
     }
 }
 
-/// One step at the register: a script whose first key is the prefix, and whose answer is an [`Answer`].
+/// One step on the resource: a script whose first key is the prefix, and which returns an [`Answer`].
 #[derive(Debug)]
 pub struct Step {
     script: Script,
 }
 
 impl Step {
-    /// A step from the pieces of its script, in which these names are ready to use: `P` (prefix), `seq` (the
-    /// number of this step), `now()` (microseconds of the witness's clock), `arg(n)` (the n-th argument as a number),
-    /// `stored(key, initial)` (the number at `key`, and whether this step has just initialized it).
+    /// Builds a step from script fragments, which may use `P` (prefix), `seq` (the number of this step), `now()` (microseconds
+    /// on the resource store's clock), `arg(n)` (the n-th argument as a number) and `stored(key, initial)` (the number at `key`,
+    /// and whether this step has just initialized it).
     ///
-    /// The script ends with `return answer(applied, left, others, value, round)`. Its text is kept for good: make each
-    /// step once per process.
+    /// The script ends with `return answer(applied, left, others, value, round)`. Its text is never freed, so create each step
+    /// once per process.
     pub fn new(pieces: &[&str]) -> Self {
         let source: &'static str =
             Box::leak((PROLOGUE.to_owned() + &pieces.concat()).into_boxed_str());
         Self { script: Script::new(source) }
     }
 
-    /// A step that reads or writes what the lock protects: where a token comes with it, the register raises what it
-    /// has seen to that token, or, if it has seen a higher one, leaves the section and does nothing else. `place` defines
-    /// `leave()`, and `pieces` are the rest, as in [`Step::new`].
+    /// Builds a step that reads or writes the protected data. If the access carries a token, the resource records it as the
+    /// highest seen; if it has already seen a higher one, the step only leaves the critical section. `place` defines `leave()`,
+    /// and `pieces` are the rest, as in [`Step::new`].
     pub fn fenced(place: &str, pieces: &[&str]) -> Self {
         Self::new(&[&[place, FENCE], pieces].concat())
     }
 }
 
-/// The token that comes with one access, and the lock that gave it.
+/// The fencing token of one access, and the lock that issued it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Fence {
     /// The key of the lock.
@@ -137,26 +138,26 @@ if KEYS[2] then
 end
 ";
 
-/// What a step answered.
+/// The result of a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Answer {
-    /// Number of the step among all steps at this register.
+    /// The sequence number of the step on this resource.
     pub seq: u64,
-    /// Whether it did what it was for; false for a write that the guard refused.
+    /// Whether the step took effect; false for a write that the resource-side protection rejected.
     pub applied: bool,
-    /// Whether the caller left the section with it.
+    /// Whether the step left the critical section.
     pub left: bool,
-    /// How many others were in the section.
+    /// The number of other operations in the critical section.
     pub others: u64,
     /// The value that was read or written.
     pub value: i64,
     /// The round that it belongs to.
     pub round: i64,
-    /// Whether the register turned the caller away, because it has seen a higher token.
+    /// Whether the resource rejected the access because it has seen a higher token.
     pub stale: bool,
 }
 
-/// The callers' way to the register; clones share one connection.
+/// A client for the resource; clones share one connection.
 #[derive(Debug, Clone)]
 pub struct Register {
     link: Rc<RedisLink>,
@@ -166,16 +167,12 @@ pub struct Register {
 }
 
 impl Register {
-    /// How the connection to the witness behaves.
+    /// The connection settings for the resource store.
     pub fn transport() -> Transport {
         Transport::default()
     }
 
-    /// Connects to the witness.
-    ///
-    /// # Errors
-    ///
-    /// When nobody answers, or the witness does not let us in.
+    /// Connects to the resource store.
     pub async fn connect(setup: &RegisterSetup) -> Result<Self, RegisterError> {
         let link = RedisLink::open(&setup.witness, Self::transport()).await;
         let link = Rc::new(link.map_err(RegisterError)?);
@@ -191,18 +188,18 @@ impl Register {
         &self.prefix
     }
 
-    /// Splits `items` into pipelines, if each item takes so many `commands`.
+    /// Splits `items` into pipelines, given the number of `commands` per item.
     pub(crate) fn batches<'a, T>(&self, items: &'a [T], commands: usize) -> Chunks<'a, T> {
         items.chunks((self.batch / commands).max(1))
     }
 
-    /// Makes the witness know `step`, so that its first use costs no more than any other.
+    /// Loads `step` into the resource store, so that its first use is no slower than later ones.
     pub async fn load(&self, step: &Step) -> Result<(), RegisterError> {
         self.link.load(&step.script).await.map_err(RegisterError)
     }
 
-    /// Carries out `step` for the operation `op`; in the script it is `ARGV[1]`, and `args` follow from 2 on, then the
-    /// token of `fence`, if the access is to carry one. `reloaded` is called when the witness had forgotten the script.
+    /// Runs `step` for the operation `op`. The script receives `op` as `ARGV[1]`, then `args`, then the token of `fence`, if
+    /// any. Calls `reloaded` if the resource store no longer had the script cached.
     pub async fn take(
         &self,
         step: &Step,
@@ -242,7 +239,7 @@ impl Register {
         self.link.pipeline(pipeline).await.map_err(RegisterError)
     }
 
-    /// Reads an answer of [`Register::query`] as what it should be.
+    /// Converts a reply from [`Register::query`] to the expected type.
     pub fn read<T: FromRedisValue>(&self, value: &Value) -> Result<T, RegisterError> {
         T::from_redis_value_ref(value).map_err(|_| RegisterError(self.link.unexpected(value)))
     }

@@ -1,9 +1,9 @@
-//! The register of a cache: its keys, its steps, and what is left of it afterwards.
+//! The cache resource: its keys, its steps and its final state.
 //!
-//! Keys, all under the prefix of the trial: `seq` (number of the last step), and per cached value `value` (hash: `epoch`,
-//! and `until` in microseconds of the witness's clock), `missed` (hash: misses by epoch), `began` (a line per rebuild:
-//! operation, epoch, step), `ended` (hash: a line per operation: step, whether it was written, whether it overwrote a newer
-//! value), `present` (who is in the section), `fence` (the highest token).
+//! Keys, all under the trial's prefix: `seq` (number of the last step), and per cached value `value` (hash: `epoch`, and `until`
+//! in microseconds on the resource store's clock), `missed` (hash: misses by epoch), `began` (a line per rebuild: operation,
+//! epoch, step), `ended` (hash: a line per operation: step, whether it was written, whether it overwrote a newer value),
+//! `present` (operations in the critical section), `fence` (the highest token).
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -14,18 +14,18 @@ use results::history::event::OpId;
 
 use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 
-/// What readers do at the register. Arguments: `ARGV[1]` the operation, then key, epoch and more.
+/// The steps on the resource. `ARGV[1]` is the operation, followed by the key, the epoch and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
-    /// Key: its epoch, applied if it is fresh; a miss is noted.
+    /// Takes a key. Returns its epoch, with `applied` set if the value is fresh. Records a miss otherwise.
     pub(super) look: Step,
-    /// Key, epoch that was missed: enters the section; a rebuild begins, unless a newer value is there, and then leaves.
+    /// Takes a key and the missed epoch. Enters the critical section and begins a rebuild, or leaves if a newer value exists.
     pub(super) read: Step,
-    /// Key, epoch, how long it is fresh: writes the next version, whatever is there now; leaves.
+    /// Takes a key, an epoch and a TTL. Writes the next version unconditionally and leaves the critical section.
     pub(super) put: Step,
-    /// The same, if the epoch is still that; otherwise refuses and leaves.
+    /// Like `put` if the epoch is unchanged; otherwise rejects the write and leaves.
     pub(super) exchange: Step,
-    /// Key, epoch: gives the rebuild up and leaves.
+    /// Takes a key and an epoch. Abandons the rebuild and leaves the critical section.
     pub(super) leave: Step,
 }
 
@@ -91,7 +91,7 @@ leave()
 return answer(true, true, 0, epoch, epoch)
 ";
 
-/// Makes the witness know the steps; an empty cache has no keys.
+/// Loads the steps into the resource store. An empty cache has no keys.
 pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
     for step in STEPS.all() {
@@ -100,10 +100,10 @@ pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
     Ok(())
 }
 
-/// One value as it is asked for: rebuilds that began, how they ended, misses by epoch.
+/// The replies for one value: started rebuilds, their results, and misses by epoch.
 type Found = (Vec<String>, HashMap<u64, String>, HashMap<u64, u64>);
 
-/// Reads who rebuilt what; values that nobody asked for are left out.
+/// Reads the rebuilds of each value, omitting values that were never requested.
 pub(super) async fn entries(
     setup: &RegisterSetup,
     keys: &[u32],
@@ -118,7 +118,7 @@ pub(super) async fn entries(
             pipe.hgetall(format!("{prefix}:ended:{key}"));
             pipe.hgetall(format!("{prefix}:missed:{key}"));
         }
-        // Three answers per value, in the order asked.
+        // Three replies per value, in request order.
         let answers = register.query::<Vec<Value>>(&pipe).await?;
         for (key, three) in keys.iter().zip(answers.chunks(3)) {
             let found: Found = register.read(&Value::Array(three.to_vec()))?;
@@ -153,7 +153,7 @@ fn numbers(line: &str) -> [u64; 3] {
     std::array::from_fn(|_| numbers.next().unwrap_or(0))
 }
 
-/// Deletes everything that the steps made.
+/// Deletes all keys that the steps created.
 pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
     let kinds = ["value", "missed", "began", "ended", "present", "fence"];
     ledger::clear(&Register::connect(setup).await?, &kinds, keys).await

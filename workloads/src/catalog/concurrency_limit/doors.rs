@@ -1,20 +1,20 @@
-//! The register of a resource that counts its visitors.
+//! A resource that counts its concurrent clients.
 //!
-//! Keys, all under the prefix of the trial: `seq` (number of the last step), `present:<resource>` (who is there).
+//! Keys, all under the trial's prefix: `seq` (number of the last step), `present:<resource>` (operations using the resource).
 
 use std::sync::LazyLock;
 
 use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
-/// What callers do at the register. Arguments: `ARGV[1]` the operation, then resource and more.
+/// The steps on the resource. `ARGV[1]` is the operation, followed by the resource and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
-    /// Resource: comes in, however many are there.
+    /// Takes a resource. Enters it regardless of the number of clients.
     pub(super) come: Step,
-    /// Resource, limit: comes in if fewer than that are there, else is refused.
+    /// Takes a resource and a limit. Enters if the number of clients is below the limit; otherwise is rejected.
     pub(super) squeeze: Step,
-    /// Resource: goes.
+    /// Takes a resource and leaves it.
     pub(super) go: Step,
 }
 
@@ -40,13 +40,13 @@ come()
 return answer(true, false, others, others, 0)
 ";
 
-/// Makes the witness know the steps; a resource that nobody visits has no key.
+/// Loads the steps into the resource store. An unused resource has no key.
 pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
     ledger::load(&register, &[&STEPS.come, &STEPS.squeeze, &STEPS.go]).await
 }
 
-/// Deletes everything that the steps made.
+/// Deletes all keys that the steps created.
 pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
     let kinds = ["present"];
     ledger::clear(&Register::connect(setup).await?, &kinds, keys).await

@@ -1,8 +1,8 @@
-//! The register of orders: its keys, its steps, and what is left of it afterwards.
+//! The order resource: its keys, its steps and its final state.
 //!
-//! Keys, all under the prefix of the trial: `seq` (number of the last step), `open:<file>` (number of the open order),
-//! `states:<file>` (hash: the state of each order), `log:<file>` (list of an order, the states that a transition left and
-//! reached, and the id of its operation, in turns), `present:<file>` (who is in the section), `fence:<file>` (the highest token).
+//! Keys, all under the trial's prefix: `seq` (number of the last step), `open:<file>` (number of the open order),
+//! `states:<file>` (hash: the state of each order), `log:<file>` (flat list with the order, old state, new state and operation
+//! id of each transition), `present:<file>` (operations in the critical section), `fence:<file>` (the highest token).
 
 use std::sync::LazyLock;
 
@@ -13,20 +13,20 @@ use super::action::STATES;
 use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
-/// What callers do at the register. Arguments: `ARGV[1]` the operation, then file, order and more.
+/// The steps on the resource. `ARGV[1]` is the operation, followed by the file, the order and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
-    /// File: number and state of the open order; opens the next one first if that has come to its end.
+    /// Takes a file. Returns the number and state of its open order, first opening the next order if the current one is final.
     pub(super) look: Step,
-    /// File, order, one state, another: enters the section and reads the state; leaves again if it is neither.
+    /// Takes a file, an order and two states. Enters the critical section and reads the state; leaves if it matches neither.
     pub(super) read: Step,
-    /// File, order, state that was read, state: writes the state, whatever it is now; leaves.
+    /// Takes a file, an order, the state that was read and a new state. Writes unconditionally and leaves the critical section.
     pub(super) put: Step,
-    /// File, order, state that was read, state: as `put` if the state is still that, else refuses.
+    /// Like `put` if the state is unchanged; otherwise rejects the write.
     pub(super) exchange: Step,
-    /// File, order, one state, another, state: writes the state if it is one of the two, else refuses.
+    /// Takes a file, an order, two expected states and a new state. Writes if either one matches; otherwise rejects the write.
     pub(super) step: Step,
-    /// File, order: leaves the section.
+    /// Takes a file and an order. Leaves the critical section.
     pub(super) leave: Step,
 }
 
@@ -59,7 +59,7 @@ local function move(from, to)
 end
 ";
 
-/// From state 3 on an order has come to its end; order 0 never was one.
+/// States 3 and above are final. Order 0 is a placeholder.
 const LOOK: &str = r"
 local open = P .. ':open:' .. ARGV[2]
 local order = stored(open, 0)
@@ -123,7 +123,7 @@ fn transition([order, from, to, op]: [u64; 4]) -> Transition {
     Transition { order, from, to, op: OpId(op) }
 }
 
-/// Deletes everything that [`open`] and the steps made.
+/// Deletes all keys that [`open`] and the steps created.
 pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
     let kinds = ["open", "states", "log", "present", "fence"];
     ledger::clear(&Register::connect(setup).await?, &kinds, keys).await

@@ -1,4 +1,4 @@
-//! `order-states`: callers that compete for the next state of an order, at a register that takes whatever it is told.
+//! `order-states`: clients compete to advance the state of an order, in a resource that accepts any transition.
 
 use std::time::Duration;
 
@@ -182,9 +182,9 @@ impl Workload for OrderStates {
     }
 }
 
-/// Both arms of what they answer are how the operation ends.
+/// In these methods, `Ok` and `Err` both hold the outcome of the operation.
 impl OrderStates {
-    /// Read, work, write; again after a conflict.
+    /// Reads, works and writes, retrying after a conflict.
     async fn advance(
         &self,
         [file, order]: [i64; 2],
@@ -219,7 +219,7 @@ impl OrderStates {
         }
     }
 
-    /// Work, then the whole decision in one step.
+    /// Works, then checks and advances the state in one atomic step.
     async fn step(
         &self,
         [file, order]: [i64; 2],

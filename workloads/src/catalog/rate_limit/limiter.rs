@@ -1,9 +1,9 @@
-//! The register of a limiter: its keys, its steps, and what is left of it afterwards.
+//! The rate limiter resource: its keys, its steps and its final state.
 //!
-//! Keys, all under the prefix of the trial: `seq` (number of the last step), `last` (the last stamp), `setback` (there if
-//! stamps ever ran backwards), and per user `log` (who was let in: operations by stamp), `state` (hash: `window` and `n` of
-//! a fixed window, or `level` and `since` of a bucket), `refused` (stamps), `present` (who is in the section),
-//! `fence` (the highest token).
+//! Keys, all under the trial's prefix: `seq` (number of the last step), `last` (the last timestamp), `setback` (exists if the
+//! clock ever went backwards), and per user `log` (admitted operations by timestamp), `state` (hash: `window` and `n` of a fixed
+//! window, or `level` and `since` of a bucket), `refused` (timestamps), `present` (operations in the critical section), `fence`
+//! (the highest token).
 
 use std::sync::LazyLock;
 
@@ -15,21 +15,21 @@ use results::history::event::OpId;
 use super::settings::{Mode, Options};
 use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 
-/// What callers do at the register. Arguments: `ARGV[1]` the operation, then user, limit, window and more.
+/// The steps on the resource. `ARGV[1]` is the operation, followed by the user, limit, window and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
-    /// Enters the section, takes the stamp, and sees whether there is room; leaves again if there is none. Answers what was
-    /// seen, and the stamp as the round.
+    /// Enters the critical section, takes a timestamp and checks for capacity; leaves if there is none. Returns the observed
+    /// value, and the timestamp in `round`.
     pub(super) check: Step,
-    /// What was seen, and its stamp: lets in, whatever the register says now; leaves.
+    /// Takes the observed value and its timestamp. Admits the request unconditionally and leaves the critical section.
     pub(super) put: Step,
-    /// What was seen, and its stamp: lets in and leaves if the register still says that, else refuses.
+    /// Like `put` if the observed value is unchanged; otherwise rejects the write.
     pub(super) exchange: Step,
-    /// Takes the stamp and lets in if there is room, else refuses.
+    /// Takes a timestamp from the clock, and admits the request if there is capacity; otherwise rejects it.
     pub(super) take: Step,
-    /// Notes somebody whom the lock let in.
+    /// Records a request that the lock admitted.
     pub(super) note: Step,
-    /// Leaves the section.
+    /// Leaves the critical section.
     pub(super) leave: Step,
 }
 
@@ -72,14 +72,14 @@ local function leave() redis.call('SREM', key('present'), ARGV[1]) end
 local function turn_away(stamp) redis.call('RPUSH', key('refused'), whole(stamp)) end
 ";
 
-/// The time of this decision. A clock that is set back is noted.
+/// Takes the timestamp of this decision, and records if the clock went backwards.
 const STAMP: &str = r"
 local stamp = tonumber(now())
 if stamp < tonumber(redis.call('GET', P .. ':last') or '0') then redis.call('SET', P .. ':setback', '1') end
 redis.call('SET', P .. ':last', whole(stamp))
 ";
 
-/// `load`: how many the window of the stamp has let in. One that a later window has followed is full: nobody is let in any more.
+/// `load`: the number of admissions in the timestamp's window. A window counts as full once a later one has started.
 const FIXED_WINDOW: &str = r"
 local function load(at)
   local kept = redis.call('HMGET', state, 'window', 'n')
@@ -93,7 +93,7 @@ local function store(seen, at)
 end
 ";
 
-/// `load`: how many were let in since one window before the stamp. The log is written by `let_in`.
+/// `load`: the number of admissions since one window before the timestamp. `let_in` writes the log.
 const SLIDING_LOG: &str = r"
 local function load(at)
   return redis.call('ZCOUNT', key('log'), '(' .. whole(at - window), '+inf')
@@ -102,7 +102,7 @@ local function room(seen) return seen < limit end
 local function store() end
 ";
 
-/// `load`: tokens times the length of a window, in whole numbers.
+/// `load`: tokens multiplied by the window length, as an integer.
 const TOKEN_BUCKET: &str = r"
 local function load(at)
   local kept = redis.call('HMGET', state, 'level', 'since')
@@ -159,7 +159,7 @@ leave()
 return answer(true, true, 0, 0, 0)
 ";
 
-/// Makes the witness know the steps; a limiter that let nobody in yet has no keys.
+/// Loads the steps into the resource store. An unused limiter has no keys.
 pub(super) async fn open(setup: &RegisterSetup, options: &Options) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
     for step in steps(options.algorithm).all() {
@@ -168,10 +168,10 @@ pub(super) async fn open(setup: &RegisterSetup, options: &Options) -> Result<(),
     Ok(())
 }
 
-/// Who was let in, with the stamps, and the stamps of those who were not.
+/// The admitted operations with their timestamps, and the timestamps of the rejections.
 type Found = (Vec<(u64, f64)>, Vec<u64>);
 
-/// Reads what was decided about each user; those that nobody asked for are left out.
+/// Reads the decisions for each user, omitting users without requests.
 pub(super) async fn admissions(
     setup: &RegisterSetup,
     options: &Options,
@@ -187,7 +187,7 @@ pub(super) async fn admissions(
             pipe.zrange_withscores(format!("{prefix}:log:{user}"), 0, -1);
             pipe.lrange(format!("{prefix}:refused:{user}"), 0, -1);
         }
-        // Two answers per user, in the order asked.
+        // Two replies per user, in request order.
         let answers = register.query::<Vec<Value>>(&pipe).await?;
         for (user, two) in users.iter().zip(answers.chunks(2)) {
             let found: Found = register.read(&Value::Array(two.to_vec()))?;
@@ -222,7 +222,7 @@ fn of_user(
     }
 }
 
-/// Deletes everything that the steps made.
+/// Deletes all keys that the steps created.
 pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
     ledger::unlink(&register, ["last", "setback"].map(str::to_owned)).await?;
@@ -252,7 +252,7 @@ mod tests {
                 let exchange = &steps(algorithm).exchange;
                 register.take(exchange, (op, &decision), None, || ()).await.unwrap().applied
             };
-            // Both saw that there was room, one at the end of a window and one at the begin of the next.
+            // Both requests saw capacity, one at the end of a window and one at the start of the next.
             assert!(lets_in(1, 8 * WINDOW + 1).await, "{algorithm:?}");
             assert!(!lets_in(2, 8 * WINDOW - 1).await, "{algorithm:?}");
             assert!(!lets_in(3, 8 * WINDOW + 2).await, "{algorithm:?}: one is the limit");

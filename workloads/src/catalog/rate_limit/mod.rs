@@ -1,4 +1,4 @@
-//! `rate-limit`: so many per user and time, decided by check-then-act, or by a lock that is let lapse.
+//! `rate-limit`: a per-user rate limit, enforced by check-then-act or by a lock that is left to expire.
 
 use std::time::Duration;
 
@@ -120,7 +120,7 @@ impl Workload for RateLimit {
     }
 
     fn work(&self) -> Duration {
-        // A lock that is the limit protects no work.
+        // If the lock itself enforces the limit, no work runs under it.
         if self.lapses() { Duration::ZERO } else { self.options.work.0 }
     }
 
@@ -184,7 +184,7 @@ impl Workload for RateLimit {
 }
 
 impl RateLimit {
-    /// Check, work, let in; again after a conflict. Both arms are how the operation ends.
+    /// Checks, works and admits, retrying after a conflict. `Ok` and `Err` both hold the outcome of the operation.
     async fn admit(&self, op: &Op, held: &Held, session: &Session) -> Result<Outcome, Outcome> {
         let give_up = Moment::now() + session.patience();
         let steps = self.steps();
@@ -215,14 +215,14 @@ impl RateLimit {
         }
     }
 
-    /// Work, then the whole decision in one step.
+    /// Works, then checks and admits in one atomic step.
     async fn decide(&self, op: &Op, held: &Held, session: &Session) -> Result<Outcome, Outcome> {
         session.work(self.options.work.0).await;
         let decided = session.write(held, &self.steps().take, &self.user(op)).await?;
         Ok(if decided.applied { Outcome::Granted } else { Outcome::Refused })
     }
 
-    /// Takes the lock for one window and leaves it to lapse.
+    /// Acquires the lock for one window and lets it expire.
     async fn claim(&self, op: &Op, session: &mut Session) -> Result<Outcome, Outcome> {
         let held = session.acquire_to_lapse(op, self.options.window.0).await?;
         session.work(self.options.work.0).await;
@@ -239,7 +239,7 @@ impl RateLimit {
         limiter::steps(self.options.algorithm)
     }
 
-    /// What every step is told: user, limit, window.
+    /// The arguments common to all steps: user, limit and window.
     fn user(&self, op: &Op) -> [i64; 3] {
         let window = i64::try_from(self.options.window_us()).unwrap_or(i64::MAX);
         [i64::from(op.key), i64::from(self.options.limit), window]

@@ -1,8 +1,8 @@
-//! The register of documents: its keys, its steps, and what is left of it afterwards.
+//! The document resource: its keys, its steps and its final state.
 //!
-//! Keys, all under the prefix of the trial: `seq` (number of the last step), `revision:<document>` (the current one),
-//! `revisions:<document>` (a list: the id of each writer and the revision that it had read, in turns), `torn:<document>`
-//! (a list of readers who found another revision at the end), `present:<document>` (who is in the section).
+//! Keys, all under the trial's prefix: `seq` (number of the last step), `revision:<document>` (the current revision),
+//! `revisions:<document>` (flat list of each writer's id and the revision it read), `torn:<document>` (list of readers whose
+//! revision changed during the read), `present:<document>` (operations in the critical section).
 
 use std::sync::LazyLock;
 
@@ -12,24 +12,24 @@ use results::history::event::OpId;
 use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
-/// What callers do at the register. Arguments: `ARGV[1]` the operation, then document and more.
+/// The steps on the resource. `ARGV[1]` is the operation, followed by the document and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
-    /// Document: enters the section and reads its revision.
+    /// Takes a document. Enters the critical section and reads the revision.
     pub(super) open: Step,
-    /// Document, revision that was read: notes a torn read if it is another one now; leaves.
+    /// Takes a document and the revision that was read. Records a torn read if it has changed, and leaves the critical section.
     pub(super) finish: Step,
-    /// Document, revision that was read: says whether it still is that one; leaves.
+    /// Takes a document and the revision that was read. Reports whether it is unchanged, and leaves the critical section.
     pub(super) compare: Step,
-    /// Document: reads its revision and leaves at once.
+    /// Takes a document. Reads its revision and leaves immediately.
     pub(super) glance: Step,
-    /// Document, revision that was read: writes the next one, whatever the current one is; leaves.
+    /// Takes a document and the revision that was read. Writes the next one unconditionally and leaves the critical section.
     pub(super) put: Step,
-    /// Document, revision that was read: writes the next one if it is current still, else refuses; leaves.
+    /// Like `put` if the revision is unchanged; otherwise rejects the write and leaves.
     pub(super) exchange: Step,
-    /// Document: reads its revision and writes the next one.
+    /// Takes a document. Increments its revision atomically.
     pub(super) take: Step,
-    /// Document: leaves the section.
+    /// Takes a document. Leaves the critical section.
     pub(super) leave: Step,
 }
 
@@ -119,7 +119,7 @@ pub(super) async fn documents(
     Ok(documents.collect())
 }
 
-/// Deletes everything that [`open`] and the steps made.
+/// Deletes all keys that [`open`] and the steps created.
 pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
     let kinds = ["revision", "revisions", "torn", "present"];
     ledger::clear(&Register::connect(setup).await?, &kinds, keys).await

@@ -1,8 +1,8 @@
-//! The register of scheduled jobs: its keys, its steps, and what is left of it afterwards.
+//! The scheduled job resource: its keys, its steps and its final state.
 //!
-//! Keys, all under the prefix of the trial: `seq` (number of the last step), `mark:<job>` (the last tick that is done),
-//! `begun:<job>` and `ended:<job>` (lists of a tick, the id of its operation and the number of the step, in turns),
-//! `present:<job>` (who is in the section), `fence:<job>` (the highest token).
+//! Keys, all under the trial's prefix: `seq` (number of the last step), `mark:<job>` (the last completed tick), `begun:<job>`
+//! and `ended:<job>` (flat lists of tick, operation id and step number), `present:<job>` (operations in the critical section),
+//! `fence:<job>` (the highest token).
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -13,20 +13,20 @@ use results::history::event::OpId;
 use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
-/// What callers do at the register. Arguments: `ARGV[1]` the operation, then job, tick and more.
+/// The steps on the resource. `ARGV[1]` is the operation, followed by the job, the tick and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
-    /// Job, tick: the mark, without the lock.
+    /// Takes a job and a tick. Reads the mark without the lock.
     pub(super) look: Step,
-    /// Job, tick: enters the section, reads the mark and begins a run; leaves again if the tick is done.
+    /// Takes a job and a tick. Enters the critical section, reads the mark and begins a run, or leaves if the tick is complete.
     pub(super) read: Step,
-    /// Job, tick: the run takes effect, and the tick is marked done, whatever the mark is now; leaves.
+    /// Takes a job and a tick. Commits the run, marks the tick complete unconditionally and leaves the critical section.
     pub(super) put: Step,
-    /// Job, tick, mark that was read: as `put` if the mark is still that, else refuses; leaves.
+    /// Also takes the mark that was read. Like `put` if the mark is unchanged; otherwise rejects the write and leaves.
     pub(super) exchange: Step,
-    /// Job, tick: begins and ends a run if the tick is not done, else refuses.
+    /// Takes a job and a tick. Begins and ends a run atomically, or is rejected if the tick is complete.
     pub(super) claim: Step,
-    /// Job, tick: leaves the section.
+    /// Takes a job and a tick. Leaves the critical section.
     pub(super) leave: Step,
 }
 
@@ -103,7 +103,7 @@ pub(super) async fn jobs(setup: &RegisterSetup, jobs: &[u32]) -> Result<Vec<Job>
     Ok(jobs.map(of).collect())
 }
 
-/// Puts the begin and the end of each run together.
+/// Pairs the start and end records of each run.
 fn runs(begun: Vec<[u64; 3]>, ended: Vec<[u64; 3]>) -> Vec<Run> {
     let ends: HashMap<u64, u64> = ended.into_iter().map(|[_, op, seq]| (op, seq)).collect();
     let run = |[tick, op, seq]: [u64; 3]| Run {
@@ -115,7 +115,7 @@ fn runs(begun: Vec<[u64; 3]>, ended: Vec<[u64; 3]>) -> Vec<Run> {
     begun.into_iter().map(run).collect()
 }
 
-/// Deletes everything that [`open`] and the steps made.
+/// Deletes all keys that [`open`] and the steps created.
 pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
     let kinds = ["mark", "begun", "ended", "present", "fence"];
     ledger::clear(&Register::connect(setup).await?, &kinds, keys).await

@@ -1,4 +1,4 @@
-//! `seckill`: a flash sale. Many buyers, few things, and a register that would sell one of them twice.
+//! `seckill`: a flash sale with many buyers, little stock, and a resource that does not prevent overselling.
 
 use std::time::Duration;
 
@@ -90,7 +90,7 @@ pre-check.
 | `duplicates` | `0` | fraction of buyers who submit their order twice, from 0 to 1 |
 ";
 
-/// Sets the lots of who clicks twice apart from all others.
+/// A seed salt that makes the random draws for double clicks independent of all other draws.
 const CLICKS: u64 = 0x636c_6963_6b73;
 
 struct Seckill {
@@ -98,7 +98,7 @@ struct Seckill {
     layout: Layout,
 }
 
-/// Number of the buyer's order: that of the arrival, which is below 2^63.
+/// The buyer's order number. It equals the arrival number, which is below 2^63.
 fn order_of(op: &Op) -> i64 {
     i64::try_from(op.arrival).unwrap_or(i64::MAX)
 }
@@ -197,7 +197,7 @@ impl Workload for Seckill {
     }
 
     fn doubles(&self, arrival: u64, seed: u64) -> bool {
-        // Another seed than that of the keys, or every second click would be for the same item.
+        // Use a different seed than for the keys; otherwise all double clicks would be for the same item.
         lot(seed ^ CLICKS, arrival) < self.options.duplicates
     }
 
@@ -221,7 +221,7 @@ impl Workload for Seckill {
 }
 
 impl Seckill {
-    /// Read, work, write; again after a conflict. Both arms are how the operation ends.
+    /// Reads, works and writes, retrying after a conflict. `Ok` and `Err` both hold the outcome of the operation.
     async fn buy(
         &self,
         pool: [i64; 3],
@@ -254,7 +254,7 @@ impl Seckill {
         }
     }
 
-    /// Work, then the whole decision in one step.
+    /// Works, then checks and decrements the stock in one atomic step.
     async fn take(
         &self,
         pool: [i64; 3],

@@ -1,10 +1,10 @@
-//! The register of a flash sale: its keys, its steps, and what is left of it afterwards.
+//! The flash sale resource: its keys, its steps and its final state.
 //!
-//! Keys, all under the prefix of the trial: `seq` (number of the last step), `round:<item>` (the open round),
-//! `stock:<item>:<round>`, `orders:<item>:<round>` (ids of operations, each with the number of its order behind a colon),
-//! `numbers:<item>:<round>` (the set of these numbers), `pool:<item>:<round>` (hash: `first` look,
-//! sold `out`, both in microseconds of the witness's clock; `turned` away), `present:<item>` (who is in
-//! the section), `fence:<item>` (the highest token). Here an item is a lock key: each segment counts as one.
+//! Keys, all under the trial's prefix: `seq` (number of the last step), `round:<item>` (the open round), `stock:<item>:<round>`,
+//! `orders:<item>:<round>` (operation ids, each followed by a colon and its order number), `numbers:<item>:<round>` (the set of
+//! those order numbers), `pool:<item>:<round>` (hash: `first` and `out`, the times of the first stock check and of selling out
+//! in microseconds on the resource store's clock; `turned`, the number of rejected buyers), `present:<item>` (operations in the
+//! critical section), `fence:<item>` (the highest token). Here an item is a lock key, so each segment counts as one.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -16,22 +16,23 @@ use results::history::event::OpId;
 use super::layout::Layout;
 use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 
-/// What buyers do at the register. Arguments: `ARGV[1]` the operation, then item, round and more.
+/// The steps on the resource. `ARGV[1]` is the operation, followed by the item, the round and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
-    /// Item, rounds (0: no limit), full stock: its open round and stock; turns away and opens the next round if there
-    /// is nothing left.
+    /// Takes an item, the number of rounds (0: no limit) and the initial stock. Returns the open round and its stock. If that is
+    /// sold out, rejects the buyer and opens the next round.
     pub(super) look: Step,
-    /// Item, round, order: enters the section and reads the stock; leaves again if there is nothing left or the order
-    /// stands there already, and answers 0 then.
+    /// Takes an item, a round and an order. Enters the critical section and reads the stock. Leaves and returns 0 if the item is
+    /// sold out or the order already exists.
     pub(super) read: Step,
-    /// Item, round, order, stock that was read: writes one less, whatever the stock is now; leaves.
+    /// Takes an item, a round, an order and the stock that was read. Writes that stock minus one unconditionally and leaves the
+    /// critical section.
     pub(super) put: Step,
-    /// Item, round, order, stock that was read: writes one less and leaves if the stock is still that, else refuses.
+    /// Like `put` if the stock is unchanged; otherwise rejects the write.
     pub(super) exchange: Step,
-    /// Item, round, order: takes a piece if there is one and the order is new, else refuses.
+    /// Takes an item, a round and an order. Sells one unit if it is in stock and the order is new; otherwise rejects the order.
     pub(super) take: Step,
-    /// Item, round, order: leaves the section.
+    /// Takes an item, a round and an order. Leaves the critical section.
     pub(super) leave: Step,
 }
 
@@ -133,7 +134,7 @@ pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
     ledger::open(setup, &STEPS.all()).await
 }
 
-/// One pool as it is asked for: stock, orders, and what was noted of it.
+/// The replies for one pool: its stock, its orders and its `pool` hash.
 type Found = (Option<i64>, Vec<String>, HashMap<String, String>);
 
 /// Reads all pools.
@@ -149,7 +150,7 @@ pub(super) async fn pools(
         for place in places {
             ask(&mut pipe, register.prefix(), *place);
         }
-        // Three answers per pool, in the order asked.
+        // Three replies per pool, in request order.
         let mut answers = register.query::<Vec<Value>>(&pipe).await?.into_iter();
         for place in places {
             let three: Vec<_> = answers.by_ref().take(3).collect();
@@ -193,19 +194,19 @@ fn pool((item, round): (u32, u32), (stock, orders, notes): Found, layout: &Layou
     }
 }
 
-/// Whose operation took a piece, and for which order.
+/// Parses the operation id and the order number of a sold unit.
 fn taking(text: &str) -> Option<(OpId, u64)> {
     let (op, order) = text.split_once(':')?;
     Some((OpId(op.parse().ok()?), order.parse().ok()?))
 }
 
-/// Deletes everything that [`open`] and the steps made.
+/// Deletes all keys that [`open`] and the steps created.
 pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
     let kinds = |(item, round)| {
         ["stock", "orders", "numbers", "pool"].map(|kind| format!("{kind}:{item}:{round}"))
     };
     ledger::unlink(&register, places(&register, keys).await?.into_iter().flat_map(kinds)).await?;
-    // The rounds go last, because they name the keys above.
+    // Delete the rounds last, because the key names above are derived from them.
     ledger::clear(&register, &["present", "fence", "round"], keys).await
 }

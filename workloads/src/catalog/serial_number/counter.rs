@@ -1,8 +1,8 @@
-//! The register of serial numbers: its keys, its steps, and what is left of it afterwards.
+//! The serial number resource: its keys, its steps and its final state.
 //!
-//! Keys, all under the prefix of the trial: `seq` (number of the last step), `last:<series>` (the last number),
-//! `drawn:<series>` and `issued:<series>` (lists of a number and the id of its operation, in turns),
-//! `present:<series>` (who is in the section), `fence:<series>` (the highest token).
+//! Keys, all under the trial's prefix: `seq` (number of the last step), `last:<series>` (the last number), `drawn:<series>` and
+//! `issued:<series>` (flat lists of number and operation id), `present:<series>` (operations in the critical section),
+//! `fence:<series>` (the highest token).
 
 use std::sync::LazyLock;
 
@@ -12,20 +12,21 @@ use results::history::event::OpId;
 use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
-/// What callers do at the register. Arguments: `ARGV[1]` the operation, then series and more.
+/// The steps on the resource. `ARGV[1]` is the operation, followed by the series and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
-    /// Series: enters the section and reads the last number.
+    /// Takes a series. Enters the critical section and reads the last number.
     pub(super) read: Step,
-    /// Series, number that was read: writes one more, whatever the last number is now.
+    /// Takes a series and the number that was read. Writes that number plus one unconditionally.
     pub(super) put: Step,
-    /// Series, number: uses the number that was drawn; leaves.
+    /// Takes a series and an allocated number. Uses the number and leaves the critical section.
     pub(super) issue: Step,
-    /// Series, number that was read: draws and uses one more and leaves if the last number is still that, else refuses.
+    /// Takes a series and the number that was read. If that is unchanged, allocates and uses the next number and leaves the
+    /// critical section; otherwise rejects the write.
     pub(super) exchange: Step,
-    /// Series: draws and uses the next number.
+    /// Takes a series. Allocates and uses the next number atomically.
     pub(super) take: Step,
-    /// Series: leaves the section.
+    /// Takes a series. Leaves the critical section.
     pub(super) leave: Step,
 }
 
@@ -109,7 +110,7 @@ fn numbered(records: Vec<[u64; 2]>) -> Vec<Numbered> {
     records.into_iter().map(|[number, op]| Numbered { number, op: OpId(op) }).collect()
 }
 
-/// Deletes everything that [`open`] and the steps made.
+/// Deletes all keys that [`open`] and the steps created.
 pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
     let kinds = ["last", "drawn", "issued", "present", "fence"];
     ledger::clear(&Register::connect(setup).await?, &kinds, keys).await

@@ -1,8 +1,8 @@
-//! The two registers of transfers: their keys, their steps, and what is left of them afterwards.
+//! The two bank resources for transfers: their keys, their steps and their final state.
 //!
-//! Keys, all under the prefix of the trial: `seq` (number of the last step); of each account at its bank, `0` or `1`:
-//! `<bank>:balance:<account>`, `<bank>:moves:<account>` (list of the id of an operation, what it read and what it wrote,
-//! in turns), `<bank>:present:<account>` (who is in the section); `fence:<account>` (the highest token of its lock).
+//! Keys, all under the trial's prefix: `seq` (number of the last step); for each account at its bank, `0` or `1`:
+//! `<bank>:balance:<account>`, `<bank>:moves:<account>` (flat list of operation id, balance read and balance written),
+//! `<bank>:present:<account>` (operations in the critical section); `fence:<account>` (the highest token of its lock).
 
 use std::sync::LazyLock;
 
@@ -15,16 +15,17 @@ use crate::register::{Register, RegisterError, RegisterSetup, Step};
 /// The initial balance of every account.
 const BALANCE: i64 = 1_000;
 
-/// What callers do at the registers. Arguments: `ARGV[1]` the operation, then bank, account and more.
+/// The steps on the resources. `ARGV[1]` is the operation, followed by the bank, the account and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
-    /// Bank, account: enters the section and reads the balance.
+    /// Takes a bank and an account. Enters the critical section and reads the balance.
     pub(super) read: Step,
-    /// Bank, account, balance that was read, balance: writes the balance, whatever it is now; leaves.
+    /// Takes a bank, an account, the balance that was read and a new one. Writes unconditionally and leaves the critical
+    /// section.
     pub(super) put: Step,
-    /// Bank, account, balance that was read, balance: as `put` if the balance is still that, else refuses.
+    /// Like `put` if the balance is unchanged; otherwise rejects the write.
     pub(super) exchange: Step,
-    /// Bank, account: leaves the section.
+    /// Takes a bank and an account. Leaves the critical section.
     pub(super) leave: Step,
 }
 
@@ -103,7 +104,7 @@ fn step([op, seen, left]: [u64; 3]) -> Move {
     Move { op: OpId(op), seen: signed(seen), left: signed(left) }
 }
 
-/// Deletes everything that [`open`] and the steps made.
+/// Deletes all keys that [`open`] and the steps created.
 pub(super) async fn clear(setup: &RegisterSetup, accounts: &[u32]) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
     let all = ["balance", "moves", "present"].into_iter().flat_map(|kind| keys(kind, accounts));

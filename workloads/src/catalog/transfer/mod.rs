@@ -1,4 +1,4 @@
-//! `transfer`: money from one account to another, which another register keeps, under two locks.
+//! `transfer`: moves money between two accounts in separate resources, under two locks.
 
 use std::time::Duration;
 
@@ -165,7 +165,7 @@ impl Workload for Transfer {
             _ => self.put(&way, session).await,
         };
         if moved.is_err() && session.guard() == Guard::Fence {
-            // Turned away at one bank, it may still stand in the section of the other.
+            // After a rejection at one bank, the operation may still be in the other bank's critical section.
             way.leave(session).await;
         }
         session.release(second).await;
@@ -203,7 +203,7 @@ struct Way<'a> {
 }
 
 impl Way<'_> {
-    /// Looks at both leases.
+    /// Checks both leases.
     fn check(&self, session: &Session) -> Standing {
         match (session.check(self.payer), session.check(self.receiver)) {
             (Standing::Good, Standing::Good) => Standing::Good,
@@ -218,9 +218,9 @@ impl Way<'_> {
     }
 }
 
-/// Both arms of what they answer are how the operation ends.
+/// In these methods, `Ok` and `Err` both hold the outcome of the operation.
 impl Transfer {
-    /// Read both, work, write one, write the other.
+    /// Reads both balances, works, then writes them one after the other.
     async fn put(&self, way: &Way<'_>, session: &Session) -> Result<Outcome, Outcome> {
         let Way { order, payer, receiver } = way;
         let paid = session.read(payer, &STEPS.read, &place(order.payer)).await?.value;
@@ -236,11 +236,11 @@ impl Transfer {
         }
         let more = change(order.receiver, received, order.amount);
         let written = session.write(receiver, &STEPS.put, &more).await;
-        // The payer has paid: whatever became of the other half, the operation was not without effect.
+        // The payer is already debited, so the operation has taken effect even if the credit failed.
         Ok(written.map_or(Outcome::Unknown, |_| Outcome::Granted))
     }
 
-    /// Pay, again after a conflict; then receive, again after a conflict.
+    /// Debits the payer, then credits the receiver, retrying each after a conflict.
     async fn exchange(&self, way: &Way<'_>, session: &Session) -> Result<Outcome, Outcome> {
         let Way { order, payer, .. } = way;
         let give_up = Moment::now() + session.patience();
@@ -258,11 +258,11 @@ impl Transfer {
                 return Ok(Outcome::Denied);
             }
         }
-        // The payer has paid: from here on nothing is without effect.
+        // The payer is already debited, so no later failure leaves the operation without effect.
         Ok(receive(way, session).await.unwrap_or(Outcome::Unknown))
     }
 
-    /// Whether there is enough to pay, the work, and a look at the leases; how the operation ends if it ends here.
+    /// Checks for sufficient funds, works and checks the leases. Returns the outcome if the operation ends here.
     async fn prepared(&self, way: &Way<'_>, paid: i64, session: &Session) -> Option<Outcome> {
         if paid < way.order.amount {
             way.leave(session).await;
@@ -277,7 +277,7 @@ impl Transfer {
     }
 }
 
-/// Reads and writes the receiver's balance until nobody was in between.
+/// Reads and writes the receiver's balance, retrying until there is no conflict.
 async fn receive(way: &Way<'_>, session: &Session) -> Result<Outcome, Outcome> {
     let Way { order, receiver, .. } = way;
     loop {
@@ -293,12 +293,12 @@ async fn receive(way: &Way<'_>, session: &Session) -> Result<Outcome, Outcome> {
     }
 }
 
-/// Where an account is kept: bank and number.
+/// The location of an account: its bank and number.
 fn place(account: u32) -> [i64; 2] {
     [i64::from(account % 2), i64::from(account)]
 }
 
-/// The arguments of a write: where, what was read, and what is to be there.
+/// The arguments of a write: the location, the balance that was read and the new balance.
 fn change(account: u32, seen: i64, by: i64) -> [i64; 4] {
     let [bank, account] = place(account);
     [bank, account, seen, seen + by]
