@@ -3,7 +3,7 @@
 //! Keys, all under the trial's prefix: `seq` (number of the last step), `round:<item>` (the open round), `stock:<item>:<round>`,
 //! `orders:<item>:<round>` (operation ids, each followed by a colon and its order number), `numbers:<item>:<round>` (the set of
 //! those order numbers), `pool:<item>:<round>` (hash: `first` and `out`, the times of the first stock check and of selling out
-//! in microseconds on the resource store's clock; `turned`, the number of rejected buyers), `present:<item>` (operations in the
+//! in microseconds on the resource store's clock; `turned`, set once a buyer is rejected), `present:<item>` (operations in the
 //! critical section), `fence:<item>` (the highest token). Here an item is a lock key, so each segment counts as one.
 
 use std::collections::HashMap;
