@@ -43,7 +43,7 @@ fn an_option_is_honoured_or_rejected() {
         let errors = errors(BACKENDS[0], &format!("127.0.0.1:1?{options}")).expect(options);
         assert!(errors.contains(remedy), "{errors}");
     }
-    // The second is how a saved scenario has them.
+    // The second is the masked form in a saved scenario.
     for options in ["protocol=resp3", "***"] {
         assert_eq!(errors(BACKENDS[0], &format!("127.0.0.1:1?{options}")), None);
     }

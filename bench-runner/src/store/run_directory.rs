@@ -1,4 +1,4 @@
-//! The folder of one run: who may write there, what stands where, and how it gets onto the disk whole.
+//! The run directory: its layout, locking and atomic writes.
 
 use std::fs::{self, File, TryLockError};
 use std::io;
@@ -14,15 +14,15 @@ use serde_json::Value;
 use crate::failure::Failure;
 use crate::plan::Plan;
 
-/// Where runs go unless the user says otherwise; created when missing.
+/// The default parent of run directories. Created if missing.
 pub const DEFAULT_OUT: &str = "runs";
 /// The result of a run within its folder.
 pub const RUN_FILE: &str = "run.json";
-/// What a run calls itself.
+/// The file that identifies a run.
 pub const JOURNAL_FILE: &str = "journal.json";
 /// The scenario as its author wrote it, without secrets.
 pub const SCENARIO_FILE: &str = "scenario.yaml";
-/// Marks a trial that was judged although lockbench had been killed in the middle of it: its keys may be there still.
+/// Marks a trial that was checked although lockbench was killed during it. Its keys may still exist.
 pub const CUT_OFF: &str = "cut-off";
 
 /// The folder of a run, locked for this process until dropped.
@@ -33,21 +33,21 @@ pub struct RunDirectory {
     _lock: File,
 }
 
-/// What must be remembered so that whatever this run left on somebody's server can be found again: `journal.json`.
+/// The content of `journal.json`: what is needed to find the keys that this run left on external servers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Journal {
     /// Version of this file: 1.
     pub format: u32,
     /// Random, eight hexadecimal digits: part of every key of this run.
     pub id: String,
-    /// Name of the run: that of its folder.
+    /// The name of the run, which is also its directory name.
     pub run: String,
-    /// Every key of this run begins with it.
+    /// The prefix of every key of this run.
     pub prefix: String,
 }
 
 impl RunDirectory {
-    /// Makes `<out>/<UTC timestamp>-<slug>/` and locks it.
+    /// Creates `<out>/<UTC timestamp>-<slug>/` and locks it.
     pub fn create(out: Option<&Path>, slug: &str, prefix: &str) -> Result<Self, Failure> {
         let out = out_folder(out)?;
         let parent = fs::canonicalize(&out).map_err(|e| unusable(&out, &e))?;
@@ -63,7 +63,7 @@ impl RunDirectory {
         Ok(directory)
     }
 
-    /// Points `latest`, beside it, at it.
+    /// Points the `latest` link in the parent directory at this run.
     pub fn become_latest(&self) {
         if let Some(out) = self.path.parent() {
             point_latest(out, &self.journal.run);
@@ -88,12 +88,12 @@ impl RunDirectory {
         lock.is_ok_and(|lock| matches!(lock.try_lock(), Err(TryLockError::WouldBlock)))
     }
 
-    /// Where it is.
+    /// The path of the directory.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// What identifies it.
+    /// The journal that identifies the run.
     pub const fn journal(&self) -> &Journal {
         &self.journal
     }
@@ -103,17 +103,17 @@ impl RunDirectory {
         self.path.join("cells").join(cell).join(trial.to_string())
     }
 
-    /// Writes a file of the run: whole, or not at all.
+    /// Atomically writes a file of the run.
     pub fn write(&self, name: &str, content: &[u8]) -> Result<(), Failure> {
         write_whole(&self.path.join(name), content).map_err(Failure::from)
     }
 
-    /// Writes a value as a JSON file of the run: whole, or not at all.
+    /// Atomically writes a value as a JSON file of the run.
     pub fn write_json<T: Serialize>(&self, name: &str, value: &T) -> Result<(), Failure> {
         write_json(&self.path.join(name), value).map_err(Failure::from)
     }
 
-    /// `plan` under the rules that this run started with, so that its old and new trials are judged alike.
+    /// `plan` under the rules that this run started with, so that old and new trials are checked the same way.
     pub(crate) fn with_saved_rules(&self, plan: &Plan) -> anyhow::Result<Plan> {
         let saved: Value = read_json(&self.path.join("plan.json"))?;
         let mut plan = plan.clone();
@@ -133,7 +133,7 @@ impl RunDirectory {
         Ok(plan)
     }
 
-    /// Complains when `plan` is not the one that this run was begun with, naming the first difference.
+    /// Fails, naming the first difference, if `plan` differs from the plan that this run started with.
     pub fn must_have_plan(&self, plan: &Value) -> Result<(), Failure> {
         let saved: Value = read_json(&self.path.join("plan.json")).map_err(Failure::usage)?;
         let mut plan = plan.clone();
@@ -150,7 +150,7 @@ impl RunDirectory {
     }
 }
 
-/// Writes `value` as JSON to `path`: whole, or not at all.
+/// Atomically writes `value` as JSON to `path`.
 pub fn write_json<T: Serialize>(path: &Path, value: &T) -> anyhow::Result<()> {
     let mut content = serde_json::to_vec_pretty(value)
         .with_context(|| format!("could not serialize {}", path.display()))?;
@@ -158,7 +158,7 @@ pub fn write_json<T: Serialize>(path: &Path, value: &T) -> anyhow::Result<()> {
     write_whole(path, &content)
 }
 
-/// The most bytes that are read of a JSON file: a longer one is cut, and makes no sense.
+/// The maximum number of bytes read from a JSON file. A longer file is truncated and fails to parse.
 const JSON_MAX: u64 = 256 << 20;
 
 /// Reads a JSON file.
@@ -190,7 +190,7 @@ fn unusable(out: &Path, error: &io::Error) -> Failure {
     ))
 }
 
-/// Keeps every other lockbench from writing into the run in `path` until it is dropped.
+/// Locks the run in `path` against writes by other lockbench processes until the returned file is dropped.
 pub fn lock(path: &Path) -> Result<File, Failure> {
     let lock = File::options()
         .create(true)
@@ -209,7 +209,7 @@ pub fn lock(path: &Path) -> Result<File, Failure> {
     }
 }
 
-/// The link is a convenience: a run without it is as good, so a foreign file in its place is left alone.
+/// The link is only a convenience, so an unrelated file with its name is left untouched.
 fn point_latest(out: &Path, name: &str) {
     let latest = out.join("latest");
     let beside = out.join(format!(".latest-{name}"));
@@ -221,7 +221,7 @@ fn point_latest(out: &Path, name: &str) {
     }
 }
 
-/// Makes a folder called `name` in `parent`, or `name-2` and so on where others began in the same second; what it is called.
+/// Creates the directory `name` in `parent`, or `name-2` and so on if other runs started in the same second. Returns the name used.
 fn take_name(parent: &Path, name: &str) -> io::Result<String> {
     let mut number = 1;
     loop {
@@ -258,7 +258,7 @@ fn inputs(mut plan: Value) -> Value {
     plan
 }
 
-/// Writes the decimals in driver options as floats, as releases did that did not list them under `numbers`.
+/// Converts the decimals in driver options to floats, to match releases that did not list them under `numbers`.
 fn round_decimals(value: &mut Value) {
     let listed = value.as_object_mut().filter(|map| map.contains_key("command"));
     if let Some(Value::Array(pointers)) = listed.and_then(|map| map.shift_remove("numbers")) {

@@ -1,4 +1,4 @@
-//! The folder of a run that was saved, for the commands that work offline.
+//! Reads a saved run directory for the offline commands.
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -24,9 +24,9 @@ use crate::store::run_directory::{
 pub struct SavedRun {
     path: PathBuf,
     plan: Value,
-    /// Whose trials it holds, or why nobody knows; read with the first of them, because a result can be kept without any.
+    /// The run's journal, or why it is unreadable. Loaded with the first trial, because a result can be kept without any trials.
     journal: OnceCell<Result<Journal, String>>,
-    /// Keeps others from writing into it.
+    /// The lock that keeps other processes from writing to the run.
     alone: Option<File>,
 }
 
@@ -35,21 +35,17 @@ pub struct SavedRun {
 pub struct SavedTrial {
     /// Its folder.
     pub folder: PathBuf,
-    /// What is known about it.
+    /// The recorded facts of the trial.
     pub facts: TrialFacts,
 }
 
 impl SavedTrial {
-    /// Whether it has a result. One without had just begun, or was just over, when lockbench was killed.
+    /// Whether the trial has a result. It has none if lockbench was killed just after it started or ended.
     pub fn is_judged(&self) -> bool {
         self.folder.join(RESULT_FILE).exists()
     }
 
-    /// Complains where a history is missing, unless its agent was lost.
-    ///
-    /// # Errors
-    ///
-    /// [`Misuse`], with what can be done about it.
+    /// Fails with a [`Misuse`] that suggests a fix if a history is missing, unless its agent was lost.
     pub fn require_histories(&self) -> anyhow::Result<()> {
         let kept = self.facts.agents.iter().filter(|agent| agent.lost.is_none());
         let mut names = kept.flat_map(|agent| &agent.histories);
@@ -69,11 +65,7 @@ impl SavedRun {
         self.plan()["effective"]["hosts"].as_u64()?.try_into().ok().filter(|hosts| *hosts > 0)
     }
 
-    /// Opens the run in `path`, or the one of that name where runs are kept, as reports name it.
-    ///
-    /// # Errors
-    ///
-    /// [`Misuse`] if there is none.
+    /// Opens the run in `path`. Also accepts a run name as shown in reports, resolved in the default output directory.
     pub fn open(path: &Path) -> anyhow::Result<Self> {
         let kept = Path::new(DEFAULT_OUT).join(path);
         let path = if !path.is_dir() && kept.is_dir() { kept } else { path.to_owned() };
@@ -84,11 +76,7 @@ impl SavedRun {
         Ok(Self { path, plan, journal: OnceCell::new(), alone: None })
     }
 
-    /// The same to write into it: no other lockbench does so until it is dropped.
-    ///
-    /// # Errors
-    ///
-    /// [`Misuse`] also where another one does.
+    /// Opens a run for writing and locks it until dropped. Fails with [`Misuse`] if another lockbench holds the lock.
     pub fn open_alone(path: &Path) -> anyhow::Result<Self> {
         let saved = Self::open(path)?;
         let alone = lock(&saved.path).map_err(|failure| Misuse(failure.to_string()))?;
@@ -105,16 +93,12 @@ impl SavedRun {
         &self.plan
     }
 
-    /// Which cells were asked for, if not all.
+    /// The cell filter, if the run was limited to some cells.
     pub fn asked_for(&self) -> Option<&str> {
         self.plan.pointer("/left_out/only")?.as_str()
     }
 
-    /// A list of its plan, such as `cells` or `gates`.
-    ///
-    /// # Errors
-    ///
-    /// [`Misuse`] if the plan has none: an empty list means that there was nothing, a missing one means nothing.
+    /// A list from the plan, such as `cells` or `gates`. A missing list is a [`Misuse`], because it is not evidence of an empty one.
     pub fn planned(&self, list: &str) -> Result<&[Value], Misuse> {
         let found = self.plan.get(list).and_then(Value::as_array).map(Vec::as_slice);
         found.ok_or_else(|| {
@@ -125,11 +109,7 @@ impl SavedRun {
         })
     }
 
-    /// Its result.
-    ///
-    /// # Errors
-    ///
-    /// [`Misuse`] if it has none that can be read.
+    /// Reads the result of the run.
     pub fn result(&self) -> anyhow::Result<RunResult> {
         if !self.path.join(RUN_FILE).exists() {
             let path = shell(self.path.display());
@@ -155,11 +135,8 @@ impl SavedRun {
         Ok(RunResult { folder: Some(self.path.display().to_string()), ..result })
     }
 
-    /// The same; where it is missing or truncated and trials are there, what the plan knows of it: no figures, and nothing about the machine.
-    ///
-    /// # Errors
-    ///
-    /// [`Misuse`] if there is neither.
+    /// Reads the result. If it is missing or truncated but trials exist, builds a skeleton from the plan, without metrics or
+    /// machine details.
     pub fn result_or_frame(&self) -> anyhow::Result<RunResult> {
         let file = self.path.join(RUN_FILE);
         let state = match run_file::load(&file) {
@@ -214,11 +191,7 @@ impl SavedRun {
         ids("cells", "/head/id").chain(ids("controls", "/cell/head/id")).collect()
     }
 
-    /// Trial `trial` of the cell `cell`.
-    ///
-    /// # Errors
-    ///
-    /// [`Misuse`] if the run has no such cell, or did not come to this trial.
+    /// Loads trial `trial` of `cell`. Fails with [`Misuse`] if the run has no such cell or never reached that trial.
     pub fn trial(&self, cell: &str, trial: u32) -> anyhow::Result<SavedTrial> {
         let cells = self.cells();
         // Only ids of the plan become paths.
@@ -253,11 +226,7 @@ impl SavedRun {
             .map_err(|error| Misuse(format!("cannot identify the run of these trials: {error}")))
     }
 
-    /// The trials of `cell` that were saved, in their order; the one that another lockbench carries out right now is not.
-    ///
-    /// # Errors
-    ///
-    /// [`Misuse`] if the run has no such cell, or a trial cannot be read.
+    /// Loads the saved trials of `cell` in order, except one that another lockbench is still running.
     pub fn trials_of(&self, cell: &str) -> anyhow::Result<Vec<SavedTrial>> {
         let folder = self.path.join("cells").join(cell);
         let trials = (1..)
@@ -271,7 +240,7 @@ impl SavedRun {
     }
 }
 
-/// Whether a result is not even JSON. One that is may come from another version, and must not be replaced.
+/// Whether a result file is invalid JSON. Valid JSON may come from another version and must not be replaced.
 fn is_damage(error: &RunFileError) -> bool {
     matches!(error, RunFileError::Unfit { why: Unfit::Malformed(why), .. } if why.is_eof() || why.is_syntax())
 }

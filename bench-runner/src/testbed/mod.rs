@@ -44,21 +44,21 @@ pub(crate) const DRIVERS: &str = "drivers";
 #[derive(Debug)]
 pub struct Testbed {
     link: SupervisorLink,
-    /// The witness is last.
+    /// The resource store is last.
     backends: Vec<Box<dyn Backend>>,
     links: Links,
-    /// Gives processes clocks of their own, if a fault of the plan sets any.
+    /// Gives processes their own clocks, if the plan has a clock fault.
     shim: Option<Shim>,
-    /// Those of the Redis servers under test, by name.
+    /// The clocks of the Redis servers under test, by name.
     clocks: BTreeMap<String, WallClock>,
     pids: BTreeMap<String, u32>,
-    /// Servers under test that a fault made stand still.
+    /// Servers under test that are paused by a fault.
     still: Vec<Process>,
     pub(crate) drivers: Drivers,
 }
 
 impl Testbed {
-    /// Starts our servers, looks at somebody's, and makes sure that the run can use them all.
+    /// Starts the managed servers, inspects the external ones, and verifies that the run can use them all.
     pub async fn start(setup: Setup<'_>) -> Result<Self, Failure> {
         let mut link = SupervisorLink::start(setup.program).await.map_err(Failure::environment)?;
         let mut pids = BTreeMap::new();
@@ -84,7 +84,7 @@ impl Testbed {
             };
             backends.push(provider(kind).ok_or_else(missing)?.open(&spec, cx).await?);
         }
-        // The witness precedes the slower protocols, so its PING calibrates the links to all managed servers.
+        // The resource store precedes the slower protocols, so its PING calibrates the links to all managed servers.
         // Load hosts open their own links.
         for backend in backends.iter().filter(|_| setup.plan.hosts().is_none()) {
             let redirects = supports(backend.kind(), Capability::Redirects);
@@ -127,7 +127,7 @@ impl Testbed {
         })
     }
 
-    /// Refuses a witness that is also under test. Only the servers can tell: their addresses may differ.
+    /// Rejects a resource store that is also under test. This requires asking the servers, because their addresses may differ.
     fn check_witness(&self) -> Result<(), Failure> {
         let (witness, infos) = (self.witness(), self.server_infos());
         let mut nodes = self.backends().flat_map(Backend::nodes);
@@ -161,13 +161,13 @@ impl Testbed {
         self.server(BackendKind::Redis)
     }
 
-    /// The witness.
+    /// The resource store.
     #[allow(clippy::missing_panics_doc, reason = "every plan has a witness")]
     pub fn witness(&self) -> &RedisServer {
         self.server(BackendKind::Witness).expect("every plan has a witness")
     }
 
-    /// Where the callers of an agent find the servers of a lock with these `needs`, and the witness.
+    /// The endpoints that an agent's clients use for the resource store and for the servers of a lock with these `needs`.
     pub fn endpoints(&self, needs: &[BackendKind], reach: Reach) -> Endpoints {
         let links = match reach {
             Reach::Direct => None,
@@ -183,7 +183,7 @@ impl Testbed {
         endpoints
     }
 
-    /// All servers, the witness last.
+    /// All servers, with the resource store last.
     pub fn backends(&self) -> impl Iterator<Item = &dyn Backend> {
         self.backends.iter().map(Box::as_ref)
     }
@@ -192,27 +192,27 @@ impl Testbed {
         self.backends.iter_mut().map(|backend| &mut **backend as &mut dyn Backend)
     }
 
-    /// The replicated Redis under test, and who starts and stops its servers.
+    /// The replicated Redis under test, and the supervisor that starts and stops its servers.
     pub fn replicated(&mut self) -> anyhow::Result<(&mut RedisReplicated, &mut SupervisorLink)> {
         self.concrete(BackendKind::RedisReplicated)
     }
 
-    /// The Redis Cluster under test, and who starts and stops its servers.
+    /// The Redis Cluster under test, and the supervisor that starts and stops its servers.
     pub fn cluster(&mut self) -> anyhow::Result<(&mut RedisCluster, &mut SupervisorLink)> {
         self.concrete(BackendKind::RedisCluster)
     }
 
-    /// The links of callers, and who carries them.
+    /// The client links, and the supervisor that runs them.
     pub const fn links(&mut self) -> (&Links, &mut SupervisorLink) {
         (&self.links, &mut self.link)
     }
 
-    /// What is known about the links of callers; empty where they reach the servers directly.
+    /// Facts about the client links. Empty if clients connect to the servers directly.
     pub fn networks(&self) -> Vec<NetworkFacts> {
         self.links.facts()
     }
 
-    /// What callers say about servers, with the servers' own addresses.
+    /// Rewrites a client message to use the servers' real addresses.
     pub fn in_real_names(&self, words: &str) -> String {
         self.links.in_real_names(words)
     }
@@ -222,12 +222,12 @@ impl Testbed {
         &self.pids
     }
 
-    /// What the servers said about themselves, by name.
+    /// The information that each server reported about itself, by name.
     pub fn server_infos(&self) -> BTreeMap<String, ServerInfo> {
         self.backends().flat_map(Backend::infos).collect()
     }
 
-    /// What a reader should know about other users of somebody's servers; asked while none of our agents runs.
+    /// Warnings about other users of external servers. Called while no agent is running.
     pub async fn company(&mut self) -> Vec<String> {
         let mut warnings = Vec::new();
         for backend in self.backends_mut() {
@@ -240,8 +240,8 @@ impl Testbed {
         self.backends_mut().flat_map(Backend::take_failovers).collect()
     }
 
-    /// Empties our servers before a trial, sets their clocks right, and puts `network` before them, so that none begins
-    /// with what another left.
+    /// Empties the managed servers, resets their clocks and applies `network` to their links, so that a trial inherits no
+    /// state from the previous one.
     pub async fn refresh(&mut self, network: Option<Network>) -> Result<(), Failure> {
         self.links.set(&mut self.link, network).await.map_err(Failure::environment)?;
         for clock in self.clocks.values_mut() {
@@ -253,9 +253,9 @@ impl Testbed {
         Ok(())
     }
 
-    /// Makes sure that the names of a trial are free on the lock's server.
+    /// Verifies that the names of a trial are unused on the lock server.
     ///
-    /// `again`: an earlier attempt at the same trial used the same names; then they are ours to delete.
+    /// `again`: an earlier attempt at the same trial used the same names, so they are safe to delete.
     pub async fn claim(
         &mut self,
         needs: &[BackendKind],
@@ -277,7 +277,7 @@ impl Testbed {
         )))
     }
 
-    /// Counters of all servers now; of the witness alone while another stands still, which nobody must wait for.
+    /// Reads the counters of all servers. While a server is paused, only the resource store is queried, to avoid blocking.
     pub async fn snapshot(&mut self) -> Snapshot {
         let all = self.still.is_empty();
         let asked = self.backends_mut().filter(|it| all || it.kind() == BackendKind::Witness);
@@ -288,8 +288,8 @@ impl Testbed {
         snapshot
     }
 
-    /// What servers did between two snapshots, by name: the witness, and those that a lock with these `needs` uses; for a
-    /// lock without any, all of them.
+    /// Server activity between two snapshots, by name. Covers the resource store and the servers that a lock with these `needs`
+    /// uses, or all servers if `needs` is empty.
     pub async fn facts(
         &mut self,
         needs: &[BackendKind],
@@ -304,7 +304,7 @@ impl Testbed {
         facts
     }
 
-    /// What a lock left behind after everything ended, waiting for what ends by itself; `None` if its server cannot be asked.
+    /// The objects that a lock left after the trial, allowing time for them to expire. `None` if its server cannot be queried.
     pub async fn leftovers(
         &mut self,
         needs: &[BackendKind],
@@ -313,25 +313,25 @@ impl Testbed {
     ) -> Option<Vec<Leftover>> {
         match self.lock_server(needs) {
             Some(server) => server.leftovers(objects, patience).await.ok(),
-            // A lock within a process or a folder has no server to leave anything on.
+            // An in-process or file-based lock has no server that could hold leftovers.
             None => Some(Vec::new()),
         }
     }
 
-    /// Deletes exactly these names of locks.
+    /// Deletes exactly these lock objects.
     pub async fn delete(&mut self, needs: &[BackendKind], objects: LockObjects<'_>) {
         if let Some(server) = self.lock_server(needs) {
-            // A server that is gone keeps nothing that we could delete.
+            // A server that is gone has nothing left to delete.
             let _ = server.delete(objects).await;
         }
     }
 
-    /// Which servers do not answer any more.
+    /// The servers that no longer respond.
     pub async fn silent(&mut self) -> Vec<String> {
         several::silent(self.backends_mut()).await
     }
 
-    /// What gives the agents of a trial clocks of their own, with a new folder for them; `None` if no fault sets any.
+    /// The shim that gives the agents of a trial their own clocks, in a new directory. `None` if there is no clock fault.
     pub fn clocks_of_agents(&self, name: &str) -> Result<Option<Shim>, Failure> {
         if self.shim.is_none() {
             return Ok(None);
@@ -339,12 +339,12 @@ impl Testbed {
         Ok(Some(Shim::unpack(&self.folder(name)?)?))
     }
 
-    /// The Redis under test, to do harm to its data; the plan has seen to it that this is allowed.
+    /// The Redis under test, for faults that damage its data. The plan has already verified that this is allowed.
     pub fn victim(&mut self) -> anyhow::Result<&mut RedisServer> {
         Ok(self.concrete(BackendKind::Redis)?.0)
     }
 
-    /// A new empty folder for locks on this host; gone with the testbed.
+    /// Creates an empty directory for locks on this host. It is removed with the testbed.
     pub fn folder(&self, name: &str) -> Result<PathBuf, Failure> {
         let folder = self.link.folder().join(name);
         let made = DirBuilder::new().mode(0o700).recursive(true).create(&folder);
@@ -352,7 +352,7 @@ impl Testbed {
         Ok(folder)
     }
 
-    /// Stops our servers and removes their folders.
+    /// Stops the managed servers and removes their directories.
     pub async fn end(self) {
         drop(self.drivers);
         self.link.end().await;
@@ -366,8 +366,8 @@ impl Testbed {
 /// Whether a trial's names were used before.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Attempt {
-    /// Never.
+    /// The names are new.
     First,
-    /// By an attempt that did not finish.
+    /// An unfinished attempt used the names.
     Another,
 }

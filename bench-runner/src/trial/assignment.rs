@@ -1,4 +1,4 @@
-//! What each agent of a trial is told.
+//! Builds the assignment of each agent in a trial.
 
 use std::path::PathBuf;
 
@@ -59,12 +59,12 @@ pub(super) fn assignments(
     (0..agents).map(one).collect()
 }
 
-/// Controls have a fixed shape, in which a missing lock must show: no network lies before their servers.
+/// Controls bypass the simulated network: they need a fixed setup that is certain to expose a missing lock.
 const fn reach(job: &TrialSpec, agent: u32) -> Reach {
     if job.control { Reach::Direct } else { Reach::ThroughLinks(agent as usize) }
 }
 
-/// Everything of a trial that has a name.
+/// All names that a trial uses.
 pub(super) struct Names {
     pub(super) folder: PathBuf,
     pub(super) lock_folder: PathBuf,

@@ -1,4 +1,4 @@
-//! Before the load: waits until every agent of a trial is ready, or says who is not.
+//! Waits before the load until every agent of a trial is ready, or reports which agents are not.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ const READY_WITHIN: Duration = Duration::from_secs(30);
 
 const CHECK_EVERY: Duration = Duration::from_millis(250);
 
-/// Waits for all `agents` of `trial`, or until the user wants to stop.
+/// Waits for all `agents` of `trial`, or until the user interrupts.
 pub async fn ready(
     trial: &str,
     agents: &mut Agents,
@@ -35,7 +35,7 @@ pub async fn ready(
     Err(Failure { exit, error: anyhow!("{trial}: interrupted before it began") })
 }
 
-/// The same under `guard`: it fails as soon as the clients open too many connections, and ends when the load may start.
+/// Like `ready`, but under `guard`: fails as soon as the clients open too many connections, and returns when the load may start.
 pub(crate) async fn ready_within_ceilings(
     trial: &str,
     agents: &mut Agents,
@@ -65,7 +65,7 @@ pub(crate) async fn ready_within_ceilings(
     Ok(())
 }
 
-/// An agent tells in words what it cannot do; a full disk is known by the words of the system.
+/// Agents report failures as text, so a full disk is detected by the operating system's error message.
 fn not_ready(words: &str) -> Failure {
     let full = std::io::Error::from(nix::errno::Errno::ENOSPC).to_string();
     let exit = if words.contains(&full) { Exit::Partial } else { Exit::Environment };

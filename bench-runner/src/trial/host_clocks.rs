@@ -1,5 +1,5 @@
-//! Looks out for what makes the times of a trial mean less than they seem to: a host that slept or stood still, a wall clock
-//! that was set, a lockbench that stood still.
+//! Detects events that make the timings of a trial unreliable: a suspended or stalled host, a wall clock step, or a stalled
+//! controller.
 
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread::{Builder, JoinHandle};
@@ -9,31 +9,31 @@ use nix::time::{ClockId, clock_gettime};
 use results::history::host::HostFacts;
 use strategies::clock::Moment;
 
-/// The clock that also counts while the host sleeps.
+/// A clock that keeps counting while the host is suspended.
 #[cfg(target_os = "linux")]
 const WITH_SLEEP: ClockId = ClockId::CLOCK_BOOTTIME;
-/// Without such a clock nobody can tell that it slept.
+/// Without such a clock, a suspension cannot be detected.
 #[cfg(not(target_os = "linux"))]
 const WITH_SLEEP: ClockId = ClockId::CLOCK_MONOTONIC;
 
-/// Between two looks the time of day and the clock of leases differ by no more than this, unless somebody set the time.
+/// If the wall clock and the lease clock diverge by more than this between two readings, the wall clock was set.
 const STEP: i128 = 50_000_000;
-/// A sleep shorter than this is none: the clocks are read one after the other.
+/// Shorter apparent suspensions are ignored, because the clocks are not read simultaneously.
 const SLEEP: i128 = 50_000_000;
-/// Between two looks lies a quarter of a second; from this on it was not a busy machine alone.
+/// Readings are 250 ms apart. A longer gap than this cannot be explained by a busy machine alone.
 const STANDSTILL: i128 = 2_000_000_000;
 
-/// The clocks are read again if that took longer than this: something came in between.
+/// A reading that takes longer than this was interrupted, and is retried.
 const READ_WITHIN: i128 = 1_000_000;
-/// How often, at most.
+/// The maximum number of attempts per reading.
 const READINGS: usize = 10;
 
-/// How often a thread of its own wakes that has nothing else to do.
+/// The wake-up interval of the otherwise idle heartbeat thread.
 const BEAT: Duration = Duration::from_millis(25);
-/// If it wakes so late, nothing else on the host went on either.
+/// A wake-up this late means that the whole host stalled.
 const LATE: Duration = Duration::from_millis(100);
 
-/// The clocks of the host, looked at again and again.
+/// Samples the clocks of the host periodically.
 #[derive(Debug)]
 pub struct HostClocks {
     last: Reading,
@@ -41,12 +41,12 @@ pub struct HostClocks {
     pulse: Option<Pulse>,
 }
 
-/// What happened between two looks that should not have happened, in words.
+/// An anomaly between two readings, with its description.
 #[derive(Debug, PartialEq, Eq)]
 enum Trouble {
-    /// To the clocks that servers count leases on.
+    /// Affects the clocks that servers use for lease expiry.
     Clocks(String),
-    /// To lockbench itself: its agents and the servers went on.
+    /// Affects only the controller: the agents and servers kept running.
     Lockbench(String),
 }
 
@@ -67,7 +67,7 @@ struct Reading {
 }
 
 impl Reading {
-    /// All clocks, as far as that is possible at one moment.
+    /// Reads all clocks as close together as possible.
     fn now() -> Self {
         let mut reading = Self::one_by_one();
         for _ in 1..READINGS {
@@ -94,19 +94,19 @@ impl Reading {
 }
 
 impl HostClocks {
-    /// Begins to look.
+    /// Starts monitoring.
     pub fn begin() -> Self {
         Self { last: Reading::now(), troubles: Vec::new(), pulse: Pulse::begin() }
     }
 
-    /// Looks again; to be called a few times per second.
+    /// Takes another reading. Call this a few times per second.
     pub fn look(&mut self) {
         let now = Reading::now();
         self.troubles.extend(trouble(self.last, now));
         self.last = now;
     }
 
-    /// What was seen: in words for people, and what the judge has to know.
+    /// Returns the anomalies as messages for the user and as facts for the checkers.
     pub fn end(self) -> (Vec<String>, HostFacts) {
         let standstills = self.pulse.map(Pulse::end).unwrap_or_default();
         let anomaly = self.troubles.iter().find(|trouble| matches!(trouble, Trouble::Clocks(_)));
@@ -116,7 +116,7 @@ impl HostClocks {
     }
 }
 
-/// A thread that wakes again and again, and notes when it could not. It ends with whoever asked for it.
+/// A heartbeat thread that records its late wake-ups. It stops when its owner is dropped.
 #[derive(Debug)]
 struct Pulse {
     stop: Sender<()>,
@@ -124,7 +124,7 @@ struct Pulse {
 }
 
 impl Pulse {
-    /// `None` on a host that gives nobody another thread.
+    /// Returns `None` if the thread cannot be spawned.
     fn begin() -> Option<Self> {
         let (stop, stopped) = channel();
         let thread = Builder::new().name("pulse".into()).spawn(move || standstills(&stopped));
@@ -137,7 +137,7 @@ impl Pulse {
     }
 }
 
-/// From when to when this thread should have woken and did not, until it is `stopped`.
+/// Collects the intervals in which this thread was overdue to wake, until it is `stopped`.
 fn standstills(stopped: &Receiver<()>) -> Vec<(u64, u64)> {
     let mut found = Vec::new();
     let mut due = Moment::now() + BEAT;
@@ -151,7 +151,7 @@ fn standstills(stopped: &Receiver<()>) -> Vec<(u64, u64)> {
     found
 }
 
-/// What changed between two looks that time alone does not change.
+/// Detects a change between two readings that the normal passage of time does not explain.
 fn trouble(before: Reading, now: Reading) -> Option<Trouble> {
     let passed = now.monotonic - before.monotonic;
     let slept = now.with_sleep - before.with_sleep - passed;

@@ -1,4 +1,4 @@
-//! One trial: servers emptied, register laid out, agents started together, measured, and everything saved.
+//! Runs one trial: empties the servers, initialises the resource, starts the agents together, measures, and saves the results.
 
 mod assignment;
 pub mod barrier;
@@ -60,33 +60,33 @@ use crate::trial::schedule::Job;
 use crate::trial::spec::TrialSpec;
 use crate::trial::timing::{nanos, timetable};
 
-/// How long what a lock left behind is looked at, to see it go: what has a time to live ends by itself, however long that is.
+/// How long to wait for a lock's leftovers to disappear. Objects with a TTL eventually expire, however long the TTL is.
 const LONG_LOOK: Duration = Duration::from_secs(5);
 
-/// The same for somebody who wants to stop: a server may still be busy with the end of its clients.
+/// The same wait after an interrupt. A server may still be processing the disconnection of its clients.
 const SHORT_LOOK: Duration = Duration::from_millis(300);
 
 /// How many keys of a trial are checked to be free. Its prefix has a random run id, so a collision affects all of them.
 const CLAIMED: u32 = 16;
 
-/// What every trial of a run works with.
+/// The context shared by all trials of a run.
 #[derive(Debug)]
 pub struct Stage<'a> {
     /// Where results go.
     pub directory: &'a RunDirectory,
     /// The servers.
     pub testbed: Testbed,
-    /// The binary that carries load.
+    /// The binary that generates load.
     pub program: PathBuf,
-    /// What the user wants.
+    /// Interrupt requests from the user.
     pub signals: Signals,
-    /// What the user sees.
+    /// The progress display.
     pub display: Display,
-    /// What a response must not exceed to count as good.
+    /// The response time limit of the SLO.
     pub slo_response: Option<Duration>,
     /// How the lock's server is probed, if it is.
     pub neighbour: Option<Neighbour>,
-    /// How far the monotonic clock steps back from one core to another, nanoseconds; 0 if nobody could measure it.
+    /// How far the monotonic clock steps back between cores, in nanoseconds; 0 if it could not be measured.
     pub clock_step_back_ns: u64,
 }
 
@@ -100,18 +100,18 @@ impl Stage<'_> {
     }
 }
 
-/// A trial that is saved and not judged yet.
+/// A trial that is saved but not checked yet.
 #[derive(Debug)]
 pub struct Taken {
-    /// What is known about it.
+    /// The recorded facts of the trial.
     pub facts: TrialFacts,
     /// Why later trials would measure nothing (disk full, a server gone), if so.
     pub hopeless: Option<String>,
-    /// What every reader of the results should know.
+    /// Warnings to show with the results.
     pub warnings: Vec<String>,
 }
 
-/// Carries out one trial and saves what there is to judge in its folder.
+/// Runs one trial and saves the input for the checkers in its directory.
 pub async fn run(stage: &mut Stage<'_>, job: &Job<'_>) -> Result<Taken, Failure> {
     run_spec(stage, &TrialSpec::new(job.clone(), Rc::new(job.cell.resolve()?)), None).await
 }
@@ -214,7 +214,7 @@ async fn measure(
     if let Some(facts) = neighbour::facts(quiet, probe).await {
         write_json(&names.folder.join(NEIGHBOUR_FILE), &facts)?;
     }
-    // A driver that exceeded a ceiling was cut off, so it is not to blame for what it left.
+    // A driver that exceeded a ceiling was cut off, so its leftovers do not count against it.
     let cut_off = driver.is_some() && watched.harm.broken.is_some();
     let aftermath =
         if cut_off { Aftermath::default() } else { aftermath(stage, job, names, keys).await };
@@ -257,8 +257,8 @@ impl Names {
     }
 }
 
-/// Who probes the lock's server in this trial, the first of several; nobody beside a control, or a lock whose servers are
-/// not asked (the plan says so).
+/// The neighbour probe of this trial, which targets the first lock server. `None` for a control, or for a lock whose servers
+/// are not probed (the plan reports this).
 fn visitor(stage: &Stage<'_>, job: &TrialSpec) -> Option<Visitor> {
     let neighbour = stage.neighbour.filter(|_| !job.control)?;
     let Endpoints { redis, redis_quorum, .. } =
@@ -276,10 +276,10 @@ async fn aftermath(
 ) -> Aftermath {
     let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, keys);
     let objects = locks.objects();
-    // A register that cannot be read is not known: the judge says so.
+    // An unreadable resource has an unknown state, which the checkers report.
     let read = stage.signals.spare(job.cell.workload.aftermath_of(&names.register, keys)).await;
     let register = read.and_then(Result::ok).unwrap_or_default();
-    // What is let lapse on purpose may still be there.
+    // Locks that are deliberately left to expire may still exist.
     let patience = if job.cell.workload.lapses() { Duration::ZERO } else { LONG_LOOK };
     let mut signals = stage.signals.clone();
     let found = tokio::select! {
@@ -291,7 +291,7 @@ async fn aftermath(
     let leftovers = if let Some(found) = found {
         found
     } else {
-        // There is no time to wait for what ends by itself: it is not known whether it would have.
+        // There is no time to wait for expiring objects, so it is unknown whether they would have expired.
         let looking = stage.testbed.leftovers(&job.cell.needs, objects, SHORT_LOOK);
         let found = stage.signals.spare(looking).await.flatten();
         found.filter(|found| found.iter().all(|object| object.expires_in_ms.is_none()))
@@ -317,7 +317,7 @@ async fn aftermath(
     Aftermath { leftovers, permits, ..register }
 }
 
-/// What is known of a trial before it begins.
+/// The facts of a trial that are known before it starts.
 fn outline(stage: &Stage<'_>, job: &TrialSpec, names: &Names, timetable: Timetable) -> TrialFacts {
     let sessions = job.cell.needs.iter().any(|kind| supports(*kind, Capability::Sessions));
     let Lock { renewed, lease, .. } = job.cell.lock;
@@ -361,7 +361,7 @@ async fn facts(
     let told = stage.signals.spare(stage.testbed.facts(&job.cell.needs, looks)).await;
     let servers = told.unwrap_or_default();
     let agents: Vec<AgentFacts> = ends.iter().map(|end| end.facts.clone()).collect();
-    // No control has a lease that a clock could end.
+    // No control has a lease that a clock anomaly could expire.
     let anomaly = watched.host.anomaly.clone().filter(|_| !job.control);
     let clock_step_back_ns = stage.clock_step_back_ns.max(watched.host.clock_step_back_ns);
     if agents.iter().any(|agent| agent.session_timeout.is_some()) {
@@ -383,7 +383,7 @@ async fn hopeless(stage: &mut Stage<'_>, watched: &Watched, ends: &[AgentEnd]) -
     let stopped = ends.iter().find_map(|end| {
         end.recording_stopped.as_ref().map(|why| format!("agent {}: {why}", end.facts.agent))
     });
-    // Whoever wants to stop measures nothing more: it does not matter who has not come back from a fault.
+    // Nothing is measured after an interrupt, so it does not matter whether a server has recovered from a fault.
     let stopping = stage.signals.exit().is_some();
     let silent = if stopping { Vec::new() } else { stage.testbed.silent().await };
     let gone = silent.first().map(|server| format!("{server} stopped responding"));

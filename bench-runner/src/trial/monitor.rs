@@ -1,4 +1,4 @@
-//! Looks on while the agents of a trial work, injects its faults, and hands them the wish to stop.
+//! Monitors the agents of a trial, injects its faults, and forwards interrupts to the agents.
 
 use std::time::Duration;
 
@@ -17,13 +17,13 @@ use crate::trial::host_clocks::HostClocks;
 use crate::trial::host_cpu::HostCpu;
 use crate::trial::progress::Display;
 
-/// What agents may take to stop when the user wants to stop: a second to finish what is under way, and a bit.
+/// How long agents may take to stop after an interrupt: one second to finish operations in flight, plus a margin.
 const STOP_WITHIN: Duration = Duration::from_millis(1_300);
 
-/// What an agent may take to end that a fault held until all others had.
+/// How long an agent may take to exit if a fault held it until all other agents had exited.
 const CATCHES_UP_WITHIN: Duration = Duration::from_secs(3);
 
-/// How long a fault that is due waits for the counters of a slow server, which are then unknown.
+/// How long a scheduled fault waits for the counters of a slow server. After that, the counters are unknown.
 const FAULT_WAITS: Duration = Duration::from_secs(1);
 
 /// How often progress is shown.
@@ -45,26 +45,26 @@ pub struct Timetable {
 /// Counters of the servers.
 #[derive(Debug)]
 pub struct Look {
-    /// When they were read: a busy machine reads them late.
+    /// When they were read, which may be late on a busy machine.
     pub at: Moment,
-    /// What they told.
+    /// The counter values.
     pub counters: Snapshot,
 }
 
-/// What was seen from outside while the agents ran.
+/// The controller's observations while the agents ran.
 #[derive(Debug)]
 pub struct Watched {
-    /// Counters of the servers at the begin of the window.
+    /// Server counters at the start of the window.
     pub before: Look,
-    /// Counters of the servers at its end.
+    /// Server counters at the end of the window.
     pub after: Look,
-    /// Whether the user wanted to stop.
+    /// Whether the user interrupted the trial.
     pub interrupted: bool,
-    /// How the faults went.
+    /// The outcome of the faults.
     pub harm: Account,
-    /// What the clocks of the host did that they should not have done, in words.
+    /// Descriptions of host clock anomalies.
     pub troubles: Vec<String>,
-    /// The same for the judge.
+    /// The same anomalies as facts for the checkers.
     pub host: HostFacts,
 }
 
@@ -76,26 +76,26 @@ impl Watched {
     }
 }
 
-/// What a trial is watched with.
+/// The context needed to monitor a trial.
 #[derive(Debug)]
 pub struct View<'a> {
     /// The servers.
     pub testbed: &'a mut Testbed,
-    /// What the user wants.
+    /// Interrupt requests from the user.
     pub signals: &'a mut Signals,
-    /// What the user sees.
+    /// The progress display.
     pub display: &'a mut Display,
 }
 
 impl View<'_> {
-    /// The counters of the servers; none if reading them would hold up an interrupt or a fault that is due at `fault`.
+    /// Reads the server counters. Returns none if reading them would delay an interrupt or the fault scheduled at `fault`.
     async fn look(&mut self, fault: Option<Moment>) -> Look {
         let limit = fault.map_or(Duration::MAX, |due| due.since(Moment::now()) + FAULT_WAITS);
         let counters = timeout(limit, self.signals.spare(self.testbed.snapshot())).await;
         Look { at: Moment::now(), counters: counters.ok().flatten().unwrap_or_default() }
     }
 
-    /// Looks on until all agents have ended or the deadline has passed; hands them the wish to stop.
+    /// Monitors the agents until all have exited or the deadline has passed, and forwards interrupts to them.
     pub async fn watch(
         self,
         agents: &mut Agents,
@@ -105,7 +105,7 @@ impl View<'_> {
         self.watch_guarded(agents, timetable, nemesis, Guard::default()).await
     }
 
-    /// The same, but the agents also stop when they exceed a ceiling of `guard`.
+    /// Like `watch`, but also stops the agents when they exceed a ceiling of `guard`.
     pub(crate) async fn watch_guarded(
         self,
         agents: &mut Agents,
@@ -119,7 +119,7 @@ impl View<'_> {
         .await
     }
 
-    /// The same for a load whose `state` tells whether it has ended, and its acquisitions so far.
+    /// Monitors any load. `state` returns whether the load has ended, and its acquisitions so far.
     pub(super) async fn watch_until(
         mut self,
         agents: &mut Agents,
@@ -162,7 +162,7 @@ impl View<'_> {
                 after = Some(self.look(nemesis.next()).await);
                 cpu_percent = HostCpu::now().percent_since(cpu);
             }
-            // Once somebody wants to stop, nothing stands in the way of those who have to hear of it.
+            // After an interrupt, end the faults so that the stop request can reach every agent.
             if stopping {
                 nemesis.stop(agents, self.testbed).await;
             }
@@ -177,7 +177,7 @@ impl View<'_> {
         let (exceeded, warnings) = guard.close();
         let mut harm = self.heal(agents, nemesis).await;
         harm.broken = exceeded.or(harm.broken);
-        // Agents whose workers think may end just before the window does; once they have, nobody counts up any more.
+        // Agents with think time may exit just before the window ends. The counters no longer increase after that.
         if after.is_none() && !stopping {
             after = Some(self.look(None).await);
             cpu_percent = HostCpu::now().percent_since(cpu);

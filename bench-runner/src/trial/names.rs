@@ -1,4 +1,4 @@
-//! The names that a trial uses on servers: by them alone its keys are found and deleted.
+//! The names that a trial uses on servers. Its keys are found and deleted by these names only.
 
 use workloads::workload::Workload;
 
@@ -9,14 +9,14 @@ use crate::trial::schedule::Job;
 pub struct TrialNames {
     /// Prefix of every lock.
     pub lock_prefix: String,
-    /// Prefix of every key of the register.
+    /// Prefix of every resource key.
     pub register_prefix: String,
     /// How many lock keys there are.
     pub keys: u32,
 }
 
 impl TrialNames {
-    /// The names of `job`, which carries out `workload` in the run whose keys begin with `prefix`.
+    /// The names for `job`, which runs `workload` in the run with the key prefix `prefix`.
     pub fn of(prefix: &str, job: &Job<'_>, workload: &dyn Workload) -> Self {
         let prefix = format!("{prefix}:{}:{}", job.tag, job.trial);
         Self {

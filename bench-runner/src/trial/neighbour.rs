@@ -1,4 +1,4 @@
-//! A neighbour of the lock: a plain GET on the same server, at a slow and steady rate, to see what the locks do to others.
+//! The neighbour probe: a plain GET on the lock server at a low, constant rate, to measure how locking affects other clients.
 
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
@@ -16,39 +16,35 @@ use crate::network::redis_connection::PATIENCE;
 use crate::os::signals::Signals;
 pub use crate::plan::neighbour::{MOST, Neighbour};
 
-/// What was probed: answers, and probes without one.
+/// Probe results: response latencies and a failure count.
 #[derive(Debug, Clone, Default)]
 pub struct Samples {
-    /// How long each answer took, nanoseconds.
+    /// The latency of each response, in nanoseconds.
     pub nanos: Vec<u64>,
     /// Probes that failed.
     pub failed: u64,
 }
 
-/// A probe at work, on a thread and a connection of its own. Dropped, it stops.
+/// A running probe with its own thread and connection. It stops when dropped.
 #[derive(Debug)]
 pub struct Probe {
     stop: mpsc::Sender<()>,
     samples: oneshot::Receiver<Samples>,
 }
 
-/// A neighbour with an address to ask.
+/// A neighbour probe and its target.
 #[derive(Debug, Clone)]
 pub struct Visitor {
-    /// How often, and how long before the load.
+    /// The probe rate, and how long to probe before the load.
     pub neighbour: Neighbour,
-    /// Whom.
+    /// The server to probe.
     pub server: ServerAddress,
-    /// For what; it needs not exist.
+    /// The key to read. It need not exist.
     pub key: String,
 }
 
 impl Visitor {
-    /// Probes from one moment to another.
-    ///
-    /// # Errors
-    ///
-    /// When there is no thread to be had.
+    /// Probes from `from` to `until` on a new thread.
     pub fn probe(&self, (from, until): (Moment, Moment)) -> Result<Probe> {
         let ((stop, stopped), (send, samples)) = (mpsc::channel(), oneshot::channel());
         let key = self.key.clone();
@@ -68,7 +64,7 @@ impl Visitor {
                 {
                     break;
                 }
-                // Late behind an answer, it has been waiting since it was due; late on its own, that is our doing.
+                // If a slow response delayed this probe, measure from its scheduled start. Any other delay is the harness's and is excluded.
                 let begun = if answered > due { due } else { Moment::now() };
                 let done = link.as_ref().map_err(Clone::clone).and_then(|link| {
                     runtime.block_on(link.query::<()>(redis::cmd("GET").arg(&key)))
@@ -79,7 +75,7 @@ impl Visitor {
                     Err(_) => samples.failed += 1,
                 }
             }
-            // Nobody waits for a probe that was dropped.
+            // A dropped probe has no receiver.
             let _ = send.send(samples);
         };
         thread::Builder::new()
@@ -91,14 +87,14 @@ impl Visitor {
 }
 
 impl Probe {
-    /// What was probed, when the time is over.
+    /// Waits for the probe to finish and returns its samples.
     pub async fn samples(&mut self) -> Samples {
         (&mut self.samples).await.unwrap_or_default()
     }
 
-    /// Ends before its time.
+    /// Stops the probe early.
     pub fn stop(&self) {
-        // One that is over already need not be told.
+        // The probe may have finished already.
         let _ = self.stop.send(());
     }
 }
@@ -109,11 +105,7 @@ impl Drop for Probe {
     }
 }
 
-/// What `visitor` feels before the load begins.
-///
-/// # Errors
-///
-/// When the user wants to stop meanwhile.
+/// Measures the baseline latency of `visitor` before the load starts. Fails if the user interrupts.
 pub async fn quiet(
     visitor: Option<&Visitor>,
     signals: &mut Signals,
@@ -129,7 +121,7 @@ pub async fn quiet(
     }
 }
 
-/// All that a neighbour felt, before and beside a load that is over; `None` if there was none.
+/// Combines the samples from before and during a finished load. `None` if there was no probe.
 pub async fn facts(quiet: Option<Samples>, probe: Option<Probe>) -> Option<NeighbourFacts> {
     let (quiet, mut probe) = (quiet?, probe?);
     probe.stop();

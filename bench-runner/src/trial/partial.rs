@@ -1,4 +1,4 @@
-//! Why a trial is not whole: as it is told afterwards, and beforehand, in case nobody is left to tell it.
+//! The reasons why a trial is incomplete. They are recorded afterwards, and provisionally beforehand in case lockbench is killed.
 
 use std::path::Path;
 
@@ -14,20 +14,20 @@ use crate::ceilings::guard::REMEDY;
 use crate::store::run_directory::write_json;
 use crate::trial::monitor::Watched;
 
-/// Why a trial is not whole in the middle of which lockbench was killed, or could not go on.
+/// The reason recorded if lockbench is killed or cannot continue during a trial.
 const TRUNCATED: &str = "truncated: lockbench ended before the trial did";
 
-/// Saves in the `folder` of a trial, before its load begins, what makes its recordings judgeable if lockbench is killed: what is
-/// `known` of it, and that nobody has reported. All of it is replaced when the trial has ended.
+/// Saves provisional files in the trial's `folder` before the load starts, so that its histories can be checked if lockbench is
+/// killed: the `known` facts, with every agent marked as not having reported. They are replaced when the trial ends.
 pub fn foresee(folder: &Path, known: TrialFacts, assignments: &[Assignment]) -> Result<()> {
     let agents = assignments.iter().map(unheard).collect();
     let facts = TrialFacts { agents, partial: Some(TRUNCATED.to_owned()), ..known };
-    // A trial counts as saved as soon as its facts are there, so they come last.
+    // A trial counts as saved once its facts exist, so they are written last.
     write_json(&folder.join(AFTERMATH_FILE), &Aftermath::default())?;
     write_json(&folder.join(TRIAL_FILE), &facts)
 }
 
-/// What is known of the agent that was given `assignment` for as long as it has not reported.
+/// Placeholder facts for the agent with `assignment`, used until it reports.
 pub(super) fn unheard(assignment: &Assignment) -> AgentFacts {
     AgentFacts {
         agent: assignment.agent,
@@ -37,9 +37,9 @@ pub(super) fn unheard(assignment: &Assignment) -> AgentFacts {
     }
 }
 
-/// What is missing of a trial that was `watched` and whose agents came to these `ends`; `None` if it is whole.
+/// Why the `watched` trial, whose agents finished with `ends`, is incomplete. `None` if it is complete.
 pub fn reasons(watched: &Watched, ends: &[AgentEnd], hopeless: Option<&str>) -> Option<String> {
-    // The error of the run has the remedy.
+    // The run's error already includes the remedy.
     let cause = hopeless.map(|it| it.split_once(REMEDY).map_or(it, |(cause, _)| cause));
     let mut reasons: Vec<String> = cause.map(str::to_owned).into_iter().collect();
     if watched.interrupted {

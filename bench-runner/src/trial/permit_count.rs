@@ -1,6 +1,6 @@
-//! How many permits there are after everything has come to rest: they are all taken, and given back.
+//! Counts the available permits after the load has settled, by acquiring all of them and releasing them again.
 //!
-//! That asks nothing of the lock's server but what any caller asks, so it is the same for every lock with permits.
+//! This uses only ordinary client requests, so it works for every lock with permits.
 
 use std::num::NonZeroU32;
 use std::rc::Rc;
@@ -19,27 +19,27 @@ use tokio::task::LocalSet;
 
 use crate::plan::checks::{PERMITS_COUNTED_MAX, PERMITS_COUNTED_WITHIN};
 
-/// How long after one count that came out short the next one begins.
+/// The delay before retrying a count that found too few permits.
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
 
-/// Whose permits are counted.
+/// The lock whose permits are counted, and how to reach it.
 pub struct Census {
     /// The lock.
     pub entry: &'static Entry,
     /// Its options.
     pub options: Value,
-    /// Where its servers are.
+    /// The endpoints of its servers.
     pub endpoints: Endpoints,
-    /// What the names of all its locks begin with.
+    /// The prefix of all its lock names.
     pub locks: String,
-    /// How a permit is asked for.
+    /// The lease policy for acquiring a permit.
     pub lease: LeasePolicy,
-    /// How long a permit of somebody who died may take to come back.
+    /// How long the permit of a crashed holder may take to become available.
     pub patience: Duration,
 }
 
-/// The same `pools` with what is free of each; unknown where the lock lives in the memory of another process, where there
-/// are too many, or where it does not answer.
+/// Returns `pools` with the number of free permits in each. The number is unknown if the lock is in the memory of another
+/// process, if there are too many to count, or if the lock does not respond.
 pub async fn count(pools: Vec<PermitPool>, census: Census) -> Vec<PermitPool> {
     let all: u64 = pools.iter().map(|pool| u64::from(pool.limit)).sum();
     if census.entry.one_process
@@ -82,13 +82,13 @@ impl Census {
             pool.free = free;
         }
         drop(client);
-        // The count is known, however the instance ends.
+        // The count is valid even if closing the instance fails.
         let _ = instance.close().await;
         Ok(pools)
     }
 
-    /// How many permits of `key` can be had at once; no more are taken than twice as many as there should be. `None` if
-    /// one ended before the last was taken: it may have been counted twice.
+    /// Counts the permits of `key` that can be held at once, up to twice the expected number. Returns `None` if a permit
+    /// expired before the last was acquired, because it may have been counted twice.
     async fn take_all(
         &self,
         client: &mut dyn LockClient,

@@ -1,4 +1,4 @@
-//! What the user sees while a run is under way, on standard error: a bar on a terminal, a line now and then elsewhere.
+//! The progress display on standard error: a bar on a terminal, periodic lines otherwise.
 
 use std::io::{self, IsTerminal, Write};
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use tokio::sync::watch;
 
 use crate::trial::status::Standing;
 
-/// The shortest time between two lines where there is no terminal.
+/// The minimum interval between lines when there is no terminal.
 const BETWEEN_LINES: Duration = Duration::from_secs(5);
 
 /// Whether anything is shown.
@@ -20,7 +20,7 @@ const BETWEEN_LINES: Duration = Duration::from_secs(5);
 pub enum Loudness {
     /// Progress is shown.
     Normal,
-    /// Only what goes wrong is shown.
+    /// Only problems are shown.
     Quiet,
 }
 
@@ -34,12 +34,12 @@ pub struct Display {
     warned: Vec<String>,
 }
 
-/// The same for whoever looks from outside, at any time.
+/// A live view of the progress for external observers.
 #[derive(Debug, Clone)]
 pub struct Outlook {
-    /// How far the run is.
+    /// The progress of the run.
     pub standing: watch::Receiver<Standing>,
-    /// What was measured so far; nothing before the first trial is judged.
+    /// The results so far. `None` until the first trial is checked.
     pub so_far: watch::Receiver<Option<Arc<RunResult>>>,
 }
 
@@ -51,7 +51,7 @@ enum Voice {
 }
 
 impl Display {
-    /// A display for so many trials, which take about `left` altogether.
+    /// Creates a display for `trials` trials with an estimated total duration of `left`.
     pub fn new(loudness: Loudness, trials: usize, left: Duration) -> Self {
         let voice = match loudness {
             Loudness::Quiet => Voice::Silence,
@@ -68,12 +68,12 @@ impl Display {
         }
     }
 
-    /// For whoever looks from outside.
+    /// Returns a view for external observers.
     pub fn outlook(&self) -> Outlook {
         Outlook { standing: self.standing.subscribe(), so_far: self.so_far.subscribe() }
     }
 
-    /// The next trial begins; `took` is what the last one was foreseen to take.
+    /// Starts the next trial. `took` is the estimated duration of the previous one.
     pub fn begin(&mut self, label: String, took: Duration) {
         self.standing.send_modify(|standing| {
             standing.current += 1;
@@ -95,7 +95,7 @@ impl Display {
         label
     }
 
-    /// So many trials come on top, each of which takes about `each`.
+    /// Adds `trials` more trials, each with an estimated duration of `each`.
     pub fn more(&mut self, trials: usize, each: Duration) {
         let left = each.saturating_mul(u32::try_from(trials).unwrap_or(u32::MAX));
         self.standing.send_modify(|standing| {
@@ -107,17 +107,17 @@ impl Display {
         }
     }
 
-    /// A trial was judged.
+    /// Records the violations of a checked trial.
     pub fn judged(&mut self, violations: u64) {
         self.standing.send_modify(|standing| standing.violations += violations);
     }
 
-    /// What was measured so far.
+    /// Publishes the results so far.
     pub fn measured(&mut self, run: RunResult) {
         self.so_far.send_replace(Some(Arc::new(run)));
     }
 
-    /// A moment of a trial: so many grants so far, so long after its start, and the fault that is under way.
+    /// Updates the current trial's acquisition count, elapsed time and active fault.
     pub fn show(&mut self, granted: u64, since: Duration, fault: Option<String>) {
         self.standing.send_modify(|standing| {
             standing.granted = granted;
@@ -128,7 +128,7 @@ impl Display {
         self.status(text);
     }
 
-    /// Replaces the progress line; without a terminal, prints it now and then.
+    /// Replaces the progress line. Without a terminal, prints it periodically.
     pub(crate) fn status(&mut self, text: String) {
         let now = Moment::now();
         if let (Voice::Lines, Some(last)) = (&self.voice, self.last)
@@ -144,7 +144,7 @@ impl Display {
         }
     }
 
-    /// Something that the user should see now.
+    /// Shows a message immediately.
     pub fn note(&self, text: &str) {
         match &self.voice {
             Voice::Bar(bar) => bar.suspend(|| say(text)),
@@ -162,7 +162,7 @@ impl Display {
         }
     }
 
-    /// Takes the display away.
+    /// Removes the display.
     pub fn end(&self) {
         if let Voice::Bar(bar) = &self.voice {
             bar.finish_and_clear();
@@ -170,7 +170,7 @@ impl Display {
     }
 }
 
-/// What a trial is comes last: a terminal cuts the end off, and figures are what changes.
+/// The trial label comes last, because a terminal truncates the line and the changing metrics matter more.
 fn line(standing: &Standing) -> String {
     let rate = standing.granted as f64 / standing.since.as_secs_f64().max(0.001);
     let fault = standing.fault.as_ref().map(|fault| format!(" | {fault}")).unwrap_or_default();
@@ -190,7 +190,7 @@ fn bar(trials: usize) -> ProgressBar {
     ProgressBar::new(trials as u64).with_style(style)
 }
 
-/// Standard error may be closed: then nobody wants to know.
+/// Write errors are ignored, because standard error may be closed.
 fn say(text: &str) {
     let _ = writeln!(io::stderr(), "{}", results::text::escape::for_terminal(text));
 }

@@ -1,4 +1,4 @@
-//! The trials of a run in the order in which they are carried out.
+//! The execution order of the trials of a run.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -12,12 +12,12 @@ use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::plan::{Cell, Control, Plan};
 
-/// One trial to carry out.
+/// One trial to run.
 #[derive(Debug, Clone)]
 pub struct Job<'a> {
-    /// What is run.
+    /// The cell to run.
     pub cell: &'a Cell,
-    /// Whether it is a control, which has its answer already.
+    /// Whether it is a control, whose expected outcome is known.
     pub control: bool,
     /// Which repetition, from 1.
     pub trial: u32,
@@ -27,12 +27,12 @@ pub struct Job<'a> {
     pub warmup: Duration,
     /// The measured window.
     pub measure: Duration,
-    /// Seed of the trial: the same for every cell, so that all meet the same traffic.
+    /// The seed of the trial. It is the same for every cell, so that all cells get the same traffic.
     pub seed: u64,
 }
 
-/// All trials before any is repeated: first the controls, then round by round every cell once, each round in its own seeded random order,
-/// so that a drift of the machine hits all cells alike.
+/// The initial trials, without repeats: first the controls, then rounds that run every cell once. Each round has its own seeded
+/// random order, so that drift in machine performance affects all cells equally.
 pub fn schedule(plan: &Plan) -> Vec<Job<'_>> {
     let mut jobs: Vec<Job<'_>> = Vec::new();
     for (number, control) in plan.controls.iter().enumerate() {
@@ -55,13 +55,13 @@ pub fn schedule(plan: &Plan) -> Vec<Job<'_>> {
     jobs
 }
 
-/// As many trials once more of the cells called `ids`, in turns like the first ones.
+/// Schedules the same number of trials again for the cells in `ids`, interleaved like the initial trials.
 pub fn again<'a>(plan: &'a Plan, ids: &BTreeSet<String>) -> Vec<Job<'a>> {
     let trials = plan.trials + 1..=plan.trials.saturating_mul(2);
     rounds(plan, trials, |cell, _| ids.contains(&cell.head.id))
 }
 
-/// Round by round every cell that is `wanted` in it once, each round in its own seeded random order.
+/// Schedules rounds that run each `wanted` cell once. Each round has its own seeded random order.
 fn rounds(
     plan: &Plan,
     trials: RangeInclusive<u32>,
@@ -95,7 +95,7 @@ fn restarts_jvm(cell: &Cell) -> bool {
         && cell.faults.iter().any(|fault| RESTARTS.contains(&&*fault.name))
 }
 
-/// Makes of `plan` one that repeats nothing, and whose only trial is what its trial `trial` would have been.
+/// Reduces `plan` to a single trial that reproduces trial `trial`, with no repeats.
 pub fn keep_one(plan: &mut Plan, trial: u32) {
     plan.seed = plan.seed.wrapping_add(u64::from(trial - 1).wrapping_mul(BETWEEN_TRIALS));
     (plan.trials, plan.repeat) = (1, None);
@@ -106,7 +106,7 @@ pub fn keep_one(plan: &mut Plan, trial: u32) {
     }
 }
 
-/// The same for a run that was begun so, of which the seed is known and not the trial. Leaves a plan without such a trial as it is.
+/// Like `keep_one`, for a run that started that way and whose trial is known only by its seed. Does nothing if no trial matches.
 pub fn keep_the_one_with(plan: &mut Plan, seed: u64) {
     let most = plan.trials.max(plan.repeat.unwrap_or_default());
     if let Some(trial) = (1..=most).find(|trial| seed_of(plan, trial - 1) == seed) {
@@ -114,7 +114,7 @@ pub fn keep_the_one_with(plan: &mut Plan, seed: u64) {
     }
 }
 
-/// From the seed of one trial to that of the next.
+/// The seed increment between consecutive trials.
 const BETWEEN_TRIALS: u64 = 0x9e37_79b9_7f4a_7c15;
 
 pub(crate) fn seed_of(plan: &Plan, trial: u32) -> u64 {

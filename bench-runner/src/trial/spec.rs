@@ -29,7 +29,7 @@ impl TrialSpec {
         Self { cell, control, trial, tag, warmup, measure, seed, probe: None, rehearsal: false }
     }
 
-    /// What the progress display calls it.
+    /// The label of the trial in the progress display.
     pub(crate) fn label(&self) -> String {
         let load = self.probe.map(|it| format!(" ({:?}, {}/s)", it.stage, it.rate).to_lowercase());
         format!("{} trial {}{}", self.cell.head.id, self.trial, load.unwrap_or_default())

@@ -1,44 +1,40 @@
-//! How far a run is: what its user sees while it is under way, on the terminal or from outside.
+//! The progress of a run, as shown on the terminal and to external observers.
 
 use std::io;
 use std::time::Duration;
 
 use results::report::exposition::{head, label, sample};
 
-/// How far a run is. Counts are of the whole run, controls included; nothing of it is a result.
+/// The progress of a run. Counts cover the whole run, including controls, and are not results.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Standing {
-    /// Trials that are planned, those to be measured again among them.
+    /// Planned trials, including repeats.
     pub trials: usize,
-    /// The trial under way, counted from 1; 0 before the first.
+    /// The current trial, counted from 1; 0 before the first.
     pub current: usize,
-    /// What that trial is.
+    /// The label of the current trial.
     pub label: String,
-    /// Grants in earlier trials.
+    /// Acquisitions in earlier trials.
     pub granted_before: u64,
-    /// Grants in the trial under way.
+    /// Acquisitions in the current trial.
     pub granted: u64,
-    /// How long it has been under way.
+    /// Elapsed time of the current trial.
     pub since: Duration,
-    /// The fault that is under way.
+    /// The active fault.
     pub fault: Option<String>,
-    /// Violations in trials that are judged, of kinds that count, outside controls and cells without any lock.
+    /// Violations of counted kinds in checked trials, excluding controls and cells without a lock.
     pub violations: u64,
-    /// About how long everything that follows the trial's start takes.
+    /// Estimated time from the start of the current trial to the end of the run.
     pub left: Duration,
 }
 
 impl Standing {
-    /// About how long the run still takes.
+    /// Estimated time until the run ends.
     pub fn remaining(&self) -> Duration {
         self.left.saturating_sub(self.since)
     }
 
-    /// Writes it in the format of OpenMetrics, without the line that ends a page. Times are seconds.
-    ///
-    /// # Errors
-    ///
-    /// What the writer says.
+    /// Writes the progress in the `OpenMetrics` format, without the final EOF line. Times are in seconds.
     pub fn expose(&self, out: &mut dyn io::Write) -> io::Result<()> {
         let trial = format!("trial=\"{}\"", label(&self.label));
         let fault = self.fault.as_ref().map(|fault| format!("fault=\"{}\"", label(fault)));

@@ -7,16 +7,16 @@ use strategies::clock::Moment;
 use crate::trial::monitor::Timetable;
 use crate::trial::spec::TrialSpec;
 
-/// From the order to start until the start, so that every agent has read it.
+/// The delay between the start command and the start, so that every agent has time to read the command.
 const HEAD_START: Duration = Duration::from_millis(50);
 
-/// What the last answer to a caller who gives up may take.
+/// The time allowed for the final response to a client whose acquire times out.
 const LAST_ANSWER: Duration = Duration::from_millis(100);
 
-/// What agents may take, after the last operation, to put everything on disk; a busy machine takes its time.
+/// The time allowed for agents to flush to disk after the last operation. A busy machine can be slow.
 const GRACE: Duration = Duration::from_secs(3);
 
-/// Long enough for a caller that began to wait at the very end and for its last answer, short enough to end on time.
+/// The drain time: long enough for an acquire that starts at the very end and for its final response, yet short enough to end on time.
 pub(crate) fn drain(job: &TrialSpec) -> Duration {
     let patience = job.cell.lock.patience;
     patience.clamp(Duration::from_millis(200), Duration::from_secs(1)) + LAST_ANSWER

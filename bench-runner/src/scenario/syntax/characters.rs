@@ -33,7 +33,7 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<String, Complaint> {
     })
 }
 
-/// The `errors` of an invalid scenario, with those that a mistyped character caused replaced by one that names it.
+/// Returns the `errors` of an invalid scenario. Errors caused by a mistyped character are replaced by one that names the character.
 pub(crate) fn root_causes(source: &Source, mut errors: Vec<Complaint>) -> Vec<Complaint> {
     let line = |error: &Complaint| error.place.map(|place| source.line_and_column(place.start).0);
     let mut causes = suspects(&source.text);
@@ -48,7 +48,7 @@ pub(crate) fn root_causes(source: &Source, mut errors: Vec<Complaint>) -> Vec<Co
     causes
 }
 
-/// The first suspect of each line, outside comments, quotes and the scenario's name.
+/// Finds the first suspicious character of each line, outside comments, quotes and the scenario's name.
 fn suspects(text: &str) -> Vec<Complaint> {
     if text.len() > yaml::MAX_BYTES {
         return Vec::new();

@@ -1,4 +1,4 @@
-//! What is wrong with a scenario, where, and what to write instead.
+//! Renders scenario validation errors with their location and a suggested fix.
 
 use std::ops::Range;
 
@@ -6,7 +6,7 @@ pub use crate::scenario::syntax::complaint::{Complaint, Place};
 use crate::scenario::syntax::secrets;
 use crate::text::push;
 
-/// A text and the name it goes by in complaints.
+/// A source text and the name that validation errors use for it.
 #[derive(Debug, Clone)]
 pub struct Source {
     /// Name of the file, as it was given.
@@ -17,11 +17,11 @@ pub struct Source {
 
 /// Longest piece of a source line that is shown, in characters.
 const WIDTH: usize = 120;
-/// Most complaints that are shown; who has more has the wrong file.
+/// The maximum number of errors shown. More than this suggests the wrong file.
 const MOST: usize = 50;
 
 impl Source {
-    /// Line and column of a byte, both from 1; the column counts characters.
+    /// The 1-based line and column of a byte offset. The column counts characters.
     pub fn line_and_column(&self, offset: usize) -> (usize, usize) {
         let offset = self.floor(offset);
         let before = &self.text[..offset];
@@ -30,7 +30,7 @@ impl Source {
         (line, before[begin..].chars().count() + 1)
     }
 
-    /// All complaints as text, sorted by place, without colour.
+    /// Renders all errors as text, sorted by position, without colour.
     pub fn render(&self, complaints: &[Complaint]) -> String {
         let mut sorted: Vec<&Complaint> = complaints.iter().collect();
         sorted.sort_by_key(|complaint| complaint.place);
@@ -49,8 +49,8 @@ impl Source {
         text
     }
 
-    /// The same complaint; what it quotes may be an address in a place where nobody expects one. Remedies show how addresses are
-    /// written, which is no secret.
+    /// Redacts an error, which may quote an address from an unexpected position. Remedies keep their example addresses,
+    /// which are not secret.
     fn without_secrets(&self, complaint: &Complaint, secrets: &[Range<usize>]) -> Complaint {
         let Place { start, end } = complaint.place.unwrap_or_default();
         let there = secrets.iter().filter(|secret| secret.start < end && start < secret.end);
@@ -74,7 +74,7 @@ impl Source {
         let begin = self.floor(place.start);
         let begin = self.text[..begin].rfind('\n').map_or(0, |at| at + 1);
         let source = self.text[begin..].lines().next().unwrap_or_default().trim_end();
-        // A very long line is shown from a little before the place on.
+        // A very long line is shown starting shortly before the error position.
         let skipped = if column > WIDTH { column - WIDTH / 2 } else { 0 };
         let shown: String = source.chars().skip(skipped).take(WIDTH).collect();
         let length = self.text
@@ -123,7 +123,7 @@ fn push_remedy(complaint: &Complaint, indent: usize, text: &mut String) {
     text.push('\n');
 }
 
-/// `text` without control characters and direction marks, so that a file cannot steer the terminal it is shown on.
+/// `text` without control characters and direction marks, so that a file cannot control the terminal that displays it.
 pub fn printable(text: &str) -> String {
     let shown = text.chars().map(|char| match char {
         '\t' => ' ',

@@ -1,6 +1,6 @@
-//! The only module that reads YAML: text to a tree whose every key and value knows its place.
+//! The only module that reads YAML. It parses text into a tree that records the position of every key and value.
 //!
-//! Scalars stay the text that stands in the file, so nothing is coerced before somebody knows what is wanted.
+//! Scalars keep their source text, so nothing is coerced before the expected type is known.
 
 use std::collections::HashMap;
 
@@ -11,39 +11,39 @@ use crate::scenario::syntax::complaint::{Complaint, Place};
 
 /// Longest text that is parsed, in bytes.
 pub const MAX_BYTES: usize = 1 << 20;
-/// Most nodes of a tree, those that aliases repeat included.
+/// The maximum number of nodes in a tree, including those repeated by aliases.
 const MAX_NODES: usize = 20_000;
-/// After so many complaints, keys are not looked at any more.
+/// Keys are no longer checked after this many errors.
 const MAX_COMPLAINTS: usize = 200;
 /// Deepest nesting.
 const MAX_DEPTH: usize = 32;
 
-/// A value and its place.
+/// A value and its source position.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Node {
-    /// What it is.
+    /// The content.
     pub shape: Shape,
-    /// Where it stands.
+    /// The source position.
     pub place: Place,
 }
 
-/// What a value is.
+/// The content of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Shape {
-    /// A word, a number, a text.
+    /// A word, number or string.
     Scalar(Scalar),
     /// A list.
     List(Vec<Node>),
-    /// Keys with values, in the order of the file, each key once.
+    /// Key-value pairs in file order, with unique keys.
     Map(Vec<Pair>),
 }
 
-/// A scalar as it stands in the file.
+/// A scalar as written in the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Scalar {
     /// Its text; escapes are resolved.
     pub text: String,
-    /// Whether it stands without quotes.
+    /// Whether it is unquoted.
     pub plain: bool,
 }
 
@@ -52,14 +52,14 @@ pub struct Scalar {
 pub struct Pair {
     /// The key.
     pub key: String,
-    /// Where the key stands.
+    /// The source position of the key.
     pub place: Place,
     /// The value.
     pub value: Node,
 }
 
 impl Node {
-    /// Whether it is nothing: left empty, `~` or `null`.
+    /// Whether the value is null: omitted, `~` or `null`.
     pub fn is_empty(&self) -> bool {
         matches!(&self.shape, Shape::Scalar(scalar)
             if scalar.plain && matches!(scalar.text.as_str(), "" | "~" | "null" | "Null" | "NULL"))
@@ -76,7 +76,7 @@ impl Node {
         Some(pairs.remove(pairs.iter().position(|pair| pair.key == key)?))
     }
 
-    /// Its kind, in words.
+    /// A human-readable name for its type.
     pub fn kind(&self) -> &'static str {
         match &self.shape {
             _ if self.is_empty() => "nothing",
@@ -87,11 +87,7 @@ impl Node {
     }
 }
 
-/// Reads the one document in `text`. Complaints that still allow a tree (duplicate keys) are added to `complaints`.
-///
-/// # Errors
-///
-/// The complaint that there is no tree at all.
+/// Parses the single document in `text`. Recoverable errors (duplicate keys) are added to `complaints`.
 pub fn read(text: &str, complaints: &mut Vec<Complaint>) -> Result<Node, Complaint> {
     build(text, complaints, false)
 }

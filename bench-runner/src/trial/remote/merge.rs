@@ -32,7 +32,7 @@ pub(super) fn merge(
             let clock = host.clock();
             let killed = report.ends.iter().all(|it| it.facts.obituary.is_some());
             for (number, injection) in placement.of(Some(index)).zip(report.injections) {
-                // A host without agents has no link left to break, and one that lost the race to a point did nothing.
+                // A host without agents has no link left to break, and a host that lost the race to an injection point injected nothing.
                 let vacant = killed && injection.proof.is_none()
                     || placement.is_race(number) && injection.missed.is_some();
                 injections
@@ -104,7 +104,7 @@ fn converted(mut injection: Injection, clock: &ClockMap, host: &str) -> Injectio
     injection
 }
 
-/// An injection on two hosts. It lasts from the first to the last, and is proved only if both proved it.
+/// Merges an injection on two hosts. It spans from the earlier start to the later end, and is proved only if both proved it.
 fn together(one: Injection, other: Injection) -> Injection {
     let partly = (one.missed.is_some() != other.missed.is_some())
         .then(|| "not every host injected it in time".to_owned());
@@ -112,7 +112,7 @@ fn together(one: Injection, other: Injection) -> Injection {
         planned: one.planned.min(other.planned),
         begun: one.begun.into_iter().chain(other.begun).min(),
         ended: one.ended.max(other.ended),
-        // Where it took effect, it still excuses the clients that it hindered.
+        // It still excuses the clients that it affected on the host where it took effect.
         proof: one.proof.or(other.proof),
         unproved: one.unproved.or(other.unproved).or(partly),
         missed: one.missed.and(other.missed),

@@ -29,7 +29,7 @@ use crate::trial::load::{Load, Loaded};
 use crate::trial::monitor::View;
 use crate::trial::timing;
 
-/// From the order to start until the start, besides the latency of the slowest host.
+/// The delay between the start command and the start, in addition to the latency of the slowest host.
 const HEAD_START: Duration = Duration::from_millis(150);
 /// The most clock probes that a trial saves, over all hosts.
 const PROBES_MAX: usize = 500_000;
@@ -122,7 +122,7 @@ async fn prepare(
         it.nodes().into_iter().map(|(name, url)| (name, url.reveal().to_owned())).collect()
     });
     site.backends = nodes.collect();
-    // The witness goes first, because its PING calibrates best.
+    // The resource store goes first, because its PING calibrates best.
     site.backends.rotate_right(1);
     ceilings::share_equally(
         site.backends.iter_mut().flatten().map(|it| &mut it.1),

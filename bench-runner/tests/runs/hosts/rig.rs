@@ -53,7 +53,7 @@ pub(super) struct Rig {
     servers: Vec<Process>,
     /// Keeps the namespaces of the private network.
     network: Option<Process>,
-    /// Of NATS, the lock server and the resource store.
+    /// The ports of NATS, the lock server and the resource store.
     pub(super) ports: [u16; 3],
     pub(super) bench: Bench,
 }

@@ -93,7 +93,7 @@ fn sessions_expire_behind_a_proxy_that_agents_share() {
     );
     for cell in bench.run_json()["cells"].as_array().unwrap() {
         let injection = &injections(&bench, cell)[0];
-        // Its instance's and its contender's, but none of the other agent.
+        // The sessions of the agent's instance and contender, but none of the other agent's.
         assert!(injection["proof"].to_string().contains("\"2 sessions"), "{injection}");
         assert_eq!(
             cell["impact"]["overruns"]["injections"], 1,

@@ -15,7 +15,7 @@ fn isolated(text: &str) -> Value {
     cell
 }
 
-/// The cut is long enough for a slow election on a busy machine.
+/// The partition lasts long enough for a slow election on a busy machine.
 fn isolation(strategy: &str, hold: &str) -> String {
     scenario(strategy, hold, "isolate-leader: { at: 500ms, for: 12s, point: after-grant }")
         .replace("lease: 400ms", "lease: 2s")
@@ -46,7 +46,7 @@ fn zookeeper_grants_only_on_the_majority_side() {
 
 #[test]
 fn an_isolated_etcd_holder_overruns_and_is_fenced_off() {
-    // Both agents start at once, so either one's first or second hold meets the cut.
+    // Both agents start at once, so the first or second hold of either one overlaps the partition.
     let text = isolation("etcd-mutex", "9s")
         .replace("lock-only: { keys: 1, hold:", "seckill: { items: 1, work:")
         .replace("lease: 2s, patience: 3s", "lease: { renewed: 3s }, patience: 20s")
