@@ -1,4 +1,4 @@
-//! What recording costs the caller of a lock: seven events and five readings of the clock per operation.
+//! The recording overhead for a lock client: seven events and five clock readings per operation.
 
 use criterion::{Criterion, criterion_group, criterion_main};
 use nix::time::{ClockId, clock_gettime};
@@ -8,7 +8,7 @@ use results::history::{Header, Origin};
 use std::hint::black_box;
 use std::path::Path;
 
-/// A new writer after so many events keeps the file below a gigabyte.
+/// Starting a new writer after this many events keeps the file below a gigabyte.
 const EVENTS_MAX: u64 = 20_000_000;
 
 fn now() -> u64 {

@@ -1,7 +1,7 @@
-//! Measures how fast a saved trial is judged: `cargo run --profile dist -p results --example judge_speed [HOLDS] [KEYS]`.
+//! Measures how fast a saved trial is checked: `cargo run --profile dist -p results --example judge_speed [HOLDS] [KEYS]`.
 //!
-//! Writes four histories as `lock-only` does, six records per hold, puts them together, and through the checkers of such
-//! a cell on one core. Half as many go first, so that the memory that is told is what each hold adds.
+//! Writes four histories as `lock-only` does, with six records per hold, then assembles them and runs that cell's checkers on
+//! one core. A pass with half as many holds runs first, so that the reported memory is the marginal cost per hold.
 
 #![allow(clippy::print_stdout, reason = "a measurement is there to be printed")]
 
@@ -22,7 +22,7 @@ use results::history::{Header, Origin};
 
 const FILES: u32 = 4;
 const WORKERS_PER_FILE: u32 = 4;
-/// From one grant of a key to the next, in nanoseconds.
+/// The interval between acquisitions of a key, in nanoseconds.
 const STEP: u64 = 100_000;
 
 fn main() -> Result<(), Box<dyn Error>> {

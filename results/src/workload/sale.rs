@@ -1,4 +1,4 @@
-//! What a workload sold, from the state of its register.
+//! Sales results, derived from the state of a workload's resource.
 
 use std::collections::HashSet;
 
@@ -40,13 +40,13 @@ pub struct Sale {
 }
 
 impl Sale {
-    /// What was sold in all of `parts` together, with medians of their rates; `None` without any.
+    /// Sums the sales of all `parts` and takes the medians of their rates. `None` if there are no parts.
     pub(crate) fn sum<'a>(parts: impl Iterator<Item = &'a Self>) -> Option<Self> {
         let sales: Vec<&Self> = parts.collect();
         let all = |field: fn(&Self) -> u64| {
             sales.iter().fold(0_u64, |sum, sale| sum.saturating_add(field(sale)))
         };
-        // Known only if it is known of every sale.
+        // A total is known only if every sale has the value.
         let known = |field: fn(&Self) -> Option<u64>| {
             sales.iter().try_fold(0_u64, |sum, sale| Some(sum.saturating_add(field(sale)?)))
         };
@@ -67,7 +67,7 @@ impl Sale {
     }
 }
 
-/// What was sold; `None` for a workload that sells nothing, or if the register could not be read.
+/// The sales of a trial. `None` if the workload sells nothing or the resource could not be read.
 pub(crate) fn sale(aftermath: &Aftermath) -> Option<Sale> {
     let pools = aftermath.pools.as_ref().filter(|pools| !pools.is_empty())?;
     let mut sale = Sale { rounds: pools.len() as u64, ..Sale::default() };
@@ -88,16 +88,16 @@ pub(crate) fn sale(aftermath: &Aftermath) -> Option<Sale> {
 /// How the buyers behaved within the window.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Crowd {
-    /// Tries after a denial.
+    /// Retries after a denied acquire.
     pub(crate) retries: u64,
     /// Orders submitted for the second time.
     pub(crate) doubles: u64,
-    /// Turned away before the lock.
+    /// Operations rejected before requesting the lock.
     pub(crate) refused_before_lock: u64,
 }
 
 impl Crowd {
-    /// Takes one operation into account.
+    /// Counts one operation.
     pub(crate) fn count(&mut self, operation: &Operation) {
         let has = |flag: u16| u64::from(operation.flags & flag != 0);
         self.retries += has(flags::RETRY);
