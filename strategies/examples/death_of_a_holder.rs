@@ -1,7 +1,7 @@
-//! How long a lock in ZooKeeper stays taken after its holder ended, by the way in which it did.
+//! Measures how long a ZooKeeper lock stays held after its holder terminates, for each kind of termination.
 //!
-//! `cargo run --release -p strategies --example death_of_a_holder` starts a server and takes turns. The session lasts a second, and the
-//! server looks after sessions ten times a second.
+//! `cargo run --release -p strategies --example death_of_a_holder` starts a server and alternates between the kinds. The session
+//! timeout is one second, and the server checks for expired sessions ten times a second.
 
 #![allow(clippy::unwrap_used, reason = "an example gives up where a program would explain")]
 #![allow(clippy::print_stdout, reason = "it is a program")]
@@ -37,7 +37,7 @@ async fn open(at: &str) -> (Box<dyn LockInstance>, Box<dyn LockClient>) {
     (instance, client)
 }
 
-/// Whether the lock was granted within `patience`.
+/// Whether the lock was acquired within `patience`.
 async fn take(client: &mut dyn LockClient, patience: Duration) -> bool {
     let request = AcquireRequest {
         key: "estate".into(),
@@ -48,7 +48,7 @@ async fn take(client: &mut dyn LockClient, patience: Duration) -> bool {
     match client.acquire(&request).await.unwrap() {
         Acquisition::Denied => false,
         Acquisition::Granted(lease) => {
-            // Only the next holder gives it back: the others are to die with it.
+            // Only the next holder releases the lock. The others must terminate while holding it.
             if !patience.is_zero() {
                 client.release(lease).await.unwrap();
             }
@@ -65,7 +65,7 @@ enum Way {
     Reset,
 }
 
-/// Milliseconds from the end of a holder to the next grant; `None` if it came not within three sessions.
+/// Milliseconds from a holder's termination to the next acquisition. `None` if that takes more than three session timeouts.
 async fn end(way: Way, ensemble: &ZooKeeperEnsemble) -> Option<f64> {
     let at = ensemble.connect_string();
     let (next_instance, mut next) = open(&at).await;

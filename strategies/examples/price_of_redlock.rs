@@ -1,6 +1,6 @@
-//! What a grant of Redlock costs beside one of a single server: commands, and the time of one caller without rivals.
+//! Compares the cost of a Redlock acquisition with a single-server one: commands, and the latency of one uncontended client.
 //!
-//! `cargo run --release -p strategies --example price_of_redlock` starts six Redis servers on this host and takes turns.
+//! `cargo run --release -p strategies --example price_of_redlock` starts six Redis servers on this host and alternates the locks.
 
 #![allow(clippy::unwrap_used, reason = "an example gives up where a program would explain")]
 #![allow(clippy::print_stdout, reason = "it is a program")]
@@ -21,7 +21,7 @@ const GRANTS: u32 = 500;
 struct Rival {
     name: &'static str,
     client: Box<dyn LockClient>,
-    /// Microseconds from asking to having given back, one median for each round.
+    /// The median time of each round from acquire call to completed release, in microseconds.
     medians: Vec<f64>,
     commands: f64,
 }

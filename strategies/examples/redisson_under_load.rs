@@ -1,7 +1,7 @@
-//! Four figures of `redisson-lock` that tests cannot wait for.
+//! Four measurements of `redisson-lock` that take too long for tests.
 //!
 //! `cargo run --release -p strategies --example redisson_under_load [waiting|hand-overs|watchdog|names]` starts a Redis server on this
-//! host and prints one of them, or all one after the other; `hand-overs 1000` stops after so many.
+//! host and runs one measurement, or all in sequence. `hand-overs 1000` stops after 1000 handoffs.
 
 #![allow(clippy::unwrap_used, reason = "an example gives up where a program would explain")]
 #![allow(clippy::print_stdout, reason = "it is a program")]
@@ -22,7 +22,7 @@ use test_servers::RedisServer;
 use tokio::runtime::LocalOptions;
 use tokio::task::JoinSet;
 
-/// How many waiters each lock has told to be woken by what.
+/// Counts the waiter wake-ups that the locks report, by cause.
 #[derive(Default)]
 struct Heard {
     message: Cell<u64>,
@@ -36,7 +36,7 @@ impl Probe for Heard {
     }
 }
 
-/// An instance with as many connections as the original has at most.
+/// An instance with the maximum connection count of the upstream client library.
 async fn instance(server: &RedisServer, probe: &Rc<Heard>) -> Box<dyn LockInstance> {
     let options = json!({ "connections": { "pool": 64 } });
     let strategy = (find("redisson-lock").unwrap().build)(&options).unwrap();
@@ -66,7 +66,7 @@ fn commands(server: &RedisServer) -> u64 {
     line.unwrap().parse().unwrap()
 }
 
-/// What is left on the server, less latches, which end by themselves.
+/// Counts the keys and channels left on the server, excluding latches, which expire on their own.
 async fn leftovers(server: &RedisServer) -> (usize, usize) {
     tokio::time::sleep(Duration::from_secs(1)).await;
     (server.keys().len(), server.ask::<Vec<String>>(&["PUBSUB", "CHANNELS"]).len())
@@ -95,7 +95,7 @@ async fn waiting(server: &RedisServer) {
     tokio::time::sleep(Duration::from_secs(1)).await;
     let before = commands(server);
     tokio::time::sleep(Duration::from_secs(u64::from(SECONDS))).await;
-    // One of them is the question itself.
+    // Exclude the command that reads the counter.
     let sent = commands(server) - before - 1;
     println!(
         "waiting: {sent} commands in {SECONDS} s of {WAITERS} waiters: {:.4} per second and waiter",
@@ -105,8 +105,8 @@ async fn waiting(server: &RedisServer) {
     waiters.join_all().await;
 }
 
-/// 12 callers in 4 instances around each of 20 locks, who work for 10 ms with it and as long without, until so many were
-/// handed over. Who asks again at once is faster than whoever is woken, and hands over nothing.
+/// 12 clients in 4 instances contend for each of 20 locks until `count` handoffs, with 10 ms of hold time and 10 ms of think
+/// time. Without think time, a client would reacquire before the woken waiter, and no handoff would occur.
 async fn hand_overs(server: &RedisServer, count: u64) {
     const LOCKS: u32 = 20;
     let (heard, began) = (Rc::new(Heard::default()), Instant::now());
@@ -171,7 +171,7 @@ async fn watchdog(server: &RedisServer) {
     );
 }
 
-/// 300 locks that somebody has, each wanted by one worker of an instance that can listen to 250 channels.
+/// 300 held locks, each requested by one worker of an instance that can subscribe to 250 channels.
 async fn names(server: &RedisServer) {
     const NAMES: u32 = 300;
     let heard = Rc::new(Heard::default());
@@ -192,7 +192,7 @@ async fn names(server: &RedisServer) {
                 client.release(lease).await
             });
         }
-        // The first round is given back after the longest time that subscribing may take, the second before.
+        // The first round releases after the subscription timeout, the second before it.
         tokio::time::sleep(Duration::from_secs(if round == 0 { 9 } else { 1 })).await;
         let heard = server.ask::<Vec<String>>(&["PUBSUB", "CHANNELS"]).len();
         for lease in leases {

@@ -17,13 +17,13 @@ const CLIENTS: usize = 4;
 
 const ROUND: Duration = Duration::from_secs(1);
 
-/// Java compiles well what it runs often, as it does by itself.
+/// Lets the JVM fully optimise hot code, as it does by default.
 const WARM: &[&str] = &["-XX:TieredStopAtLevel=4"];
 
-/// Contended cycles after which nobody may have left a watch.
+/// The number of contended cycles, after which no watch may remain.
 const CYCLES: usize = 100_000;
 
-/// How many watches the server has left when callers have waited for one lock, and all of them are still there.
+/// Counts the watches left on the server after clients have contended for one lock, while all are still connected.
 fn main() {
     let ensemble = ZooKeeperEnsemble::start_with(WARM, 1, Duration::from_secs(2));
     let url = format!("zookeeper://{}", ensemble.connect_string());
