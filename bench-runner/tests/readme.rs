@@ -11,8 +11,8 @@ fn plan_examples(file: &str, page: &str) {
     for block in blocks {
         let text = block.split("```").next().expect("a block has an end");
         let scenario = Scenario::parse(file, text, &|_| None);
-        if let Err(complaints) = Plan::from_scenario(&scenario) {
-            panic!("{file}: this scenario cannot be planned:\n{text}\n{complaints:#?}");
+        if let Err(errors) = Plan::from_scenario(&scenario) {
+            panic!("{file}: this scenario cannot be planned:\n{text}\n{errors:#?}");
         }
     }
 }

@@ -74,7 +74,7 @@ fn under_a_lock_no_request_is_rejected_below_the_limit() {
         let redis = RedisServer::start(&[]);
         let outcomes = run(&redis, &trial("control-in-process", exposed(algorithm)));
         let facts = facts();
-        let figures = results::check::figures::Figures::new(&facts).unwrap();
+        let figures = results::check::collector::MetricsCollector::new(&facts).unwrap();
         let admission = figures.finish(&history(&outcomes)).0.admission.unwrap();
         assert_eq!(admission.wrongly_refused, Some(0), "{algorithm}: {admission:?}");
         assert!(admission.refused > 0 && admission.admitted > 0, "{algorithm}: {admission:?}");

@@ -3,11 +3,14 @@
 //! for agents in other languages.
 
 mod cpu;
-pub mod driver;
+pub mod load;
 pub mod pool;
 pub(crate) mod process;
 pub mod protocol;
 pub(crate) mod relay;
+
+#[doc(hidden)]
+pub use load as driver;
 
 use std::io::{BufRead, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -31,8 +34,8 @@ use workloads::session::recorder::Gauge;
 use workloads::session::trap::Trap;
 
 use crate::agent::cpu::{CpuWindow, cpu_us};
-use crate::agent::driver::contender::Cues;
-use crate::agent::driver::instance::{Ended, Instance, Wish};
+use crate::agent::load::contender::Cues;
+use crate::agent::load::instance::{Ended, Instance, Wish};
 use crate::agent::protocol::{
     Assignment, Briefing, Cue, Done, Keys, Line, Order, Progress, Report,
 };

@@ -14,7 +14,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
 
-use crate::agent::driver::schedule::due_in_window;
+use crate::agent::load::schedule::due_in_window;
 use crate::agent::protocol::{Assignment, Done, Progress};
 use crate::os::process::Process;
 use crate::os::wall_clock::WallClock;

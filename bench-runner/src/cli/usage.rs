@@ -47,8 +47,8 @@ fn open(path: &Path, environment: Environment<'_>) -> Result<Scenario, Misuse> {
 }
 
 fn planned(scenario: &Scenario) -> anyhow::Result<Plan> {
-    Plan::from_scenario(scenario).map_err(|complaints| {
-        terminal::note(&scenario.source.render(&root_causes(&scenario.source, complaints)));
+    Plan::from_scenario(scenario).map_err(|errors| {
+        terminal::note(&scenario.source.render(&root_causes(&scenario.source, errors)));
         Misuse(format!("{} is not a valid scenario", scenario.source.file)).into()
     })
 }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::Context;
-use results::check::judgement::{self, RESULT_FILE};
+use results::check::checked_trial::{self, RESULT_FILE};
 use results::check::trial_result::TrialResult;
 use results::fs::atomic_file;
 use results::text::escape::shell;
@@ -19,7 +19,7 @@ use crate::store::saved_run::{SavedRun, SavedTrial};
 use crate::text::push;
 
 /// A trial with the result of its checks.
-struct CheckedTrial {
+struct SavedResult {
     trial: SavedTrial,
     result: TrialResult,
 }
@@ -36,7 +36,7 @@ pub fn show(
 ) -> anyhow::Result<()> {
     let trials = judged(run, args)?;
     let with_violations = trials.iter().filter(|trial| trial.result.violations().next().is_some());
-    let with_violations: Vec<&CheckedTrial> = with_violations.collect();
+    let with_violations: Vec<&SavedResult> = with_violations.collect();
     let Some(first) = with_violations.first() else { return Err(none_found(run, args).into()) };
     let several = with_violations.len() > 1 || first.result.violations().nth(1).is_some();
     match which {
@@ -51,7 +51,7 @@ pub fn show(
 }
 
 /// Loads the trial that `--trial` selects, or else all trials of the cell.
-fn judged(run: &SavedRun, args: &HistoryArgs) -> anyhow::Result<Vec<CheckedTrial>> {
+fn judged(run: &SavedRun, args: &HistoryArgs) -> anyhow::Result<Vec<SavedResult>> {
     let trials = match args.trial {
         Some(trial) => vec![run.trial(&args.cell, trial)?],
         // `trial` fails for an unknown cell.
@@ -70,7 +70,7 @@ fn judged(run: &SavedRun, args: &HistoryArgs) -> anyhow::Result<Vec<CheckedTrial
             ))
             .into());
         }
-        Ok(CheckedTrial { result: judgement::load_result(&trial.folder)?, trial })
+        Ok(SavedResult { result: checked_trial::load_result(&trial.folder)?, trial })
     });
     judged.collect()
 }
@@ -100,7 +100,7 @@ fn none_found(run: &SavedRun, args: &HistoryArgs) -> Misuse {
 }
 
 /// The violations of `trials` that have saved details, one per line.
-fn list(args: &HistoryArgs, trials: &[&CheckedTrial]) -> String {
+fn list(args: &HistoryArgs, trials: &[&SavedResult]) -> String {
     let mut text = format!("violations of {}\n", args.cell);
     for judged in trials {
         let found = judged.result.findings.iter().filter(|finding| finding.count > 0);
@@ -130,10 +130,10 @@ fn list(args: &HistoryArgs, trials: &[&CheckedTrial]) -> String {
 fn show_one(
     run: &SavedRun,
     args: &HistoryArgs,
-    judged: &CheckedTrial,
+    judged: &SavedResult,
     number: u32,
 ) -> anyhow::Result<()> {
-    let CheckedTrial { trial, result } = judged;
+    let SavedResult { trial, result } = judged;
     let found = result.violations().find(|(known, _)| *known == number);
     let Some((_, violation)) = found else {
         let known = result.violations().count();

@@ -8,10 +8,13 @@ use crate::faults::fault::{Hit, Scene};
 use crate::os::process::Process;
 use crate::plan;
 
+#[doc(hidden)]
+pub use self::Breakpoint as Ambush;
+
 /// A breakpoint: waits for the first client to reach the fault's injection point. Without a point,
 /// it picks an agent immediately.
 #[derive(Debug)]
-pub struct Ambush {
+pub struct Breakpoint {
     point: Option<String>,
     victim: Option<(usize, Process)>,
     /// Whether the agent is paused even without a point.
@@ -21,7 +24,7 @@ pub struct Ambush {
     hit: Option<Hit>,
 }
 
-impl Ambush {
+impl Breakpoint {
     /// Creates an unarmed breakpoint at the injection point of `fault`.
     pub fn of(fault: &plan::Fault) -> Self {
         Self {
@@ -33,7 +36,7 @@ impl Ambush {
         }
     }
 
-    /// Like [`Ambush::of`], but without a point the agent is paused wherever it is.
+    /// Like [`Breakpoint::of`], but without a point the agent is paused wherever it is.
     pub(crate) fn stopping(fault: &plan::Fault) -> Self {
         Self { always_stops: true, ..Self::of(fault) }
     }

@@ -18,6 +18,9 @@ use crate::faults::rounds;
 use crate::plan;
 use crate::testbed::Testbed;
 
+#[doc(hidden)]
+pub use self::Injector as Threat;
+
 /// How often to poll for the proof.
 const PROOF_POLL_INTERVAL: Duration = Duration::from_millis(2);
 
@@ -28,7 +31,7 @@ const RECOVERY_TIMEOUT: Duration = Duration::from_secs(30);
 const RECOVERY_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The injector of one fault: its schedule and the state of its current injection.
-pub struct Threat {
+pub struct Injector {
     plan: plan::Fault,
     fault: Box<dyn Fault>,
     random: Xoshiro256PlusPlus,
@@ -71,7 +74,7 @@ enum Phase {
     Healing(Moment),
 }
 
-impl Threat {
+impl Injector {
     /// Schedules the fault of `plan` between `begin` and `end`. `seed` determines the targets.
     pub fn new(plan: &plan::Fault, (begin, end): (Moment, Moment), seed: u64) -> Option<Self> {
         let entry = faults::find(&plan.name)?;
@@ -93,7 +96,7 @@ impl Threat {
         self.due = due.collect();
     }
 
-    /// When to call [`Threat::act`] next. After [`Threat::stop`], `None` once the target has
+    /// When to call [`Injector::act`] next. After [`Injector::stop`], `None` once the target has
     /// recovered.
     pub fn next(&self) -> Option<Moment> {
         match &self.active {
@@ -152,7 +155,7 @@ impl Threat {
         }
     }
 
-    /// Returns the record of all injections. Call it after [`Threat::stop`].
+    /// Returns the record of all injections. Call it after [`Injector::stop`].
     pub fn account(mut self) -> Account {
         // The last injection may have been undone without waiting for recovery.
         self.close(Ok(Moment::now()));

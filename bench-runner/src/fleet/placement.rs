@@ -16,7 +16,7 @@ use crate::faults::network::link_fault::{AGENTS, ONE};
 use crate::plan::{Cell, Fault};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Injector {
+enum InjectedBy {
     Controller,
     Host(u32),
     EveryHost,
@@ -28,7 +28,7 @@ pub(crate) struct Placement {
     faults: Vec<Fault>,
     seed: u64,
     /// When each injection is due, the index of its fault, and who injects it; in that order.
-    injections: Vec<(Duration, usize, Injector)>,
+    injections: Vec<(Duration, usize, InjectedBy)>,
 }
 
 impl Placement {
@@ -43,15 +43,17 @@ impl Placement {
         let injections = due.sorted().map(|(at, index)| {
             let fault = &cell.faults[index];
             let injector = match crate::faults::find(&fault.name).map(|entry| entry.target) {
-                Some(Target::Link) if fault.word(AGENTS.name) != Some(ONE) => Injector::EveryHost,
-                Some(Target::Client | Target::Link) if fault.point.is_some() => Injector::FirstHost,
+                Some(Target::Link) if fault.word(AGENTS.name) != Some(ONE) => InjectedBy::EveryHost,
+                Some(Target::Client | Target::Link) if fault.point.is_some() => {
+                    InjectedBy::FirstHost
+                }
                 // Only managed servers have an adjustable clock, so this is a client's.
                 Some(Target::Client | Target::Link | Target::Clock) => {
                     let agent = living.choose(&mut random).copied().unwrap_or(0);
                     living.retain(|it| *it != agent || fault.name != "kill-client");
-                    Injector::Host(agent % hosts)
+                    InjectedBy::Host(agent % hosts)
                 }
-                _ => Injector::Controller,
+                _ => InjectedBy::Controller,
             };
             (at, index, injector)
         });
@@ -61,15 +63,15 @@ impl Placement {
     /// The numbers of the injections of `host`, or of the controller, in the order in which it reports them.
     pub(crate) fn of(&self, host: Option<u32>) -> impl Iterator<Item = usize> {
         self.injections.iter().positions(move |(.., injector)| match injector {
-            Injector::Controller => host.is_none(),
-            Injector::Host(chosen) => host == Some(*chosen),
-            Injector::EveryHost | Injector::FirstHost => host.is_some(),
+            InjectedBy::Controller => host.is_none(),
+            InjectedBy::Host(chosen) => host == Some(*chosen),
+            InjectedBy::EveryHost | InjectedBy::FirstHost => host.is_some(),
         })
     }
 
     /// Whether only one of the hosts that report injection `number` can have made it.
     pub(crate) fn is_race(&self, number: usize) -> bool {
-        self.injections[number].2 == Injector::FirstHost
+        self.injections[number].2 == InjectedBy::FirstHost
     }
 
     pub(crate) fn nemesis(&self, host: Option<u32>, window: (Moment, Moment)) -> Nemesis {

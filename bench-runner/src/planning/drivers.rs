@@ -12,7 +12,7 @@ use crate::drivers::inputs::DriverInputs;
 use crate::plan::Plan;
 use crate::scenario::Scenario;
 use crate::scenario::backends::addresses::{Environment, expand};
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::secrets::{self, Findings};
 use crate::scenario::syntax::yaml::{self, Node, Shape};
 
@@ -22,12 +22,12 @@ pub(crate) fn errors(
     scenario: &Scenario,
     environment: Environment<'_>,
     resumed: &Value,
-) -> Vec<Complaint> {
+) -> Vec<ValidationError> {
     let found = Findings::of(&scenario.source.text).unwrap_or_default();
     let exposed = found.secrets.iter().filter(|(_, it)| it.for_driver && !has(resumed, it.value()));
     let mut errors: Vec<_> = exposed
         .map(|(place, _)| {
-            Complaint::at(*place, "this looks like a secret, and what a driver is given is saved with the results")
+            ValidationError::at(*place, "this looks like a secret, and what a driver is given is saved with the results")
                 .remedy("write env: { NAME: \"${VARIABLE}\" } beside command, and read NAME in the driver; if it is no secret, rename it")
         })
         .collect();
@@ -45,7 +45,7 @@ pub(crate) fn errors(
             }
             ("java-redisson", _, Some(Node { shape: Shape::Scalar(path), place })) => {
                 errors.extend(config(&path.text).err().map(|error| {
-                    Complaint::at(*place, format!("{error:#}")).remedy(
+                    ValidationError::at(*place, format!("{error:#}")).remedy(
                         "give the path of a Redisson YAML file, relative to the current directory",
                     )
                 }));

@@ -2,10 +2,10 @@
 
 use crate::planning::matrix::pairs::Pair;
 use crate::scenario::Scenario;
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 
 /// Validation errors for values that would produce the same cells twice.
-pub fn duplicates(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Vec<Complaint> {
+pub fn duplicates(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Vec<ValidationError> {
     let mut found = Vec::new();
     let row = |s: usize| {
         pairs.get(s).map(|row| row.iter().map(Option::as_ref).map(essence).collect::<Vec<_>>())
@@ -52,7 +52,7 @@ fn repeated<T: PartialEq>(
     scenario: &Scenario,
     axis: &str,
     values: &[(Place, T)],
-    found: &mut Vec<Complaint>,
+    found: &mut Vec<ValidationError>,
 ) {
     for (index, (place, value)) in values.iter().enumerate() {
         let Some((first, _)) = values[..index].iter().find(|(_, earlier)| earlier == value) else {
@@ -60,7 +60,7 @@ fn repeated<T: PartialEq>(
         };
         let (line, column) = scenario.source.line_and_column(first.start);
         found.push(
-            Complaint::at(
+            ValidationError::at(
                 *place,
                 format!("duplicate cells: this {axis} is the same as an earlier one"),
             )

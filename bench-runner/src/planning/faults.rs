@@ -21,7 +21,7 @@ use crate::planning::fit::NO_POINT;
 use crate::planning::matrix::pairs::Pair;
 use crate::scenario::Scenario;
 use crate::scenario::faults::{FaultAt, Lasting, WantedFault, WantedSetting};
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::values::{Length, show};
 
 /// The faults of the cells of `pair` with multiples resolved, each with its index in the axis. Reports those that
@@ -29,7 +29,7 @@ use crate::scenario::syntax::values::{Length, show};
 pub fn of_pair(
     scenario: &Scenario,
     pair: &Pair,
-    found: &mut Vec<Complaint>,
+    found: &mut Vec<ValidationError>,
 ) -> Vec<(usize, Vec<Fault>)> {
     let mut faults = Vec::new();
     for (place, at) in scenario.faults.iter().enumerate() {
@@ -41,7 +41,7 @@ pub fn of_pair(
                     found.extend(validation_errors(scenario, (at.place, wanted), pair, &fault));
                     together.push(fault);
                 }
-                Err(why) => found.push(Complaint::at(at.place, why)),
+                Err(why) => found.push(ValidationError::at(at.place, why)),
             }
         }
         if together.len() == at.wanted.len() {
@@ -53,7 +53,7 @@ pub fn of_pair(
 
 /// Returns a validation error if two faults of a combination share a target. Each undoes its effect as if it were the
 /// only fault, so they would interfere.
-fn collision(at: &FaultAt) -> Option<Complaint> {
+fn collision(at: &FaultAt) -> Option<ValidationError> {
     at.wanted.iter().enumerate().find_map(|(index, wanted)| {
         let hit = affected_targets(wanted);
         let both =
@@ -62,7 +62,7 @@ fn collision(at: &FaultAt) -> Option<Complaint> {
         let (first, second) = (first.entry.name, wanted.entry.name);
         let problem =
             format!("{first} and {second} both target {hit}: one would mask or undo the other");
-        Some(Complaint::at(at.place, problem).remedy("combine faults with different targets"))
+        Some(ValidationError::at(at.place, problem).remedy("combine faults with different targets"))
     })
 }
 
@@ -239,8 +239,9 @@ fn validation_errors(
     (place, wanted): (Place, &WantedFault),
     pair: &Pair,
     fault: &Fault,
-) -> Vec<Complaint> {
-    let about = |problem: String, remedy: String| Complaint::at(place, problem).remedy(remedy);
+) -> Vec<ValidationError> {
+    let about =
+        |problem: String, remedy: String| ValidationError::at(place, problem).remedy(remedy);
     let name = wanted.entry.name;
     let times = fault.due(scenario.measure).len();
     let mut found = Vec::new();

@@ -3,7 +3,7 @@
 use results::gate::rule::Field;
 
 use crate::scenario::Scenario;
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 
 /// This reason is not an error: that a lock has no such vulnerable point is itself a result.
 pub(super) const NO_POINT: &str = "its clients never pass this fault point";
@@ -78,18 +78,18 @@ impl Fit {
 
     /// One validation error for each value that applies to no cell. Default values are never reported. If no cell
     /// applies at all, only the values that caused it are reported.
-    pub fn complaints(&self) -> Vec<Complaint> {
+    pub fn complaints(&self) -> Vec<ValidationError> {
         let nothing_fits = !self.0.iter().flatten().any(|value| value.fits);
         let blameless = |value: &Value, misfit: Misfit| {
             value.place == Place::default() || (nothing_fits && misfit.blamed != value.axis)
         };
-        let complaint = |value: &Value| {
+        let error = |value: &Value| {
             let misfit = value.misfit.filter(|misfit| !value.fits && !blameless(value, *misfit))?;
             let Value { axis, name, .. } = value;
             let message = format!("{} `{name}` applies to no cell: {}", axis.name(), misfit.reason);
-            Some(Complaint::at(value.place, message).remedy(remedy(*axis, misfit.reason)))
+            Some(ValidationError::at(value.place, message).remedy(remedy(*axis, misfit.reason)))
         };
-        self.0.iter().flatten().filter_map(complaint).collect()
+        self.0.iter().flatten().filter_map(error).collect()
     }
 }
 

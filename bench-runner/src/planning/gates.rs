@@ -3,35 +3,35 @@
 use results::gate::{Gate, GateError};
 
 use crate::plan::Plan;
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::Placed;
 use crate::scenario::{DEFAULT_GATE, Scenario};
 
 /// The rules as written, or the default gate if the scenario has no `gates`.
-pub fn rules(scenario: &Scenario, complaints: &mut Vec<Complaint>) -> Vec<String> {
+pub fn rules(scenario: &Scenario, errors: &mut Vec<ValidationError>) -> Vec<String> {
     let Some(gates) = &scenario.gates else { return vec![DEFAULT_GATE.to_owned()] };
     for gate in gates {
         if let Err(error) = Gate::parse(&gate.value) {
-            complaints.push(parse_error(scenario, gate, error));
+            errors.push(parse_error(scenario, gate, error));
         }
     }
     gates.iter().map(|gate| gate.value.clone()).collect()
 }
 
-fn parse_error(scenario: &Scenario, gate: &Placed<String>, error: GateError) -> Complaint {
+fn parse_error(scenario: &Scenario, gate: &Placed<String>, error: GateError) -> ValidationError {
     let Place { start, end } = gate.place;
     // An offset in the rule maps directly to the file unless the rule is quoted or folded.
     let plain = scenario.source.text.get(start..end) == Some(gate.value.as_str());
     let at = if plain { (start + error.offset).min(end.saturating_sub(1)) } else { start };
-    let complaint = Complaint::at(Place { start: at, end }, format!("gate: {}", error.message));
+    let error = ValidationError::at(Place { start: at, end }, format!("gate: {}", error.message));
     match error.remedy {
-        Some(remedy) => complaint.remedy(remedy),
-        None => complaint.remedy("`lockbench list gates` lists the metrics"),
+        Some(remedy) => error.remedy(remedy),
+        None => error.remedy("`lockbench list gates` lists the metrics"),
     }
 }
 
 /// Validation errors for gates that match no cell of `plan`. They would never have data, so the run could not pass.
-pub fn idle(scenario: &Scenario, plan: &Plan) -> Vec<Complaint> {
+pub fn idle(scenario: &Scenario, plan: &Plan) -> Vec<ValidationError> {
     let heads: Vec<_> =
         plan.cells.iter().map(|cell| &cell.head).filter(|head| head.applicable).collect();
     // A rule that does not parse and a plan without cells are reported elsewhere.
@@ -41,7 +41,7 @@ pub fn idle(scenario: &Scenario, plan: &Plan) -> Vec<Complaint> {
     };
     let Some(gates) = &scenario.gates else {
         let usual = idle(DEFAULT_GATE).then(|| {
-            Complaint::of_file(format!(
+            ValidationError::of_file(format!(
                 "every cell has a fault, so the default gate matches none of them: {DEFAULT_GATE}"
             ))
             .remedy("set gates for these faults, such as gates: [error-share < 5%], or gates: [] to disable them; or add `none` to faults")
@@ -49,10 +49,10 @@ pub fn idle(scenario: &Scenario, plan: &Plan) -> Vec<Complaint> {
         return usual.into_iter().collect();
     };
     let about_none = gates.iter().filter(|gate| idle(&gate.value));
-    let complaint = |gate: &Placed<String>| {
-        Complaint::at(gate.place, format!("no cell matches the gate `{}`", gate.value)).remedy(
+    let error = |gate: &Placed<String>| {
+        ValidationError::at(gate.place, format!("no cell matches the gate `{}`", gate.value)).remedy(
             "correct the `where` clause; run `lockbench plan` without this gate to list the cells",
         )
     };
-    about_none.map(complaint).collect()
+    about_none.map(error).collect()
 }

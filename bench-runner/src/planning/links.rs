@@ -14,7 +14,7 @@ use crate::plan::checks::ISOLATE_LEADER;
 use crate::plan::{Cell, Network, Plan, RedisBackend};
 use crate::planning::matrix::expansion::Matrix;
 use crate::scenario::Scenario;
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::values::show;
 
 /// The network of the cells of `version`. If any cell of the scenario needs a proxy, for latency or for a fault, all
@@ -56,7 +56,7 @@ pub fn complaints(
     scenario: &Scenario,
     network: Option<Network>,
     matrix: &Matrix,
-) -> Vec<Complaint> {
+) -> Vec<ValidationError> {
     if network.is_none() {
         return Vec::new();
     }
@@ -69,16 +69,16 @@ pub fn complaints(
 let (name, can) = (kind.name(), |capability| supports(kind, capability));
 if backends.services.contains_key(&kind) && spec.external().iter().any(|it| it.address.is_encrypted()) {
  let problem = format!("backends.{name}: a TLS address cannot be reached through a proxy, which `network` and network faults need: the certificate would not match the host");
- return Some(Complaint::of_file(problem).remedy("remove them, or use an address without TLS")); }
+ return Some(ValidationError::of_file(problem).remedy("remove them, or use an address without TLS")); }
 if spec.external().iter().any(|it| can(Capability::Redirects) || it.address.socket().is_some()) {
 let problem = format!("backends.{name}: a Unix socket, or an external Sentinel or Cluster, cannot be reached through a proxy, which `network` and network faults need");
-return Some(Complaint::of_file(problem).remedy("remove them, or use a managed backend")); }
+return Some(ValidationError::of_file(problem).remedy("remove them, or use a managed backend")); }
 let has_peers = can(Capability::Election) || can(Capability::Replication);
 (distant && has_peers && !(can(Capability::PeerProxy) && spec.external().is_empty())).then(|| {
- Complaint::of_file(format!("network.peer-rtt: the links between the servers of backends.{name} cannot be proxied")).remedy("remove it, or use a managed zookeeper, etcd or redis-replicated") }) });
+ ValidationError::of_file(format!("network.peer-rtt: the links between the servers of backends.{name} cannot be proxied")).remedy("remove it, or use a managed zookeeper, etcd or redis-replicated") }) });
     let encrypted = encrypted
         .map(|backend| {
-            Complaint::at(
+            ValidationError::at(
                 backend.place,
                 "a rediss:// address cannot be reached through a proxy, which `network` and network faults need: the certificate would not match the host",
             )

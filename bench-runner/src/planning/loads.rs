@@ -6,17 +6,17 @@ use crate::plan::load::Load;
 use crate::planning::matrix::pairs::Pair;
 use crate::scenario::Scenario;
 use crate::scenario::loads::{LoadAt, WantedLoad};
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::values::show;
 
 /// The load of a cell, its multiples resolved.
-pub fn resolve(load: &LoadAt, pair: &Pair, complaints: &mut Vec<Complaint>) -> Option<Load> {
+pub fn resolve(load: &LoadAt, pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<Load> {
     match &load.value {
         WantedLoad::Scheduled(load) => Some(load.clone()),
         WantedLoad::Closed { think, spread } => match pair.yardsticks().resolve(*think) {
             Ok(think) => Some(Load::Closed { think, spread: *spread }),
             Err(why) => {
-                complaints.push(Complaint::at(load.place, format!("think: {why}")));
+                errors.push(ValidationError::at(load.place, format!("think: {why}")));
                 None
             }
         },
@@ -33,11 +33,11 @@ pub fn highest_rate(scenario: &Scenario) -> f64 {
 }
 
 /// Validation errors for schedules that extend beyond the measured window.
-pub fn misfits(scenario: &Scenario) -> Vec<Complaint> {
+pub fn misfits(scenario: &Scenario) -> Vec<ValidationError> {
     scenario.loads.iter().filter_map(|load| misfit(scenario, load)).collect()
 }
 
-fn misfit(scenario: &Scenario, load: &LoadAt) -> Option<Complaint> {
+fn misfit(scenario: &Scenario, load: &LoadAt) -> Option<ValidationError> {
     let (needed, words) = match &load.value {
         WantedLoad::Scheduled(Load::Spike { at, lasts, .. }) => {
             (*at + *lasts, format!("the spike ends {} after", show(*at + *lasts)))
@@ -50,8 +50,11 @@ fn misfit(scenario: &Scenario, load: &LoadAt) -> Option<Complaint> {
     };
     (needed > scenario.measure).then(|| {
         let measure = show(scenario.measure);
-        Complaint::at(load.place, format!("{words} the window starts, but measure is {measure}"))
-            .remedy(format!("set measure: {}, or shorten the load", show(needed).replace(' ', "")))
+        ValidationError::at(
+            load.place,
+            format!("{words} the window starts, but measure is {measure}"),
+        )
+        .remedy(format!("set measure: {}, or shorten the load", show(needed).replace(' ', "")))
     })
 }
 

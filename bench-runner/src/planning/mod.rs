@@ -35,7 +35,7 @@ use crate::plan::{Cell, Clients, Control, Network, Plan};
 use crate::planning::matrix::expansion::{Matrix, expand, too_many};
 use crate::planning::matrix::pairs::{Pair, pair};
 use crate::scenario::options::Yardsticks;
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::values::show;
 use crate::scenario::{DEFAULT_TRIALS, Scenario, digits};
 use sense::scarce_connections;
@@ -48,15 +48,15 @@ const SERVER_WARMUP: Duration = Duration::from_secs(90);
 
 impl Plan {
     /// Plans `scenario`, or returns all its validation errors, sorted by location.
-    pub fn from_scenario(scenario: &Scenario) -> Result<Self, Vec<Complaint>> {
-        let mut complaints = scenario.complaints.clone();
+    pub fn from_scenario(scenario: &Scenario) -> Result<Self, Vec<ValidationError>> {
+        let mut errors = scenario.complaints.clone();
         let mut plan = if scenario.versions.is_empty() {
-            draft(scenario, links::network(scenario, scenario), &mut complaints)
+            draft(scenario, links::network(scenario, scenario), &mut errors)
         } else {
-            all_versions(scenario, &mut complaints)
+            all_versions(scenario, &mut errors)
         };
         if let Some(plan) = &mut plan {
-            versus::settle(scenario, plan, &mut complaints);
+            versus::settle(scenario, plan, &mut errors);
             clocks::provide(scenario, plan);
             for kind in scenario.backends.named() {
                 if !plan.cells.iter().any(|cell| cell.head.applicable && cell.needs.contains(&kind))
@@ -70,15 +70,15 @@ impl Plan {
             plan.warnings.extend(links::warning(plan));
             plan.warnings.extend(links::too_far(plan));
             // A rule may refer to something that is misspelt or was rejected.
-            if complaints.is_empty() {
-                complaints.extend(gates::idle(scenario, plan));
+            if errors.is_empty() {
+                errors.extend(gates::idle(scenario, plan));
             }
         }
-        complaints.sort_by(|a, b| (a.place, &a.message).cmp(&(b.place, &b.message)));
-        complaints.dedup();
+        errors.sort_by(|a, b| (a.place, &a.message).cmp(&(b.place, &b.message)));
+        errors.dedup();
         match plan {
-            Some(plan) if complaints.is_empty() => Ok(plan),
-            _ => Err(complaints),
+            Some(plan) if errors.is_empty() => Ok(plan),
+            _ => Err(errors),
         }
     }
 
@@ -157,15 +157,15 @@ impl Plan {
 }
 
 /// Merges the plans of all versions into one.
-fn all_versions(scenario: &Scenario, complaints: &mut Vec<Complaint>) -> Option<Plan> {
+fn all_versions(scenario: &Scenario, errors: &mut Vec<ValidationError>) -> Option<Plan> {
     let mut plans = Vec::new();
     let mut cells = 0;
     for version in &scenario.versions {
         let network = links::network(scenario, &version.scenario);
-        let plan = draft(&version.scenario, network, complaints)?;
+        let plan = draft(&version.scenario, network, errors)?;
         cells += plan.cells.len();
-        if let Some(complaint) = versions::too_many(cells, expansion::MOST) {
-            complaints.push(complaint);
+        if let Some(error) = versions::too_many(cells, expansion::MOST) {
+            errors.push(error);
             return None;
         }
         plans.push((version, plan));
@@ -178,26 +178,26 @@ fn all_versions(scenario: &Scenario, complaints: &mut Vec<Complaint>) -> Option<
 fn draft(
     scenario: &Scenario,
     network: Option<Network>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<Plan> {
-    if let Some(complaint) = too_many(scenario) {
-        complaints.push(complaint);
+    if let Some(error) = too_many(scenario) {
+        errors.push(error);
         return None;
     }
-    let pairs = all_pairs(scenario, complaints);
-    complaints.extend(duplicates::duplicates(scenario, &pairs));
-    let mut matrix = expand(scenario, &pairs, complaints);
-    let controls = controls_of(scenario, &pairs, complaints);
-    let gates = gates::rules(scenario, complaints);
-    ceilings(scenario, complaints);
-    complaints.extend(loads::misfits(scenario));
-    complaints.extend(links::complaints(scenario, network, &matrix));
+    let pairs = all_pairs(scenario, errors);
+    errors.extend(duplicates::duplicates(scenario, &pairs));
+    let mut matrix = expand(scenario, &pairs, errors);
+    let controls = controls_of(scenario, &pairs, errors);
+    let gates = gates::rules(scenario, errors);
+    ceilings(scenario, errors);
+    errors.extend(loads::misfits(scenario));
+    errors.extend(links::complaints(scenario, network, &matrix));
     for cell in &mut matrix.cells {
         links::provide(cell, network);
     }
     let name = scenario.name.as_ref()?;
     if name.value.trim().is_empty() {
-        complaints.push(Complaint::at(name.place, "the name is empty"));
+        errors.push(ValidationError::at(name.place, "the name is empty"));
     }
     let mut plan = Plan {
         name: name.value.clone(),
@@ -227,35 +227,35 @@ fn draft(
 }
 
 /// Pairs every strategy with every workload. If one axis is empty, the other is still built to collect its validation errors.
-fn all_pairs(scenario: &Scenario, complaints: &mut Vec<Complaint>) -> Vec<Vec<Option<Pair>>> {
+fn all_pairs(scenario: &Scenario, errors: &mut Vec<ValidationError>) -> Vec<Vec<Option<Pair>>> {
     let alone =
         Yardsticks { lease: Some(Duration::from_secs(1)), work: Some(Duration::from_secs(1)) };
     if scenario.workloads.is_empty() {
         for wanted in &scenario.strategies {
             let Some(entry) = strategies::catalog::find(wanted.name) else { continue };
-            entries::build(wanted, alone, entry.build, complaints);
+            entries::build(wanted, alone, entry.build, errors);
         }
     }
     if scenario.strategies.is_empty() {
         for wanted in &scenario.workloads {
             let Some(entry) = workloads::catalog::find(wanted.name) else { continue };
-            entries::build(wanted, alone, entry.build, complaints);
+            entries::build(wanted, alone, entry.build, errors);
         }
     }
-    let row = |strategy, complaints: &mut Vec<Complaint>| {
+    let row = |strategy, errors: &mut Vec<ValidationError>| {
         scenario
             .workloads
             .iter()
-            .map(|workload| pair(scenario, strategy, workload, complaints))
+            .map(|workload| pair(scenario, strategy, workload, errors))
             .collect()
     };
-    scenario.strategies.iter().map(|strategy| row(strategy, complaints)).collect()
+    scenario.strategies.iter().map(|strategy| row(strategy, errors)).collect()
 }
 
 fn controls_of(
     scenario: &Scenario,
     pairs: &[Vec<Option<Pair>>],
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Vec<Control> {
     if !scenario.controls {
         return Vec::new();
@@ -269,19 +269,19 @@ fn controls_of(
         match controls::controls(wanted.name, &labels[index], pair.workload.as_ref(), wanted.place)
         {
             Ok(controls) => all.extend(controls),
-            Err(complaint) => complaints.push(complaint),
+            Err(error) => errors.push(error),
         }
     }
     all
 }
 
-fn ceilings(scenario: &Scenario, complaints: &mut Vec<Complaint>) {
+fn ceilings(scenario: &Scenario, errors: &mut Vec<ValidationError>) {
     let (rate, callers) = (loads::highest_rate(scenario), scenario.clients.total());
     let redis = scenario.backends.redis_servers().map(|redis| (redis.value.ceiling(), redis.place));
     let services = scenario.backends.services.values();
     let services = services.map(|service| (service.value.ceiling(), service.place));
     for (ceiling, place) in redis.chain(services) {
-        complaints.extend(pairs::ceiling_complaint(ceiling, callers, rate, place));
+        errors.extend(pairs::ceiling_complaint(ceiling, callers, rate, place));
     }
 }
 

@@ -7,7 +7,7 @@ use crate::scenario::asked::{ACQUIRE_TIMEOUT, Overrides};
 use crate::scenario::axes::Wanted;
 use crate::scenario::backends::homes;
 use crate::scenario::options::{find, find_key};
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 
 /// An unknown name, and the valid alternatives.
 struct UnknownName<'e> {
@@ -41,7 +41,7 @@ pub fn is_unknown_key(error: &OptionError) -> bool {
 }
 
 /// The path of `error` within the block of `wanted`, and its validation error.
-pub fn explain(wanted: &Wanted, error: &OptionError) -> (String, Complaint) {
+pub fn explain(wanted: &Wanted, error: &OptionError) -> (String, ValidationError) {
     if let Some(key) = UnknownName::key(&error.message) {
         return unknown_key(wanted, &error.path, key);
     }
@@ -57,11 +57,11 @@ pub fn explain(wanted: &Wanted, error: &OptionError) -> (String, Complaint) {
     let place = inner.unwrap_or_else(|| place(wanted, &path));
     let subject = if path.is_empty() { String::new() } else { format!("{path}: ") };
     let message = format!("{}: {subject}{words}", wanted.name);
-    (path, Complaint::at(place, message).remedy(remedy))
+    (path, ValidationError::at(place, message).remedy(remedy))
 }
 
 /// Explains an unknown key. Serde's path ends either in the key or in the enclosing block.
-fn unknown_key(wanted: &Wanted, path: &str, key: UnknownName<'_>) -> (String, Complaint) {
+fn unknown_key(wanted: &Wanted, path: &str, key: UnknownName<'_>) -> (String, ValidationError) {
     let UnknownName { written, mut known } = key;
     let block = path.strip_suffix(written).unwrap_or(path).trim_end_matches('.');
     let path = if block.is_empty() { written.to_owned() } else { format!("{block}.{written}") };
@@ -70,7 +70,7 @@ fn unknown_key(wanted: &Wanted, path: &str, key: UnknownName<'_>) -> (String, Co
     }
     let place = key_place(wanted, &path).unwrap_or_else(|| place(wanted, &path));
     let message = format!("unknown key `{written}` in {}", wanted.name);
-    (path, Complaint::at(place, message).suggest(written, &known))
+    (path, ValidationError::at(place, message).suggest(written, &known))
 }
 
 /// The keys that the block of the entry `name` accepts besides its own options.

@@ -11,7 +11,7 @@ use crate::scenario::DEFAULT_GATE;
 
 fn plan(text: &str) -> Result<Plan, String> {
     let scenario = Scenario::parse("s.yaml", text, &|_: &str| None);
-    Plan::from_scenario(&scenario).map_err(|complaints| scenario.source.render(&complaints))
+    Plan::from_scenario(&scenario).map_err(|errors| scenario.source.render(&errors))
 }
 
 /// The CPU time of this thread, which excludes other load on the machine.
@@ -85,9 +85,9 @@ fn gate_block_expands_to_rules_and_raises_trials() {
     assert_eq!((found.trials, &found.effective["trials"]), (5, &Value::from(5)));
     assert_eq!(plan(&format!("{text}trials: 9\n")).expect("it is a scenario").trials, 9);
     assert_eq!(plan(MINIMAL).expect("it is a scenario").trials, 3);
-    let complaint = plan(&format!("{text}trials: 4\n")).expect_err("it cannot show anything");
-    assert!(complaint.contains("4 trials cannot detect a change in 2 cells"), "{complaint}");
-    assert!(complaint.contains("set trials: 5, or omit it"), "{complaint}");
+    let error = plan(&format!("{text}trials: 4\n")).expect_err("it cannot show anything");
+    assert!(error.contains("4 trials cannot detect a change in 2 cells"), "{error}");
+    assert!(error.contains("set trials: 5, or omit it"), "{error}");
 }
 
 #[test]
@@ -105,9 +105,9 @@ fn invalid_gate_block_error_suggests_a_fix() {
         ("variants: { base: {} }", "versus: { variant: base }", "no variant besides `base`"),
         ("seed: 2", "versus: { variant: base }", "there is no variant `base`"),
     ] {
-        let complaint =
+        let error =
             plan(&format!("{MINIMAL}{variants}\ngates:\n  - {{ {block} }}\n")).expect_err(block);
-        assert!(complaint.contains(words), "{block}: {complaint}");
+        assert!(error.contains(words), "{block}: {error}");
     }
 }
 
@@ -294,12 +294,9 @@ fn node_timeout_must_be_shorter_than_the_lease() {
         plan(&format!("name: x\nstrategies: [{block}]\nworkloads: [seckill]\n"))
     };
     lease("200ms").expect("most of the lease is left");
-    let complaint = lease("150ms").expect_err("nothing is left of the lease");
-    assert!(
-        complaint.contains("redlock: node-timeout: one unresponsive node would use up"),
-        "{complaint}"
-    );
-    assert!(complaint.contains("s.yaml:2:39"), "{complaint}");
+    let error = lease("150ms").expect_err("nothing is left of the lease");
+    assert!(error.contains("redlock: node-timeout: one unresponsive node would use up"), "{error}");
+    assert!(error.contains("s.yaml:2:39"), "{error}");
 }
 
 #[test]
@@ -309,11 +306,8 @@ fn watchdog_option_requires_a_renewed_lease() {
         plan(&format!("name: x\nstrategies: [{block}]\nworkloads: [seckill]\n"))
     };
     lease("{ renewed: 30s }").expect("it has a watchdog");
-    let complaint = lease("30s").expect_err("it has none");
-    assert!(
-        complaint.contains("watchdog-batch-size: a fixed lease has no watchdog"),
-        "{complaint}"
-    );
+    let error = lease("30s").expect_err("it has none");
+    assert!(error.contains("watchdog-batch-size: a fixed lease has no watchdog"), "{error}");
 }
 
 #[test]
@@ -481,8 +475,8 @@ fn misspelt_strategy_causes_no_further_errors() {
 fn work_of(text: &str) -> Duration {
     let begun = cpu_time();
     let scenario = Scenario::parse("s.yaml", text, &|_: &str| None);
-    let complaints = Plan::from_scenario(&scenario).expect_err("it is none");
-    assert!(scenario.source.render(&complaints).len() > 100);
+    let errors = Plan::from_scenario(&scenario).expect_err("it is none");
+    assert!(scenario.source.render(&errors).len() > 100);
     cpu_time().saturating_sub(begun)
 }
 
@@ -577,8 +571,8 @@ proptest! {
 #[test]
 fn expiry_workload_requires_a_lock_that_expires() {
     let text = "name: x\nstrategies: [redis-lua, control-in-process]\nclients: { agents: 1 }\nworkloads:\n  - rate-limit: { mode: lapse, limit: 1, algorithm: sliding-log }\n";
-    let complaint = plan(text).expect_err("the control fits no cell");
-    assert!(complaint.contains("its locks do not expire"), "{complaint}");
+    let error = plan(text).expect_err("the control fits no cell");
+    assert!(error.contains("its locks do not expire"), "{error}");
     let plan = plan(&text.replace(", control-in-process", "")).expect("it is a scenario");
     let counted = &plan.cells[0].counted;
     assert!(counted.contains(&ViolationKind::OverAdmission), "{counted:?}");
@@ -603,22 +597,22 @@ fn workload_applies_only_to_locks_with_its_mode() {
 #[test]
 fn workload_that_applies_to_no_lock_is_rejected() {
     let text = "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only, concurrency-limit]\n";
-    let complaint = plan(text).expect_err("nothing can be measured");
+    let error = plan(text).expect_err("nothing can be measured");
     let message =
         "workload `concurrency-limit` applies to no cell: this lock does not support permits";
-    assert!(complaint.contains(message), "{complaint}");
+    assert!(error.contains(message), "{error}");
 }
 
 #[test]
 fn gate_that_matches_no_cell_is_rejected() {
-    let complaint = plan(&format!("{MINIMAL}faults: [flush-all]\n")).expect_err("no data");
+    let error = plan(&format!("{MINIMAL}faults: [flush-all]\n")).expect_err("no data");
     for words in ["every cell has a fault", DEFAULT_GATE, "gates: []"] {
-        assert!(complaint.contains(words), "{words}: {complaint}");
+        assert!(error.contains(words), "{words}: {error}");
     }
     let gates = "gates:\n  - violations == 0\n  - throughput > 1/s where load == constant\n";
-    let complaint = plan(&format!("{MINIMAL}{gates}")).expect_err("no data");
+    let error = plan(&format!("{MINIMAL}{gates}")).expect_err("no data");
     let message = "s.yaml:6:5: no cell matches the gate `throughput > 1/s where load == constant`";
-    assert!(complaint.contains(message) && !complaint.contains("s.yaml:5:"), "{complaint}");
+    assert!(error.contains(message) && !error.contains("s.yaml:5:"), "{error}");
 }
 
 #[test]
@@ -628,9 +622,9 @@ fn inapplicable_fault_suggests_a_compatible_lock() {
         ("migrate-slot", "redis-lua: { backend: redis-cluster }"),
         ("expire-session", "such as zookeeper-mutex"),
     ] {
-        let complaint = plan(&format!("{MINIMAL}faults: [{fault}]\n")).expect_err(fault);
-        assert!(complaint.contains(remedy), "{complaint}");
-        assert_eq!(complaint.matches("applies to no cell").count(), 1, "{complaint}");
+        let error = plan(&format!("{MINIMAL}faults: [{fault}]\n")).expect_err(fault);
+        assert!(error.contains(remedy), "{error}");
+        assert_eq!(error.matches("applies to no cell").count(), 1, "{error}");
     }
 }
 
@@ -639,8 +633,8 @@ fn a_neighbour_has_defaults_and_bounds() {
     assert_eq!(plan(MINIMAL).expect("it is a scenario").neighbour, None);
     let asked = plan(&format!("{MINIMAL}neighbour: {{}}\n")).expect("it is a scenario");
     assert_eq!(asked.effective["neighbour"], serde_json::json!({ "rate": "100/s", "quiet": "1s" }));
-    let complaint = plan(&format!("{MINIMAL}neighbour: {{ rate: 5000/s }}\n")).unwrap_err();
-    assert!(complaint.contains("at most 1000/s"), "{complaint}");
+    let error = plan(&format!("{MINIMAL}neighbour: {{ rate: 5000/s }}\n")).unwrap_err();
+    assert!(error.contains("at most 1000/s"), "{error}");
 }
 
 #[test]
@@ -746,8 +740,8 @@ fn fault_that_cannot_be_injected_is_rejected() {
         ),
     ] {
         let text = format!("{MINIMAL}lock: {{ lease: 500ms }}\nfaults:\n  - {faults}\n{more}\n");
-        let complaint = plan(&text).expect_err(faults);
-        assert!(complaint.contains(message), "{faults}: {complaint}");
+        let error = plan(&text).expect_err(faults);
+        assert!(error.contains(message), "{faults}: {error}");
     }
 }
 
@@ -773,9 +767,9 @@ fn flush_scripts_does_not_apply_without_scripts() {
 fn fault_with_an_injection_point_also_targets_an_agent() {
     let text = "name: x\nstrategies: [zookeeper-mutex]\nworkloads: [lock-only]\nclients: { agents: 2, instances: 2 }\nfaults:\n  - [pause-client, kill-leader]\ngates: []\n";
     assert!(plan(text).is_ok(), "without a point it leaves agents alone");
-    let complaint = plan(&text.replace("kill-leader", "kill-leader: { point: after-grant }"));
-    let complaint = complaint.expect_err("the ambush would let go on whom the pause had stopped");
-    assert!(complaint.contains("pause-client and kill-leader both target an agent"), "{complaint}");
+    let error = plan(&text.replace("kill-leader", "kill-leader: { point: after-grant }"));
+    let error = error.expect_err("the breakpoint would let go on whom the pause had stopped");
+    assert!(error.contains("pause-client and kill-leader both target an agent"), "{error}");
 }
 
 #[test]
@@ -819,12 +813,12 @@ fn ensemble_faults_reject_external_and_single_servers() {
     };
     let foreign = "{ address: \"zookeeper://127.0.0.1:1\", disposable: true }";
     for fault in ["kill-leader", "expire-session", "pause-server"] {
-        let complaint = plan_with(fault, foreign);
-        assert!(complaint.contains("needs a managed server"), "{complaint}");
-        assert!(complaint.contains("zookeeper: managed"), "{complaint}");
+        let error = plan_with(fault, foreign);
+        assert!(error.contains("needs a managed server"), "{error}");
+        assert!(error.contains("zookeeper: managed"), "{error}");
     }
-    let complaint = plan_with("lose-quorum", "{ managed: { nodes: 1 } }");
-    assert!(complaint.contains("a single server has no leader election"), "{complaint}");
+    let error = plan_with("lose-quorum", "{ managed: { nodes: 1 } }");
+    assert!(error.contains("a single server has no leader election"), "{error}");
 }
 
 #[test]
@@ -839,7 +833,7 @@ fn every_fault_plans_with_its_defaults() {
         };
         let text = format!("{MINIMAL}faults: [{name}]\ngates: []\nmeasure: 1m\n")
             .replace("redis-lua", strategy);
-        let planned = plan(&text).unwrap_or_else(|complaints| panic!("{name}: {complaints}"));
+        let planned = plan(&text).unwrap_or_else(|errors| panic!("{name}: {errors}"));
         let options = &planned.effective["faults"][0][name];
         for option in entry.options {
             assert!(!options[option.name].is_null(), "{name} stores {}: {options}", option.name);

@@ -8,21 +8,21 @@ use results::text::quantity::quantity;
 
 use crate::plan::Plan;
 use crate::scenario::Scenario;
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 
 /// The minimum number of trials for a comparison with a base.
 const TRIALS_MIN: u32 = 5;
 
 /// Reports unknown base variants and ensures that there are enough trials. The default count is raised; an explicit
 /// count that is too low is a validation error.
-pub fn settle(scenario: &Scenario, plan: &mut Plan, complaints: &mut Vec<Complaint>) {
+pub fn settle(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationError>) {
     let mut place = None;
     let mut cells = 0;
     let mut only_counts = true;
     for written in scenario.gates.iter().flatten() {
         let Ok(gate) = Gate::parse(&written.value) else { continue };
         let Some(base) = gate.base() else { continue };
-        complaints.extend(unknown(base, scenario, written.place));
+        errors.extend(unknown(base, scenario, written.place));
         only_counts &= gate.compares_counts();
         cells = cells.max(candidates(&gate, base, plan));
         place.get_or_insert(written.place);
@@ -30,15 +30,15 @@ pub fn settle(scenario: &Scenario, plan: &mut Plan, complaints: &mut Vec<Complai
     let Some(place) = place else { return };
     if plan.repeat.is_some() {
         // A confirming re-run of a cell must have as many trials as its first measurement.
-        complaints.push(
-            Complaint::at(place, "a `versus` gate cannot be combined with `repeat`")
+        errors.push(
+            ValidationError::at(place, "a `versus` gate cannot be combined with `repeat`")
                 .remedy("use `trials` instead of `repeat`"),
         );
     }
     let needed = u32::try_from(trials_needed(cells)).unwrap_or(u32::MAX).max(TRIALS_MIN);
     match scenario.trials {
-        Some(trials) if trials < needed && !only_counts => complaints.push(
-            Complaint::at(
+        Some(trials) if trials < needed && !only_counts => errors.push(
+            ValidationError::at(
                 place,
                 format!(
                     "{} cannot detect a change in {}",
@@ -68,17 +68,17 @@ fn candidates(gate: &Gate, base: &Base, plan: &Plan) -> usize {
         .count()
 }
 
-fn unknown(base: &Base, scenario: &Scenario, place: Place) -> Option<Complaint> {
+fn unknown(base: &Base, scenario: &Scenario, place: Place) -> Option<ValidationError> {
     let Base::Variant(name) = base else { return None };
     let mut names: Vec<&str> =
         scenario.versions.iter().filter_map(|version| version.variant.as_deref()).collect();
     names.dedup();
     if !names.contains(&name.as_str()) {
-        let complaint = Complaint::at(place, format!("there is no variant `{name}`"));
-        return Some(complaint.suggest(name, &names));
+        let error = ValidationError::at(place, format!("there is no variant `{name}`"));
+        return Some(error.suggest(name, &names));
     }
     (names.len() < 2).then(|| {
-        Complaint::at(place, format!("there is no variant besides `{name}`"))
+        ValidationError::at(place, format!("there is no variant besides `{name}`"))
             .remedy("add another variant to compare with it")
     })
 }

@@ -258,9 +258,9 @@ async fn one(
     let folder = stage.directory.trial(&job.cell.head.id, job.trial);
     let measured = (!job.control).then_some(&job.cell.saved);
     if job.probe.is_none()
-        && let Some(judgement) = judging::finished(&folder, measured)?
+        && let Some(checked) = judging::finished(&folder, measured)?
     {
-        ledger.record(&job.cell, &folder, &judgement.result);
+        ledger.record(&job.cell, &folder, &checked.result);
         return Ok(());
     }
     ledger.warn(stage.testbed.company().await);
@@ -287,14 +287,14 @@ async fn one(
             .map(|it| format!("{it}, during or just before {}", job.label())),
     );
     ledger.warn(Vec::from_iter(warmup::cold_again(&stage.testbed, &ledger.processes, &job.cell)));
-    let judgement = judging::judge_aside(&folder).await?;
+    let checked = judging::judge_aside(&folder).await?;
     if !job.control && job.cell.entry.role != Role::NoLock {
-        stage.display.judged(judging::violations(&judgement, &job.cell));
+        stage.display.judged(judging::violations(&checked, &job.cell));
     }
     if order.plan.keep == Keep::Violations {
-        judging::drop_clean_histories(&folder, &facts, &judgement)?;
+        judging::drop_clean_histories(&folder, &facts, &checked)?;
     }
-    ledger.record(&job.cell, &folder, &judgement.result);
+    ledger.record(&job.cell, &folder, &checked.result);
     if let Some(run) = ledger.checkpoint(&stage.directory.path().join(RUN_FILE))? {
         stage.display.measured(run);
     }

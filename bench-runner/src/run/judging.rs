@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use results::capacity::{self, Settings};
-use results::check::judgement::{self, Judgement, RESULT_FILE};
+use results::check::checked_trial::{self, CheckedTrial, RESULT_FILE};
 use results::check::trial_result::TrialResult;
 use results::history::trial::TrialFacts;
 use results::history::verdict::Verdict;
@@ -37,16 +37,16 @@ const CHECKPOINT_SPACING: u32 = 100;
 
 /// The saved result of a trial that need not be repeated: it either completed or found a violation in `cell`, which a retry
 /// cannot undo. `cell` is `None` for a control, which is not part of the matrix.
-pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<Judgement>> {
+pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<CheckedTrial>> {
     if !folder.join(RESULT_FILE).exists() {
         return Ok(None);
     }
     let recorded = fs::read_dir(folder)?
         .flatten()
         .any(|it| it.file_name().to_string_lossy().starts_with("history-"));
-    let judgement = match judgement::load(folder) {
+    let checked = match checked_trial::load(folder) {
         Ok(saved) if recorded && saved.result.is_outdated() => judge(folder)?,
-        Err(error) if !matches!(error, judgement::JudgeError::Format { .. }) => {
+        Err(error) if !matches!(error, checked_trial::CheckError::Format { .. }) => {
             let remedy = if recorded {
                 "rebuilding it from the history"
             } else {
@@ -66,28 +66,28 @@ pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<Judgement>>
         }
         loaded => loaded?,
     };
-    let proves = cell.is_some_and(|cell| violations(&judgement, cell) > 0);
-    Ok((proves || judgement.result.partial.is_none()).then_some(judgement))
+    let proves = cell.is_some_and(|cell| violations(&checked, cell) > 0);
+    Ok((proves || checked.result.partial.is_none()).then_some(checked))
 }
 
 /// Checks the trial saved in `folder`, and writes the result there.
-pub fn judge(folder: &Path) -> Result<Judgement> {
-    let judgement = judgement::judge(folder)
+pub fn judge(folder: &Path) -> Result<CheckedTrial> {
+    let checked = checked_trial::check_trial(folder)
         .with_context(|| format!("could not check {}", folder.display()))?;
-    judgement::save(folder, &judgement)
+    checked_trial::save(folder, &checked)
         .with_context(|| format!("could not save the result of {}", folder.display()))?;
-    Ok(judgement)
+    Ok(checked)
 }
 
 /// Runs [`judge`] on another thread, because it is CPU-bound and must not delay signal handling.
-pub async fn judge_aside(folder: &Path) -> Result<Judgement> {
+pub async fn judge_aside(folder: &Path) -> Result<CheckedTrial> {
     let folder = folder.to_owned();
     tokio::task::spawn_blocking(move || judge(&folder)).await.context("the checker failed")?
 }
 
 /// Violations of the kinds that count for `cell`.
-pub fn violations(judgement: &Judgement, cell: &Cell) -> u64 {
-    let findings = judgement.result.findings.iter();
+pub fn violations(checked: &CheckedTrial, cell: &Cell) -> u64 {
+    let findings = checked.result.findings.iter();
     findings.filter(|found| cell.counted.contains(&found.kind)).map(|found| found.count).sum()
 }
 
@@ -95,9 +95,9 @@ pub fn violations(judgement: &Judgement, cell: &Cell) -> u64 {
 pub fn drop_clean_histories(
     folder: &Path,
     facts: &TrialFacts,
-    judgement: &Judgement,
+    checked: &CheckedTrial,
 ) -> Result<()> {
-    let result = &judgement.result;
+    let result = &checked.result;
     let clean =
         result.findings.iter().all(|found| found.verdict == Verdict::Valid || found.untried);
     if !clean || result.partial.is_some() || result.imbalance.is_some() {
@@ -169,8 +169,8 @@ impl<'a> Ledger<'a> {
     }
 
     /// Adds a trial whose result is saved in `folder`.
-    pub fn add(&mut self, cell: &'a Cell, folder: &Path, judgement: Judgement) -> Result<()> {
-        let Judgement { result, .. } = judgement;
+    pub fn add(&mut self, cell: &'a Cell, folder: &Path, checked: CheckedTrial) -> Result<()> {
+        let CheckedTrial { result, .. } = checked;
         self.record(cell, folder, &result);
         self.merge()
     }
@@ -196,8 +196,8 @@ impl<'a> Ledger<'a> {
         for cell in &self.plan.cells {
             for trial in 1..=u32::MAX {
                 let folder = directory.join("cells").join(&cell.head.id).join(trial.to_string());
-                let Some(judgement) = finished(&folder, Some(cell))? else { break };
-                self.record(cell, &folder, &judgement.result);
+                let Some(checked) = finished(&folder, Some(cell))? else { break };
+                self.record(cell, &folder, &checked.result);
             }
         }
         self.merge()
@@ -208,7 +208,7 @@ impl<'a> Ledger<'a> {
         while let Some((id, cell)) = self.stale.pop_first() {
             let mut summary = CellSummary::new(&cell.head, &cell.counted, self.cores);
             for folder in self.trials[&id].values() {
-                summary.add(judgement::load(folder)?);
+                summary.add(checked_trial::load(folder)?);
             }
             self.cells.insert(id, summary.finish());
         }

@@ -17,7 +17,7 @@ use crate::plan::demand::Demand;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Ceiling, Cell, Plan};
 use crate::scenario::backends::addresses::place_of_terms;
-use crate::scenario::syntax::diagnostic::{Complaint, Source};
+use crate::scenario::syntax::diagnostic::{Source, ValidationError};
 
 /// Files that a process opens besides its connections: libraries, pipes, logs, timers.
 const FILES_ASIDE: u64 = 64;
@@ -93,16 +93,16 @@ pub fn open_files() -> Result<(u64, u64), Failure> {
 
 /// Rejects a plan that exceeds the ceiling of an external server, and points to the location in `source`.
 pub fn respect_ceilings(plan: &Plan, source: &Source) -> Result<(), Misuse> {
-    let Some((kind, complaint)) = plan.parts().iter().find_map(|(_, part)| excess(part)) else {
+    let Some((kind, error)) = plan.parts().iter().find_map(|(_, part)| excess(part)) else {
         return Ok(());
     };
     let place = place_of_terms(&source.text, kind.name());
-    terminal::note(&source.render(&[Complaint { place, ..complaint }]));
+    terminal::note(&source.render(&[ValidationError { place, ..error }]));
     Err(Misuse(format!("{} exceeds a server's configured ceiling", source.file)))
 }
 
 /// The first exceeded ceiling, and the kind of server it applies to.
-fn excess(plan: &Plan) -> Option<(BackendKind, Complaint)> {
+fn excess(plan: &Plan) -> Option<(BackendKind, ValidationError)> {
     let external = |(kind, spec): (_, BackendSpec)| repeat(kind).zip(spec.external().to_vec());
     plan.backends.specs().flat_map(external).find_map(|(kind, server)| {
         let ceiling = server.ceiling?;
@@ -110,7 +110,7 @@ fn excess(plan: &Plan) -> Option<(BackendKind, Complaint)> {
         let ((what, remedy), cell) =
             cells.find_map(|cell| Some((beyond(plan, &cell, kind, ceiling)?, cell)))?;
         let what = format!("{} at {}: cell {}: {what}", kind.name(), server.address, cell.head.id);
-        Some((kind, Complaint::of_file(what).remedy(remedy)))
+        Some((kind, ValidationError::of_file(what).remedy(remedy)))
     })
 }
 

@@ -3,7 +3,7 @@
 use std::fs;
 
 use anyhow::{Context, Result};
-use results::check::judgement::{self, Judgement};
+use results::check::checked_trial::{self, CheckedTrial};
 use results::history::verdict::ViolationKind;
 use results::report::decision;
 use results::run::cell::CellHead;
@@ -111,10 +111,10 @@ impl Rejudging<'_> {
         self.partial |= head.applicable && (trials.len() as u64) < planned;
         let mut summary = CellSummary::new(&head, &counted, self.cores);
         for trial in &trials {
-            let judgement = again(trial, self.which, self.drops)?;
-            self.partial |= judgement.result.partial.is_some();
-            self.balanced &= judgement.result.imbalance.is_none();
-            summary.add(judgement);
+            let checked = again(trial, self.which, self.drops)?;
+            self.partial |= checked.result.partial.is_some();
+            self.balanced &= checked.result.imbalance.is_none();
+            summary.add(checked);
         }
         if trials.is_empty() {
             return Ok(CellResult::empty(head, counted));
@@ -123,11 +123,11 @@ impl Rejudging<'_> {
     }
 }
 
-fn again(trial: &SavedTrial, which: Which, drops: bool) -> Result<Judgement> {
+fn again(trial: &SavedTrial, which: Which, drops: bool) -> Result<CheckedTrial> {
     let folder = &trial.folder;
     if !trial.is_judged() {
         if which == Which::Missing {
-            return judgement::judge(folder)
+            return checked_trial::check_trial(folder)
                 .with_context(|| format!("could not check {}", folder.display()));
         }
         let mark = folder.join(CUT_OFF);
@@ -137,7 +137,7 @@ fn again(trial: &SavedTrial, which: Which, drops: bool) -> Result<Judgement> {
     let mut histories = trial.facts.agents.iter().flat_map(|agent| &agent.histories);
     let dropped = drops && !histories.all(|name| folder.join(name).exists());
     if dropped || which == Which::Missing {
-        return judgement::load(folder)
+        return checked_trial::load(folder)
             .with_context(|| format!("could not read {}", folder.display()));
     }
     judge(folder)

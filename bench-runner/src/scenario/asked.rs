@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::{Fields, Placed};
 use crate::scenario::syntax::values::{Bounds, Length, flag, length};
 use crate::scenario::syntax::yaml::{Node, Pair, Shape};
@@ -54,72 +54,74 @@ impl Overrides {
 pub const SHORTEST_LEASE: Duration = Duration::from_millis(1);
 
 /// The block `lock`.
-pub fn read_lock(node: &Node, complaints: &mut Vec<Complaint>) -> Overrides {
-    let Some(mut fields) = Fields::open(node, "lock", complaints) else {
+pub fn read_lock(node: &Node, errors: &mut Vec<ValidationError>) -> Overrides {
+    let Some(mut fields) = Fields::open(node, "lock", errors) else {
         return Overrides::default();
     };
-    let overrides = take(&mut fields, complaints);
-    fields.finish(complaints);
+    let overrides = take(&mut fields, errors);
+    fields.finish(errors);
     overrides
 }
 
 /// The keys of the lock in the block of a strategy or workload.
-pub fn read_overrides(pairs: &[Pair], complaints: &mut Vec<Complaint>) -> Overrides {
+pub fn read_overrides(pairs: &[Pair], errors: &mut Vec<ValidationError>) -> Overrides {
     let node = Node {
         shape: Shape::Map(pairs.to_vec()),
         place: crate::scenario::syntax::diagnostic::Place::default(),
     };
-    Fields::open(&node, "lock", complaints)
-        .map(|mut fields| take(&mut fields, complaints))
+    Fields::open(&node, "lock", errors)
+        .map(|mut fields| take(&mut fields, errors))
         .unwrap_or_default()
 }
 
-fn take(fields: &mut Fields<'_>, complaints: &mut Vec<Complaint>) -> Overrides {
+fn take(fields: &mut Fields<'_>, errors: &mut Vec<ValidationError>) -> Overrides {
     let [lease_key, patience_key, allow_key] = Overrides::KEYS;
     let lease = fields
         .take(lease_key)
-        .and_then(|node| lease(node, complaints).map(|value| Placed { value, place: node.place }));
+        .and_then(|node| lease(node, errors).map(|value| Placed { value, place: node.place }));
     let (alias, patience) = (fields.take_pair(ACQUIRE_TIMEOUT), fields.take_pair(patience_key));
     if let Some(both) = alias.and(patience) {
-        complaints.push(
-            Complaint::at(both.place, "`patience` and `acquire-timeout` are the same setting")
-                .remedy("remove one of them"),
+        errors.push(
+            ValidationError::at(
+                both.place,
+                "`patience` and `acquire-timeout` are the same setting",
+            )
+            .remedy("remove one of them"),
         );
     }
     let patience = alias.or(patience).and_then(|Pair { key, value: node, .. }| {
-        length(key, Bounds::from(Duration::ZERO), node, complaints)
+        length(key, Bounds::from(Duration::ZERO), node, errors)
             .map(|value| Placed { value, place: node.place })
     });
-    let allow_short_lease =
-        fields.take(allow_key).and_then(|node| flag(allow_key, node, complaints));
+    let allow_short_lease = fields.take(allow_key).and_then(|node| flag(allow_key, node, errors));
     Overrides { lease, patience, allow_short_lease }
 }
 
-fn lease(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Lease> {
+fn lease(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Lease> {
     let bounds = Bounds::from(SHORTEST_LEASE);
     if matches!(node.shape, Shape::Map(_)) {
-        let mut fields = Fields::open(node, "lease", complaints)?;
+        let mut fields = Fields::open(node, "lease", errors)?;
         let renewed = fields.need("renewed", || {
-            Complaint::at(node.place, "the lease has no duration")
+            ValidationError::at(node.place, "the lease has no duration")
                 .remedy("write lease: 2s, or lease: { renewed: 30s }")
         });
-        fields.finish(complaints);
-        let length = length("lease", bounds, renewed?, complaints)?;
-        return reject_lease_multiple(node, length, complaints)
+        fields.finish(errors);
+        let length = length("lease", bounds, renewed?, errors)?;
+        return reject_lease_multiple(node, length, errors)
             .map(|length| Lease { length, renewed: true });
     }
-    let length = length("lease", bounds, node, complaints)?;
-    reject_lease_multiple(node, length, complaints).map(|length| Lease { length, renewed: false })
+    let length = length("lease", bounds, node, errors)?;
+    reject_lease_multiple(node, length, errors).map(|length| Lease { length, renewed: false })
 }
 
 fn reject_lease_multiple(
     node: &Node,
     length: Length,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<Length> {
     if matches!(length, Length::Leases(_)) {
-        complaints.push(
-            Complaint::at(node.place, "the lease cannot be a multiple of itself")
+        errors.push(
+            ValidationError::at(node.place, "the lease cannot be a multiple of itself")
                 .remedy("write a duration, or a multiple of the work"),
         );
         return None;

@@ -7,7 +7,7 @@ use workloads::register::guard::Guard;
 
 use crate::scenario::asked::{Overrides, canonical, read_overrides};
 use crate::scenario::backends::homes::{self, read_home};
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::{Placed, left_out};
 use crate::scenario::syntax::values::scalar;
 use crate::scenario::syntax::yaml::{Node, Pair, Shape};
@@ -41,12 +41,12 @@ pub fn wanted(
     what: &'static str,
     known: &[&'static str],
     node: &Node,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Vec<Wanted> {
     let mut all = Vec::new();
-    for item in items(what, node, complaints) {
+    for item in items(what, node, errors) {
         let Some(name) = known.iter().find(|name| **name == item.name) else {
-            complaints.push(unknown(what, &item, known));
+            errors.push(unknown(what, &item, known));
             continue;
         };
         let mut overrides = Overrides::default();
@@ -57,10 +57,10 @@ pub fn wanted(
                 .iter()
                 .cloned()
                 .partition(|pair| Overrides::KEYS.contains(&canonical(&pair.key)));
-            overrides = read_overrides(&lock, complaints);
+            overrides = read_overrides(&lock, errors);
             let mut own = own;
             if what == "strategy" {
-                home = read_home(&own, complaints);
+                home = read_home(&own, errors);
                 own.retain(|pair| pair.key != homes::KEY);
             }
             Node { shape: Shape::Map(own), place: block.place }
@@ -78,30 +78,30 @@ pub fn wanted(
 }
 
 /// Reads the `callers` axis (client behaviour).
-pub fn callers(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Placed<Caller>> {
-    named("caller", Caller::ALL.map(|caller| (caller.name(), caller)).as_slice(), node, complaints)
+pub fn callers(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<Caller>> {
+    named("caller", Caller::ALL.map(|caller| (caller.name(), caller)).as_slice(), node, errors)
 }
 
 /// Reads the `guards` axis (resource-side protection).
-pub fn guards(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Placed<Guard>> {
-    named("guard", Guard::ALL.map(|guard| (guard.name(), guard)).as_slice(), node, complaints)
+pub fn guards(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<Guard>> {
+    named("guard", Guard::ALL.map(|guard| (guard.name(), guard)).as_slice(), node, errors)
 }
 
 fn named<T: Copy>(
     what: &'static str,
     choices: &[(&'static str, T)],
     node: &Node,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Vec<Placed<T>> {
     let mut all = Vec::new();
-    for item in items(what, node, complaints) {
+    for item in items(what, node, errors) {
         if let Some(block) = item.block {
-            complaints.push(Complaint::at(block.place, format!("a {what} has no options")));
+            errors.push(ValidationError::at(block.place, format!("a {what} has no options")));
             continue;
         }
         let Some((_, value)) = choices.iter().find(|(name, _)| *name == item.name) else {
             let names: Vec<&str> = choices.iter().map(|(name, _)| *name).collect();
-            complaints.push(unknown(what, &item, &names));
+            errors.push(unknown(what, &item, &names));
             continue;
         };
         all.push(Placed { value: *value, place: item.place });
@@ -109,12 +109,12 @@ fn named<T: Copy>(
     all
 }
 
-pub(super) fn unknown(what: &str, item: &Item<'_>, known: &[&str]) -> Complaint {
+pub(super) fn unknown(what: &str, item: &Item<'_>, known: &[&str]) -> ValidationError {
     if let Some((name, feature)) = OPTIONAL.iter().find(|(name, _)| *name == item.name) {
         return left_out(item.place, name, feature);
     }
     if what == "strategy" && strategies::mutants::find(item.name).is_some() {
-        return Complaint::at(
+        return ValidationError::at(
             item.place,
             format!("`{}` is deliberately broken and only for `lockbench selftest`", item.name),
         );
@@ -123,29 +123,27 @@ pub(super) fn unknown(what: &str, item: &Item<'_>, known: &[&str]) -> Complaint 
     let usual = ["mutex", "lock", "lua", "advisory-lock"]
         .map(|it| format!("{}-{it}", item.name.to_lowercase()));
     let meant = usual.iter().map(String::as_str).find(|it| known.contains(it)).unwrap_or(item.name);
-    Complaint::at(item.place, format!("unknown {what} `{}`", item.name)).suggest(meant, known)
+    ValidationError::at(item.place, format!("unknown {what} `{}`", item.name)).suggest(meant, known)
 }
 
 /// The items of an axis: `- name` or `- name: {options}`.
 pub(super) fn items<'n>(
     what: &str,
     node: &'n Node,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Vec<Item<'n>> {
     match &node.shape {
         Shape::List(nodes) if nodes.is_empty() => {
-            complaints.push(
-                Complaint::at(node.place, format!("the {what} list is empty"))
+            errors.push(
+                ValidationError::at(node.place, format!("the {what} list is empty"))
                     .remedy("add an entry, or remove the key to use the default"),
             );
             Vec::new()
         }
-        Shape::List(nodes) => {
-            nodes.iter().filter_map(|node| item(what, node, complaints)).collect()
-        }
+        Shape::List(nodes) => nodes.iter().filter_map(|node| item(what, node, errors)).collect(),
         _ => {
-            complaints.push(
-                Complaint::at(node.place, format!("expected a list, not {}", node.kind()))
+            errors.push(
+                ValidationError::at(node.place, format!("expected a list, not {}", node.kind()))
                     .remedy(format!("write one {what} per line, each after a dash")),
             );
             Vec::new()
@@ -157,15 +155,15 @@ pub(super) fn items<'n>(
 pub(super) fn item<'n>(
     what: &str,
     node: &'n Node,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<Item<'n>> {
     if let Shape::Map(pairs) = &node.shape {
         if let [pair] = pairs.as_slice() {
             let block = (!pair.value.is_empty()).then_some(&pair.value);
             return Some(Item { name: &pair.key, place: pair.place, block });
         }
-        complaints.push(
-            Complaint::at(
+        errors.push(
+            ValidationError::at(
                 node.place,
                 format!("a {what} must be a single name followed by its options"),
             )
@@ -173,6 +171,6 @@ pub(super) fn item<'n>(
         );
         return None;
     }
-    let name = scalar(what, "a name", node, complaints)?;
+    let name = scalar(what, "a name", node, errors)?;
     Some(Item { name: &name.text, place: node.place, block: None })
 }

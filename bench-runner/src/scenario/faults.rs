@@ -8,7 +8,7 @@ pub use crate::faults::fault::REST;
 use crate::faults::fault::{AUTO, Entry, FaultOption, Takes};
 use crate::faults::{self, FAULTS};
 use crate::scenario::axes::{Item, item, items, unknown};
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, Length, choice, length, parse_length, scalar};
 use crate::scenario::syntax::yaml::{Node, Shape};
@@ -104,25 +104,25 @@ pub fn name_of<'n>(names: impl Iterator<Item = &'n str>) -> String {
 }
 
 /// Reads the list `node`. Each item is a name with its block, or a nested list of faults to inject concurrently.
-pub fn faults(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<FaultAt> {
+pub fn faults(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<FaultAt> {
     let points = match &node.shape {
         Shape::List(points) if !points.is_empty() => points.as_slice(),
         // `items` reports the error for any other shape.
         _ => {
-            return items("fault", node, complaints)
+            return items("fault", node, errors)
                 .iter()
                 .map(|item| FaultAt::none(item.place))
                 .collect();
         }
     };
-    points.iter().filter_map(|point| fault_at(point, complaints)).collect()
+    points.iter().filter_map(|point| fault_at(point, errors)).collect()
 }
 
 /// Reads one value of the axis.
-fn fault_at(node: &Node, complaints: &mut Vec<Complaint>) -> Option<FaultAt> {
+fn fault_at(node: &Node, errors: &mut Vec<ValidationError>) -> Option<FaultAt> {
     if matches!(node.shape, Shape::List(_)) {
-        let items = items("fault", node, complaints);
-        let wanted: Vec<_> = items.iter().filter_map(|it| wanted(it, complaints)).collect();
+        let items = items("fault", node, errors);
+        let wanted: Vec<_> = items.iter().filter_map(|it| wanted(it, errors)).collect();
         let name = name_of(wanted.iter().map(|it| it.entry.name));
         // `wanted` has already reported the error of any fault that it dropped.
         let whole = wanted.len() == items.len() && !wanted.is_empty();
@@ -133,12 +133,12 @@ fn fault_at(node: &Node, complaints: &mut Vec<Complaint>) -> Option<FaultAt> {
             written: Some(node.clone()),
         });
     }
-    let item = item("fault", node, complaints)?;
+    let item = item("fault", node, errors)?;
     if item.name == NONE && item.block.is_none() {
         return Some(FaultAt::none(item.place));
     }
     let (name, place, written) = (item.name.to_owned(), item.place, item.block.cloned());
-    let wanted = wanted(&item, complaints)?;
+    let wanted = wanted(&item, errors)?;
     Some(FaultAt { name, wanted: vec![wanted], place, written })
 }
 
@@ -151,29 +151,29 @@ fn default_duration(entry: &Entry) -> Option<Lasting> {
     }
 }
 
-fn lasting(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Lasting> {
+fn lasting(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Lasting> {
     match &node.shape {
         Shape::Scalar(scalar) if scalar.text == REST => return Some(Lasting::Rest),
         Shape::Scalar(scalar) if scalar.text == AUTO => return Some(Lasting::Auto),
         _ => {}
     }
-    length("for", SHORTEST, node, complaints).map(Lasting::For)
+    length("for", SHORTEST, node, errors).map(Lasting::For)
 }
 
-fn wanted(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedFault> {
+fn wanted(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedFault> {
     if item.name == NONE {
         let (place, why) = item
             .block
             .map_or((item.place, "`none` cannot be combined with other faults"), |block| {
                 (block.place, "none has no options")
             });
-        complaints.push(Complaint::at(place, why));
+        errors.push(ValidationError::at(place, why));
         return None;
     }
     let Some(entry) = faults::find(item.name) else {
         let known: Vec<&str> =
             std::iter::once(NONE).chain(FAULTS.iter().map(|entry| entry.name)).collect();
-        complaints.push(unknown("fault", item, &known));
+        errors.push(unknown("fault", item, &known));
         return None;
     };
     let settings = entry.options.iter().map(|option| (option.name, default_setting(option)));
@@ -186,33 +186,33 @@ fn wanted(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedFaul
         settings: settings.collect(),
     };
     let Some(block) = item.block else { return Some(wanted) };
-    let mut fields = Fields::open(block, entry.name, complaints)?;
+    let mut fields = Fields::open(block, entry.name, errors)?;
     if let Some(node) = fields.take("at") {
-        wanted.at = length("at", Bounds::from(Duration::ZERO), node, complaints)?;
+        wanted.at = length("at", Bounds::from(Duration::ZERO), node, errors)?;
     }
     if let Some(node) = fields.take("every") {
-        wanted.every = Some(length("every", SHORTEST, node, complaints)?);
+        wanted.every = Some(length("every", SHORTEST, node, errors)?);
     }
     if entry.lasts.is_some()
         && let Some(node) = fields.take("for")
     {
-        wanted.lasts = Some(lasting(node, complaints)?);
+        wanted.lasts = Some(lasting(node, errors)?);
     }
     if entry.points
         && let Some(node) = fields.take("point")
     {
         let points = Point::ALL.map(|point| (point.name(), point));
-        wanted.point = Some(choice("point", &points, node, complaints)?);
+        wanted.point = Some(choice("point", &points, node, errors)?);
     }
     let mut explicit = Vec::new();
     for (option, (name, setting)) in entry.options.iter().zip(&mut wanted.settings) {
         let Some(node) = fields.take(name) else { continue };
-        *setting = read_setting(option, node, complaints)?;
+        *setting = read_setting(option, node, errors)?;
         explicit.push((option, node.place));
     }
-    fields.finish(complaints);
+    fields.finish(errors);
     for (option, place) in explicit {
-        complaints.extend(unmet_requirement(&wanted, option, place));
+        errors.extend(unmet_requirement(&wanted, option, place));
     }
     Some(wanted)
 }
@@ -230,17 +230,17 @@ fn default_setting(option: &FaultOption) -> WantedSetting {
 fn read_setting(
     option: &FaultOption,
     node: &Node,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<WantedSetting> {
     match option.takes {
         Takes::Word(words) => {
             let words: Vec<_> = words.iter().map(|word| (*word, *word)).collect();
-            let word = choice(option.name, &words, node, complaints);
+            let word = choice(option.name, &words, node, errors);
             word.map(|word| WantedSetting::Word(word.to_owned()))
         }
-        Takes::Length => length(option.name, SHORTEST, node, complaints).map(WantedSetting::Length),
+        Takes::Length => length(option.name, SHORTEST, node, errors).map(WantedSetting::Length),
         Takes::Text => {
-            let word = scalar(option.name, "a word", node, complaints);
+            let word = scalar(option.name, "a word", node, errors);
             word.map(|word| WantedSetting::Word(word.text.clone()))
         }
     }
@@ -251,10 +251,10 @@ fn unmet_requirement(
     wanted: &WantedFault,
     option: &FaultOption,
     place: Place,
-) -> Option<Complaint> {
+) -> Option<ValidationError> {
     let (other, word) = option.goes_with?;
     (wanted.word(other) != Some(word)).then(|| {
-        Complaint::at(place, format!("{} requires {other}: {word}", option.name))
+        ValidationError::at(place, format!("{} requires {other}: {word}", option.name))
             .remedy(format!("remove it, or set {other}: {word}"))
     })
 }

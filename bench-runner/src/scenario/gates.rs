@@ -2,16 +2,16 @@
 
 use results::comparison::gated;
 
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::{Fields, Placed};
 use crate::scenario::syntax::values::scalar;
 use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// The rules in the list `node`. A block becomes one rule for violations and one for each of its metrics.
-pub fn read_gates(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Placed<String>> {
+pub fn read_gates(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<String>> {
     let Shape::List(items) = &node.shape else {
-        complaints.push(
-            Complaint::at(node.place, format!("gates must be a list, not {}", node.kind()))
+        errors.push(
+            ValidationError::at(node.place, format!("gates must be a list, not {}", node.kind()))
                 .remedy("write one rule per line, each after a dash; [] for none"),
         );
         return Vec::new();
@@ -19,8 +19,8 @@ pub fn read_gates(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Placed<St
     let mut rules = Vec::new();
     for item in items {
         if let Shape::Map(_) = item.shape {
-            rules.extend(block(item, complaints).unwrap_or_default());
-        } else if let Some(rule) = scalar("a gate", "one rule", item, complaints) {
+            rules.extend(block(item, errors).unwrap_or_default());
+        } else if let Some(rule) = scalar("a gate", "one rule", item, errors) {
             rules.push(Placed { value: rule.text.clone(), place: item.place });
         }
     }
@@ -28,25 +28,25 @@ pub fn read_gates(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Placed<St
 }
 
 /// `{ versus: { variant: NAME }, throughput: -5%, where: CONDITIONS }`
-fn block(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Vec<Placed<String>>> {
-    let mut fields = Fields::open(node, "a gate", complaints)?;
-    let base = fields.take_pair("versus").map(|pair| (pair.place, base(&pair.value, complaints)));
+fn block(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Vec<Placed<String>>> {
+    let mut fields = Fields::open(node, "a gate", errors)?;
+    let base = fields.take_pair("versus").map(|pair| (pair.place, base(&pair.value, errors)));
     let condition = fields.take("where").and_then(|node| {
-        Some(format!(" where {}", scalar("where", "conditions", node, complaints)?.text))
+        Some(format!(" where {}", scalar("where", "conditions", node, errors)?.text))
     });
     let condition = condition.unwrap_or_default();
     let mut limits = vec![("violations".to_owned(), node.place)];
     for figure in gated() {
         let Some(node) = fields.take(figure.name) else { continue };
-        let Some(limit) = scalar(figure.name, "a percentage such as -5%", node, complaints) else {
+        let Some(limit) = scalar(figure.name, "a percentage such as -5%", node, errors) else {
             continue;
         };
         limits.push((format!("{} {}", figure.name, limit.text), node.place));
     }
-    fields.finish(complaints);
+    fields.finish(errors);
     let Some((place, base)) = base else {
-        complaints.push(
-            Complaint::at(node.place, "this gate block has no `versus`")
+        errors.push(
+            ValidationError::at(node.place, "this gate block has no `versus`")
                 .remedy("write versus: { variant: NAME } or versus: { baseline: RUN } in it"),
         );
         return None;
@@ -59,14 +59,14 @@ fn block(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Vec<Placed<Stri
     Some(limits.into_iter().map(rule).collect())
 }
 
-fn base(node: &Node, complaints: &mut Vec<Complaint>) -> Option<String> {
-    let mut fields = Fields::open(node, "versus", complaints)?;
+fn base(node: &Node, errors: &mut Vec<ValidationError>) -> Option<String> {
+    let mut fields = Fields::open(node, "versus", errors)?;
     let mut one = |key: &'static str| {
         let node = fields.take(key)?;
-        let name = &scalar(key, "a name", node, complaints)?.text;
+        let name = &scalar(key, "a name", node, errors)?.text;
         if name.is_empty() || name.contains(|c: char| c.is_whitespace() || "<>=!".contains(c)) {
-            complaints.push(
-                Complaint::at(node.place, format!("`{name}` is not a valid name in a rule"))
+            errors.push(
+                ValidationError::at(node.place, format!("`{name}` is not a valid name in a rule"))
                     .remedy("a name without spaces and without < > = !"),
             );
             return None;
@@ -74,19 +74,19 @@ fn base(node: &Node, complaints: &mut Vec<Complaint>) -> Option<String> {
         Some(format!("{key} {name}"))
     };
     let bases = [one("variant"), one("baseline")];
-    fields.finish(complaints);
+    fields.finish(errors);
     match bases {
         [Some(base), None] | [None, Some(base)] => Some(base),
         [Some(_), Some(_)] => {
-            complaints.push(
-                Complaint::at(node.place, "`versus` has both a variant and a baseline")
+            errors.push(
+                ValidationError::at(node.place, "`versus` has both a variant and a baseline")
                     .remedy("write one block for each"),
             );
             None
         }
         [None, None] => {
-            complaints.push(
-                Complaint::at(node.place, "`versus` needs a variant or a baseline")
+            errors.push(
+                ValidationError::at(node.place, "`versus` needs a variant or a baseline")
                     .remedy("write versus: { variant: NAME } or versus: { baseline: RUN }"),
             );
             None

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::plan::load::{Arrivals, Load, Spread};
 use crate::scenario::axes::{Item, items, unknown};
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, Length, choice, duration, factor, length, rate};
 use crate::scenario::syntax::yaml::{Node, Shape};
@@ -67,17 +67,17 @@ const SHORTEST: Bounds = Bounds::from(Duration::from_millis(1));
 const MAX_STEPS: usize = 100;
 
 /// The loads of the list `node`.
-pub fn loads(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<LoadAt> {
+pub fn loads(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<LoadAt> {
     let mut all = Vec::new();
-    for item in items("load", node, complaints) {
+    for item in items("load", node, errors) {
         let load = match item.name {
-            "closed" => closed(&item, complaints),
-            "constant" => constant(&item, complaints),
-            "ramp" => ramp(&item, complaints),
-            "spike" => spike(&item, complaints),
-            "steps" => steps(&item, complaints),
+            "closed" => closed(&item, errors),
+            "constant" => constant(&item, errors),
+            "ramp" => ramp(&item, errors),
+            "spike" => spike(&item, errors),
+            "steps" => steps(&item, errors),
             _ => {
-                complaints.push(unknown_load(&item));
+                errors.push(unknown_load(&item));
                 None
             }
         };
@@ -87,67 +87,67 @@ pub fn loads(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<LoadAt> {
     all
 }
 
-fn unknown_load(item: &Item<'_>) -> Complaint {
+fn unknown_load(item: &Item<'_>) -> ValidationError {
     if item.name == "poisson" {
-        return Complaint::at(item.place, "poisson is an arrival distribution, not a load")
+        return ValidationError::at(item.place, "poisson is an arrival distribution, not a load")
             .remedy("write constant: { rate: 800/s, arrivals: poisson }");
     }
     unknown("load", item, &LOADS.map(|(name, _)| name))
 }
 
-fn closed(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedLoad> {
+fn closed(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {
     let mut think = Length::Fixed(Duration::ZERO);
     let mut spread = Spread::None;
     if let Some(block) = item.block {
-        let mut fields = Fields::open(block, "closed", complaints)?;
+        let mut fields = Fields::open(block, "closed", errors)?;
         let asked = fields.take("think");
         if let Some(node) = asked {
-            think = length("think", Bounds::from(Duration::ZERO), node, complaints)?;
+            think = length("think", Bounds::from(Duration::ZERO), node, errors)?;
         }
         if let Some(node) = fields.take("spread") {
             let choices =
                 [Spread::None, Spread::Jitter, Spread::Exponential].map(|it| (it.name(), it));
-            spread = choice("spread", &choices, node, complaints)?;
+            spread = choice("spread", &choices, node, errors)?;
             if asked.is_none() {
-                complaints.push(
-                    Complaint::at(node.place, "`spread` requires a think time")
+                errors.push(
+                    ValidationError::at(node.place, "`spread` requires a think time")
                         .remedy("write closed: { think: 5ms, spread: exponential }"),
                 );
             }
         }
-        fields.finish(complaints);
+        fields.finish(errors);
     }
     Some(WantedLoad::Closed { think, spread })
 }
 
-fn constant(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedLoad> {
-    let (mut fields, arrivals) = open(item, "constant", complaints)?;
+fn constant(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {
+    let (mut fields, arrivals) = open(item, "constant", errors)?;
     let asked = required(&mut fields, item, "rate");
-    fields.finish(complaints);
-    let rate = rate("rate", asked?, complaints)?;
+    fields.finish(errors);
+    let rate = rate("rate", asked?, errors)?;
     Some(WantedLoad::Scheduled(Load::Constant { rate, arrivals: arrivals? }))
 }
 
-fn ramp(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedLoad> {
-    let (mut fields, arrivals) = open(item, "ramp", complaints)?;
+fn ramp(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {
+    let (mut fields, arrivals) = open(item, "ramp", errors)?;
     let from = required(&mut fields, item, "from");
     let to = required(&mut fields, item, "to");
-    fields.finish(complaints);
-    let from = from.and_then(|node| rate("from", node, complaints));
-    let to = to.and_then(|node| rate("to", node, complaints));
+    fields.finish(errors);
+    let from = from.and_then(|node| rate("from", node, errors));
+    let to = to.and_then(|node| rate("to", node, errors));
     Some(WantedLoad::Scheduled(Load::Ramp { from: from?, to: to?, arrivals: arrivals? }))
 }
 
-fn spike(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedLoad> {
-    let (mut fields, arrivals) = open(item, "spike", complaints)?;
-    let base = required(&mut fields, item, "base").and_then(|node| rate("base", node, complaints));
-    let peak = peak(&mut fields, item, base, complaints);
+fn spike(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {
+    let (mut fields, arrivals) = open(item, "spike", errors)?;
+    let base = required(&mut fields, item, "base").and_then(|node| rate("base", node, errors));
+    let peak = peak(&mut fields, item, base, errors);
     let at = fields.take("at").map_or(Some(Duration::ZERO), |node| {
-        duration("at", Bounds::from(Duration::ZERO), node, complaints)
+        duration("at", Bounds::from(Duration::ZERO), node, errors)
     });
-    let lasts = required(&mut fields, item, "for")
-        .and_then(|node| duration("for", SHORTEST, node, complaints));
-    fields.finish(complaints);
+    let lasts =
+        required(&mut fields, item, "for").and_then(|node| duration("for", SHORTEST, node, errors));
+    fields.finish(errors);
     Some(WantedLoad::Scheduled(Load::Spike {
         base: base?,
         peak: peak?,
@@ -162,15 +162,15 @@ fn peak(
     fields: &mut Fields<'_>,
     item: &Item<'_>,
     base: Option<f64>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<f64> {
     match (fields.take("peak"), fields.take("times")) {
-        (Some(peak), None) => rate("peak", peak, complaints),
+        (Some(peak), None) => rate("peak", peak, errors),
         (None, Some(times)) => {
-            let peak = factor("times", times, complaints)? * base?;
+            let peak = factor("times", times, errors)? * base?;
             if peak > crate::scenario::syntax::values::MOST_PER_SECOND {
-                complaints.push(
-                    Complaint::at(times.place, format!("the peak is {peak}/s"))
+                errors.push(
+                    ValidationError::at(times.place, format!("the peak is {peak}/s"))
                         .remedy("it must be at most 10000000/s"),
                 );
                 return None;
@@ -178,8 +178,8 @@ fn peak(
             Some(peak)
         }
         (Some(_), Some(times)) => {
-            complaints.push(
-                Complaint::at(times.place, "the spike has both `peak` and `times`")
+            errors.push(
+                ValidationError::at(times.place, "the spike has both `peak` and `times`")
                     .remedy("keep either peak or times"),
             );
             None
@@ -191,51 +191,51 @@ fn peak(
     }
 }
 
-fn steps(item: &Item<'_>, complaints: &mut Vec<Complaint>) -> Option<WantedLoad> {
-    let (mut fields, arrivals) = open(item, "steps", complaints)?;
+fn steps(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {
+    let (mut fields, arrivals) = open(item, "steps", errors)?;
     let asked = required(&mut fields, item, "rates");
     let each = required(&mut fields, item, "each")
-        .and_then(|node| duration("each", SHORTEST, node, complaints));
-    fields.finish(complaints);
-    let rates = rates(asked?, complaints)?;
+        .and_then(|node| duration("each", SHORTEST, node, errors));
+    fields.finish(errors);
+    let rates = rates(asked?, errors)?;
     Some(WantedLoad::Scheduled(Load::Steps { rates, each: each?, arrivals: arrivals? }))
 }
 
-fn rates(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Vec<f64>> {
+fn rates(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Vec<f64>> {
     let Shape::List(nodes) = &node.shape else {
-        complaints.push(
-            Complaint::at(node.place, format!("rates must be a list, not {}", node.kind()))
+        errors.push(
+            ValidationError::at(node.place, format!("rates must be a list, not {}", node.kind()))
                 .remedy("write rates: [500/s, 1000/s, 2000/s]"),
         );
         return None;
     };
     if !(1..=MAX_STEPS).contains(&nodes.len()) {
-        complaints.push(
-            Complaint::at(node.place, format!("{} steps", nodes.len()))
+        errors.push(
+            ValidationError::at(node.place, format!("{} steps", nodes.len()))
                 .remedy(format!("it must be from 1 to {MAX_STEPS}")),
         );
         return None;
     }
-    nodes.iter().map(|node| rate("a rate", node, complaints)).collect()
+    nodes.iter().map(|node| rate("a rate", node, errors)).collect()
 }
 
 /// Opens the block of an open-loop load, and reads its arrival distribution.
 fn open<'n>(
     item: &Item<'n>,
     what: &'static str,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<(Fields<'n>, Option<Arrivals>)> {
     let Some(block) = item.block else {
-        complaints.push(
-            Complaint::at(item.place, format!("{what} has no rate"))
+        errors.push(
+            ValidationError::at(item.place, format!("{what} has no rate"))
                 .remedy(format!("write {}", example(what))),
         );
         return None;
     };
-    let mut fields = Fields::open(block, what, complaints)?;
+    let mut fields = Fields::open(block, what, errors)?;
     let arrivals = fields.take("arrivals").map_or(Some(Arrivals::Uniform), |node| {
         let choices = [Arrivals::Uniform, Arrivals::Poisson].map(|it| (it.name(), it));
-        choice("arrivals", &choices, node, complaints)
+        choice("arrivals", &choices, node, errors)
     });
     Some((fields, arrivals))
 }
@@ -245,9 +245,10 @@ fn required<'n>(fields: &mut Fields<'n>, item: &Item<'_>, key: &'static str) -> 
     fields.need(key, || missing(item, key))
 }
 
-fn missing(item: &Item<'_>, key: &str) -> Complaint {
+fn missing(item: &Item<'_>, key: &str) -> ValidationError {
     let Item { name, place, .. } = item;
-    Complaint::at(*place, format!("{name} has no {key}")).remedy(format!("write {}", example(name)))
+    ValidationError::at(*place, format!("{name} has no {key}"))
+        .remedy(format!("write {}", example(name)))
 }
 
 fn example(load: &str) -> &'static str {

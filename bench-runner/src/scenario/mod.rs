@@ -38,7 +38,7 @@ use workloads::register::guard::Guard;
 use crate::plan::neighbour::Neighbour;
 use crate::plan::{Clients, Keep, Network};
 use crate::scenario::backends::addresses::Environment;
-use crate::scenario::syntax::diagnostic::{Complaint, Place, Source};
+use crate::scenario::syntax::diagnostic::{Place, Source, ValidationError};
 use crate::scenario::syntax::fields::{Fields, Placed};
 use crate::scenario::syntax::values::{Bounds, Length, choice, count, duration, flag, scalar};
 use crate::scenario::syntax::yaml::{self, Node, Pair};
@@ -58,7 +58,7 @@ pub struct Scenario {
     /// The text it was read from.
     pub source: Source,
     /// The validation errors found so far.
-    pub complaints: Vec<Complaint>,
+    pub complaints: Vec<ValidationError>,
     /// Its name.
     pub name: Option<Placed<String>>,
     /// Seed of every random choice; 1 if left out.
@@ -157,8 +157,8 @@ impl Scenario {
             .with_context(|| format!("could not read the scenario {file}"))?;
         Ok(match syntax::characters::decode(&bytes) {
             Ok(text) => Self::parse(&file, &text, environment),
-            Err(complaint) => Self {
-                complaints: vec![complaint],
+            Err(error) => Self {
+                complaints: vec![error],
                 ..Self::empty(&file, &String::from_utf8_lossy(&bytes))
             },
         })
@@ -168,40 +168,44 @@ impl Scenario {
     pub fn parse(file: &str, text: &str, environment: Environment<'_>) -> Self {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let mut scenario = Self::empty(file, text);
-        let mut complaints = Vec::new();
-        match yaml::read(text, &mut complaints) {
-            Ok(root) if root.is_empty() => complaints.push(
-                Complaint::of_file("the file contains no scenario")
+        let mut errors = Vec::new();
+        match yaml::read(text, &mut errors) {
+            Ok(root) if root.is_empty() => errors.push(
+                ValidationError::of_file("the file contains no scenario")
                     .remedy("`lockbench init` creates a starter scenario"),
             ),
             Ok(mut root) => {
-                normalise::scenario(&mut root, &mut complaints);
-                scenario.read(&root, environment, &mut complaints);
+                normalise::scenario(&mut root, &mut errors);
+                scenario.read(&root, environment, &mut errors);
             }
-            Err(complaint) => complaints.push(complaint),
+            Err(error) => errors.push(error),
         }
-        scenario.complaints = complaints;
+        scenario.complaints = errors;
         scenario
     }
 
     /// Reads the YAML tree, and then each of its versions, if it has any.
-    fn read(&mut self, root: &Node, environment: Environment<'_>, complaints: &mut Vec<Complaint>) {
-        let before = complaints.len();
-        let trees = versions(root, complaints);
+    fn read(
+        &mut self,
+        root: &Node,
+        environment: Environment<'_>,
+        errors: &mut Vec<ValidationError>,
+    ) {
+        let before = errors.len();
+        let trees = versions(root, errors);
         let mut own = Vec::new();
         self.fill(root, environment, &mut own);
         if trees.is_empty() {
-            complaints.append(&mut own);
+            errors.append(&mut own);
         }
         // Skip the versions if `variants` or `sweep` is invalid: their errors would refer to text that the user never
         // wrote.
-        for Tree { variant, swept, root } in if complaints.len() == before { trees } else { vec![] }
-        {
+        for Tree { variant, swept, root } in if errors.len() == before { trees } else { vec![] } {
             let mut scenario = Self::empty(&self.source.file, "");
             let mut found = Vec::new();
             scenario.fill(&root, environment, &mut found);
             scenario.source.text.clone_from(&self.source.text);
-            complaints.append(&mut found);
+            errors.append(&mut found);
             self.versions.push(Version { variant, swept, scenario });
         }
     }
@@ -240,132 +244,137 @@ impl Scenario {
         }
     }
 
-    fn fill(&mut self, root: &Node, environment: Environment<'_>, complaints: &mut Vec<Complaint>) {
-        let Some(mut fields) = Fields::open(root, "the scenario", complaints) else { return };
+    fn fill(
+        &mut self,
+        root: &Node,
+        environment: Environment<'_>,
+        errors: &mut Vec<ValidationError>,
+    ) {
+        let Some(mut fields) = Fields::open(root, "the scenario", errors) else { return };
         self.name = fields.take("name").and_then(|node| {
-            let text = &scalar("name", "a string", node, complaints)?.text;
+            let text = &scalar("name", "a string", node, errors)?.text;
             Some(Placed { value: text.clone(), place: node.place })
         });
         if let Some(seed) =
-            fields.take("seed").and_then(|node| count("seed", (0, u64::MAX), node, complaints))
+            fields.take("seed").and_then(|node| count("seed", (0, u64::MAX), node, errors))
         {
             self.seed = seed;
         }
         for key in ["name", "strategies", "workloads"] {
             fields.need(key, || {
-                Complaint::of_file(format!("the scenario has no `{key}`"))
+                ValidationError::of_file(format!("the scenario has no `{key}`"))
                     .remedy("name, strategies and workloads are required")
             });
         }
-        self.fill_axes(&mut fields, complaints);
-        if let Some(clients) = fields.take("clients").and_then(|node| clients(node, complaints)) {
+        self.fill_axes(&mut fields, errors);
+        if let Some(clients) = fields.take("clients").and_then(|node| clients(node, errors)) {
             self.clients = clients;
         }
         if let Some(node) = fields.take("lock") {
-            self.lock = read_lock(node, complaints);
+            self.lock = read_lock(node, errors);
         }
-        self.network = fields.take("network").and_then(|node| read_network(node, complaints));
-        self.fill_run(&mut fields, complaints);
+        self.network = fields.take("network").and_then(|node| read_network(node, errors));
+        self.fill_run(&mut fields, errors);
         if let Some(node) = fields.take("backends") {
-            self.backends = read_backends(node, environment, complaints);
+            self.backends = read_backends(node, environment, errors);
         }
-        self.gates = fields.take("gates").map(|node| read_gates(node, complaints));
+        self.gates = fields.take("gates").map(|node| read_gates(node, errors));
         self.varied = ["variants", "sweep"]
             .into_iter()
             .filter_map(|key| fields.take_pair(key))
             .cloned()
             .collect();
-        fields.finish(complaints);
+        fields.finish(errors);
     }
 
-    fn fill_axes(&mut self, fields: &mut Fields<'_>, complaints: &mut Vec<Complaint>) {
+    fn fill_axes(&mut self, fields: &mut Fields<'_>, errors: &mut Vec<ValidationError>) {
         if let Some(node) = fields.take("strategies") {
             let known: Vec<&str> = strategies::catalog::all().map(|entry| entry.name).collect();
-            self.strategies = axes::wanted("strategy", &known, node, complaints);
+            self.strategies = axes::wanted("strategy", &known, node, errors);
         }
         if let Some(node) = fields.take("workloads") {
             let known: Vec<&str> = WORKLOADS.iter().map(|entry| entry.name).collect();
-            self.workloads = axes::wanted("workload", &known, node, complaints);
+            self.workloads = axes::wanted("workload", &known, node, errors);
         }
         if let Some(node) = fields.take("load") {
-            self.loads = loads::loads(node, complaints);
+            self.loads = loads::loads(node, errors);
         }
         if let Some(node) = fields.take("callers") {
-            self.callers = axes::callers(node, complaints);
+            self.callers = axes::callers(node, errors);
         }
         if let Some(node) = fields.take("guards") {
-            self.guards = axes::guards(node, complaints);
+            self.guards = axes::guards(node, errors);
         }
         if let Some(node) = fields.take("faults") {
-            self.faults = faults::faults(node, complaints);
+            self.faults = faults::faults(node, errors);
         }
     }
 
-    fn fill_run(&mut self, fields: &mut Fields<'_>, complaints: &mut Vec<Complaint>) {
+    fn fill_run(&mut self, fields: &mut Fields<'_>, errors: &mut Vec<ValidationError>) {
         if let Some(warmup) = fields
             .take("warmup")
-            .and_then(|node| duration("warmup", Bounds::from(Duration::ZERO), node, complaints))
+            .and_then(|node| duration("warmup", Bounds::from(Duration::ZERO), node, errors))
         {
             self.warmup = warmup;
         }
-        self.server_warmup = fields.take("server-warmup").and_then(|node| {
-            duration("server-warmup", Bounds::from(Duration::ZERO), node, complaints)
-        });
+        self.server_warmup = fields
+            .take("server-warmup")
+            .and_then(|node| duration("server-warmup", Bounds::from(Duration::ZERO), node, errors));
         if let Some(measure) = fields.take("measure").and_then(|node| {
-            duration("measure", Bounds::from(Duration::from_millis(100)), node, complaints)
+            duration("measure", Bounds::from(Duration::from_millis(100)), node, errors)
         }) {
             self.measure = measure;
         }
-        let mut times = |key, complaints: &mut Vec<Complaint>| {
-            let times = fields.take(key).and_then(|node| count(key, (1, 1000), node, complaints));
+        let mut times = |key, errors: &mut Vec<ValidationError>| {
+            let times = fields.take(key).and_then(|node| count(key, (1, 1000), node, errors));
             times.and_then(|times| u32::try_from(times).ok())
         };
-        self.trials = times("trials", complaints);
-        self.repeat = times("repeat", complaints);
+        self.trials = times("trials", errors);
+        self.repeat = times("repeat", errors);
         if let Some(controls) =
-            fields.take("controls").and_then(|node| flag("controls", node, complaints))
+            fields.take("controls").and_then(|node| flag("controls", node, errors))
         {
             self.controls = controls;
         }
         if let Some(node) = fields.take("slo") {
-            (self.slo_response, self.slo_percentile) = slo::read(node, complaints);
+            (self.slo_response, self.slo_percentile) = slo::read(node, errors);
         }
-        self.neighbour = fields.take("neighbour").and_then(|node| read_neighbour(node, complaints));
-        if let Some(prefix) = fields.take("prefix").and_then(|node| prefix(node, complaints)) {
+        self.neighbour = fields.take("neighbour").and_then(|node| read_neighbour(node, errors));
+        if let Some(prefix) = fields.take("prefix").and_then(|node| prefix(node, errors)) {
             self.prefix = prefix;
         }
         let keeps = [("all", Keep::All), ("violations", Keep::Violations)];
         if let Some(keep) =
-            fields.take("keep").and_then(|node| choice("keep", &keeps, node, complaints))
+            fields.take("keep").and_then(|node| choice("keep", &keeps, node, errors))
         {
             self.keep = keep;
         }
     }
 }
 
-fn clients(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Clients> {
-    let mut fields = Fields::open(node, "clients", complaints)?;
-    let mut one = |key: &'static str, max: u64, complaints: &mut Vec<Complaint>| {
+fn clients(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Clients> {
+    let mut fields = Fields::open(node, "clients", errors)?;
+    let mut one = |key: &'static str, max: u64, errors: &mut Vec<ValidationError>| {
         let node = fields.take(key)?;
-        Some((node, count(key, (1, max), node, complaints)))
+        Some((node, count(key, (1, max), node, errors)))
     };
-    let instances = one("instances", 10_000, complaints);
-    let workers = one("workers", 100_000, complaints);
-    let agents = one("agents", 256, complaints);
-    fields.finish(complaints);
+    let instances = one("instances", 10_000, errors);
+    let workers = one("workers", 100_000, errors);
+    let agents = one("agents", 256, errors);
+    fields.finish(errors);
     let instances_count = instances.map_or(Some(2), |(_, count)| count)?;
     let workers_count = workers.map_or(Some(8), |(_, count)| count)?;
     let agents_count = agents.map_or(Some(instances_count.min(8)), |(_, count)| count)?;
     if instances_count * workers_count > 100_000 {
-        complaints.push(
-            Complaint::at(node.place, format!("{} clients", instances_count * workers_count))
+        errors.push(
+            ValidationError::at(node.place, format!("{} clients", instances_count * workers_count))
                 .remedy("instances times workers must be at most 100000"),
         );
         return None;
     }
     if let Some((node, _)) = agents.filter(|_| agents_count > instances_count) {
-        complaints.push(
-            Complaint::at(
+        errors.push(
+            ValidationError::at(
                 node.place,
                 format!("agents: {agents_count}, but instances: {instances_count}"),
             )
@@ -381,14 +390,15 @@ fn clients(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Clients> {
     })
 }
 
-fn prefix(node: &Node, complaints: &mut Vec<Complaint>) -> Option<String> {
-    let text = &scalar("prefix", "a short word", node, complaints)?.text;
+fn prefix(node: &Node, errors: &mut Vec<ValidationError>) -> Option<String> {
+    let text = &scalar("prefix", "a short word", node, errors)?.text;
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_:.".contains(&byte);
     if text.len() <= 40 && text.bytes().all(plain) {
         return Some(text.clone());
     }
-    complaints.push(
-        Complaint::at(node.place, "invalid prefix").remedy("up to 40 letters, digits and - _ : ."),
+    errors.push(
+        ValidationError::at(node.place, "invalid prefix")
+            .remedy("up to 40 letters, digits and - _ : ."),
     );
     None
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::plan::neighbour::{MOST, Neighbour};
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, duration, rate};
 use crate::scenario::syntax::yaml::Node;
@@ -14,26 +14,25 @@ const SHORTEST: Duration = Duration::from_millis(100);
 const LONGEST: Duration = Duration::from_hours(1);
 
 /// The block `neighbour`.
-pub fn read_neighbour(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Neighbour> {
-    let mut fields = Fields::open(node, "neighbour", complaints)?;
+pub fn read_neighbour(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Neighbour> {
+    let mut fields = Fields::open(node, "neighbour", errors)?;
     let mut neighbour = Neighbour { rate: 100.0, quiet: Duration::from_secs(1) };
     if let Some(node) = fields.take("rate")
-        && let Some(rate) = rate("rate", node, complaints)
+        && let Some(rate) = rate("rate", node, errors)
     {
         if rate > MOST {
-            complaints.push(
-                Complaint::at(node.place, "the neighbour rate is too high for a probe")
+            errors.push(
+                ValidationError::at(node.place, "the neighbour rate is too high for a probe")
                     .remedy(format!("use at most {MOST}/s")),
             );
         }
         neighbour.rate = rate;
     }
     if let Some(node) = fields.take("quiet")
-        && let Some(quiet) =
-            duration("quiet", Bounds { min: SHORTEST, max: LONGEST }, node, complaints)
+        && let Some(quiet) = duration("quiet", Bounds { min: SHORTEST, max: LONGEST }, node, errors)
     {
         neighbour.quiet = quiet;
     }
-    fields.finish(complaints);
+    fields.finish(errors);
     Some(neighbour)
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::plan::Network;
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, duration, show};
 use crate::scenario::syntax::yaml::Node;
@@ -15,30 +15,30 @@ const RTT: Bounds = Bounds { min: Duration::from_micros(100), max: Duration::fro
 const PEER_RTT: Bounds = Bounds { min: Duration::ZERO, max: Duration::from_millis(100) };
 
 /// The block `network`.
-pub fn read_network(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Network> {
-    let mut fields = Fields::open(node, "network", complaints)?;
+pub fn read_network(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Network> {
+    let mut fields = Fields::open(node, "network", errors)?;
     let peer_rtt = fields
         .take("peer-rtt")
-        .map(|node| duration("peer-rtt", PEER_RTT, node, complaints).unwrap_or_default());
+        .map(|node| duration("peer-rtt", PEER_RTT, node, errors).unwrap_or_default());
     let rtt_node = if peer_rtt.is_some() {
         fields.take("rtt")
     } else {
         fields.need("rtt", || {
-            Complaint::at(node.place, "network has no `rtt`")
+            ValidationError::at(node.place, "network has no `rtt`")
                 .remedy("write network: { rtt: 1ms }, or omit `network`")
         })
     };
     let rtt = rtt_node
-        .map_or(peer_rtt.and(Some(Duration::ZERO)), |node| duration("rtt", RTT, node, complaints));
+        .map_or(peer_rtt.and(Some(Duration::ZERO)), |node| duration("rtt", RTT, node, errors));
     let bounds = Bounds { min: Duration::ZERO, max: RTT.max };
     let jitter_node = fields.take("jitter");
-    let jitter = jitter_node
-        .map_or(Some(Duration::ZERO), |node| duration("jitter", bounds, node, complaints));
-    fields.finish(complaints);
+    let jitter =
+        jitter_node.map_or(Some(Duration::ZERO), |node| duration("jitter", bounds, node, errors));
+    fields.finish(errors);
     let network = Network { rtt: rtt?, jitter: jitter?, apart: false, peer_rtt };
     if let Some(node) = jitter_node.filter(|_| network.jitter > network.rtt) {
-        complaints.push(
-            Complaint::at(
+        errors.push(
+            ValidationError::at(
                 node.place,
                 format!(
                     "a jitter of {} is more than the round trip of {}",

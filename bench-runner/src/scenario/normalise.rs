@@ -10,7 +10,7 @@ use results::gate::Gate;
 use serde_json::{Value, json};
 
 use crate::scenario::schema::schema;
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::spelling;
 use crate::scenario::syntax::yaml::{Node, Pair, Scalar, Shape};
 
@@ -27,7 +27,7 @@ static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
 #[derive(Default)]
 struct Forms(Vec<&'static Value>);
 
-pub(super) fn scenario(root: &mut Node, errors: &mut Vec<Complaint>) {
+pub(super) fn scenario(root: &mut Node, errors: &mut Vec<ValidationError>) {
     if let Shape::Map(pairs) = &mut root.shape {
         pairs.retain(|pair| !pair.key.to_lowercase().starts_with("x-"));
     }
@@ -52,7 +52,7 @@ fn pairs(node: &mut Node) -> &mut [Pair] {
     if let Shape::Map(pairs) = &mut node.shape { pairs } else { &mut [] }
 }
 
-fn sweep(pair: &mut Pair, errors: &mut Vec<Complaint>) {
+fn sweep(pair: &mut Pair, errors: &mut Vec<ValidationError>) {
     let mut forms = Forms::root();
     pair.key = pair
         .key
@@ -80,10 +80,10 @@ fn listed(node: &mut Node) {
     }
 }
 
-fn duplicates(pairs: &[Pair], errors: &mut Vec<Complaint>) {
+fn duplicates(pairs: &[Pair], errors: &mut Vec<ValidationError>) {
     let repeated = pairs.iter().duplicates_by(|pair| &pair.key);
     errors.extend(repeated.map(|it| {
-        Complaint::at(it.place, format!("duplicate key `{}`, in another spelling", it.key))
+        ValidationError::at(it.place, format!("duplicate key `{}`, in another spelling", it.key))
             .remedy("remove one of them")
     }));
 }
@@ -126,7 +126,7 @@ impl Forms {
         self.0.iter().map(form).fold(Self::default(), Self::add)
     }
 
-    fn apply(&self, node: &mut Node, errors: &mut Vec<Complaint>) {
+    fn apply(&self, node: &mut Node, errors: &mut Vec<ValidationError>) {
         if self.0.is_empty() {
             return;
         }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Map, Value};
 
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::values::{Length, parse_length, show};
 use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
 
@@ -35,26 +35,24 @@ impl Yardsticks {
 }
 
 /// The JSON of `node`, with multiples resolved by `yardsticks`. Invalid scalars are reported and omitted.
-pub fn to_json(node: &Node, yardsticks: Yardsticks, complaints: &mut Vec<Complaint>) -> Value {
+pub fn to_json(node: &Node, yardsticks: Yardsticks, errors: &mut Vec<ValidationError>) -> Value {
     match &node.shape {
         _ if node.is_empty() => Value::Null,
         Shape::Scalar(scalar) => match word(scalar, yardsticks) {
             Ok(value) => value,
             Err((problem, remedy)) => {
-                complaints.push(Complaint::at(node.place, problem).remedy(remedy));
+                errors.push(ValidationError::at(node.place, problem).remedy(remedy));
                 Value::Null
             }
         },
-        Shape::List(items) => {
-            items.iter().map(|item| to_json(item, yardsticks, complaints)).collect()
-        }
+        Shape::List(items) => items.iter().map(|item| to_json(item, yardsticks, errors)).collect(),
         Shape::Map(pairs) => {
             let mut map = Map::new();
             for pair in pairs {
-                let before = complaints.len();
-                let value = to_json(&pair.value, yardsticks, complaints);
+                let before = errors.len();
+                let value = to_json(&pair.value, yardsticks, errors);
                 // Omit an invalid scalar, so that it is not reported twice.
-                if complaints.len() == before || matches!(pair.value.shape, Shape::Map(_)) {
+                if errors.len() == before || matches!(pair.value.shape, Shape::Map(_)) {
                     map.insert(pair.key.clone(), value);
                 }
             }

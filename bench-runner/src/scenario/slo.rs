@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, choice, duration};
 use crate::scenario::syntax::yaml::Node;
@@ -10,16 +10,16 @@ use crate::scenario::syntax::yaml::Node;
 /// The response time, and the name of its percentile.
 pub(super) fn read(
     node: &Node,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> (Option<Duration>, Option<&'static str>) {
-    let Some(mut slo) = Fields::open(node, "slo", complaints) else { return (None, None) };
+    let Some(mut slo) = Fields::open(node, "slo", errors) else { return (None, None) };
     let response = slo.take("response").and_then(|node| {
-        duration("response", Bounds::from(Duration::from_millis(1)), node, complaints)
+        duration("response", Bounds::from(Duration::from_millis(1)), node, errors)
     });
     let names =
         [("p50", "p50"), ("p90", "p90"), ("p99", "p99"), ("p99.9", "p999"), ("p999", "p999")];
     let percentile =
-        slo.take("percentile").and_then(|node| choice("percentile", &names, node, complaints));
-    slo.finish(complaints);
+        slo.take("percentile").and_then(|node| choice("percentile", &names, node, errors));
+    slo.finish(errors);
     (response, percentile)
 }

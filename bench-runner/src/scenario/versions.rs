@@ -4,7 +4,7 @@
 //! validation error points to where it was written.
 
 use crate::scenario::asked::canonical;
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::values::{alike, scalar};
 use crate::scenario::syntax::yaml::{Node, Pair, Scalar, Shape};
 
@@ -71,7 +71,7 @@ struct Dimension {
 }
 
 /// All versions of the scenario `root`; none if it has neither variants nor a sweep.
-pub fn versions(root: &Node, complaints: &mut Vec<Complaint>) -> Vec<Tree> {
+pub fn versions(root: &Node, errors: &mut Vec<ValidationError>) -> Vec<Tree> {
     let Shape::Map(pairs) = &root.shape else { return Vec::new() };
     let find = |key: &str| pairs.iter().find(|pair| pair.key == key).map(|pair| &pair.value);
     let (variants, sweep) = (find("variants"), find("sweep"));
@@ -81,13 +81,13 @@ pub fn versions(root: &Node, complaints: &mut Vec<Complaint>) -> Vec<Tree> {
     let own = pairs.iter().filter(|pair| !matches!(pair.key.as_str(), "variants" | "sweep"));
     let base = Node { shape: Shape::Map(own.cloned().collect()), place: root.place };
     let mut trees = match variants {
-        Some(node) => named(&base, node, complaints),
+        Some(node) => named(&base, node, errors),
         None => vec![Tree { variant: None, swept: Vec::new(), root: base }],
     };
-    for dimension in sweep.map_or_else(Vec::new, |node| dimensions(node, complaints)) {
+    for dimension in sweep.map_or_else(Vec::new, |node| dimensions(node, errors)) {
         if trees.len().saturating_mul(dimension.choices.len()) > MAX_VERSIONS {
-            complaints.push(
-                Complaint::at(
+            errors.push(
+                ValidationError::at(
                     dimension.place,
                     format!("more than {MAX_VERSIONS} versions of the scenario"),
                 )
@@ -95,34 +95,34 @@ pub fn versions(root: &Node, complaints: &mut Vec<Complaint>) -> Vec<Tree> {
             );
             break;
         }
-        trees = trees.iter().flat_map(|tree| swept(tree, &dimension, complaints)).collect();
+        trees = trees.iter().flat_map(|tree| swept(tree, &dimension, errors)).collect();
     }
     trees
 }
 
 /// The versions that `variants` names.
-fn named(base: &Node, node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Tree> {
+fn named(base: &Node, node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Tree> {
     let Shape::Map(pairs) = &node.shape else {
-        complaints.push(not_a_mapping(node, "variants"));
+        errors.push(not_a_mapping(node, "variants"));
         return Vec::new();
     };
     if pairs.is_empty() {
-        complaints.push(
-            Complaint::at(node.place, "`variants` is empty")
+        errors.push(
+            ValidationError::at(node.place, "`variants` is empty")
                 .remedy("define two variants, or remove the key"),
         );
     }
     let mut trees = Vec::new();
     for pair in pairs {
-        complaints.extend(bad_name(pair));
+        errors.extend(bad_name(pair));
         let mut root = base.clone();
         // An empty variant is valid: it serves as the base for comparisons.
         if !pair.value.is_empty() {
             let Shape::Map(changes) = &pair.value.shape else {
-                complaints.push(not_a_mapping(&pair.value, "a variant"));
+                errors.push(not_a_mapping(&pair.value, "a variant"));
                 continue;
             };
-            complaints.extend(
+            errors.extend(
                 changes
                     .iter()
                     .filter(|change| change.key != "backends")
@@ -135,12 +135,12 @@ fn named(base: &Node, node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Tree>
     trees
 }
 
-fn not_a_mapping(node: &Node, what: &str) -> Complaint {
-    Complaint::at(node.place, format!("{what} must be a mapping, not {}", node.kind()))
+fn not_a_mapping(node: &Node, what: &str) -> ValidationError {
+    ValidationError::at(node.place, format!("{what} must be a mapping, not {}", node.kind()))
         .remedy("see `variants` and `sweep` in docs/scenario.md")
 }
 
-fn bad_name(pair: &Pair) -> Option<Complaint> {
+fn bad_name(pair: &Pair) -> Option<ValidationError> {
     let plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     let name = pair.key.as_str();
     let good = !name.is_empty()
@@ -149,26 +149,28 @@ fn bad_name(pair: &Pair) -> Option<Complaint> {
         && !name.starts_with('-')
         && !name.ends_with('-');
     (!good).then(|| {
-        Complaint::at(pair.place, format!("`{name}` is not a valid variant name"))
+        ValidationError::at(pair.place, format!("`{name}` is not a valid variant name"))
             .remedy(format!("up to {MAX_NAME_LEN} lowercase letters, digits and dashes"))
     })
 }
 
 /// Returns a validation error if `key` applies to the whole run. Unknown keys are reported when the version is read.
-fn reject_run_wide_key(key: &str, place: Place) -> Option<Complaint> {
+fn reject_run_wide_key(key: &str, place: Place) -> Option<ValidationError> {
     if key == "backends" {
         return Some(
-            Complaint::at(place, "`backends` cannot be swept")
+            ValidationError::at(place, "`backends` cannot be swept")
                 .remedy("write one variant for each server"),
         );
     }
     let known = crate::scenario::syntax::reference::keys().any(|known| known.path == key);
     (known && !VARIABLE_KEYS.contains(&key)).then(|| {
         let why = "cells measured differently are not comparable";
-        Complaint::at(place, format!("`{key}` applies to the whole run: {why}")).remedy(format!(
-            "use separate scenarios; only these keys may vary within one: {}",
-            VARIABLE_KEYS.join(", ")
-        ))
+        ValidationError::at(place, format!("`{key}` applies to the whole run: {why}")).remedy(
+            format!(
+                "use separate scenarios; only these keys may vary within one: {}",
+                VARIABLE_KEYS.join(", ")
+            ),
+        )
     })
 }
 
@@ -199,24 +201,24 @@ fn merge(node: &mut Node, changes: &Node) {
 }
 
 /// The paths of `sweep` with their values.
-fn dimensions(node: &Node, complaints: &mut Vec<Complaint>) -> Vec<Dimension> {
+fn dimensions(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Dimension> {
     let Shape::Map(pairs) = &node.shape else {
-        complaints.push(not_a_mapping(node, "sweep"));
+        errors.push(not_a_mapping(node, "sweep"));
         return Vec::new();
     };
-    pairs.iter().filter_map(|pair| dimension(pair, complaints)).collect()
+    pairs.iter().filter_map(|pair| dimension(pair, errors)).collect()
 }
 
-fn dimension(pair: &Pair, complaints: &mut Vec<Complaint>) -> Option<Dimension> {
-    if let Some(complaint) =
+fn dimension(pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<Dimension> {
+    if let Some(error) =
         reject_run_wide_key(pair.key.split('.').next().unwrap_or_default(), pair.place)
     {
-        complaints.push(complaint);
+        errors.push(error);
         return None;
     }
     let Shape::List(items) = &pair.value.shape else {
-        complaints.push(
-            Complaint::at(
+        errors.push(
+            ValidationError::at(
                 pair.value.place,
                 format!("a sweep takes a list of values, not {}", pair.value.kind()),
             )
@@ -225,13 +227,13 @@ fn dimension(pair: &Pair, complaints: &mut Vec<Complaint>) -> Option<Dimension> 
         return None;
     };
     if items.is_empty() {
-        complaints.push(Complaint::at(pair.value.place, "there is no value to sweep over"));
+        errors.push(ValidationError::at(pair.value.place, "there is no value to sweep over"));
     }
     let mut choices: Vec<Choice> = Vec::new();
     // To a driver, 3.2 and 3.20 may be different versions.
     let verbatim = pair.key.split('.').any(|step| matches!(step, "options" | "version"));
     for item in items {
-        let Some(Scalar { text, .. }) = scalar("a swept value", "a single value", item, complaints)
+        let Some(Scalar { text, .. }) = scalar("a swept value", "a single value", item, errors)
         else {
             continue;
         };
@@ -242,8 +244,8 @@ fn dimension(pair: &Pair, complaints: &mut Vec<Complaint>) -> Option<Dimension> 
             } else {
                 format!(", written `{}`", earlier.text)
             };
-            complaints.push(
-                Complaint::at(item.place, format!("`{text}` is already listed{written}"))
+            errors.push(
+                ValidationError::at(item.place, format!("`{text}` is already listed{written}"))
                     .remedy("remove the duplicate value"),
             );
             continue;
@@ -254,7 +256,7 @@ fn dimension(pair: &Pair, complaints: &mut Vec<Complaint>) -> Option<Dimension> 
 }
 
 /// `tree` once per value of `dimension`.
-fn swept(tree: &Tree, dimension: &Dimension, complaints: &mut Vec<Complaint>) -> Vec<Tree> {
+fn swept(tree: &Tree, dimension: &Dimension, errors: &mut Vec<ValidationError>) -> Vec<Tree> {
     let one = |choice: &Choice| {
         let mut tree = tree.clone();
         let steps: Vec<&str> = dimension.path.split('.').collect();
@@ -262,23 +264,26 @@ fn swept(tree: &Tree, dimension: &Dimension, complaints: &mut Vec<Complaint>) ->
         tree.swept.push(Swept { path: dimension.path.clone(), value: choice.text.clone() });
         Ok(tree)
     };
-    let made: Result<Vec<Tree>, Complaint> = dimension.choices.iter().map(one).collect();
-    made.unwrap_or_else(|complaint| {
-        complaints.push(complaint);
+    let made: Result<Vec<Tree>, ValidationError> = dimension.choices.iter().map(one).collect();
+    made.unwrap_or_else(|error| {
+        errors.push(error);
         Vec::new()
     })
 }
 
 /// Sets `value` at the path `steps` below `node`, creating missing blocks.
-fn put(node: &mut Node, steps: &[&str], value: &Node, place: Place) -> Result<(), Complaint> {
+fn put(node: &mut Node, steps: &[&str], value: &Node, place: Place) -> Result<(), ValidationError> {
     let Some((step, rest)) = steps.split_first() else {
         return match node.shape {
             Shape::Scalar(_) => {
                 *node = value.clone();
                 Ok(())
             }
-            _ => Err(Complaint::at(place, format!("this is {}, not a single value", node.kind()))
-                .remedy("use the path of a value inside it, such as clients.workers")),
+            _ => Err(ValidationError::at(
+                place,
+                format!("this is {}, not a single value", node.kind()),
+            )
+            .remedy("use the path of a value inside it, such as clients.workers")),
         };
     };
     if node.is_empty() {
@@ -298,7 +303,7 @@ fn put(node: &mut Node, steps: &[&str], value: &Node, place: Place) -> Result<()
             Ok(())
         }
         Shape::List(items) => put_in_list(items, (step, rest), value, place),
-        Shape::Scalar(_) => Err(Complaint::at(place, format!("`{step}` has no nested keys"))
+        Shape::Scalar(_) => Err(ValidationError::at(place, format!("`{step}` has no nested keys"))
             .remedy("use the path of a single value in the scenario")),
     }
 }
@@ -309,7 +314,7 @@ fn put_in_list(
     (step, rest): (&str, &[&str]),
     value: &Node,
     place: Place,
-) -> Result<(), Complaint> {
+) -> Result<(), ValidationError> {
     let mut names = Vec::new();
     let mut found = false;
     for item in items {
@@ -324,7 +329,8 @@ fn put_in_list(
         return Ok(());
     }
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
-    Err(Complaint::at(place, format!("the list has no item named `{step}`")).suggest(step, &names))
+    Err(ValidationError::at(place, format!("the list has no item named `{step}`"))
+        .suggest(step, &names))
 }
 
 /// What an item of a list is called: `- name` or `- name: {options}`.
@@ -345,7 +351,7 @@ fn put_in_item(
     rest: &[&str],
     value: &Node,
     place: Place,
-) -> Result<(), Complaint> {
+) -> Result<(), ValidationError> {
     if let Shape::Scalar(Scalar { text, .. }) = &item.shape {
         let key = text.clone();
         item.shape = Shape::Map(vec![Pair { key, place: item.place, value: empty_node(place) }]);

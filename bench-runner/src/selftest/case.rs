@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use results::check::judgement::Judgement;
+use results::check::checked_trial::CheckedTrial;
 use results::history::verdict::{Finding, Verdict, ViolationKind};
 use results::text::quantity::quantity;
 use serde_json::{Value, json};
@@ -119,16 +119,16 @@ impl LockCase {
         cell(&point, (strategy, self.workload.clone()), json!({}), None)
     }
 
-    /// Returns whether `judgement` of `cell` is the expected result, and a description of the
+    /// Returns whether `checked` of `cell` is the expected result, and a description of the
     /// actual one.
-    pub fn compare(&self, cell: &Cell, judgement: &Judgement) -> (bool, String) {
-        let findings = &judgement.result.findings;
+    pub fn compare(&self, cell: &Cell, checked: &CheckedTrial) -> (bool, String) {
+        let findings = &checked.result.findings;
         let counted = |found: &&Finding| cell.counted.contains(&found.kind);
         let violated =
             findings.iter().filter(counted).find(|found| found.verdict == Verdict::Violated);
         let exclusion = findings.iter().find(|found| found.kind.is_overlap());
         let verdict = exclusion.map_or(Verdict::Unknown, |found| found.verdict);
-        let grants = judgement.result.figures.grants;
+        let grants = checked.result.figures.grants;
         if let Answer::Caught(kind) = self.answer {
             let found = findings.iter().find(|found| found.kind == kind);
             return match found {
@@ -142,22 +142,22 @@ impl LockCase {
         if let Some(found) = violated {
             return (false, format!("false positive: {}", describe_violations(found)));
         }
-        if let Some(imbalance) = &judgement.result.imbalance {
+        if let Some(imbalance) = &checked.result.imbalance {
             return (false, format!("inconsistent records: {imbalance}"));
         }
         let exposures = quantity(exclusion.map_or(0, |found| found.exposures), "exposure");
         let grants_said = quantity(grants, "acquisition");
         let said = format!("exclusion {}, {grants_said}, {exposures}", name(verdict));
         let right = match self.answer {
-            Answer::Cleared => verdict == Verdict::Valid && judgement.result.partial.is_none(),
+            Answer::Cleared => verdict == Verdict::Valid && checked.result.partial.is_none(),
             Answer::Unharmed => verdict != Verdict::Violated && grants > 0,
             Answer::Undecided => verdict == Verdict::Unknown && grants > 0,
             Answer::Fenced => {
-                let refused = judgement.result.figures.turned_away;
+                let refused = checked.result.figures.turned_away;
                 return (refused > 0, format!("{refused} rejected, {grants_said}"));
             }
             Answer::Partial => {
-                let why = judgement.result.partial.as_deref().unwrap_or("not marked partial");
+                let why = checked.result.partial.as_deref().unwrap_or("not marked partial");
                 return (why.contains("panicked") && grants > 0, why.to_owned());
             }
             Answer::Caught(_) => false,

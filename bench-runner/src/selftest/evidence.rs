@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use results::check::judgement::{self, AFTERMATH_FILE, JudgeError, Judgement, TRIAL_FILE};
+use results::check::checked_trial::{self, AFTERMATH_FILE, CheckError, CheckedTrial, TRIAL_FILE};
 use results::history::Header;
 use results::history::aftermath::Aftermath;
 use results::history::event::Event;
@@ -59,9 +59,9 @@ impl Evidence {
     }
 
     /// Writes the trial into `folder`, which must not exist yet, and runs the checkers on it.
-    pub fn judge(&self, folder: &Path) -> Result<Result<Judgement, JudgeError>> {
+    pub fn judge(&self, folder: &Path) -> Result<Result<CheckedTrial, CheckError>> {
         self.write(folder)?;
-        Ok(judgement::judge(folder))
+        Ok(checked_trial::check_trial(folder))
     }
 }
 

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use results::check::judgement::{self, Judgement, RESULT_FILE};
+use results::check::checked_trial::{self, CheckedTrial, RESULT_FILE};
 use results::history::event::{Event, EventKind, Outcome, StepOutcome};
 use results::history::verdict::{Verdict, ViolationKind};
 use serde_json::Value;
@@ -224,7 +224,7 @@ static MISCOUNTS: Lie = Lie {
     about: About::Clean,
     tell: |evidence, folder| {
         let Ok(judged) = evidence.judge(folder)? else { return Ok(None) };
-        judgement::save(folder, &judged)?;
+        checked_trial::save(folder, &judged)?;
         let path = folder.join(RESULT_FILE);
         let mut result: Value = read_json(&path)?;
         let latencies = result["figures"]["latencies"].as_object_mut();
@@ -232,7 +232,7 @@ static MISCOUNTS: Lie = Lie {
         let count = &mut points.context("the result contains no latency")?["count"];
         *count = (count.as_u64().unwrap_or_default() + 1).into();
         write_json(&path, &result)?;
-        Ok(judgement::load(folder)
+        Ok(checked_trial::load(folder)
             .err()
             .map(|error| format!("{error}").replace(&*folder.to_string_lossy(), "")))
     },
@@ -317,7 +317,7 @@ fn is_grant(event: &Event) -> bool {
 }
 
 /// Whether the verdict on mutual exclusion is `verdict`.
-fn exclusion_is(judged: &Judgement, verdict: Verdict) -> bool {
+fn exclusion_is(judged: &CheckedTrial, verdict: Verdict) -> bool {
     let mut findings = judged.result.findings.iter();
     findings.any(|found| found.kind == ViolationKind::MutualExclusion && found.verdict == verdict)
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
-use results::check::judgement::{RESULT_FILE, TRIAL_FILE};
+use results::check::checked_trial::{RESULT_FILE, TRIAL_FILE};
 use results::history::trial::TrialFacts;
 use results::report::commands;
 use results::run::file::{self as run_file, RunFileError, Unfit};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use results::check::judgement;
+use results::check::checked_trial;
 use results::history::trial::TrialFacts;
 use results::history::verdict::Violation;
 use results::report::commands;
@@ -80,7 +80,7 @@ impl SavedRun {
 
     fn picture(&self, cell: &str, place: Place) -> Result<Picture> {
         let trial = self.trial(cell, place.trial)?;
-        let result = judgement::load_result(&trial.folder)?;
+        let result = checked_trial::load_result(&trial.folder)?;
         let found = result.violations().find(|(number, _)| *number == place.violation);
         let (number, violation) = found.context("the trial has no such violation")?;
         self.trace(&trial, number, violation, |trace| trace.into())

@@ -8,7 +8,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
-use results::check::judgement::{RESULT_FILE, TRIAL_FILE};
+use results::check::checked_trial::{RESULT_FILE, TRIAL_FILE};
 use results::history::event::EventKind;
 use results::history::reader::HistoryReader;
 use results::history::trial::{AgentFacts, TrialFacts};

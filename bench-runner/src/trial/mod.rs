@@ -25,7 +25,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::anyhow;
-use results::check::judgement::{AFTERMATH_FILE, NEIGHBOUR_FILE, TRIAL_FILE};
+use results::check::checked_trial::{AFTERMATH_FILE, NEIGHBOUR_FILE, TRIAL_FILE};
 use results::history::aftermath::Aftermath;
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};

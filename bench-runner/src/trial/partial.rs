@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::Result;
-use results::check::judgement::{AFTERMATH_FILE, TRIAL_FILE};
+use results::check::checked_trial::{AFTERMATH_FILE, TRIAL_FILE};
 use results::history::aftermath::Aftermath;
 use results::history::trial::{AgentFacts, TrialFacts};
 use results::text::quantity::quantity;

@@ -2,7 +2,7 @@
 
 use strategies::clock::Moment;
 
-use crate::agent::driver::schedule::Schedule;
+use crate::agent::load::schedule::Schedule;
 use crate::agent::protocol::Assignment;
 use crate::trial::monitor::Timetable;
 

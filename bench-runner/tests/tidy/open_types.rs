@@ -1,5 +1,6 @@
 //! A public type that programs can construct or match exhaustively can never grow, so no new one may appear.
 
+use std::collections::HashMap;
 use std::io::Write;
 use std::process::{Command, Stdio};
 
@@ -20,6 +21,13 @@ fn open_types(source: &str) -> Vec<String> {
     open.map(|it| it[3].to_owned()).collect()
 }
 
+/// Maps each renamed type of `package` to its released name, which a hidden re-export keeps.
+fn released_names(package: &str) -> HashMap<String, String> {
+    let alias = Regex::new(r"#\[doc\(hidden\)\]\npub use [\w:]+::(\w+) as (\w+);").unwrap();
+    let text: String = sources(package).into_iter().map(|file| file.text).collect();
+    alias.captures_iter(&text).map(|it| (it[1].to_owned(), it[2].to_owned())).collect()
+}
+
 #[test]
 fn no_open_type_is_added() {
     let released = read(SHAPES);
@@ -29,8 +37,10 @@ fn no_open_type_is_added() {
         let paths = released.lines().filter_map(|line| Some(line.split_once(&prefix)?.1));
         let mut names: Vec<_> =
             paths.filter_map(|it| it.split([' ', '<']).next()?.rsplit("::").next()).collect();
+        let renamed = released_names(package);
         for file in sources(package) {
             for name in open_types(&file.text) {
+                let name = renamed.get(&name).cloned().unwrap_or(name);
                 match names.iter().position(|it| *it == name) {
                     Some(index) => drop(names.swap_remove(index)),
                     None => errors.push(format!(

@@ -1,7 +1,7 @@
 //! The busiest resource of a probe.
 
 use crate::capacity::settings::Shape;
-use crate::check::trial_result::TrialFigures;
+use crate::check::trial_result::TrialMetrics;
 use crate::history::trial::{Check, ServerFacts, TrialFacts};
 use crate::metrics::saturation::cores;
 use crate::run::capacity::Bottleneck;
@@ -15,7 +15,7 @@ const AWAKE: f64 = 0.15;
 
 pub(super) fn bottleneck(
     facts: &TrialFacts,
-    figures: &TrialFigures,
+    figures: &TrialMetrics,
     shape: &Shape,
     slo_us: f64,
 ) -> (Bottleneck, Option<f64>) {
@@ -57,7 +57,7 @@ pub(super) fn bottleneck(
 }
 
 /// The utilisation of the busiest key. Readers and permits have no time split, so theirs is estimated.
-pub(super) fn key_busy(facts: &TrialFacts, figures: &TrialFigures) -> Option<f64> {
+pub(super) fn key_busy(facts: &TrialFacts, figures: &TrialMetrics) -> Option<f64> {
     if let Some(split) = figures.time_split.filter(|it| it.work > 0.0) {
         return Some(1.0 - split.idle);
     }
@@ -76,7 +76,7 @@ pub(super) fn key_busy(facts: &TrialFacts, figures: &TrialFigures) -> Option<f64
 }
 
 /// The median of a latency; 0 without samples.
-pub(super) fn median_us(figures: &TrialFigures, latency: &str) -> f64 {
+pub(super) fn median_us(figures: &TrialMetrics, latency: &str) -> f64 {
     figures.latencies.get(latency).and_then(|it| it.p50.or(it.max)).unwrap_or(0.0)
 }
 

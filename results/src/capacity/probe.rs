@@ -4,7 +4,7 @@ use std::path::Path;
 
 use crate::capacity::bottleneck::{bottleneck, key_busy, median_us};
 use crate::capacity::settings::{Settings, Shape};
-use crate::check::judgement::{self, JudgeError, RESULT_FILE, TRIAL_FILE};
+use crate::check::checked_trial::{self, CheckError, RESULT_FILE, TRIAL_FILE};
 use crate::history::trial::TrialFacts;
 use crate::run::capacity::{Bottleneck, ProbeResult, ProbeSpec};
 use crate::run::wording::LONGEST_US;
@@ -48,16 +48,16 @@ pub(super) fn load(
     folder: &Path,
     settings: &Settings,
     shape: &Shape,
-) -> Result<Vec<Probe>, JudgeError> {
+) -> Result<Vec<Probe>, CheckError> {
     let folders = (1..=u32::MAX).map(|trial| folder.join(trial.to_string()));
     let saved =
         folders.take_while(|it| it.join(PROBE_FILE).exists() && it.join(RESULT_FILE).exists());
     saved.map_while(|folder| one(&folder, settings, shape).transpose()).collect()
 }
 
-fn one(folder: &Path, settings: &Settings, shape: &Shape) -> Result<Option<Probe>, JudgeError> {
-    let facts: TrialFacts = judgement::read(folder.join(TRIAL_FILE))?;
-    let checked = judgement::load_result(folder)?;
+fn one(folder: &Path, settings: &Settings, shape: &Shape) -> Result<Option<Probe>, CheckError> {
+    let facts: TrialFacts = checked_trial::read(folder.join(TRIAL_FILE))?;
+    let checked = checked_trial::load_result(folder)?;
     let violated =
         checked.findings.iter().any(|it| it.count > 0 && facts.counted.contains(&it.kind));
     if checked.partial.is_some() && !violated {
@@ -73,7 +73,7 @@ fn one(folder: &Path, settings: &Settings, shape: &Shape) -> Result<Option<Probe
     let served = figures.outcomes.granted as f64 + figures.outcomes.refused as f64;
     let result = ProbeResult {
         trial: facts.trial,
-        spec: judgement::read(folder.join(PROBE_FILE))?,
+        spec: checked_trial::read(folder.join(PROBE_FILE))?,
         offered,
         served_per_second: served * 1e9 / figures.window_ns.max(1) as f64,
         attainment: in_time as f64 / offered.max(1) as f64,

@@ -11,7 +11,7 @@ use crate::capacity::search::{Bracket, Replay};
 use crate::capacity::settings::{Settings, Shape};
 use crate::capacity::sizing::{self, Target};
 use crate::capacity::usl::fit;
-use crate::check::judgement::{self, JudgeError};
+use crate::check::checked_trial::{self, CheckError};
 use crate::run::capacity::{Bottleneck, Capacity, ProbeSpec, Stage};
 use crate::run::cell::CellHead;
 use crate::run::{CellResult, RunResult};
@@ -22,7 +22,7 @@ pub fn next_probe(
     directory: &Path,
     settings: &Settings,
     head: &CellHead,
-) -> Result<Option<(u32, ProbeSpec)>, JudgeError> {
+) -> Result<Option<(u32, ProbeSpec)>, CheckError> {
     Ok(next_trial(directory, settings, head)?.map(|(trial, next)| (trial, next.spec)))
 }
 
@@ -31,7 +31,7 @@ pub fn next_trial(
     directory: &Path,
     settings: &Settings,
     head: &CellHead,
-) -> Result<Option<(u32, NextProbe)>, JudgeError> {
+) -> Result<Option<(u32, NextProbe)>, CheckError> {
     let Some(shape) = settings.cells.get(&head.id) else { return Ok(None) };
     let probes = probe::load(&directory.join("cells").join(&head.id), settings, shape)?;
     let trial = probes.last().map_or(0, |probe| probe.result.trial) + 1;
@@ -88,7 +88,7 @@ pub(super) fn conclude(
 }
 
 /// Adds the finished searches in `directory` to `run`, which is partial if one is unfinished. Does nothing to an ordinary run.
-pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), JudgeError> {
+pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
     let Some(settings) = Settings::of(&run.scenario) else { return Ok(()) };
     let cores = run.environment["cpu_count"].as_f64();
     let mut sweeps = Vec::new();
@@ -140,7 +140,7 @@ fn at_capacity(
     capacity: &Capacity,
     folder: &Path,
     cores: Option<f64>,
-) -> Result<CellResult, JudgeError> {
+) -> Result<CellResult, CheckError> {
     let mut summary = CellSummary::new(&all.head, &all.counted, cores);
     for probe in &capacity.probes {
         let ProbeSpec { stage, rate, .. } = probe.spec;
@@ -150,7 +150,7 @@ fn at_capacity(
             Some(rate) == capacity.high
         };
         if shown {
-            summary.add(judgement::load(&folder.join(probe.trial.to_string()))?);
+            summary.add(checked_trial::load(&folder.join(probe.trial.to_string()))?);
         }
     }
     let cell = summary.finish();

@@ -2,12 +2,12 @@
 
 use crate::analysis::checker::History;
 use crate::analysis::tally::UNCONTENDED;
-use crate::check::trial_result::TrialFigures;
+use crate::check::trial_result::TrialMetrics;
 use crate::history::verdict::{Finding, Verdict};
 use crate::text::quantity::quantity;
 
 /// Replaces reasons such as "too little contention" if no acquire of the trial succeeded.
-pub(super) fn explain(history: &History, figures: &TrialFigures, findings: &mut [Finding]) {
+pub(super) fn explain(history: &History, figures: &TrialMetrics, findings: &mut [Finding]) {
     let outcomes = figures.outcomes;
     let failed = outcomes.error.saturating_add(outcomes.unknown);
     if figures.locks != Some(0) || history.truncated.is_some() {

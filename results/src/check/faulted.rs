@@ -4,7 +4,7 @@ use itertools::Itertools as _;
 
 use crate::analysis::checker::History;
 use crate::analysis::tally::UNCONTENDED;
-use crate::check::trial_result::TrialFigures;
+use crate::check::trial_result::TrialMetrics;
 use crate::check::{advice, attribution, opportunity};
 use crate::history::event::Nanos;
 use crate::history::injection::doubt;
@@ -16,7 +16,7 @@ use crate::history::verdict::{Finding, Promise, Verdict};
 pub(super) fn apply(
     facts: &TrialFacts,
     history: &History,
-    figures: &mut TrialFigures,
+    figures: &mut TrialMetrics,
     findings: &mut [Finding],
 ) {
     let Some(injections) = &mut figures.injections else { return };

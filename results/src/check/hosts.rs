@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::analysis::checker::History;
 use crate::analysis::window::Window;
-use crate::check::figures::granted;
+use crate::check::collector::granted;
 use crate::checkers::{all_findings, checker};
 use crate::history::aftermath::Aftermath;
 use crate::history::operation::Operation;

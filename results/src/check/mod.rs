@@ -2,18 +2,21 @@
 
 pub mod advice;
 mod attribution;
+pub mod checked_trial;
+pub mod collector;
 mod consistency;
 pub(crate) mod failures;
 mod fairness;
 mod faulted;
-pub mod figures;
 pub(crate) mod handoff;
 pub mod hdr_log;
 mod hosts;
 mod impact;
-pub mod judgement;
 pub mod neighbour;
 mod opportunity;
 pub(crate) mod recovery;
 pub(crate) mod series;
 pub mod trial_result;
+
+#[doc(hidden)]
+pub use {checked_trial as judgement, collector as figures};

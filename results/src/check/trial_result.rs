@@ -22,6 +22,9 @@ use crate::workload::business::Business;
 use crate::workload::cache::Cache;
 use crate::workload::sale::Sale;
 
+#[doc(hidden)]
+pub use self::TrialMetrics as TrialFigures;
+
 /// Version of `result.json` that this build writes and reads.
 pub const FORMAT: u32 = 1;
 
@@ -41,7 +44,7 @@ pub struct TrialResult {
     /// One entry per check.
     pub findings: Vec<Finding>,
     /// The metrics.
-    pub figures: TrialFigures,
+    pub figures: TrialMetrics,
     /// An inconsistency between the trial's records, if any. It indicates a bug in lockbench.
     pub imbalance: Option<String>,
 }
@@ -63,7 +66,7 @@ impl TrialResult {
 
 /// The metrics of one trial. Rates are per second; a metric that was not measured is `None`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct TrialFigures {
+pub struct TrialMetrics {
     /// Start of the measurement window, nanoseconds of the monotonic clock.
     pub window_start_ns: u64,
     /// Length of the window, nanoseconds.
@@ -216,7 +219,7 @@ pub struct TrialFigures {
     pub session_timeout: Option<SessionTimeout>,
 }
 
-impl TrialFigures {
+impl TrialMetrics {
     /// `None` in results of 0.1.0.
     pub(crate) fn served_per_second(&self) -> Option<f64> {
         Some(self.service?.served? as f64 / (self.window_ns as f64 / 1e9))

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::check::judgement::Judgement;
-use crate::check::trial_result::TrialFigures;
+use crate::check::checked_trial::CheckedTrial;
+use crate::check::trial_result::TrialMetrics;
 use crate::comparison::gated;
 use crate::history::event::Outcome;
 use crate::history::injection::Injections;
@@ -46,7 +46,7 @@ pub fn cell_result(
     head: &CellHead,
     counted: &[ViolationKind],
     cores: Option<f64>,
-    trials: &[Judgement],
+    trials: &[CheckedTrial],
 ) -> CellResult {
     let mut summary = CellSummary::new(head, counted, cores);
     for trial in trials {
@@ -61,7 +61,7 @@ pub struct CellSummary<'a> {
     head: &'a CellHead,
     counted: &'a [ViolationKind],
     cores: Option<f64>,
-    trials: Vec<Judgement>,
+    trials: Vec<CheckedTrial>,
     latencies: LatencySet,
     per_trial: BTreeMap<String, Vec<Option<f64>>>,
     per_trial_bounds: BTreeSet<String>,
@@ -82,7 +82,7 @@ impl<'a> CellSummary<'a> {
     }
 
     /// Adds the next trial.
-    pub fn add(&mut self, mut trial: Judgement) {
+    pub fn add(&mut self, mut trial: CheckedTrial) {
         let latencies = std::mem::take(&mut trial.latencies);
         let alone = summary_of(
             self.head,
@@ -125,7 +125,7 @@ fn summary_of(
     head: &CellHead,
     counted: &[ViolationKind],
     cores: Option<f64>,
-    trials: &[Judgement],
+    trials: &[CheckedTrial],
     latencies: &LatencySet,
 ) -> CellResult {
     let mut cell = CellResult::empty(head.clone(), counted.to_vec());
@@ -134,10 +134,10 @@ fn summary_of(
     }
     cell.trials = u32::try_from(trials.len()).unwrap_or(u32::MAX);
     cell_verdict::merge_findings(&mut cell, trials);
-    let figures: Vec<&TrialFigures> = trials.iter().map(|trial| &trial.result.figures).collect();
+    let figures: Vec<&TrialMetrics> = trials.iter().map(|trial| &trial.result.figures).collect();
     measure(&mut cell, &figures);
     let whole = trials.iter().filter(|trial| trial.result.partial.is_none());
-    let whole: Vec<&TrialFigures> = whole.map(|trial| &trial.result.figures).collect();
+    let whole: Vec<&TrialMetrics> = whole.map(|trial| &trial.result.figures).collect();
     add_rates(&mut cell, &whole);
     add_latencies(&mut cell, latencies);
     cell.host_cpu_percent = figures.iter().filter_map(|f| f.host_cpu_percent).max();
@@ -151,8 +151,8 @@ fn summary_of(
     cell
 }
 
-fn measure(cell: &mut CellResult, figures: &[&TrialFigures]) {
-    let sum = |field: fn(&TrialFigures) -> u64| saturating_sum(figures.iter().map(|f| field(f)));
+fn measure(cell: &mut CellResult, figures: &[&TrialMetrics]) {
+    let sum = |field: fn(&TrialMetrics) -> u64| saturating_sum(figures.iter().map(|f| field(f)));
     let offered = sum(|f| f.offered);
     cell.outcomes = Some(PerOutcome::build(|outcome| {
         saturating_sum(figures.iter().map(|f| *f.outcomes.get(outcome)))
@@ -210,7 +210,7 @@ fn measure(cell: &mut CellResult, figures: &[&TrialFigures]) {
 }
 
 /// Computes the time-based metrics, from the trials that ran for their `whole` window.
-fn add_rates(cell: &mut CellResult, whole: &[&TrialFigures]) {
+fn add_rates(cell: &mut CellResult, whole: &[&TrialMetrics]) {
     let seconds: f64 = whole.iter().map(|f| f.window_ns as f64 / 1e9).sum();
     let offered = saturating_sum(whole.iter().map(|f| f.offered));
     cell.throughput = Spread::of(whole.iter().map(|f| f.throughput).collect());
@@ -258,12 +258,12 @@ fn add_latencies(cell: &mut CellResult, latencies: &LatencySet) {
     cell.lower_bounds = Some(bounds);
 }
 
-fn cost(figures: &[&TrialFigures]) -> Cost {
-    let locks = |seen: fn(&TrialFigures) -> Option<u64>| {
+fn cost(figures: &[&TrialMetrics]) -> Cost {
+    let locks = |seen: fn(&TrialMetrics) -> Option<u64>| {
         saturating_sum(figures.iter().map(|f| seen(f).unwrap_or(f.grants)))
     };
     let (own, of_servers) = (locks(|f| f.locks), locks(|f| f.locks_seen));
-    let per = |locks: u64, field: fn(&TrialFigures) -> Option<u64>| {
+    let per = |locks: u64, field: fn(&TrialMetrics) -> Option<u64>| {
         total(figures, field).filter(|_| locks > 0).map(|sum| sum as f64 / locks as f64)
     };
     let per_grant = |field| per(of_servers, field);
@@ -282,7 +282,7 @@ fn cost(figures: &[&TrialFigures]) -> Cost {
 
 /// Redis and PostgreSQL clients count their own requests. For ZooKeeper and etcd, the server's
 /// command count is the request count.
-fn round_trips(figures: &[&TrialFigures]) -> Option<f64> {
+fn round_trips(figures: &[&TrialMetrics]) -> Option<f64> {
     if figures.iter().any(|f| f.driver.is_some()) {
         let acquisitions = total(figures, |f| f.locks_seen).filter(|sum| *sum > 0)?;
         return Some(total(figures, |f| f.server_requests)? as f64 / acquisitions as f64);
@@ -294,7 +294,7 @@ fn round_trips(figures: &[&TrialFigures]) -> Option<f64> {
     }
 }
 
-fn time_split(figures: &[&TrialFigures]) -> Option<TimeSplit> {
+fn time_split(figures: &[&TrialMetrics]) -> Option<TimeSplit> {
     let mean = |part: fn(&TimeSplit) -> f64| {
         mean(figures.iter().filter_map(|f| f.time_split.as_ref().map(part)))
     };
@@ -305,15 +305,15 @@ fn time_split(figures: &[&TrialFigures]) -> Option<TimeSplit> {
     })
 }
 
-fn ceiling(figures: &[&TrialFigures]) -> Option<SerialCeiling> {
+fn ceiling(figures: &[&TrialMetrics]) -> Option<SerialCeiling> {
     let per_second = mean(figures.iter().filter_map(|f| Some(f.ceiling?.0)))?;
     let achieved = mean(figures.iter().filter_map(|f| Some(f.ceiling?.1)))?;
     Some(SerialCeiling { per_second, achieved, efficiency: achieved / per_second })
 }
 
-fn saturated(figures: &[&TrialFigures], cores: Option<f64>) -> Saturation {
+fn saturated(figures: &[&TrialMetrics], cores: Option<f64>) -> Saturation {
     let by_machine =
-        |f: &TrialFigures| saturation::machine(f.agent_cpu_us, f.window_ns, cores).is_some();
+        |f: &TrialMetrics| saturation::machine(f.agent_cpu_us, f.window_ns, cores).is_some();
     let witness: Vec<bool> = figures.iter().filter_map(|f| f.witness_saturated).collect();
     Saturation {
         generator: Some(figures.iter().any(|f| !f.generator_saturated.is_empty() || by_machine(f))),
@@ -321,8 +321,8 @@ fn saturated(figures: &[&TrialFigures], cores: Option<f64>) -> Saturation {
     }
 }
 
-fn annotate(cell: &mut CellResult, trials: &[Judgement], cores: Option<f64>) {
-    for Judgement { result, .. } in trials {
+fn annotate(cell: &mut CellResult, trials: &[CheckedTrial], cores: Option<f64>) {
+    for CheckedTrial { result, .. } in trials {
         let figures = &result.figures;
         let trial = result.trial;
         if let Some(partial) = &result.partial {
@@ -358,7 +358,7 @@ fn session_timeout_note(timeout: SessionTimeout) -> Option<String> {
     })
 }
 
-fn slowlog(figures: &[&TrialFigures]) -> BTreeMap<String, Vec<SlowCommand>> {
+fn slowlog(figures: &[&TrialMetrics]) -> BTreeMap<String, Vec<SlowCommand>> {
     let mut slow: BTreeMap<String, Vec<SlowCommand>> = BTreeMap::new();
     for (server, commands) in figures.iter().flat_map(|f| &f.slowlog) {
         slow.entry(server.clone()).or_default().extend(commands.iter().cloned());
@@ -371,7 +371,7 @@ fn slowlog(figures: &[&TrialFigures]) -> BTreeMap<String, Vec<SlowCommand>> {
 }
 
 /// The sum over all trials; `None` if any trial lacks the value.
-fn total(figures: &[&TrialFigures], field: fn(&TrialFigures) -> Option<u64>) -> Option<u64> {
+fn total(figures: &[&TrialMetrics], field: fn(&TrialMetrics) -> Option<u64>) -> Option<u64> {
     figures.iter().map(|f| field(f)).reduce(|sum, more| Some(sum?.saturating_add(more?))).flatten()
 }
 

@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 
-use crate::check::judgement::Judgement;
+use crate::check::checked_trial::CheckedTrial;
 use crate::history::verdict::{Finding, Verdict, Violation, ViolationKind};
 use crate::run::CellResult;
 use crate::run::finding_summary::{FindingSummary, Place};
@@ -19,7 +19,7 @@ const FENCE: &str = "fence";
 const RULE_OF_THREE: f64 = 3.0;
 
 /// Fills in the findings of `cell` for each kind, and derives its verdict from the counted kinds.
-pub(crate) fn merge_findings(cell: &mut CellResult, trials: &[Judgement]) {
+pub(crate) fn merge_findings(cell: &mut CellResult, trials: &[CheckedTrial]) {
     for kind in ViolationKind::ALL {
         let summary = summary(kind, trials).map(|found| with_examples(found, kind, trials));
         cell.violations.insert(kind, summary);
@@ -54,7 +54,7 @@ pub(crate) fn merge_findings(cell: &mut CellResult, trials: &[Judgement]) {
 
 /// The worst verdict among the `counted` kinds. A kind that was not checked makes it `unknown`; a
 /// kind that the trial never exercised is ignored.
-fn verdict(counted: &[ViolationKind], trial: &Judgement) -> Verdict {
+fn verdict(counted: &[ViolationKind], trial: &CheckedTrial) -> Verdict {
     let of = |kind: &ViolationKind| match finding(*kind, trial) {
         Some(finding) if finding.untried => None,
         Some(finding) => Some(finding.verdict),
@@ -70,12 +70,12 @@ fn broken(verdicts: impl Iterator<Item = Verdict>) -> Option<Rate> {
     Rate::new(u32::try_from(broken).ok()?, u32::try_from(decided.len()).ok()?)
 }
 
-fn finding(kind: ViolationKind, trial: &Judgement) -> Option<&Finding> {
+fn finding(kind: ViolationKind, trial: &CheckedTrial) -> Option<&Finding> {
     trial.result.findings.iter().find(|finding| finding.kind == kind)
 }
 
 /// Why `kind` was never exercised, if every trial checked it and none exercised it.
-fn untried(kind: ViolationKind, trials: &[Judgement]) -> Option<String> {
+fn untried(kind: ViolationKind, trials: &[CheckedTrial]) -> Option<String> {
     let reasons = trials.iter().map(|trial| {
         finding(kind, trial).filter(|finding| finding.untried).map(|finding| finding.reason.clone())
     });
@@ -83,7 +83,7 @@ fn untried(kind: ViolationKind, trials: &[Judgement]) -> Option<String> {
 }
 
 /// Merges the findings of `kind` from the trials that exercised it; `None` if there are none.
-fn summary(kind: ViolationKind, trials: &[Judgement]) -> Option<FindingSummary> {
+fn summary(kind: ViolationKind, trials: &[CheckedTrial]) -> Option<FindingSummary> {
     let checked = || trials.iter().filter_map(|trial| finding(kind, trial));
     let missing = trials.len() - checked().count();
     let found: Vec<&Finding> = checked().filter(|finding| !finding.untried).collect();
@@ -131,7 +131,7 @@ fn summary(kind: ViolationKind, trials: &[Judgement]) -> Option<FindingSummary> 
 fn with_examples(
     found: FindingSummary,
     kind: ViolationKind,
-    trials: &[Judgement],
+    trials: &[CheckedTrial],
 ) -> FindingSummary {
     let located = trials.iter().flat_map(|trial| {
         let violations = trial.result.violations();

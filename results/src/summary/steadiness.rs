@@ -1,7 +1,7 @@
 //! Detects cells that were not in a steady state, within their windows or across their trials.
 
 use crate::analysis::window::SECOND;
-use crate::check::trial_result::TrialFigures;
+use crate::check::trial_result::TrialMetrics;
 use crate::run::cell::CellHead;
 use crate::run::wording;
 use crate::stats::median::median;
@@ -17,7 +17,7 @@ const ERRORS_MIN: f64 = 4.0;
 
 /// A note if the acquisition rate differs between the first and the last third of the windows.
 /// `None` with a fault, under a varying load, or if the windows are too short.
-pub(crate) fn remark(head: &CellHead, trials: &[&TrialFigures]) -> Option<String> {
+pub(crate) fn remark(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String> {
     if head.fault != "none" || !STEADY_LOADS.contains(&head.load.as_str()) {
         return None;
     }
@@ -56,7 +56,7 @@ const GRANTS_MIN: u64 = 100;
 
 /// A remark if the served rate moved in one direction across the trials: the first and the last third do not overlap, and
 /// their medians are far apart.
-pub(crate) fn drift(head: &CellHead, trials: &[&TrialFigures]) -> Option<String> {
+pub(crate) fn drift(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String> {
     if head.fault != "none" || trials.iter().all(|trial| trial.grants < GRANTS_MIN) {
         return None;
     }
@@ -86,12 +86,12 @@ mod tests {
     use crate::run::TrialSeries;
     use crate::run::sample::head;
 
-    fn trial(granted: &[u64]) -> TrialFigures {
+    fn trial(granted: &[u64]) -> TrialMetrics {
         let series = TrialSeries { granted: granted.to_vec(), ..TrialSeries::default() };
-        TrialFigures { window_ns: granted.len() as u64 * SECOND, series, ..TrialFigures::default() }
+        TrialMetrics { window_ns: granted.len() as u64 * SECOND, series, ..TrialMetrics::default() }
     }
 
-    fn note(load: &str, trials: &[TrialFigures]) -> Option<String> {
+    fn note(load: &str, trials: &[TrialMetrics]) -> Option<String> {
         remark(&head("redis-lua", load, "none"), &trials.iter().collect::<Vec<_>>())
     }
 
@@ -134,7 +134,7 @@ mod tests {
         let drifts = |rates: &[f64]| {
             let trials: Vec<_> = rates
                 .iter()
-                .map(|rate| TrialFigures { grants: 1_000, throughput: *rate, ..trial(&[]) })
+                .map(|rate| TrialMetrics { grants: 1_000, throughput: *rate, ..trial(&[]) })
                 .collect();
             drift(&head("redis-lua", "closed", "none"), &trials.iter().collect::<Vec<_>>())
         };

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::check::trial_result::TrialFigures;
+use crate::check::trial_result::TrialMetrics;
 use crate::history::trial::{ServerFacts, TrialFacts};
 use crate::history::wake_ups::WakeUps;
 
 /// The name of the resource store, whose costs are not attributed to the lock.
 const RESOURCE_STORE: &str = "witness";
 
-impl TrialFigures {
+impl TrialMetrics {
     pub(crate) fn add_costs(&mut self, facts: &TrialFacts) {
         let of_lock = || facts.servers.iter().filter(|(name, _)| *name != RESOURCE_STORE);
         // The sum is unknown if any server did not report the counter.

@@ -109,7 +109,7 @@ fn trial(lock: Lock, work: u64) -> Trial {
 
 #[test]
 fn tight_bounds_keep_the_violations_of_golden_histories() {
-    let verdicts = |it: results::check::judgement::Judgement| {
+    let verdicts = |it: results::check::checked_trial::CheckedTrial| {
         it.result.findings.iter().map(|it| it.count > 0).collect::<Vec<_>>()
     };
     let lost = goldens()

@@ -4,7 +4,7 @@ use std::fs;
 
 use itertools::Itertools;
 use proptest::prelude::*;
-use results::check::judgement::{Judgement, judge};
+use results::check::checked_trial::{CheckedTrial, check_trial};
 use results::history::aftermath::Aftermath;
 use results::history::event::{Event, EventKind, OpId, StepOutcome, flags};
 use results::history::trial::{Check, TrialFacts};
@@ -83,16 +83,20 @@ pub(super) struct Trial {
 }
 
 impl Trial {
-    pub(super) fn on_one_clock(&self) -> Judgement {
+    pub(super) fn on_one_clock(&self) -> CheckedTrial {
         self.edited(&[Clock::default()], |facts| facts.host.remote.clear())
     }
 
-    pub(super) fn on(&self, clocks: &[Clock]) -> Judgement {
+    pub(super) fn on(&self, clocks: &[Clock]) -> CheckedTrial {
         self.edited(clocks, |_| {})
     }
 
     /// Distributes the workers over hosts with these `clocks`, and checks their histories.
-    pub(super) fn edited(&self, clocks: &[Clock], edit: impl FnOnce(&mut TrialFacts)) -> Judgement {
+    pub(super) fn edited(
+        &self,
+        clocks: &[Clock],
+        edit: impl FnOnce(&mut TrialFacts),
+    ) -> CheckedTrial {
         let directory = tempfile::tempdir().unwrap();
         let save = |name: &str, text: String| fs::write(directory.path().join(name), text).unwrap();
         let end = self.events.iter().map(|it| it.at).max().unwrap_or(0);
@@ -130,7 +134,7 @@ impl Trial {
         edit(&mut facts);
         save("trial.json", json!(facts).to_string());
         save("aftermath.json", json!(self.aftermath).to_string());
-        judge(directory.path()).unwrap()
+        check_trial(directory.path()).unwrap()
     }
 }
 

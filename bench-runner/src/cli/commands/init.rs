@@ -71,7 +71,7 @@ mod tests {
             let text = uncommented(begin);
             let scenario = Scenario::parse("s.yaml", &text, &|_| Some("x".to_owned()));
             let plan = Plan::from_scenario(&scenario);
-            let plan = plan.unwrap_or_else(|complaints| panic!("{begin}: {complaints:?}"));
+            let plan = plan.unwrap_or_else(|errors| panic!("{begin}: {errors:?}"));
             let source = Source { file: "s.yaml".to_owned(), text };
             respect_ceilings(&plan, &source).expect(begin);
         }

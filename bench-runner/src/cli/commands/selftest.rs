@@ -169,8 +169,8 @@ impl Bench<'_> {
     async fn lock(&mut self, case: &LockCase, cell: &Cell) -> Result<Line, Failure> {
         let began = Moment::now();
         self.trial(case, cell).await?;
-        let judgement = judging::judge_aside(&self.stage.directory.trial(&case.name, 1)).await?;
-        let (right, found) = case.compare(cell, &judgement);
+        let checked = judging::judge_aside(&self.stage.directory.trial(&case.name, 1)).await?;
+        let (right, found) = case.compare(cell, &checked);
         let (group, expected) = match case.answer {
             Answer::Caught(kind) => (Group::Lock, format!("caught by {}", kind.name())),
             Answer::Cleared => (Group::Control, "cleared".to_owned()),

@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use async_trait::async_trait;
 use strategies::clock::Moment;
 
-use crate::faults::breakpoint::Ambush;
+use crate::faults::breakpoint::Breakpoint;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
 
 pub(crate) const ENTRY: Entry = Entry {
@@ -16,7 +16,7 @@ pub(crate) const ENTRY: Entry = Entry {
     points: true,
     options: &[],
     commands: &[],
-    build: |fault| Box::new(ExpireSession { ambush: Ambush::stopping(fault), began: None }),
+    build: |fault| Box::new(ExpireSession { breakpoint: Breakpoint::stopping(fault), began: None }),
 };
 
 const PAGE: &str = "\
@@ -31,18 +31,18 @@ writes.
 ";
 
 struct ExpireSession {
-    ambush: Ambush,
+    breakpoint: Breakpoint,
     began: Option<Moment>,
 }
 
 #[async_trait(?Send)]
 impl Fault for ExpireSession {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        self.ambush.arm(scene).await
+        self.breakpoint.arm(scene).await
     }
 
     fn hit(&self) -> Option<Hit> {
-        self.ambush.hit()
+        self.breakpoint.hit()
     }
 
     fn began(&self) -> Option<Moment> {
@@ -50,7 +50,7 @@ impl Fault for ExpireSession {
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let Some((number, process)) = self.ambush.caught(scene) else {
+        let Some((number, process)) = self.breakpoint.caught(scene) else {
             return Ok(None);
         };
         self.began = Some(Moment::now());
@@ -60,7 +60,7 @@ impl Fault for ExpireSession {
         for backend in scene.testbed.backends() {
             ended += backend.expire_sessions(process, &connections).await?;
         }
-        self.ambush.lift(scene).await;
+        self.breakpoint.lift(scene).await;
         ensure!(ended > 0, "agent {number} had no session");
         Ok(Some(format!(
             "{ended} sessions of agent {number} were terminated and no longer exist on any server"
@@ -69,7 +69,7 @@ impl Fault for ExpireSession {
 
     /// Only resumes the agent: an expired session cannot be restored.
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        self.ambush.lift(scene).await;
+        self.breakpoint.lift(scene).await;
         Ok(())
     }
 }

@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use async_trait::async_trait;
 
-use crate::faults::breakpoint::Ambush;
+use crate::faults::breakpoint::Breakpoint;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
 
 pub(crate) const ENTRY: Entry = Entry {
@@ -15,7 +15,7 @@ pub(crate) const ENTRY: Entry = Entry {
     points: true,
     options: &[],
     commands: &[],
-    build: |fault| Box::new(KillClient { ambush: Ambush::of(fault), victim: None }),
+    build: |fault| Box::new(KillClient { breakpoint: Breakpoint::of(fault), victim: None }),
 };
 
 const PAGE: &str = "\
@@ -33,22 +33,22 @@ lease, or whose holder died before setting one (`point: after-setnx`), is never 
 const KILLED: &str = "SIGKILL";
 
 struct KillClient {
-    ambush: Ambush,
+    breakpoint: Breakpoint,
     victim: Option<usize>,
 }
 
 #[async_trait(?Send)]
 impl Fault for KillClient {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        self.ambush.arm(scene).await
+        self.breakpoint.arm(scene).await
     }
 
     fn hit(&self) -> Option<Hit> {
-        self.ambush.hit()
+        self.breakpoint.hit()
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let Some((number, _)) = self.ambush.caught(scene) else { return Ok(None) };
+        let Some((number, _)) = self.breakpoint.caught(scene) else { return Ok(None) };
         if self.victim.replace(number).is_none() {
             scene.agents.doom(number);
             scene.agents.kill(number)?;
@@ -60,7 +60,7 @@ impl Fault for KillClient {
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        self.ambush.lift(scene).await;
+        self.breakpoint.lift(scene).await;
         let Some(number) = self.victim.take() else { return Ok(()) };
         // An agent that exited for another reason must be reported as lost.
         if scene.agents.obituary(number)?.is_some_and(|how| !how.ends_with(KILLED)) {

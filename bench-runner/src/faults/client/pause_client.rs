@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use async_trait::async_trait;
 
-use crate::faults::breakpoint::Ambush;
+use crate::faults::breakpoint::Breakpoint;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
 
 pub(crate) const ENTRY: Entry = Entry {
@@ -15,7 +15,7 @@ pub(crate) const ENTRY: Entry = Entry {
     points: true,
     options: &[],
     commands: &[],
-    build: |fault| Box::new(PauseClient { ambush: Ambush::stopping(fault) }),
+    build: |fault| Box::new(PauseClient { breakpoint: Breakpoint::stopping(fault) }),
 };
 
 const PAGE: &str = "\
@@ -29,31 +29,31 @@ concurrently. No lock service can prevent this; only resource-side protection ca
 ";
 
 struct PauseClient {
-    ambush: Ambush,
+    breakpoint: Breakpoint,
 }
 
 #[async_trait(?Send)]
 impl Fault for PauseClient {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        self.ambush.arm(scene).await
+        self.breakpoint.arm(scene).await
     }
 
     fn hit(&self) -> Option<Hit> {
-        self.ambush.hit()
+        self.breakpoint.hit()
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let stopped = self.ambush.caught(scene);
+        let stopped = self.breakpoint.caught(scene);
         Ok(stopped.map(|(number, _)| format!("agent {} was paused", scene.agents.id(number))))
     }
 
     async fn lasted(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
-        ensure!(self.ambush.has_come(), "the agent resumed before the fault ended");
+        ensure!(self.breakpoint.has_come(), "the agent resumed before the fault ended");
         Ok(None)
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        self.ambush.lift(scene).await;
+        self.breakpoint.lift(scene).await;
         Ok(())
     }
 }

@@ -9,7 +9,7 @@ use results::history::injection::{Cut, Injection};
 use strategies::clock::Moment;
 use tokio::time::timeout;
 
-use crate::faults::breakpoint::Ambush;
+use crate::faults::breakpoint::Breakpoint;
 use crate::faults::fault::{AUTO, Entry, Fault, FaultOption, Hit, Scene, Takes, Target};
 use crate::faults::leadership;
 use crate::faults::network::cut::{CutLinks, check_no_bypass};
@@ -27,7 +27,7 @@ pub(crate) const ENTRY: Entry = Entry {
     commands: &[],
     build: |fault| {
         Box::new(IsolateLeader {
-            ambush: Ambush::of(fault),
+            breakpoint: Breakpoint::of(fault),
             armed: false,
             agents: Vec::new(),
             isolation: None,
@@ -68,7 +68,7 @@ pub(crate) const MARGIN: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 struct IsolateLeader {
-    ambush: Ambush,
+    breakpoint: Breakpoint,
     /// Whether the servers were ready and the breakpoint is armed.
     armed: bool,
     /// The agents of the minority side.
@@ -106,14 +106,14 @@ impl IsolateLeader {
 
     /// Makes the cut, once there is a leader and a client has reached the point.
     async fn cut(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        let caught = self.ambush.caught(scene);
+        let caught = self.breakpoint.caught(scene);
         if caught.is_none() && (self.armed || !self.poll_is_due()) {
             return Ok(());
         }
         let Some(servers) = leadership::leaders(scene).await? else { return Ok(()) };
         let Some((first, _)) = caught else {
             self.armed = true;
-            return self.ambush.arm(scene).await.map(drop);
+            return self.breakpoint.arm(scene).await.map(drop);
         };
         let count = scene.agents.count();
         self.agents = (first..first + count / 2).map(|agent| agent % count).collect();
@@ -135,7 +135,7 @@ impl IsolateLeader {
             forwarded: None,
             successor: None,
         });
-        self.ambush.lift(scene).await;
+        self.breakpoint.lift(scene).await;
         blocked
     }
 }
@@ -235,7 +235,7 @@ impl Fault for IsolateLeader {
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        self.ambush.lift(scene).await;
+        self.breakpoint.lift(scene).await;
         let Some(isolation) = &self.isolation else { return Ok(()) };
         let demoted = leadership::demote(scene).await;
         isolation.links.set_blocked(scene, false).await.and(demoted)

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, bail};
 use strategies::clock::Moment;
 use tokio::time::timeout;
 
-use crate::faults::breakpoint::Ambush;
+use crate::faults::breakpoint::Breakpoint;
 use crate::faults::fault::{AUTO, FaultOption, Hit, NODES, Scene, Takes};
 use crate::faults::network::echo::Echo;
 use crate::network::links::LinkId;
@@ -60,7 +60,7 @@ pub struct LinkFault {
     pings: bool,
     links: Vec<Link>,
     broken: bool,
-    ambush: Ambush,
+    breakpoint: Breakpoint,
     /// The names of the target servers, for messages.
     servers: String,
     /// The time and target of the injection, if it happened at an injection point.
@@ -85,7 +85,7 @@ impl LinkFault {
             pings: true,
             links: Vec::new(),
             broken: false,
-            ambush: Ambush::of(fault),
+            breakpoint: Breakpoint::of(fault),
             servers: String::new(),
             aimed: None,
         }
@@ -145,16 +145,16 @@ impl LinkFault {
 
     /// Whether links are chosen, and are neither broken nor waiting for a point.
     pub(super) const fn is_connecting(&self) -> bool {
-        !self.links.is_empty() && !self.broken && !self.ambush.is_racing()
+        !self.links.is_empty() && !self.broken && !self.breakpoint.is_racing()
     }
 
     /// Returns the target once a client has reached the point. Forgets the links of unaffected
     /// agents.
     async fn aim(&mut self, scene: &mut Scene<'_>) -> Result<Option<Hit>> {
-        if !self.ambush.is_racing() {
-            self.ambush.arm(scene).await?;
+        if !self.breakpoint.is_racing() {
+            self.breakpoint.arm(scene).await?;
         }
-        let caught = self.ambush.caught(scene).map(|(agent, _)| agent);
+        let caught = self.breakpoint.caught(scene).map(|(agent, _)| agent);
         if !self.one {
             return Ok(scene.agents.race_is_decided().then(|| self.hit_of(scene, None)));
         }
@@ -201,7 +201,7 @@ impl LinkFault {
             }
         }
         self.aimed = hit.map(|hit| (Moment::now(), hit));
-        self.ambush.lift(scene).await;
+        self.breakpoint.lift(scene).await;
         Ok(false)
     }
 
@@ -220,7 +220,7 @@ impl LinkFault {
     /// Restores the normal condition of the links and verifies that they work. Fails if a link does
     /// not respond although its server does.
     pub async fn restore(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        self.ambush.lift(scene).await;
+        self.breakpoint.lift(scene).await;
         let broken = std::mem::take(&mut self.broken);
         let chosen = std::mem::take(&mut self.links);
         if !broken {

@@ -9,7 +9,7 @@ use strategies::clock::Moment;
 
 use crate::backends::own_server::OwnServer;
 use crate::backends::redis::replicated::SETTLED_WITHIN;
-use crate::faults::breakpoint::Ambush;
+use crate::faults::breakpoint::Breakpoint;
 use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target};
 use crate::faults::redis::replication_links::{LED_WITHIN, RESET, ReplicationLinks, SILENT};
 use crate::plan;
@@ -75,7 +75,7 @@ const PROMOTED_WITHIN: Duration = Duration::from_secs(15);
 
 pub(crate) struct Failover {
     /// Set only if the fault has a `point`.
-    ambush: Option<Ambush>,
+    breakpoint: Option<Breakpoint>,
     /// When replication was cut.
     degraded: Option<Moment>,
     replication: String,
@@ -109,7 +109,7 @@ impl Failover {
         let healthy = replication == HEALTHY;
         Self {
             cut_for: fault.time(CUT_FOR.name).filter(|_| !healthy).unwrap_or_default(),
-            ambush: fault.point.is_some().then(|| Ambush::of(fault)),
+            breakpoint: fault.point.is_some().then(|| Breakpoint::of(fault)),
             degraded: None,
             replication,
             links: ReplicationLinks::default(),
@@ -125,8 +125,8 @@ impl Failover {
     }
 
     async fn lift(&mut self, scene: &mut Scene<'_>) {
-        if let Some(ambush) = &mut self.ambush {
-            ambush.lift(scene).await;
+        if let Some(breakpoint) = &mut self.breakpoint {
+            breakpoint.lift(scene).await;
         }
     }
 
@@ -147,8 +147,8 @@ impl Failover {
             {
                 let offset = scene.replicated()?.0.master().replication().await?.offset;
                 self.degraded = (!self.is_healthy()).then(Moment::now);
-                if let Some(ambush) = &mut self.ambush {
-                    ambush.arm(scene).await?;
+                if let Some(breakpoint) = &mut self.breakpoint {
+                    breakpoint.arm(scene).await?;
                 }
                 self.stage = Stage::Waiting { since: Moment::now(), offset, wrote: None };
             }
@@ -160,8 +160,8 @@ impl Failover {
     /// Whether to kill the master now, because it has just granted a lock.
     async fn is_due(&mut self, scene: &mut Scene<'_>) -> Result<bool> {
         let Stage::Waiting { since, offset, wrote } = &mut self.stage else { return Ok(false) };
-        if let Some(ambush) = &mut self.ambush {
-            return Ok(ambush.caught(scene).is_some());
+        if let Some(breakpoint) = &mut self.breakpoint {
+            return Ok(breakpoint.caught(scene).is_some());
         }
         let now = Moment::now();
         if now.since(*since) < self.cut_for {

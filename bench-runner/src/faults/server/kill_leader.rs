@@ -6,7 +6,7 @@ use anyhow::Result;
 use async_trait::async_trait;
 use strategies::strategy::BackendKind;
 
-use crate::faults::breakpoint::Ambush;
+use crate::faults::breakpoint::Breakpoint;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
 use crate::faults::leadership;
 use crate::faults::redis::failover::Failover;
@@ -51,20 +51,20 @@ const ELECTED_WITHIN: Duration = Duration::from_secs(10);
 
 struct KillLeader {
     fault: plan::Fault,
-    ambush: Ambush,
+    breakpoint: Breakpoint,
     outage: Outage,
 }
 
 impl KillLeader {
     fn of(fault: &plan::Fault) -> Self {
-        Self { fault: fault.clone(), ambush: Ambush::of(fault), outage: Outage::default() }
+        Self { fault: fault.clone(), breakpoint: Breakpoint::of(fault), outage: Outage::default() }
     }
 }
 
 #[async_trait(?Send)]
 impl Fault for KillLeader {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        self.ambush.arm(scene).await?;
+        self.breakpoint.arm(scene).await?;
         Ok(Hit { target: "the leader".to_owned(), workers: None })
     }
 
@@ -73,14 +73,14 @@ impl Fault for KillLeader {
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        if self.ambush.caught(scene).is_none() {
+        if self.breakpoint.caught(scene).is_none() {
             return Ok(None);
         }
         let Some(leaders) = leadership::leaders(scene).await? else { return Ok(None) };
         for name in &leaders {
             self.outage.kill(scene.testbed, name).await?;
         }
-        self.ambush.lift(scene).await;
+        self.breakpoint.lift(scene).await;
         let role = if leadership::is_leaderless(scene.plan) { "a minority" } else { "the leader" };
         Ok(Some(format!("{} was {role} and was killed", leaders.join(", "))))
     }
@@ -97,7 +97,7 @@ impl Fault for KillLeader {
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        self.ambush.lift(scene).await;
+        self.breakpoint.lift(scene).await;
         self.outage.end(scene.testbed).await
     }
 

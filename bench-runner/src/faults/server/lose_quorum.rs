@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use results::history::injection::Injection;
 use strategies::clock::Moment;
 
-use crate::faults::breakpoint::Ambush;
+use crate::faults::breakpoint::Breakpoint;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
 use crate::faults::server::outage::Outage;
 use crate::plan;
@@ -35,15 +35,19 @@ held afterwards. Its holder is notified of a possible loss; one that ignores the
 
 struct LoseQuorum {
     fault: plan::Fault,
-    ambush: Ambush,
+    breakpoint: Breakpoint,
     outage: Outage,
 }
 
 impl LoseQuorum {
     fn of(fault: &plan::Fault) -> Self {
         let strikes = fault.servers.len() / 2 + 1;
-        let ambush = Ambush::of(fault);
-        Self { fault: plan::Fault { strikes, ..fault.clone() }, ambush, outage: Outage::default() }
+        let breakpoint = Breakpoint::of(fault);
+        Self {
+            fault: plan::Fault { strikes, ..fault.clone() },
+            breakpoint,
+            outage: Outage::default(),
+        }
     }
 
     /// The running servers that currently serve requests.
@@ -61,19 +65,19 @@ impl LoseQuorum {
 #[async_trait(?Send)]
 impl Fault for LoseQuorum {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        self.ambush.arm(scene).await?;
+        self.breakpoint.arm(scene).await?;
         Ok(Hit { target: "a majority".to_owned(), workers: None })
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         if self.outage.down().is_empty() {
-            if self.ambush.caught(scene).is_none() {
+            if self.breakpoint.caught(scene).is_none() {
                 return Ok(None);
             }
             for name in scene.choose_servers(&self.fault) {
                 self.outage.kill(scene.testbed, &name).await?;
             }
-            self.ambush.lift(scene).await;
+            self.breakpoint.lift(scene).await;
         }
         let names = self.outage.down().join(", ");
         let lost = self.serving(scene).await.is_empty();
@@ -93,7 +97,7 @@ impl Fault for LoseQuorum {
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        self.ambush.lift(scene).await;
+        self.breakpoint.lift(scene).await;
         self.outage.end(scene.testbed).await
     }
 

@@ -12,7 +12,7 @@ use crate::plan::load::{Load, Spread};
 use crate::plan::{Cell, Chosen, Clients, Control, Lock};
 use crate::planning::matrix::cells::{Point, cell};
 use crate::planning::matrix::names::cell_id;
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 
 /// The strategies that run as controls of every workload.
 const CONTROLS: [&str; 3] = ["control-none", "control-in-process", "control-witness"];
@@ -27,20 +27,21 @@ pub fn controls(
     label: &str,
     workload: &dyn Workload,
     place: Place,
-) -> Result<Vec<Control>, Complaint> {
+) -> Result<Vec<Control>, ValidationError> {
     let exposed = workload.exposed();
     let entry = workloads::catalog::find(name)
-        .ok_or_else(|| Complaint::at(place, format!("unknown workload `{name}`")))?;
+        .ok_or_else(|| ValidationError::at(place, format!("unknown workload `{name}`")))?;
     let built = (entry.build)(&exposed).map_err(|error| {
-        Complaint::at(place, format!("could not set up {name} for its controls: {error}"))
+        ValidationError::at(place, format!("could not set up {name} for its controls: {error}"))
             .remedy("set controls: false to skip them")
     })?;
     let mut all = Vec::new();
     for control in CONTROLS {
         let Some(entry) = strategies::catalog::find(control) else { continue };
         let Role::Control { guilty } = entry.role else { continue };
-        let strategy = (entry.build)(&Value::Null)
-            .map_err(|error| Complaint::at(place, format!("{control} cannot be built: {error}")))?;
+        let strategy = (entry.build)(&Value::Null).map_err(|error| {
+            ValidationError::at(place, format!("{control} cannot be built: {error}"))
+        })?;
         let load = Load::Closed { think: Duration::ZERO, spread: Spread::None };
         let point = Point {
             id: cell_id(&[control, label]),

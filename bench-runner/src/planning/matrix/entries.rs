@@ -7,7 +7,7 @@ use crate::planning::refusal::{explain, is_unknown_key};
 use crate::scenario::axes::Wanted;
 use crate::scenario::digits;
 use crate::scenario::options::{Yardsticks, lacks, remove, to_json};
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 
 /// The most errors reported for one block.
 const MAX_ERRORS: usize = 30;
@@ -17,12 +17,12 @@ pub fn build<T>(
     wanted: &Wanted,
     yardsticks: Yardsticks,
     build: fn(&Value) -> Result<T, OptionError>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<(Value, T)> {
-    let before = complaints.len();
+    let before = errors.len();
     let options = match &wanted.options {
         Some(block) => {
-            let mut json = to_json(block, yardsticks, complaints);
+            let mut json = to_json(block, yardsticks, errors);
             if wanted.name == "external" {
                 digits::keep(block, &mut json);
             }
@@ -39,16 +39,16 @@ pub fn build<T>(
     let mut rest = options.clone();
     for _ in 0..MAX_ERRORS {
         match build(&rest) {
-            Ok(made) if complaints.len() == before => return Some((options, made)),
+            Ok(made) if errors.len() == before => return Some((options, made)),
             Ok(_) => return None,
             Err(error) => {
                 let error = located(error, &rest, build);
-                let (path, complaint) = explain(wanted, &error);
+                let (path, error) = explain(wanted, &error);
                 // Do not report an error that is caused by the earlier removal of an invalid option.
                 let caused_by_removal =
                     wanted.options.as_ref().is_some_and(|block| lacks(block, &rest, &path));
                 if !caused_by_removal {
-                    complaints.push(complaint);
+                    errors.push(error);
                 }
                 if !remove(&mut rest, &path) {
                     return None;

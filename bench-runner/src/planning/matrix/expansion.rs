@@ -18,7 +18,7 @@ use crate::planning::matrix::pairs::Pair;
 use crate::planning::sense::{endless, modeless, nonsense};
 use crate::scenario::Scenario;
 use crate::scenario::faults::FaultAt;
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::yaml::Node;
 
 /// The limit on the cells of a scenario.
@@ -34,7 +34,7 @@ pub struct Matrix {
 }
 
 /// Returns a validation error if the axes expand to more than [`MOST`] cells.
-pub fn too_many(scenario: &Scenario) -> Option<Complaint> {
+pub fn too_many(scenario: &Scenario) -> Option<ValidationError> {
     let cells = [
         scenario.strategies.len(),
         scenario.workloads.len(),
@@ -48,7 +48,7 @@ pub fn too_many(scenario: &Scenario) -> Option<Complaint> {
     .map(|values| values.max(1))
     .fold(1_usize, usize::saturating_mul);
     (cells > MOST).then(|| {
-        Complaint::of_file(format!("the axes expand to {cells} cells"))
+        ValidationError::of_file(format!("the axes expand to {cells} cells"))
             .remedy(format!("at most {MOST}; split the scenario"))
     })
 }
@@ -57,7 +57,7 @@ pub fn too_many(scenario: &Scenario) -> Option<Complaint> {
 pub fn expand(
     scenario: &Scenario,
     pairs: &[Vec<Option<Pair>>],
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Matrix {
     let mut fit = Fit::new(scenario);
     let names = axis_labels(scenario);
@@ -65,9 +65,9 @@ pub fn expand(
     for (s, row) in pairs.iter().enumerate() {
         for (w, pair) in row.iter().enumerate() {
             let Some(pair) = pair else { continue };
-            let faults = faults::of_pair(scenario, pair, complaints);
+            let faults = faults::of_pair(scenario, pair, errors);
             for (l, load) in scenario.loads.iter().enumerate() {
-                let Some(load) = resolve(load, pair, complaints) else {
+                let Some(load) = resolve(load, pair, errors) else {
                     continue;
                 };
                 for (indices, point) in points(scenario, pair, &load, &faults) {
@@ -89,8 +89,8 @@ pub fn expand(
         }
     }
     // A value may only seem to apply to no cell because its counterpart was misspelt or rejected.
-    if complaints.is_empty() {
-        complaints.extend(fit.complaints());
+    if errors.is_empty() {
+        errors.extend(fit.complaints());
     }
     matrix
 }

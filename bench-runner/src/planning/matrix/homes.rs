@@ -5,11 +5,11 @@ use strategies::strategy::{BackendKind, Entry, Strategy};
 
 use crate::scenario::axes::Wanted;
 use crate::scenario::backends::homes::HOMES;
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 
 /// The backends that the lock of `wanted` uses: those of its entry, or the one that `backend` selects. Fails if the
 /// lock cannot run on that one.
-pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Complaint> {
+pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, ValidationError> {
     let Some(home) = &wanted.home else { return Ok(entry.needs.to_vec()) };
     let in_cluster = home.value == BackendKind::RedisCluster;
     let compatible = match entry.needs {
@@ -34,19 +34,20 @@ pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Complai
                 home.value.name()
             )
         };
-        Complaint::at(home.place, problem).remedy("it needs independent servers: remove `backend`")
+        ValidationError::at(home.place, problem)
+            .remedy("it needs independent servers: remove `backend`")
     } else if needed.is_empty() {
-        Complaint::at(home.place, format!("{name} does not use a server"))
+        ValidationError::at(home.place, format!("{name} does not use a server"))
             .remedy("remove `backend`")
     } else {
-        Complaint::at(home.place, format!("{name} runs only on {needed}"))
+        ValidationError::at(home.place, format!("{name} runs only on {needed}"))
             .remedy("remove `backend`")
     })
 }
 
 /// Returns a validation error if `wanted` selects a Cluster and the keys of one lock hash to different slots. An atomic
 /// step can reach only one slot.
-pub fn scattered(wanted: &Wanted, strategy: &dyn Strategy) -> Option<Complaint> {
+pub fn scattered(wanted: &Wanted, strategy: &dyn Strategy) -> Option<ValidationError> {
     let home = wanted.home.as_ref().filter(|home| home.value == BackendKind::RedisCluster)?;
     let objects = strategy.objects("LOCK");
     let apart = objects.iter().find(|object| slot_of(object) != slot_of("LOCK"))?;
@@ -54,5 +55,7 @@ pub fn scattered(wanted: &Wanted, strategy: &dyn Strategy) -> Option<Complaint> 
     let problem = format!(
         "{name} uses {apart} as well as its lock key LOCK, and in a Cluster they may be on different servers"
     );
-    Some(Complaint::at(home.place, problem).remedy("remove `backend`, or choose another lock"))
+    Some(
+        ValidationError::at(home.place, problem).remedy("remove `backend`, or choose another lock"),
+    )
 }

@@ -15,7 +15,7 @@ use crate::scenario::asked::{Overrides, SHORTEST_LEASE};
 use crate::scenario::axes::Wanted;
 use crate::scenario::backends::homes;
 use crate::scenario::options::Yardsticks;
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::values::{Bounds, Length, show};
 use crate::scenario::{DEFAULT_LEASE, DEFAULT_PATIENCE, Scenario};
 
@@ -72,7 +72,7 @@ pub fn pair(
     scenario: &Scenario,
     strategy: &Wanted,
     workload: &Wanted,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<Pair> {
     let strategy_entry = strategies::catalog::find(strategy.name)?;
     let workload_entry: &workload::Entry = workloads::catalog::find(workload.name)?;
@@ -83,17 +83,17 @@ pub fn pair(
         _ => None,
     };
     let yardsticks = Yardsticks { lease: known, work: None };
-    let built_workload = build(workload, yardsticks, workload_entry.build, complaints);
+    let built_workload = build(workload, yardsticks, workload_entry.build, errors);
     let work = built_workload.as_ref().map(|(_, workload)| workload.work());
     let lease_length = resolve(
         "lease",
         (lease.length, place(asked.lease.as_ref().map(|lease| lease.place), workload)),
         Yardsticks { lease: None, work },
         Bounds::from(SHORTEST_LEASE),
-        complaints,
+        errors,
     );
     let yardsticks = Yardsticks { lease: lease_length, work };
-    let built_strategy = build(strategy, yardsticks, strategy_entry.build, complaints);
+    let built_strategy = build(strategy, yardsticks, strategy_entry.build, errors);
     let patience = resolve(
         "patience",
         (
@@ -102,16 +102,16 @@ pub fn pair(
         ),
         yardsticks,
         Bounds::from(Duration::ZERO),
-        complaints,
+        errors,
     );
     let (workload_options, built_workload) = built_workload?;
     let lock = Lock { lease: lease_length?, renewed: lease.renewed, patience: patience? };
-    let warning = short_lease(strategy_entry, &asked, (lock, work?), workload, complaints);
-    let needs = needs(strategy_entry, strategy).map_err(|why| complaints.push(why)).ok()?;
+    let warning = short_lease(strategy_entry, &asked, (lock, work?), workload, errors);
+    let needs = needs(strategy_entry, strategy).map_err(|why| errors.push(why)).ok()?;
     let (strategy_options, built_strategy) = with_session(strategy_entry, built_strategy?, lock)?;
     let unsuited = built_strategy.suits(lock.policy()).err();
-    complaints.extend(unsuited.map(|error| explain(strategy, &error).1));
-    complaints.extend(scattered(strategy, built_strategy.as_ref()));
+    errors.extend(unsuited.map(|error| explain(strategy, &error).1));
+    errors.extend(scattered(strategy, built_strategy.as_ref()));
     Some(Pair {
         strategy_entry,
         needs,
@@ -151,7 +151,7 @@ fn resolve(
     (length, place): (Length, Place),
     yardsticks: Yardsticks,
     bounds: Bounds,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<Duration> {
     // The workload or the lease is invalid, which has already been reported.
     if yardsticks.work.is_none() && matches!(length, Length::Works(_)) {
@@ -163,13 +163,13 @@ fn resolve(
     let resolved = match yardsticks.resolve(length) {
         Ok(resolved) => resolved,
         Err(why) => {
-            complaints.push(Complaint::at(place, format!("{what}: {why}")));
+            errors.push(ValidationError::at(place, format!("{what}: {why}")));
             return None;
         }
     };
-    let complaint = bounds.check(what, resolved, place);
-    let good = complaint.is_none();
-    complaints.extend(complaint);
+    let error = bounds.check(what, resolved, place);
+    let good = error.is_none();
+    errors.extend(error);
     good.then_some(resolved)
 }
 
@@ -180,7 +180,7 @@ fn short_lease(
     asked: &Overrides,
     (lock, work): (Lock, Duration),
     workload: &Wanted,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<String> {
     if entry.role != Role::Lock || lock.renewed || lock.lease > work {
         return None;
@@ -195,8 +195,8 @@ fn short_lease(
     if asked.allow_short_lease == Some(true) {
         return Some(format!("{}: {words}, as the scenario allows", entry.name));
     }
-    complaints.push(
-        Complaint::at(place(asked.lease.as_ref().map(|lease| lease.place), workload), words)
+    errors.push(
+        ValidationError::at(place(asked.lease.as_ref().map(|lease| lease.place), workload), words)
             .remedy("increase the lease, or set allow-short-lease: true if this is intended"),
     );
     None
@@ -208,11 +208,11 @@ pub fn ceiling_complaint(
     callers: u32,
     rate: f64,
     place: Place,
-) -> Option<Complaint> {
+) -> Option<ValidationError> {
     let ceiling = ceiling?;
     if rate > ceiling.operations {
         return Some(
-            Complaint::at(
+            ValidationError::at(
                 place,
                 format!("a load of {rate}/s is above the ceiling of {}/s", ceiling.operations),
             )
@@ -220,7 +220,7 @@ pub fn ceiling_complaint(
         );
     }
     (callers > ceiling.connections).then(|| {
-        Complaint::at(
+        ValidationError::at(
             place,
             format!("{callers} clients exceed the ceiling of {} connections", ceiling.connections),
         )

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use crate::plan::{Cell, Plan};
 use crate::planning::matrix::names::{cell_id, word};
 use crate::scenario::Version;
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::versions::Swept;
 
 /// Merges the plans of several versions. Cells that a sweep does not affect are kept once.
@@ -97,9 +97,9 @@ fn values(swept: &[&Swept]) -> Value {
 }
 
 /// Returns a validation error if all versions together have more than `most` cells.
-pub fn too_many(cells: usize, most: usize) -> Option<Complaint> {
+pub fn too_many(cells: usize, most: usize) -> Option<ValidationError> {
     (cells > most).then(|| {
-        Complaint::of_file(format!("variants and sweep expand to {cells} cells"))
+        ValidationError::of_file(format!("variants and sweep expand to {cells} cells"))
             .remedy(format!("at most {most}; split the scenario"))
     })
 }

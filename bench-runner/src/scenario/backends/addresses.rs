@@ -2,7 +2,7 @@
 
 use crate::plan::Ceiling;
 use crate::scenario::options::find;
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::secrets::is_variable_name;
 use crate::scenario::syntax::values::{count, flag, rate};
@@ -25,9 +25,9 @@ impl Terms {
     pub const UNSAID: Self = Self { disposable: false, ceiling: None };
 
     /// Returns a validation error if a server that is not on loopback has no ceiling.
-    pub fn complaint(&self, shown: &str, loopback: bool, place: Place) -> Option<Complaint> {
+    pub fn complaint(&self, shown: &str, loopback: bool, place: Place) -> Option<ValidationError> {
         (!loopback && self.ceiling.is_none()).then(|| {
-            Complaint::at(place, format!("{shown} is not on this host and has no ceiling")).remedy(
+            ValidationError::at(place, format!("{shown} is not on this host and has no ceiling")).remedy(
                 "set the limits that its owner allows: { address: .., ceiling: { operations: 20000/s, connections: 200 } }",
             )
         })
@@ -46,21 +46,22 @@ pub enum Written<'n> {
 pub fn written<'n>(
     node: &'n Node,
     form: &str,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<Written<'n>> {
-    let mut fields = Fields::open(node, "a backend", complaints)?;
+    let mut fields = Fields::open(node, "a backend", errors)?;
     let address = fields.take("address");
     let managed = fields.take("managed");
     let access = ["username", "password", "tls"].map(|key| fields.take(key));
-    let disposable =
-        fields.take("disposable").map(|node| (node, flag("disposable", node, complaints)));
-    let ceiling = fields.take("ceiling").map(|node| (node, ceiling(node, complaints)));
-    let either =
-        || Complaint::at(node.place, "a backend is either managed or has an address").remedy(form);
+    let disposable = fields.take("disposable").map(|node| (node, flag("disposable", node, errors)));
+    let ceiling = fields.take("ceiling").map(|node| (node, ceiling(node, errors)));
+    let either = || {
+        ValidationError::at(node.place, "a backend is either managed or has an address")
+            .remedy(form)
+    };
     if address.is_none() && managed.is_none() {
         fields.miss(&["address", "managed"], either());
     }
-    fields.finish(complaints);
+    fields.finish(errors);
     match (address, managed) {
         (Some(node), None) => {
             let disposable = disposable.map_or(Some(false), |(_, value)| value)?;
@@ -75,28 +76,30 @@ pub fn written<'n>(
             let only_by_address =
                 disposable.map(|(node, _)| node).or(ceiling.map(|(node, _)| node));
             for node in access.into_iter().flatten().chain(only_by_address) {
-                complaints
-                    .push(Complaint::at(node.place, "this key does not apply to a managed server"));
+                errors.push(ValidationError::at(
+                    node.place,
+                    "this key does not apply to a managed server",
+                ));
             }
             Some(Written::Managed(node))
         }
         (None, None) => None,
         (Some(_), Some(_)) => {
-            complaints.push(either());
+            errors.push(either());
             None
         }
     }
 }
 
-fn ceiling(node: &Node, complaints: &mut Vec<Complaint>) -> Option<Ceiling> {
-    let mut fields = Fields::open(node, "ceiling", complaints)?;
-    let operations = fields.take("operations").map(|node| rate("operations", node, complaints));
+fn ceiling(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Ceiling> {
+    let mut fields = Fields::open(node, "ceiling", errors)?;
+    let operations = fields.take("operations").map(|node| rate("operations", node, errors));
     let connections =
-        fields.take("connections").map(|node| count("connections", (1, 100_000), node, complaints));
-    fields.finish(complaints);
+        fields.take("connections").map(|node| count("connections", (1, 100_000), node, errors));
+    fields.finish(errors);
     let (Some(operations), Some(connections)) = (operations, connections) else {
-        complaints.push(
-            Complaint::at(node.place, "a ceiling needs both `operations` and `connections`")
+        errors.push(
+            ValidationError::at(node.place, "a ceiling needs both `operations` and `connections`")
                 .remedy("write ceiling: { operations: 20000/s, connections: 200 }"),
         );
         return None;
@@ -115,7 +118,7 @@ pub fn expand(
     text: &str,
     place: Place,
     environment: Environment<'_>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<String> {
     let mut expanded = String::new();
     let mut rest = text;
@@ -123,15 +126,15 @@ pub fn expand(
     while let Some((before, after)) = rest.split_once("${") {
         expanded.push_str(before);
         let Some((name, after)) = after.split_once('}') else {
-            complaints.push(
-                Complaint::at(place, "a `${` has no `}`").remedy("write ${NAME_OF_VARIABLE}"),
+            errors.push(
+                ValidationError::at(place, "a `${` has no `}`").remedy("write ${NAME_OF_VARIABLE}"),
             );
             return None;
         };
         match substitute(name, place, environment) {
             Ok(value) => expanded.push_str(&value),
-            Err(complaint) => {
-                complaints.push(complaint);
+            Err(error) => {
+                errors.push(error);
                 whole = false;
             }
         }
@@ -146,9 +149,9 @@ fn substitute(
     reference: &str,
     place: Place,
     environment: Environment<'_>,
-) -> Result<String, Complaint> {
+) -> Result<String, ValidationError> {
     let malformed = || {
-        Complaint::at(place, "unsupported syntax in a variable reference")
+        ValidationError::at(place, "unsupported syntax in a variable reference")
             .remedy("write ${NAME} or ${NAME:-default}, without nesting")
     };
     match reference.split_once(":-") {
@@ -158,7 +161,7 @@ fn substitute(
                 .unwrap_or_else(|| default.to_owned()))
         }
         None if is_variable_name(reference) => environment(reference).ok_or_else(|| {
-            Complaint::at(place, format!("the environment variable `{reference}` is not set"))
+            ValidationError::at(place, format!("the environment variable `{reference}` is not set"))
                 .remedy(format!("export {reference}=..."))
         }),
         // Anything else may contain a password, and is not quoted.

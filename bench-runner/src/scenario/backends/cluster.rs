@@ -3,7 +3,7 @@
 use crate::plan::{ClusterBackend, Persistence, Promotion};
 use crate::scenario::backends::redis::persistence;
 use crate::scenario::backends::replicated::managed;
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::values::choice;
 use crate::scenario::syntax::yaml::Node;
 
@@ -12,14 +12,13 @@ pub const MANAGED: ClusterBackend =
     ClusterBackend::Managed { promotion: Promotion::Automatic, persistence: Persistence::None };
 
 /// Three masters with a replica each.
-pub fn backend(node: &Node, complaints: &mut Vec<Complaint>) -> Option<ClusterBackend> {
-    let mut fields = managed(node, "redis-cluster", complaints)?;
+pub fn backend(node: &Node, errors: &mut Vec<ValidationError>) -> Option<ClusterBackend> {
+    let mut fields = managed(node, "redis-cluster", errors)?;
     let choices = [Promotion::Automatic, Promotion::Operator].map(|it| (it.name(), it));
     let promotion = fields.take("promotion");
-    let promotion = promotion.map_or(Some(Promotion::Automatic), |node| {
-        choice("promotion", &choices, node, complaints)
-    })?;
-    let persistence = persistence(&mut fields, complaints)?;
-    fields.finish(complaints);
+    let promotion = promotion
+        .map_or(Some(Promotion::Automatic), |node| choice("promotion", &choices, node, errors))?;
+    let persistence = persistence(&mut fields, errors)?;
+    fields.finish(errors);
     Some(ClusterBackend::Managed { promotion, persistence })
 }

@@ -8,7 +8,7 @@ use strategies::strategy::BackendKind;
 use crate::backends::catalog;
 use crate::plan::CustomServer;
 use crate::scenario::backends::addresses::{Environment, expand};
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::values::scalar;
 use crate::scenario::syntax::yaml::{Node, Shape};
 
@@ -16,7 +16,7 @@ use crate::scenario::syntax::yaml::{Node, Shape};
 pub(super) fn extract(
     backends: &mut Node,
     environment: Environment<'_>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> BTreeMap<BackendKind, CustomServer> {
     let mut all: BTreeMap<_, CustomServer> = BTreeMap::new();
     for kind in catalog::under_test()
@@ -38,20 +38,20 @@ pub(super) fn extract(
                         .iter()
                         .any(|word| it.key.to_lowercase().ends_with(word))
                     {
-                        complaints.push(
-                            Complaint::at(it.place, "a managed server has no authentication")
+                        errors.push(
+                            ValidationError::at(it.place, "a managed server has no authentication")
                                 .remedy("remove this directive"),
                         );
                     }
                     custom.config.extend(
-                        scalar("a directive", "one value", &it.value, complaints)
+                        scalar("a directive", "one value", &it.value, errors)
                             .map(|value| (it.key.clone(), value.text.clone())),
                     );
                 }
                 continue;
             }
-            let path = scalar(&pair.key, "a path", &pair.value, complaints)
-                .and_then(|it| expand(&it.text, pair.value.place, environment, complaints));
+            let path = scalar(&pair.key, "a path", &pair.value, errors)
+                .and_then(|it| expand(&it.text, pair.value.place, environment, errors));
             if pair.key == "binary" {
                 custom.binary = path.map(PathBuf::from);
             } else {

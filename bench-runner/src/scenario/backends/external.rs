@@ -10,7 +10,7 @@ use crate::plan::ServiceBackend;
 use crate::scenario::backends::addresses::{Environment, Terms, Written, expand, written};
 use crate::scenario::backends::url;
 use crate::scenario::backends::url_options::check_options;
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::scalar;
 use crate::scenario::syntax::yaml::{Node, Shape};
@@ -20,7 +20,7 @@ pub(super) struct Reader<'a> {
     /// How to write this backend.
     pub(super) form: &'a str,
     pub(super) environment: Environment<'a>,
-    pub(super) complaints: &'a mut Vec<Complaint>,
+    pub(super) errors: &'a mut Vec<ValidationError>,
 }
 
 impl Reader<'_> {
@@ -33,7 +33,7 @@ impl Reader<'_> {
     fn check<T>(&mut self, node: &Node, result: Result<T, String>) -> Option<T> {
         result
             .map_err(|problem| {
-                self.complaints.push(Complaint::at(node.place, problem).remedy(self.form));
+                self.errors.push(ValidationError::at(node.place, problem).remedy(self.form));
             })
             .ok()
     }
@@ -41,10 +41,10 @@ impl Reader<'_> {
     fn text(&mut self, key: &str, node: &Node) -> Option<String> {
         let wanted = if key == "address" { "a URL" } else { "a string" };
         expand(
-            &scalar(key, wanted, node, self.complaints)?.text,
+            &scalar(key, wanted, node, self.errors)?.text,
             node.place,
             self.environment,
-            self.complaints,
+            self.errors,
         )
     }
 
@@ -55,16 +55,16 @@ impl Reader<'_> {
             address = self.tls(settings, address)?;
         }
         if let Err((problem, remedy)) = check_options(self.product, &text, &address) {
-            self.complaints.push(Complaint::at(node.place, problem).remedy(remedy));
+            self.errors.push(ValidationError::at(node.place, problem).remedy(remedy));
             return None;
         }
         self.check(node, url::validate(self.product, &address))?;
 
-        let Some(complaint) = terms.complaint(&address.to_string(), address.is_local(), node.place)
+        let Some(error) = terms.complaint(&address.to_string(), address.is_local(), node.place)
         else {
             return Some(address);
         };
-        self.complaints.push(complaint);
+        self.errors.push(error);
         None
     }
 
@@ -72,16 +72,16 @@ impl Reader<'_> {
         if address.socket().is_some() {
             return self.check(node, Err("a Unix socket has no TLS".to_owned()));
         }
-        let mut fields = Fields::open(node, "tls", self.complaints)?;
+        let mut fields = Fields::open(node, "tls", self.errors)?;
         for (key, option) in tls::OPTIONS {
             if let Some(value) = fields.take(key) {
                 address = address.with_option(option, Some(&self.text(key, value)?));
             }
         }
-        fields.finish(self.complaints);
+        fields.finish(self.errors);
         if let Err(error) = tls::config(&address) {
-            self.complaints.push(
-                Complaint::at(node.place, error.to_string())
+            self.errors.push(
+                ValidationError::at(node.place, error.to_string())
                     .remedy("check the `tls` block; paths are relative to the current directory"),
             );
             return None;
@@ -153,7 +153,7 @@ pub(super) fn topology(
     kind: BackendKind,
     mut block: Node,
     environment: Environment<'_>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<ServiceBackend> {
     let cluster = kind == BackendKind::RedisCluster;
     let form = if cluster {
@@ -161,7 +161,7 @@ pub(super) fn topology(
     } else {
         "write `managed`, or { sentinels: [redis://127.0.0.1:26379], master: NAME }"
     };
-    let mut reader = Reader { product: "redis", form, environment, complaints };
+    let mut reader = Reader { product: "redis", form, environment, errors };
     let mut master = None;
     if !cluster {
         let node = block
@@ -189,7 +189,7 @@ pub(super) fn topology(
             .iter_mut()
             .filter(|it| !cluster && it.key == "sentinels")
             .for_each(|it| it.key = "address".into());
-        let Written::Address(_, given) = written(&block, form, reader.complaints)? else {
+        let Written::Address(_, given) = written(&block, form, reader.errors)? else {
             return None;
         };
         terms = given;

@@ -3,7 +3,7 @@
 use strategies::strategy::BackendKind;
 
 use crate::backends::catalog;
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Placed;
 use crate::scenario::syntax::values::choice;
 use crate::scenario::syntax::yaml::Pair;
@@ -16,9 +16,9 @@ pub const HOMES: [BackendKind; 3] =
     [BackendKind::Redis, BackendKind::RedisReplicated, BackendKind::RedisCluster];
 
 /// Reads the value of [`KEY`] from the options of a strategy.
-pub fn read_home(pairs: &[Pair], complaints: &mut Vec<Complaint>) -> Option<Placed<BackendKind>> {
+pub fn read_home(pairs: &[Pair], errors: &mut Vec<ValidationError>) -> Option<Placed<BackendKind>> {
     let pair = pairs.iter().find(|pair| pair.key == KEY)?;
     let homes: Vec<_> = catalog::under_test().map(|kind| (kind.name(), kind)).collect();
-    let value = choice(KEY, &homes, &pair.value, complaints)?;
+    let value = choice(KEY, &homes, &pair.value, errors)?;
     Some(Placed { value, place: pair.value.place })
 }

@@ -21,7 +21,7 @@ use crate::plan::{ClusterBackend, CustomServer, RedisBackend, ReplicatedBackend,
 use crate::scenario::backends::addresses::Environment;
 use crate::scenario::backends::redis::{quorum, same_server};
 use crate::scenario::backends::services::backend;
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::{Fields, Placed, left_out};
 use crate::scenario::syntax::yaml::Node;
 
@@ -45,57 +45,57 @@ pub struct WantedBackends {
 }
 
 /// Reads the value of one backend.
-type Reader<T> = fn(&Node, Environment<'_>, &mut Vec<Complaint>) -> Option<T>;
+type Reader<T> = fn(&Node, Environment<'_>, &mut Vec<ValidationError>) -> Option<T>;
 
 /// Reads the `backends` block.
 pub fn read_backends(
     node: &Node,
     environment: Environment<'_>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> WantedBackends {
     let mut node = node.clone();
-    let custom = custom::extract(&mut node, environment, complaints);
+    let custom = custom::extract(&mut node, environment, errors);
     let topologies = [BackendKind::RedisReplicated, BackendKind::RedisCluster].map(|kind| {
         node.get(kind.name()).filter(|it| external::is_external(it))?;
         let pair = node.remove(kind.name())?;
         Some((
             kind,
             Placed {
-                value: external::topology(kind, pair.value, environment, complaints)?,
+                value: external::topology(kind, pair.value, environment, errors)?,
                 place: pair.place,
             },
         ))
     });
-    let Some(mut fields) = Fields::open(&node, "backends", complaints) else {
+    let Some(mut fields) = Fields::open(&node, "backends", errors) else {
         return WantedBackends::default();
     };
     let mut wanted = WantedBackends {
         custom,
-        redis: one(&mut fields, "redis", redis::backend, environment, complaints),
+        redis: one(&mut fields, "redis", redis::backend, environment, errors),
         redis_replicated: one(
             &mut fields,
             "redis-replicated",
-            |node, _, complaints| replicated::backend(node, complaints),
+            |node, _, errors| replicated::backend(node, errors),
             environment,
-            complaints,
+            errors,
         ),
         redis_cluster: one(
             &mut fields,
             "redis-cluster",
-            |node, _, complaints| cluster::backend(node, complaints),
+            |node, _, errors| cluster::backend(node, errors),
             environment,
-            complaints,
+            errors,
         ),
         redis_quorum: fields
             .take("redis-quorum")
-            .map(|node| quorum(node, environment, complaints))
+            .map(|node| quorum(node, environment, errors))
             .unwrap_or_default(),
-        services: services(&mut fields, environment, complaints),
-        witness: one(&mut fields, "witness", redis::backend, environment, complaints),
+        services: services(&mut fields, environment, errors),
+        witness: one(&mut fields, "witness", redis::backend, environment, errors),
     };
-    fields.finish(complaints);
+    fields.finish(errors);
     wanted.services.extend(topologies.into_iter().flatten());
-    wanted.complain_of_twins(complaints);
+    wanted.reject_duplicates(errors);
     wanted
 }
 
@@ -104,29 +104,29 @@ fn one<T>(
     key: &'static str,
     read: Reader<T>,
     environment: Environment<'_>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<Placed<T>> {
     let pair = fields.take_pair(key)?;
-    let value = read(&pair.value, environment, complaints)?;
+    let value = read(&pair.value, environment, errors)?;
     Some(Placed { value, place: pair.place })
 }
 
 fn services(
     fields: &mut Fields<'_>,
     environment: Environment<'_>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> BTreeMap<BackendKind, Placed<ServiceBackend>> {
     let mut found = BTreeMap::new();
     for entry in catalog::services() {
         let Some(pair) = fields.take_pair(entry.kind.name()) else { continue };
-        let value = backend(entry, &pair.value, environment, complaints);
+        let value = backend(entry, &pair.value, environment, errors);
         found.extend(value.map(|value| (entry.kind, Placed { value, place: pair.place })));
     }
     for name in
         OPTIONAL.into_iter().filter(|name| catalog::services().all(|e| e.kind.name() != *name))
     {
         let asked = fields.take_pair(name);
-        complaints.extend(asked.map(|pair| left_out(pair.place, name, name)));
+        errors.extend(asked.map(|pair| left_out(pair.place, name, name)));
     }
     found
 }
@@ -182,21 +182,21 @@ impl WantedBackends {
     }
 
     /// Reports a validation error if backends that must be distinct share a server.
-    fn complain_of_twins(&self, complaints: &mut Vec<Complaint>) {
+    fn reject_duplicates(&self, errors: &mut Vec<ValidationError>) {
         let under_test = || self.redis.iter().chain(&self.redis_quorum);
         if let Some(witness) = &self.witness
             && under_test().any(|server| same_server(&server.value, &witness.value))
         {
-            complaints.push(
-                Complaint::at(witness.place, "the witness is the server under test")
+            errors.push(
+                ValidationError::at(witness.place, "the witness is the server under test")
                     .remedy("the resource store must be isolated from the lock's load and faults; use another server, or omit it to start a managed one"),
             );
         }
         for (place, node) in self.redis_quorum.iter().enumerate() {
             if self.redis_quorum[..place].iter().any(|other| same_server(&other.value, &node.value))
             {
-                complaints.push(
-                    Complaint::at(node.place, "this server is already a node of the quorum")
+                errors.push(
+                    ValidationError::at(node.place, "this server is already a node of the quorum")
                         .remedy(
                             "quorum nodes must be independent; use a separate server for each node",
                         ),
@@ -211,46 +211,45 @@ mod tests {
     use super::*;
     use crate::plan::RedisBackend;
 
-    fn read(text: &str) -> (WantedBackends, Vec<Complaint>) {
-        let mut complaints = Vec::new();
-        let node = crate::scenario::syntax::yaml::read(text, &mut complaints)
+    fn read(text: &str) -> (WantedBackends, Vec<ValidationError>) {
+        let mut errors = Vec::new();
+        let node = crate::scenario::syntax::yaml::read(text, &mut errors)
             .expect("the test's YAML is right");
         let environment = |name: &str| (name == "SECRET").then(|| "hush".to_owned());
-        let backends = read_backends(&node, &environment, &mut complaints);
-        (backends, complaints)
+        let backends = read_backends(&node, &environment, &mut errors);
+        (backends, errors)
     }
 
     #[test]
     fn a_secret_is_used_and_never_shown() {
-        let (backends, complaints) = read("redis: redis://me:${SECRET}@127.0.0.1:7001");
-        assert_eq!(complaints, []);
+        let (backends, errors) = read("redis: redis://me:${SECRET}@127.0.0.1:7001");
+        assert_eq!(errors, []);
         let backend = backends.redis.expect("it is there").value;
         let RedisBackend::Address { address, .. } = &backend else { panic!("not an address") };
         assert_eq!(address.reveal(), "redis://me:hush@127.0.0.1:7001");
         assert!(!format!("{backend:?}").contains("hush"));
         assert!(!serde_json::to_string(&backend).expect("it serialises").contains("hush"));
         for bad in ["redis: \"${SECRET}\"", "redis: redis://a:${SECRET}@127.0.0.1:x"] {
-            let (_, complaints) = read(bad);
-            assert_eq!(complaints.len(), 1, "{bad}");
-            assert!(!format!("{complaints:?}").contains("hush"), "{complaints:?}");
+            let (_, errors) = read(bad);
+            assert_eq!(errors.len(), 1, "{bad}");
+            assert!(!format!("{errors:?}").contains("hush"), "{errors:?}");
         }
     }
 
     #[test]
     fn a_server_elsewhere_needs_a_ceiling() {
-        let (_, complaints) = read("redis: redis://redis.example.com:6379");
-        assert!(complaints[0].message.contains("has no ceiling"), "{complaints:?}");
-        let (backends, complaints) = read(
+        let (_, errors) = read("redis: redis://redis.example.com:6379");
+        assert!(errors[0].message.contains("has no ceiling"), "{errors:?}");
+        let (backends, errors) = read(
             "redis: { address: 'redis://redis.example.com', ceiling: { operations: 20000/s, connections: 200 } }",
         );
-        assert_eq!(complaints, []);
+        assert_eq!(errors, []);
         assert!(backends.redis.is_some());
     }
 
     #[test]
     fn the_witness_is_another_server() {
-        let (_, complaints) =
-            read("redis: redis://127.0.0.1:7001\nwitness: redis://127.0.0.1:7001/3");
-        assert!(complaints[0].message.contains("witness"), "{complaints:?}");
+        let (_, errors) = read("redis: redis://127.0.0.1:7001\nwitness: redis://127.0.0.1:7001/3");
+        assert!(errors[0].message.contains("witness"), "{errors:?}");
     }
 }

@@ -5,7 +5,7 @@ use redis::IntoConnectionInfo;
 use crate::plan::{Persistence, RedisBackend};
 use crate::scenario::backends::addresses::{Environment, Terms, Written, written};
 use crate::scenario::backends::external::Reader;
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::{Fields, Placed};
 use crate::scenario::syntax::values::{choice, count};
 use crate::scenario::syntax::yaml::{Node, Shape};
@@ -41,31 +41,31 @@ pub fn same_server(one: &RedisBackend, other: &RedisBackend) -> bool {
 pub fn backend(
     node: &Node,
     environment: Environment<'_>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<RedisBackend> {
     if let Shape::Scalar(scalar) = &node.shape {
         if scalar.text == "managed" {
             return Some(MANAGED);
         }
-        return by_address(node, Terms::UNSAID, environment, complaints);
+        return by_address(node, Terms::UNSAID, environment, errors);
     }
-    match written(node, FORM, complaints)? {
-        Written::Managed(node) => managed(node, complaints),
-        Written::Address(_, terms) => by_address(node, terms, environment, complaints),
+    match written(node, FORM, errors)? {
+        Written::Managed(node) => managed(node, errors),
+        Written::Address(_, terms) => by_address(node, terms, environment, errors),
     }
 }
 
-fn managed(node: &Node, complaints: &mut Vec<Complaint>) -> Option<RedisBackend> {
-    let mut fields = Fields::open(node, "managed", complaints)?;
-    let persistence = persistence(&mut fields, complaints);
-    fields.finish(complaints);
+fn managed(node: &Node, errors: &mut Vec<ValidationError>) -> Option<RedisBackend> {
+    let mut fields = Fields::open(node, "managed", errors)?;
+    let persistence = persistence(&mut fields, errors);
+    fields.finish(errors);
     Some(RedisBackend::Managed { persistence: persistence? })
 }
 
 /// Reads the persistence mode of managed servers; the default is none.
 pub fn persistence(
     fields: &mut Fields<'_>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<Persistence> {
     let choices = [
         ("none", Persistence::None),
@@ -73,14 +73,14 @@ pub fn persistence(
         ("aof-always", Persistence::AofAlways),
     ];
     let asked = fields.take("persistence");
-    asked.map_or(Some(Persistence::None), |node| choice("persistence", &choices, node, complaints))
+    asked.map_or(Some(Persistence::None), |node| choice("persistence", &choices, node, errors))
 }
 
 /// The nodes of `redis-quorum`: managed, or one address each.
 pub fn quorum(
     node: &Node,
     environment: Environment<'_>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Vec<Placed<RedisBackend>> {
     let managed = |nodes: usize, backend: RedisBackend| {
         vec![Placed { value: backend, place: node.place }; nodes]
@@ -88,12 +88,12 @@ pub fn quorum(
     match &node.shape {
         Shape::Scalar(scalar) if scalar.text == "managed" => managed(NODES, MANAGED),
         Shape::List(items) => {
-            let nodes = addresses(items, environment, complaints);
+            let nodes = addresses(items, environment, errors);
             let (least, most) = NODES_RANGE;
             if (least..=most).contains(&(items.len() as u64)) {
-                complaints.extend(reject_even(items.len(), node.place));
+                errors.extend(reject_even(items.len(), node.place));
             } else {
-                complaints.push(Complaint::at(
+                errors.push(ValidationError::at(
                     node.place,
                     format!("a quorum has {least} to {most} nodes, this one has {}", items.len()),
                 ));
@@ -101,20 +101,20 @@ pub fn quorum(
             nodes
         }
         Shape::Map(_) => {
-            let Some(mut fields) = Fields::open(node, "redis-quorum", complaints) else {
+            let Some(mut fields) = Fields::open(node, "redis-quorum", errors) else {
                 return Vec::new();
             };
             let asked = fields.need("managed", || {
                 let problem = "a quorum is either managed or has a list of addresses";
-                Complaint::at(node.place, problem).remedy(QUORUM_FORM)
+                ValidationError::at(node.place, problem).remedy(QUORUM_FORM)
             });
-            let found = asked.and_then(|node| managed_nodes(node, complaints));
-            fields.finish(complaints);
+            let found = asked.and_then(|node| managed_nodes(node, errors));
+            fields.finish(errors);
             found.map_or_else(Vec::new, |(nodes, backend)| managed(nodes, backend))
         }
         Shape::Scalar(_) => {
-            complaints.push(
-                Complaint::at(node.place, "a quorum needs more than one server")
+            errors.push(
+                ValidationError::at(node.place, "a quorum needs more than one server")
                     .remedy(QUORUM_FORM),
             );
             Vec::new()
@@ -126,13 +126,13 @@ pub fn quorum(
 fn addresses(
     items: &[Node],
     environment: Environment<'_>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Vec<Placed<RedisBackend>> {
     let nodes = items.iter().filter_map(|item| {
-        let value = backend(item, environment, complaints)?;
+        let value = backend(item, environment, errors)?;
         if matches!(value, RedisBackend::Managed { .. }) {
-            complaints.push(
-                Complaint::at(item.place, "each node in the list must be an address")
+            errors.push(
+                ValidationError::at(item.place, "each node in the list must be an address")
                     .remedy(QUORUM_FORM),
             );
             return None;
@@ -143,32 +143,32 @@ fn addresses(
 }
 
 /// Reads the node count and the settings of a managed quorum.
-fn managed_nodes(node: &Node, complaints: &mut Vec<Complaint>) -> Option<(usize, RedisBackend)> {
-    let mut fields = Fields::open(node, "managed", complaints)?;
-    let nodes = fields.take("nodes").map(|node| count("nodes", NODES_RANGE, node, complaints));
-    let persistence = persistence(&mut fields, complaints);
-    fields.finish(complaints);
+fn managed_nodes(node: &Node, errors: &mut Vec<ValidationError>) -> Option<(usize, RedisBackend)> {
+    let mut fields = Fields::open(node, "managed", errors)?;
+    let nodes = fields.take("nodes").map(|node| count("nodes", NODES_RANGE, node, errors));
+    let persistence = persistence(&mut fields, errors);
+    fields.finish(errors);
     let nodes = usize::try_from(nodes.map_or(Some(NODES as u64), |nodes| nodes)?).ok()?;
-    complaints.extend(reject_even(nodes, node.place));
+    errors.extend(reject_even(nodes, node.place));
     Some((nodes, RedisBackend::Managed { persistence: persistence? }))
 }
 
 /// Returns a validation error if the number of nodes is even.
-fn reject_even(nodes: usize, place: Place) -> Option<Complaint> {
+fn reject_even(nodes: usize, place: Place) -> Option<ValidationError> {
     let less = nodes - 1;
     let words = format!("a quorum of {nodes} nodes tolerates no more failures than one of {less}");
     let remedy = format!("write {less} or {} nodes", nodes + 1);
-    nodes.is_multiple_of(2).then(|| Complaint::at(place, words).remedy(remedy))
+    nodes.is_multiple_of(2).then(|| ValidationError::at(place, words).remedy(remedy))
 }
 
 fn by_address(
     node: &Node,
     terms: Terms,
     environment: Environment<'_>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<RedisBackend> {
     let form = "write redis://user:password@host:6379, rediss:// for TLS, or unix:///path";
-    let address = Reader { product: "redis", form, environment, complaints }.read(node, terms)?;
+    let address = Reader { product: "redis", form, environment, errors }.read(node, terms)?;
     let Terms { disposable, ceiling } = terms;
     Some(RedisBackend::Address { address, disposable, ceiling })
 }

@@ -8,7 +8,7 @@ use crate::backends::service::Entry;
 use crate::plan::ServiceBackend;
 use crate::scenario::backends::addresses::{Environment, Terms, Written, written};
 use crate::scenario::backends::external::Reader;
-use crate::scenario::syntax::diagnostic::Complaint;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::{Fields, Placed};
 use crate::scenario::syntax::values::choice;
 use crate::scenario::syntax::yaml::{Node, Shape};
@@ -37,17 +37,17 @@ pub fn backend(
     entry: &Entry,
     node: &Node,
     environment: Environment<'_>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<ServiceBackend> {
     if let Shape::Scalar(scalar) = &node.shape {
         if scalar.text == "managed" {
             return Some(managed(entry));
         }
-        return by_address(entry, (node, Terms::UNSAID), environment, complaints);
+        return by_address(entry, (node, Terms::UNSAID), environment, errors);
     }
-    match written(node, &form(entry), complaints)? {
-        Written::Managed(node) => managed_nodes(entry, node, complaints),
-        Written::Address(_, terms) => by_address(entry, (node, terms), environment, complaints),
+    match written(node, &form(entry), errors)? {
+        Written::Managed(node) => managed_nodes(entry, node, errors),
+        Written::Address(_, terms) => by_address(entry, (node, terms), environment, errors),
     }
 }
 
@@ -55,15 +55,15 @@ pub fn backend(
 fn managed_nodes(
     entry: &Entry,
     node: &Node,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<ServiceBackend> {
-    let mut fields = Fields::open(node, "managed", complaints)?;
+    let mut fields = Fields::open(node, "managed", errors)?;
     let words: Vec<String> = entry.sizes.iter().map(ToString::to_string).collect();
     let choices: Vec<(&str, usize)> =
         words.iter().map(String::as_str).zip(entry.sizes.iter().copied()).collect();
     let asked = fields.take("nodes");
-    let nodes = asked.map_or(Some(entry.size), |node| choice("nodes", &choices, node, complaints));
-    fields.finish(complaints);
+    let nodes = asked.map_or(Some(entry.size), |node| choice("nodes", &choices, node, errors));
+    fields.finish(errors);
     Some(ServiceBackend::Managed { nodes: nodes? })
 }
 
@@ -71,11 +71,10 @@ fn by_address(
     entry: &Entry,
     (node, terms): (&Node, Terms),
     environment: Environment<'_>,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<ServiceBackend> {
-    let address =
-        Reader { product: entry.kind.name(), form: &form(entry), environment, complaints }
-            .read(node, terms)?;
+    let address = Reader { product: entry.kind.name(), form: &form(entry), environment, errors }
+        .read(node, terms)?;
     let Terms { disposable, ceiling } = terms;
     Some(ServiceBackend::Address { address, disposable, ceiling })
 }

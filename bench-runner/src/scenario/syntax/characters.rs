@@ -2,11 +2,11 @@
 
 use encoding_rs::{GB18030, UTF_8, UTF_16BE, UTF_16LE};
 
-use crate::scenario::syntax::diagnostic::{Complaint, Place, Source};
+use crate::scenario::syntax::diagnostic::{Place, Source, ValidationError};
 use crate::scenario::syntax::{secrets, yaml};
 
 /// Reads UTF-8, UTF-16 or GB18030, which includes GBK. Comments may be in any encoding.
-pub(crate) fn decode(bytes: &[u8]) -> Result<String, Complaint> {
+pub(crate) fn decode(bytes: &[u8]) -> Result<String, ValidationError> {
     let lossy = String::from_utf8_lossy(bytes);
     if bytes.len() > yaml::MAX_BYTES {
         // The parser rejects it by its length.
@@ -28,14 +28,21 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<String, Complaint> {
         .find_map(|it| it.decode_without_bom_handling_and_without_replacement(bytes));
     text.or_else(|| in_comments().then(|| lossy.clone())).map(Into::into).ok_or_else(|| {
         let start = lossy.find('\u{fffd}').unwrap_or(0);
-        Complaint::at(Place { start, end: start + 1 }, "this is not UTF-8, UTF-16 or GBK text")
-            .remedy("save the file as UTF-8; is it the right file?")
+        ValidationError::at(
+            Place { start, end: start + 1 },
+            "this is not UTF-8, UTF-16 or GBK text",
+        )
+        .remedy("save the file as UTF-8; is it the right file?")
     })
 }
 
 /// Returns the `errors` of an invalid scenario. Errors caused by a mistyped character are replaced by one that names the character.
-pub(crate) fn root_causes(source: &Source, mut errors: Vec<Complaint>) -> Vec<Complaint> {
-    let line = |error: &Complaint| error.place.map(|place| source.line_and_column(place.start).0);
+pub(crate) fn root_causes(
+    source: &Source,
+    mut errors: Vec<ValidationError>,
+) -> Vec<ValidationError> {
+    let line =
+        |error: &ValidationError| error.place.map(|place| source.line_and_column(place.start).0);
     let mut causes = suspects(&source.text);
     let lines: Vec<_> = causes.iter().filter_map(line).collect();
     errors.retain(|error| {
@@ -49,7 +56,7 @@ pub(crate) fn root_causes(source: &Source, mut errors: Vec<Complaint>) -> Vec<Co
 }
 
 /// Finds the first suspicious character of each line, outside comments, quotes and the scenario's name.
-fn suspects(text: &str) -> Vec<Complaint> {
+fn suspects(text: &str) -> Vec<ValidationError> {
     if text.len() > yaml::MAX_BYTES {
         return Vec::new();
     }
@@ -67,7 +74,7 @@ fn suspects(text: &str) -> Vec<Complaint> {
                     depth += 1;
                     first = first.or_else(|| {
                         Some(
-                            Complaint::at(place, "a variable inside { } or [ ] needs quotes")
+                            ValidationError::at(place, "a variable inside { } or [ ] needs quotes")
                                 .remedy("quote the whole value, as in \"${NAME}\""),
                         )
                     });
@@ -86,9 +93,12 @@ fn suspects(text: &str) -> Vec<Complaint> {
     found
 }
 
-fn lookalike(sign: char, place: Place) -> Option<Complaint> {
+fn lookalike(sign: char, place: Place) -> Option<ValidationError> {
     let error = |what: &str, remedy: &str| {
-        Some(Complaint::at(place, format!("{what} (U+{:04X})", u32::from(sign))).remedy(remedy))
+        Some(
+            ValidationError::at(place, format!("{what} (U+{:04X})", u32::from(sign)))
+                .remedy(remedy),
+        )
     };
     let ascii = match sign {
         '\u{3000}' => return error("a full-width space", "replace it with ordinary spaces"),

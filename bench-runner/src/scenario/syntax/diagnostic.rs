@@ -2,8 +2,10 @@
 
 use std::ops::Range;
 
-pub use crate::scenario::syntax::complaint::{Complaint, Place};
 use crate::scenario::syntax::secrets;
+#[doc(hidden)]
+pub use crate::scenario::syntax::validation_error::ValidationError as Complaint;
+pub use crate::scenario::syntax::validation_error::{Place, ValidationError};
 use crate::text::push;
 
 /// A source text and the name that validation errors use for it.
@@ -31,16 +33,16 @@ impl Source {
     }
 
     /// Renders all errors as text, sorted by position, without colour.
-    pub fn render(&self, complaints: &[Complaint]) -> String {
-        let mut sorted: Vec<&Complaint> = complaints.iter().collect();
-        sorted.sort_by_key(|complaint| complaint.place);
+    pub fn render(&self, errors: &[ValidationError]) -> String {
+        let mut sorted: Vec<&ValidationError> = errors.iter().collect();
+        sorted.sort_by_key(|error| error.place);
         let mut text = String::new();
         let shown = Self { text: secrets::covered(&self.text), file: self.file.clone() };
         let secrets = secrets::places(&self.text);
-        for complaint in sorted.iter().take(MOST) {
-            shown.render_one(&self.without_secrets(complaint, &secrets), &mut text);
+        for error in sorted.iter().take(MOST) {
+            shown.render_one(&self.without_secrets(error, &secrets), &mut text);
         }
-        let count = complaints.len();
+        let count = errors.len();
         if count > MOST {
             push(&mut text, format_args!("the other {} are not shown\n", count - MOST));
         }
@@ -51,23 +53,27 @@ impl Source {
 
     /// Redacts an error, which may quote an address from an unexpected position. Remedies keep their example addresses,
     /// which are not secret.
-    fn without_secrets(&self, complaint: &Complaint, secrets: &[Range<usize>]) -> Complaint {
-        let Place { start, end } = complaint.place.unwrap_or_default();
+    fn without_secrets(
+        &self,
+        error: &ValidationError,
+        secrets: &[Range<usize>],
+    ) -> ValidationError {
+        let Place { start, end } = error.place.unwrap_or_default();
         let there = secrets.iter().filter(|secret| secret.start < end && start < secret.end);
         let there: Vec<&str> = there.map(|secret| &self.text[secret.clone()]).collect();
         let unquoted = |words: &str| secrets::unquoted(words, &there);
-        Complaint {
-            place: complaint.place,
-            message: secrets::patterns::removed(&unquoted(&complaint.message)),
-            remedy: complaint.remedy.as_deref().map(unquoted),
+        ValidationError {
+            place: error.place,
+            message: secrets::patterns::removed(&unquoted(&error.message)),
+            remedy: error.remedy.as_deref().map(unquoted),
         }
     }
 
-    fn render_one(&self, complaint: &Complaint, text: &mut String) {
-        let message = printable(&complaint.message);
-        let Some(place) = complaint.place else {
+    fn render_one(&self, error: &ValidationError, text: &mut String) {
+        let message = printable(&error.message);
+        let Some(place) = error.place else {
             push(text, format_args!("{}: {message}\n", self.file));
-            push_remedy(complaint, 2, text);
+            push_remedy(error, 2, text);
             return;
         };
         let (line, column) = self.line_and_column(place.start);
@@ -103,7 +109,7 @@ impl Source {
                 "^".repeat(length),
             ),
         );
-        push_remedy(complaint, gutter + 1, text);
+        push_remedy(error, gutter + 1, text);
     }
 
     /// The nearest character boundary at or before `offset`.
@@ -116,8 +122,8 @@ impl Source {
     }
 }
 
-fn push_remedy(complaint: &Complaint, indent: usize, text: &mut String) {
-    if let Some(remedy) = &complaint.remedy {
+fn push_remedy(error: &ValidationError, indent: usize, text: &mut String) {
+    if let Some(remedy) = &error.remedy {
         push(text, format_args!("{:indent$}= {}\n", "", printable(remedy)));
     }
     text.push('\n');
@@ -140,10 +146,10 @@ mod tests {
     #[test]
     fn a_complaint_shows_file_line_column_and_the_place_underlined() {
         let source = Source { file: "a.yaml".into(), text: "name: x\r\nstrategey: y\r\n".into() };
-        let complaint = Complaint::at(Place { start: 9, end: 18 }, "unknown key `strategey`")
+        let error = ValidationError::at(Place { start: 9, end: 18 }, "unknown key `strategey`")
             .suggest("strategey", &["strategies", "name"]);
         assert_eq!(
-            source.render(&[complaint]),
+            source.render(&[error]),
             "a.yaml:2:1: unknown key `strategey`\n  |\n2 | strategey: y\n  | ^^^^^^^^^\n  = did you mean `strategies`?\n\n1 validation \
              error; nothing was started\n"
         );
@@ -154,7 +160,7 @@ mod tests {
         let source = Source { file: "a".into(), text: "é: ü".into() };
         for start in 0..9 {
             for end in 0..9 {
-                source.render(&[Complaint::at(Place { start, end }, "x")]);
+                source.render(&[ValidationError::at(Place { start, end }, "x")]);
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use results::text::nearest::nearest;
 
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::yaml::{Node, Pair, Shape};
 
 /// A value and its position in the file.
@@ -20,7 +20,7 @@ pub struct Fields<'n> {
     pairs: &'n [Pair],
     asked: Vec<&'static str>,
     /// Errors for missing keys, each with the keys that would satisfy it.
-    missing: Vec<(Vec<&'static str>, Complaint)>,
+    missing: Vec<(Vec<&'static str>, ValidationError)>,
 }
 
 impl<'n> Fields<'n> {
@@ -33,14 +33,17 @@ impl<'n> Fields<'n> {
     pub fn open(
         node: &'n Node,
         what: &'static str,
-        complaints: &mut Vec<Complaint>,
+        errors: &mut Vec<ValidationError>,
     ) -> Option<Self> {
         if let Shape::Map(pairs) = &node.shape {
             return Some(Self { what, pairs, asked: Vec::new(), missing: Vec::new() });
         }
-        complaints.push(
-            Complaint::at(node.place, format!("{what} must be a mapping, not {}", node.kind()))
-                .remedy("write key: value pairs, or remove it to use the defaults"),
+        errors.push(
+            ValidationError::at(
+                node.place,
+                format!("{what} must be a mapping, not {}", node.kind()),
+            )
+            .remedy("write key: value pairs, or remove it to use the defaults"),
         );
         None
     }
@@ -58,33 +61,33 @@ impl<'n> Fields<'n> {
         self.pairs.iter().find(|pair| pair.key == key)
     }
 
-    /// The value of a required key. Records `complaint` if it is missing.
+    /// The value of a required key. Records `error` if it is missing.
     pub fn need(
         &mut self,
         key: &'static str,
-        complaint: impl FnOnce() -> Complaint,
+        error: impl FnOnce() -> ValidationError,
     ) -> Option<&'n Node> {
         let node = self.take(key);
         if node.is_none() {
-            self.miss(&[key], complaint());
+            self.miss(&[key], error());
         }
         node
     }
 
     /// Records the error that none of `keys` is present. It is dropped if one of them is only misspelt, which is
     /// reported separately.
-    pub fn miss(&mut self, keys: &[&'static str], complaint: Complaint) {
-        self.missing.push((keys.to_vec(), complaint));
+    pub fn miss(&mut self, keys: &[&'static str], error: ValidationError) {
+        self.missing.push((keys.to_vec(), error));
     }
 
     /// Reports unknown keys and missing keys.
-    pub fn finish(self, complaints: &mut Vec<Complaint>) {
+    pub fn finish(self, errors: &mut Vec<ValidationError>) {
         let mut meant = Vec::new();
         for pair in self.pairs {
             if !self.asked.contains(&pair.key.as_str()) {
                 meant.extend(nearest(&pair.key, &self.asked));
-                complaints.push(
-                    Complaint::at(
+                errors.push(
+                    ValidationError::at(
                         pair.place,
                         format!("unknown key `{}` in {}", pair.key, self.what),
                     )
@@ -94,16 +97,16 @@ impl<'n> Fields<'n> {
         }
         let missing = self.missing.into_iter();
         let missing = missing.filter(|(keys, _)| !keys.iter().any(|key| meant.contains(key)));
-        complaints.extend(missing.map(|(_, complaint)| complaint));
+        errors.extend(missing.map(|(_, error)| error));
     }
 }
 
 /// The validation error for `name`, which needs a Cargo feature that this build lacks.
-pub fn left_out(place: Place, name: &str, feature: &str) -> Complaint {
+pub fn left_out(place: Place, name: &str, feature: &str) -> ValidationError {
     let message = format!(
         "`{name}` is not in this build, which was compiled without the feature `{feature}`"
     );
-    Complaint::at(place, message).remedy(format!(
+    ValidationError::at(place, message).remedy(format!(
         "build lockbench with it: `cargo build --release --features {feature}` (`scripts/setup` installs what that needs)"
     ))
 }

@@ -6,7 +6,7 @@ use results::text::duration;
 use serde::Serialize;
 pub use strategies::net::address::is_loopback;
 
-use crate::scenario::syntax::diagnostic::{Complaint, Place};
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
 
 /// A duration, or a multiple of one that is known only for a cell.
@@ -39,15 +39,15 @@ impl Bounds {
     }
 
     /// Returns a validation error if `length` is out of bounds.
-    pub fn check(self, what: &str, length: Duration, place: Place) -> Option<Complaint> {
+    pub fn check(self, what: &str, length: Duration, place: Place) -> Option<ValidationError> {
         if length < self.min {
             return Some(
-                Complaint::at(place, format!("{what} is {}, too short", show(length)))
+                ValidationError::at(place, format!("{what} is {}, too short", show(length)))
                     .remedy(format!("at least {}", show(self.min))),
             );
         }
         (length > self.max).then(|| {
-            Complaint::at(place, format!("{what} is {}, too long", show(length)))
+            ValidationError::at(place, format!("{what} is {}, too long", show(length)))
                 .remedy(format!("at most {}", show(self.max)))
         })
     }
@@ -63,14 +63,17 @@ pub fn scalar<'n>(
     what: &str,
     wanted: &str,
     node: &'n Node,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<&'n Scalar> {
     match &node.shape {
         Shape::Scalar(scalar) if !node.is_empty() => Some(scalar),
         _ => {
-            complaints.push(
-                Complaint::at(node.place, format!("{what} must be {wanted}, not {}", node.kind()))
-                    .remedy("set a value, or remove the key to use the default"),
+            errors.push(
+                ValidationError::at(
+                    node.place,
+                    format!("{what} must be {wanted}, not {}", node.kind()),
+                )
+                .remedy("set a value, or remove the key to use the default"),
             );
             None
         }
@@ -82,13 +85,13 @@ pub fn duration(
     what: &str,
     bounds: Bounds,
     node: &Node,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<Duration> {
-    if let Length::Fixed(duration) = length(what, bounds, node, complaints)? {
+    if let Length::Fixed(duration) = length(what, bounds, node, errors)? {
         return Some(duration);
     }
-    complaints.push(
-        Complaint::at(node.place, format!("{what} cannot be a multiple"))
+    errors.push(
+        ValidationError::at(node.place, format!("{what} cannot be a multiple"))
             .remedy("write a duration with its unit, such as 500ms"),
     );
     None
@@ -99,20 +102,21 @@ pub fn length(
     what: &str,
     bounds: Bounds,
     node: &Node,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<Length> {
-    let text = &scalar(what, "a duration with its unit", node, complaints)?.text;
+    let text = &scalar(what, "a duration with its unit", node, errors)?.text;
     match parse_length(text) {
         Ok(Length::Fixed(duration)) => {
-            if let Some(complaint) = bounds.check(what, duration, node.place) {
-                complaints.push(complaint);
+            if let Some(error) = bounds.check(what, duration, node.place) {
+                errors.push(error);
                 return None;
             }
             Some(Length::Fixed(duration))
         }
         Ok(multiple) => Some(multiple),
         Err((problem, remedy)) => {
-            complaints.push(Complaint::at(node.place, format!("{what}: {problem}")).remedy(remedy));
+            errors
+                .push(ValidationError::at(node.place, format!("{what}: {problem}")).remedy(remedy));
             None
         }
     }
@@ -168,21 +172,21 @@ pub fn count(
     what: &str,
     (min, max): (u64, u64),
     node: &Node,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<u64> {
-    let scalar = scalar(what, "a whole number", node, complaints)?;
+    let scalar = scalar(what, "a whole number", node, errors)?;
     match whole(scalar) {
         Ok(number) if (min..=max).contains(&number) => Some(number),
         Ok(number) => {
-            complaints.push(
-                Complaint::at(node.place, format!("{what} is {number}"))
+            errors.push(
+                ValidationError::at(node.place, format!("{what} is {number}"))
                     .remedy(format!("it must be from {min} to {max}")),
             );
             None
         }
         Err(remedy) => {
-            complaints.push(
-                Complaint::at(
+            errors.push(
+                ValidationError::at(
                     node.place,
                     format!("{what}: `{}` is not a whole number", scalar.text),
                 )
@@ -220,8 +224,8 @@ fn whole(scalar: &Scalar) -> Result<u64, String> {
 }
 
 /// `true` or `false`, nothing else.
-pub fn flag(what: &str, node: &Node, complaints: &mut Vec<Complaint>) -> Option<bool> {
-    let scalar = scalar(what, "true or false", node, complaints)?;
+pub fn flag(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Option<bool> {
+    let scalar = scalar(what, "true or false", node, errors)?;
     match scalar.text.as_str() {
         "true" if scalar.plain => return Some(true),
         "false" if scalar.plain => return Some(false),
@@ -232,9 +236,12 @@ pub fn flag(what: &str, node: &Node, complaints: &mut Vec<Complaint>) -> Option<
         "no" | "off" | "n" | "false" | "0" => "write false",
         _ => "write true or false",
     };
-    complaints.push(
-        Complaint::at(node.place, format!("{what}: `{}` is neither true nor false", scalar.text))
-            .remedy(remedy),
+    errors.push(
+        ValidationError::at(
+            node.place,
+            format!("{what}: `{}` is neither true nor false", scalar.text),
+        )
+        .remedy(remedy),
     );
     None
 }
@@ -243,20 +250,20 @@ pub fn flag(what: &str, node: &Node, complaints: &mut Vec<Complaint>) -> Option<
 pub const MOST_PER_SECOND: f64 = 1e7;
 
 /// Operations per second: `800/s`, `2.5/s`, `60/m`; above 0 and up to ten million per second.
-pub fn rate(what: &str, node: &Node, complaints: &mut Vec<Complaint>) -> Option<f64> {
-    let text = scalar(what, "a rate with its unit", node, complaints)?.text.trim();
-    let mut complain = |problem: String, remedy: String| {
-        complaints.push(Complaint::at(node.place, format!("{what}: {problem}")).remedy(remedy));
+pub fn rate(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Option<f64> {
+    let text = scalar(what, "a rate with its unit", node, errors)?.text.trim();
+    let mut reject = |problem: String, remedy: String| {
+        errors.push(ValidationError::at(node.place, format!("{what}: {problem}")).remedy(remedy));
         None
     };
     let Some((number, unit)) = text.split_once('/') else {
-        return complain(format!("`{text}` has no unit"), "write it per second: 800/s".into());
+        return reject(format!("`{text}` has no unit"), "write it per second: 800/s".into());
     };
     let seconds = match unit.trim() {
         "s" => 1.0,
         "m" | "min" => 60.0,
         "h" => 3600.0,
-        _ => return complain(format!("`{text}` is not a rate"), "write 800/s or 60/m".into()),
+        _ => return reject(format!("`{text}` is not a rate"), "write 800/s or 60/m".into()),
     };
     let digits = number.trim();
     let plain = digits.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
@@ -264,23 +271,23 @@ pub fn rate(what: &str, node: &Node, complaints: &mut Vec<Complaint>) -> Option<
         Ok(number) if plain && number > 0.0 && number / seconds <= MOST_PER_SECOND => {
             Some(number / seconds)
         }
-        Ok(_) if plain || digits.starts_with('-') => complain(
+        Ok(_) if plain || digits.starts_with('-') => reject(
             format!("`{text}` is out of range"),
             "it must be above 0 and at most 10000000/s".into(),
         ),
-        _ => complain(format!("`{text}` is not a rate"), "write 800/s or 60/m".into()),
+        _ => reject(format!("`{text}` is not a rate"), "write 800/s or 60/m".into()),
     }
 }
 
 /// A multiple: `100x`, `1.5x`; above 0 and up to a million.
-pub fn factor(what: &str, node: &Node, complaints: &mut Vec<Complaint>) -> Option<f64> {
-    let text = scalar(what, "a multiple such as 100x", node, complaints)?.text.trim();
+pub fn factor(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Option<f64> {
+    let text = scalar(what, "a multiple such as 100x", node, errors)?.text.trim();
     let number = text.strip_suffix('x').unwrap_or(text).trim();
     let plain = number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
     let factor = number.parse().ok().filter(|factor| plain && *factor > 0.0 && *factor <= 1e6);
     if factor.is_none() {
-        complaints.push(
-            Complaint::at(node.place, format!("{what}: `{text}` is not a multiple"))
+        errors.push(
+            ValidationError::at(node.place, format!("{what}: `{text}` is not a multiple"))
                 .remedy("write a number above 0 and up to 1000000, such as 100x"),
         );
     }
@@ -311,15 +318,15 @@ pub fn choice<T: Copy>(
     what: &str,
     choices: &[(&str, T)],
     node: &Node,
-    complaints: &mut Vec<Complaint>,
+    errors: &mut Vec<ValidationError>,
 ) -> Option<T> {
     let names: Vec<&str> = choices.iter().map(|(name, _)| *name).collect();
-    let scalar = scalar(what, &format!("one of {}", names.join(", ")), node, complaints)?;
+    let scalar = scalar(what, &format!("one of {}", names.join(", ")), node, errors)?;
     if let Some((_, value)) = choices.iter().find(|(name, _)| *name == scalar.text) {
         return Some(*value);
     }
-    complaints.push(
-        Complaint::at(node.place, format!("unknown {what} `{}`", scalar.text))
+    errors.push(
+        ValidationError::at(node.place, format!("unknown {what} `{}`", scalar.text))
             .suggest(&scalar.text, &names),
     );
     None

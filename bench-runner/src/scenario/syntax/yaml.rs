@@ -7,14 +7,14 @@ use std::collections::HashMap;
 use results::text::escape;
 use serde_saphyr::granit_parser::{self, Event, Parser, ScalarStyle, Span, StrInput};
 
-use crate::scenario::syntax::complaint::{Complaint, Place};
+use crate::scenario::syntax::validation_error::{Place, ValidationError};
 
 /// Longest text that is parsed, in bytes.
 pub const MAX_BYTES: usize = 1 << 20;
 /// The maximum number of nodes in a tree, including those repeated by aliases.
 const MAX_NODES: usize = 20_000;
 /// Keys are no longer checked after this many errors.
-const MAX_COMPLAINTS: usize = 200;
+const MAX_ERRORS: usize = 200;
 /// Deepest nesting.
 const MAX_DEPTH: usize = 32;
 
@@ -87,20 +87,24 @@ impl Node {
     }
 }
 
-/// Parses the single document in `text`. Recoverable errors (duplicate keys) are added to `complaints`.
-pub fn read(text: &str, complaints: &mut Vec<Complaint>) -> Result<Node, Complaint> {
-    build(text, complaints, false)
+/// Parses the single document in `text`. Recoverable errors (duplicate keys) are added to `errors`.
+pub fn read(text: &str, errors: &mut Vec<ValidationError>) -> Result<Node, ValidationError> {
+    build(text, errors, false)
 }
 
 /// The tree of `text`, if it shows every value. Collections may have tags, as in a Redisson configuration.
 pub(crate) fn complete(text: &str) -> Option<Node> {
-    let mut complaints = Vec::new();
-    build(text, &mut complaints, true).ok().filter(|_| complaints.is_empty())
+    let mut errors = Vec::new();
+    build(text, &mut errors, true).ok().filter(|_| errors.is_empty())
 }
 
-fn build(text: &str, complaints: &mut Vec<Complaint>, tags: bool) -> Result<Node, Complaint> {
+fn build(
+    text: &str,
+    errors: &mut Vec<ValidationError>,
+    tags: bool,
+) -> Result<Node, ValidationError> {
     if text.len() > MAX_BYTES {
-        return Err(Complaint::of_file(format!(
+        return Err(ValidationError::of_file(format!(
             "the file is longer than {} KiB",
             MAX_BYTES / 1024
         ))
@@ -112,7 +116,7 @@ fn build(text: &str, complaints: &mut Vec<Complaint>, tags: bool) -> Result<Node
         disallow_directives: true,
     };
     let parser = Parser::new_from_str_with_options(text, options);
-    Builder { text, parser, anchors: HashMap::new(), nodes: 0, tags, complaints }.document()
+    Builder { text, parser, anchors: HashMap::new(), nodes: 0, tags, errors }.document()
 }
 
 struct Builder<'t, 'c> {
@@ -122,17 +126,17 @@ struct Builder<'t, 'c> {
     nodes: usize,
     /// Whether a list or mapping may have a tag.
     tags: bool,
-    complaints: &'c mut Vec<Complaint>,
+    errors: &'c mut Vec<ValidationError>,
 }
 
 impl<'t> Builder<'t, '_> {
-    fn document(mut self) -> Result<Node, Complaint> {
+    fn document(mut self) -> Result<Node, ValidationError> {
         let root = loop {
             let (event, span) = self.next()?;
             match event {
                 Event::StreamStart | Event::DocumentStart(..) => {}
                 Event::StreamEnd | Event::DocumentEnd => {
-                    return Err(Complaint::of_file("the file contains no scenario")
+                    return Err(ValidationError::of_file("the file contains no scenario")
                         .remedy("`lockbench init` creates a starter scenario"));
                 }
                 event => break self.node(event, span, 0)?,
@@ -147,7 +151,7 @@ impl<'t> Builder<'t, '_> {
                     if self.node(event, first, 0)?.is_empty() {
                         continue;
                     }
-                    return Err(Complaint::at(
+                    return Err(ValidationError::at(
                         place(self.text, span),
                         "unexpected second document",
                     )
@@ -158,7 +162,7 @@ impl<'t> Builder<'t, '_> {
         }
     }
 
-    fn next(&mut self) -> Result<(Event<'t>, Span), Complaint> {
+    fn next(&mut self) -> Result<(Event<'t>, Span), ValidationError> {
         match self.parser.next_event() {
             Some(Ok(event)) => Ok(event),
             Some(Err(error)) => Err(unreadable(self.text, &error)),
@@ -166,17 +170,25 @@ impl<'t> Builder<'t, '_> {
         }
     }
 
-    fn node(&mut self, event: Event<'t>, span: Span, depth: usize) -> Result<Node, Complaint> {
+    fn node(
+        &mut self,
+        event: Event<'t>,
+        span: Span,
+        depth: usize,
+    ) -> Result<Node, ValidationError> {
         let place = place(self.text, span);
         self.count(1, place)?;
         if depth > MAX_DEPTH {
-            return Err(Complaint::at(place, format!("nested deeper than {MAX_DEPTH} levels")));
+            return Err(ValidationError::at(
+                place,
+                format!("nested deeper than {MAX_DEPTH} levels"),
+            ));
         }
         let before = self.nodes;
         let (shape, end, anchor) = match event {
             Event::Scalar(text, style, anchor, tag) => {
                 if let Some(tag) = tag {
-                    self.complaints.push(refused_tag(place, &tag.original()));
+                    self.errors.push(refused_tag(place, &tag.original()));
                 }
                 let plain = style == ScalarStyle::Plain;
                 (Shape::Scalar(Scalar { text: text.into_owned(), plain }), place.end, anchor)
@@ -197,7 +209,7 @@ impl<'t> Builder<'t, '_> {
                 (Shape::Map(pairs), end, anchor)
             }
             Event::Alias(anchor) => return self.alias(anchor, place),
-            _ => return Err(Complaint::at(place, "a value is missing here")),
+            _ => return Err(ValidationError::at(place, "a value is missing here")),
         };
         let node = Node { shape, place: Place { start: place.start, end: end.max(place.start) } };
         if anchor != 0 {
@@ -206,9 +218,9 @@ impl<'t> Builder<'t, '_> {
         Ok(node)
     }
 
-    fn alias(&mut self, anchor: usize, place: Place) -> Result<Node, Complaint> {
+    fn alias(&mut self, anchor: usize, place: Place) -> Result<Node, ValidationError> {
         let Some((node, size)) = self.anchors.get(&anchor) else {
-            return Err(Complaint::at(place, "recursive alias"));
+            return Err(ValidationError::at(place, "recursive alias"));
         };
         let size = *size;
         let node = node.clone();
@@ -216,16 +228,16 @@ impl<'t> Builder<'t, '_> {
         Ok(node)
     }
 
-    fn count(&mut self, more: usize, place: Place) -> Result<(), Complaint> {
+    fn count(&mut self, more: usize, place: Place) -> Result<(), ValidationError> {
         self.nodes += more;
         if self.nodes > MAX_NODES {
-            return Err(Complaint::at(place, format!("more than {MAX_NODES} values"))
+            return Err(ValidationError::at(place, format!("more than {MAX_NODES} values"))
                 .remedy("nested aliases multiply the number of values"));
         }
         Ok(())
     }
 
-    fn list(&mut self, depth: usize) -> Result<(Vec<Node>, usize), Complaint> {
+    fn list(&mut self, depth: usize) -> Result<(Vec<Node>, usize), ValidationError> {
         let mut items = Vec::new();
         loop {
             match self.next()? {
@@ -235,7 +247,7 @@ impl<'t> Builder<'t, '_> {
         }
     }
 
-    fn map(&mut self, depth: usize) -> Result<(Vec<Pair>, usize), Complaint> {
+    fn map(&mut self, depth: usize) -> Result<(Vec<Pair>, usize), ValidationError> {
         let mut pairs: Vec<Pair> = Vec::new();
         let mut merged: Vec<Pair> = Vec::new();
         loop {
@@ -259,13 +271,13 @@ impl<'t> Builder<'t, '_> {
                 Shape::Scalar(Scalar { text, .. }) => {
                     self.add(&mut pairs, Pair { key: text, place: key.place, value });
                 }
-                _ => return Err(Complaint::at(key.place, "a key must be a single word")),
+                _ => return Err(ValidationError::at(key.place, "a key must be a single word")),
             }
         }
     }
 
     fn add(&mut self, pairs: &mut Vec<Pair>, pair: Pair) {
-        if self.complaints.len() >= MAX_COMPLAINTS {
+        if self.errors.len() >= MAX_ERRORS {
             return;
         }
         let Some(first) = pairs.iter().find(|first| first.key == pair.key) else {
@@ -273,14 +285,14 @@ impl<'t> Builder<'t, '_> {
             return;
         };
         let line = self.text[..first.place.start].matches('\n').count() + 1;
-        self.complaints.push(
-            Complaint::at(pair.place, format!("duplicate key `{}`", pair.key))
+        self.errors.push(
+            ValidationError::at(pair.place, format!("duplicate key `{}`", pair.key))
                 .remedy(format!("already defined on line {line}; remove one of them")),
         );
     }
 }
 
-fn merge(value: Node) -> Result<Vec<Pair>, Complaint> {
+fn merge(value: Node) -> Result<Vec<Pair>, ValidationError> {
     match value.shape {
         Shape::Map(pairs) => Ok(pairs),
         Shape::List(items) => {
@@ -294,12 +306,12 @@ fn merge(value: Node) -> Result<Vec<Pair>, Complaint> {
             }
             Ok(all)
         }
-        Shape::Scalar(_) => Err(Complaint::at(value.place, "`<<` can only merge mappings")),
+        Shape::Scalar(_) => Err(ValidationError::at(value.place, "`<<` can only merge mappings")),
     }
 }
 
-fn refused_tag(place: Place, tag: &str) -> Complaint {
-    Complaint::at(place, format!("tags such as `{tag}` are not supported"))
+fn refused_tag(place: Place, tag: &str) -> ValidationError {
+    ValidationError::at(place, format!("tags such as `{tag}` are not supported"))
         .remedy("write the value without its tag")
 }
 
@@ -308,27 +320,28 @@ fn place(text: &str, span: Span) -> Place {
     Place { start: range.start.min(text.len()), end: range.end.min(text.len()) }
 }
 
-fn unreadable(text: &str, error: &granit_parser::ScanError) -> Complaint {
+fn unreadable(text: &str, error: &granit_parser::ScanError) -> ValidationError {
     let start = error.marker().byte_offset().unwrap_or_else(|| {
         text.char_indices().nth(error.marker().index()).map_or(text.len(), |(at, _)| at)
     });
     let info = error.info();
     if info.contains("recursion limit") {
-        return Complaint::at(
+        return ValidationError::at(
             Place { start, end: start + 1 },
             format!("nested deeper than {MAX_DEPTH} levels"),
         );
     }
-    let complaint = Complaint::at(Place { start, end: start + 1 }, format!("invalid YAML: {info}"));
+    let error =
+        ValidationError::at(Place { start, end: start + 1 }, format!("invalid YAML: {info}"));
     let line = text[..start.min(text.len())].rfind('\n').map_or(0, |at| at + 1);
     if text.get(line..).is_some_and(|rest| {
         rest.lines().next().is_some_and(|line| {
             line.chars().take_while(|char| char.is_whitespace()).any(|char| char == '\t')
         })
     }) {
-        return complaint.remedy("indent with spaces, not with tabs");
+        return error.remedy("indent with spaces, not with tabs");
     }
-    complaint
+    error
 }
 
 #[cfg(test)]

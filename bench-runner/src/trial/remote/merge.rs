@@ -7,7 +7,7 @@ use results::history::injection::Injection;
 use results::hosts::{ClockMap, RemoteHost};
 use results::stats::intervals::union;
 
-use crate::agent::driver::schedule::due_in_window;
+use crate::agent::load::schedule::due_in_window;
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
 use crate::fleet::placement::Placement;

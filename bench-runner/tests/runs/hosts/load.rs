@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use results::check::judgement;
+use results::check::checked_trial;
 use results::history::event::{EventKind, Outcome};
 use results::history::reader::HistoryReader;
 use results::history::trial::TrialFacts;
@@ -60,7 +60,7 @@ fn assert_recomputed(rig: &Rig, cell: &Value) {
         );
         all += acquisitions;
     }
-    let saved = judgement::load(&folder).unwrap();
+    let saved = checked_trial::load(&folder).unwrap();
     let tag = Tag::new(LatencyKind::Response, Outcome::Granted);
     assert_eq!(saved.latencies.iter().find(|it| it.0 == tag).unwrap().1, &responses);
     assert_eq!(saved.result.figures.grants, all);

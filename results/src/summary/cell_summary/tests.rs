@@ -20,12 +20,12 @@ fn found(kind: ViolationKind, count: u64, exposures: u64, verdict: Verdict) -> F
     }
 }
 
-fn trial(throughput: f64, findings: Vec<Finding>) -> Judgement {
+fn trial(throughput: f64, findings: Vec<Finding>) -> CheckedTrial {
     let mut latencies = LatencySet::default();
     for sample in 1..=100 {
         latencies.record(Tag::new(LatencyKind::Response, Outcome::Granted), sample * 1_000_000);
     }
-    let figures = TrialFigures {
+    let figures = TrialMetrics {
         window_ns: 2_000_000_000,
         throughput,
         grants: 100,
@@ -34,7 +34,7 @@ fn trial(throughput: f64, findings: Vec<Finding>) -> Judgement {
         outcomes: PerOutcome { granted: 100, denied: 100, ..PerOutcome::default() },
         commands: Some(250),
         agent_cpu_us: Some(1_000_000),
-        ..TrialFigures::default()
+        ..TrialMetrics::default()
     };
     let result = TrialResult {
         format: FORMAT,
@@ -46,17 +46,17 @@ fn trial(throughput: f64, findings: Vec<Finding>) -> Judgement {
         figures,
         imbalance: None,
     };
-    Judgement { result, latencies }
+    CheckedTrial { result, latencies }
 }
 
-fn cut_off(mut trial: Judgement) -> Judgement {
+fn cut_off(mut trial: CheckedTrial) -> CheckedTrial {
     trial.result.partial = Some("interrupted".to_owned());
     trial
 }
 
 const OVERLAP: ViolationKind = ViolationKind::MutualExclusion;
 
-fn of(trials: &[Judgement]) -> CellResult {
+fn of(trials: &[CheckedTrial]) -> CellResult {
     cell_result(&head("redis-lua", "closed", "none"), &[OVERLAP], Some(2.0), trials)
 }
 

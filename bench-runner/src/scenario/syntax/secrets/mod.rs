@@ -9,7 +9,7 @@ use std::ops::Range;
 pub(crate) use self::parts::is_variable_name;
 use self::parts::{WORD_MIN, merged, replaced};
 pub(crate) use self::tree::Findings;
-use crate::scenario::syntax::complaint::Place;
+use crate::scenario::syntax::validation_error::Place;
 
 /// `text` with `***` in the place of each secret. A file that parses keeps its structure and all other values.
 pub fn removed(text: &str) -> String {

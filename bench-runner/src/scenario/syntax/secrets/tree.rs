@@ -6,8 +6,8 @@ use std::ops::Range;
 use serde_json::Value;
 
 use super::parts::{self, WORD_MIN, is_harmless, is_secret_name, literals, merged, replaced};
-use crate::scenario::syntax::complaint::Place;
 use crate::scenario::syntax::spelling;
+use crate::scenario::syntax::validation_error::Place;
 use crate::scenario::syntax::yaml::{self, Node, Pair, Scalar, Shape};
 
 /// What a node is a part of.

@@ -1,9 +1,9 @@
 use super::*;
 
-fn tree(text: &str) -> (Result<Node, Complaint>, Vec<Complaint>) {
-    let mut complaints = Vec::new();
-    let node = read(text, &mut complaints);
-    (node, complaints)
+fn tree(text: &str) -> (Result<Node, ValidationError>, Vec<ValidationError>) {
+    let mut errors = Vec::new();
+    let node = read(text, &mut errors);
+    (node, errors)
 }
 
 fn pairs(node: &Node) -> &[Pair] {
@@ -16,9 +16,9 @@ fn pairs(node: &Node) -> &[Pair] {
 #[test]
 fn keys_and_values_keep_their_position_and_text() {
     let text = "a: 010\nb: \"yes\"\nc: { d: [1e3, x y] }\n";
-    let (node, complaints) = tree(text);
+    let (node, errors) = tree(text);
     let node = node.expect("it is YAML");
-    assert_eq!(complaints, []);
+    assert_eq!(errors, []);
     let pairs = pairs(&node);
     let show = |place: Place| &text[place.start..place.end];
     assert_eq!(show(pairs[0].place), "a");
@@ -30,11 +30,11 @@ fn keys_and_values_keep_their_position_and_text() {
 
 #[test]
 fn duplicate_keys_name_both_lines() {
-    let (node, complaints) = tree("a: 1\nb: 2\na: 3\n");
+    let (node, errors) = tree("a: 1\nb: 2\na: 3\n");
     assert_eq!(pairs(&node.expect("it is YAML")).len(), 2);
-    assert_eq!(complaints.len(), 1);
-    assert_eq!(complaints[0].place, Some(Place { start: 10, end: 11 }));
-    assert!(complaints[0].remedy.as_ref().is_some_and(|remedy| remedy.contains("line 1")));
+    assert_eq!(errors.len(), 1);
+    assert_eq!(errors[0].place, Some(Place { start: 10, end: 11 }));
+    assert!(errors[0].remedy.as_ref().is_some_and(|remedy| remedy.contains("line 1")));
 }
 
 #[test]
@@ -78,17 +78,17 @@ fn empty_files_tabs_tags_and_second_documents_are_rejected() {
         ("a: *nowhere", "YAML"),
         ("[a]: 1", "key"),
     ] {
-        let (node, mut complaints) = tree(text);
-        complaints.extend(node.err());
-        assert_eq!(complaints.len(), 1, "{text:?}");
-        assert!(complaints[0].message.contains(words), "{text:?}: {complaints:?}");
-        assert!(complaints[0].message.len() > 10, "{text:?}: {complaints:?}");
+        let (node, mut errors) = tree(text);
+        errors.extend(node.err());
+        assert_eq!(errors.len(), 1, "{text:?}");
+        assert!(errors[0].message.contains(words), "{text:?}: {errors:?}");
+        assert!(errors[0].message.len() > 10, "{text:?}: {errors:?}");
     }
 }
 
 #[test]
 fn crlf_line_endings_are_accepted() {
-    let (node, complaints) = tree("a: 1\r\nb:\r\n  - c\r\n");
+    let (node, errors) = tree("a: 1\r\nb:\r\n  - c\r\n");
     assert_eq!(pairs(&node.expect("it is YAML")).len(), 2);
-    assert_eq!(complaints, []);
+    assert_eq!(errors, []);
 }

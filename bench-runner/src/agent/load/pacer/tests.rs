@@ -4,9 +4,9 @@ use strategies::clock::Moment;
 use workloads::timer::Alarm;
 
 use super::pace;
-use crate::agent::driver::queue::{Due, Queue};
-use crate::agent::driver::schedule::profile::Profile;
-use crate::agent::driver::schedule::{Arrival, Rhythm, Schedule, Share};
+use crate::agent::load::queue::{Due, Queue};
+use crate::agent::load::schedule::profile::Profile;
+use crate::agent::load::schedule::{Arrival, Rhythm, Schedule, Share};
 use crate::plan::Arrivals;
 
 async fn paced(schedule: Vec<Arrival>, start: Moment, capacity: usize) -> (Vec<Due>, Vec<Due>) {

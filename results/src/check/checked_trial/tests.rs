@@ -96,7 +96,7 @@ fn describe(folder: &Path, facts: &TrialFacts) {
 #[test]
 fn trial_is_checked_from_its_files() {
     let folder = trial(100, 0, &facts(100));
-    let Judgement { result, latencies } = judge(folder.path()).unwrap();
+    let CheckedTrial { result, latencies } = check_trial(folder.path()).unwrap();
     let figures = &result.figures;
     assert_eq!(result.imbalance, None);
     assert_eq!((figures.grants, figures.outcomes.granted), (100, 100));
@@ -112,7 +112,7 @@ fn trial_is_checked_from_its_files() {
 #[test]
 fn overlap_is_a_violation_and_not_a_handoff() {
     let folder = trial(100, 1_000_000, &facts(100));
-    let result = judge(folder.path()).unwrap().result;
+    let result = check_trial(folder.path()).unwrap().result;
     assert_eq!(result.findings[0].verdict, Verdict::Violated);
     assert_eq!(
         (result.figures.hand_overs.to_waiter, result.figures.hand_overs.overlapped),
@@ -124,7 +124,7 @@ fn overlap_is_a_violation_and_not_a_handoff() {
 #[test]
 fn operation_count_mismatch_is_reported() {
     let folder = trial(100, 0, &facts(101));
-    let imbalance = judge(folder.path()).unwrap().result.imbalance.unwrap();
+    let imbalance = check_trial(folder.path()).unwrap().result.imbalance.unwrap();
     assert!(imbalance.contains("101") && imbalance.contains("100"), "{imbalance}");
 }
 
@@ -149,7 +149,7 @@ fn consistency_error(after: Nanos, left: StepOutcome) -> Option<String> {
     }
     writer.finish().unwrap();
     describe(folder.path(), &facts(2));
-    judge(folder.path()).unwrap().result.imbalance
+    check_trial(folder.path()).unwrap().result.imbalance
 }
 
 #[test]
@@ -165,7 +165,7 @@ fn overlap_within_clock_error_is_not_a_violation() {
     let count = |clock_step_back_ns| {
         let host = HostFacts { clock_step_back_ns, ..HostFacts::default() };
         let folder = trial(100, 1_000_000, &TrialFacts { host, ..facts(100) });
-        judge(folder.path()).unwrap().result.findings[0].count
+        check_trial(folder.path()).unwrap().result.findings[0].count
     };
     assert_eq!((count(400_000), count(600_000)), (99, 0), "each lasts for half a millisecond");
 }
@@ -175,7 +175,7 @@ fn clock_anomaly_makes_valid_unknown_but_keeps_violations() {
     let verdict = |overlap| {
         let host = HostFacts { anomaly: Some("it slept".to_owned()), ..HostFacts::default() };
         let folder = trial(100, overlap, &TrialFacts { host, ..facts(100) });
-        let found = judge(folder.path()).unwrap().result.findings.remove(0);
+        let found = check_trial(folder.path()).unwrap().result.findings.remove(0);
         (found.verdict, found.reason)
     };
     assert_eq!(verdict(0), (Verdict::Unknown, Some("it slept".to_owned())));
@@ -187,7 +187,7 @@ fn complete_history_of_a_killed_agent_makes_the_trial_partial() {
     let mut facts = facts(100);
     let agent = &mut facts.agents[0];
     (agent.obituary, agent.finished) = (Some("was killed by SIGKILL".to_owned()), None);
-    let result = judge(trial(100, 0, &facts).path()).unwrap().result;
+    let result = check_trial(trial(100, 0, &facts).path()).unwrap().result;
     assert!(result.partial.unwrap().contains("agent 0 was reported as killed"));
     assert_eq!(result.findings[0].verdict, Verdict::Unknown);
 }
@@ -195,12 +195,12 @@ fn complete_history_of_a_killed_agent_makes_the_trial_partial() {
 #[test]
 fn result_round_trips_through_save_and_load() {
     let folder = trial(100, 0, &facts(100));
-    let judgement = judge(folder.path()).unwrap();
+    let checked = check_trial(folder.path()).unwrap();
     assert!(!folder.path().join(RESULT_FILE).exists());
-    save(folder.path(), &judgement).unwrap();
+    save(folder.path(), &checked).unwrap();
     let loaded = load(folder.path()).unwrap();
-    assert_eq!(loaded.result, judgement.result);
-    for (tag, samples) in judgement.latencies.iter() {
+    assert_eq!(loaded.result, checked.result);
+    for (tag, samples) in checked.latencies.iter() {
         assert_eq!(loaded.latencies.percentiles(tag).unwrap(), samples.percentiles(), "{tag}");
     }
 }
@@ -208,16 +208,16 @@ fn result_round_trips_through_save_and_load() {
 #[test]
 fn invalid_files_are_reported() {
     let folder = trial(2, 0, &facts(2));
-    let judgement = judge(folder.path()).unwrap();
-    save(folder.path(), &judgement).unwrap();
+    let checked = check_trial(folder.path()).unwrap();
+    save(folder.path(), &checked).unwrap();
     std::fs::write(folder.path().join(LATENCY_FILE), "nonsense\n").unwrap();
-    assert!(matches!(load(folder.path()), Err(JudgeError::Histograms { .. })));
+    assert!(matches!(load(folder.path()), Err(CheckError::Histograms { .. })));
     std::fs::write(folder.path().join(TRIAL_FILE), "{}").unwrap();
-    assert!(matches!(judge(folder.path()), Err(JudgeError::Malformed { .. })));
+    assert!(matches!(check_trial(folder.path()), Err(CheckError::Malformed { .. })));
     std::fs::remove_file(folder.path().join(TRIAL_FILE)).unwrap();
-    assert!(matches!(judge(folder.path()), Err(JudgeError::File { .. })));
+    assert!(matches!(check_trial(folder.path()), Err(CheckError::File { .. })));
     let mut endless = facts(2);
     endless.window_end = u64::MAX;
     let folder = trial(2, 0, &endless);
-    assert!(matches!(judge(folder.path()), Err(JudgeError::Figures(_))));
+    assert!(matches!(check_trial(folder.path()), Err(CheckError::Figures(_))));
 }

@@ -13,7 +13,7 @@ pub struct Place {
 
 /// One thing that is wrong.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Complaint {
+pub struct ValidationError {
     /// Where; `None` if it concerns the file as a whole.
     pub place: Option<Place>,
     /// What is wrong: a lower-case fragment that names the thing.
@@ -22,13 +22,13 @@ pub struct Complaint {
     pub remedy: Option<String>,
 }
 
-impl Complaint {
-    /// A complaint about `place`.
+impl ValidationError {
+    /// An error about `place`.
     pub fn at(place: Place, message: impl Into<String>) -> Self {
         Self { place: Some(place), message: message.into(), remedy: None }
     }
 
-    /// A complaint about the file as a whole.
+    /// An error about the file as a whole.
     pub fn of_file(message: impl Into<String>) -> Self {
         Self { place: None, message: message.into(), remedy: None }
     }

@@ -9,7 +9,7 @@ use crate::check::handoff::{KeyFlow, flow};
 use crate::check::neighbour::NeighbourFacts;
 use crate::check::recovery::measure_recovery;
 use crate::check::series::Series;
-use crate::check::trial_result::TrialFigures;
+use crate::check::trial_result::TrialMetrics;
 use crate::history::aftermath::Aftermath;
 use crate::history::event::{Nanos, Outcome, StepOutcome, flags};
 use crate::history::injection::{Injections, notice, untold};
@@ -27,13 +27,18 @@ use crate::workload::reading::reading;
 use crate::workload::reentry::Reentry;
 use crate::workload::sale::{Crowd, Sale, sale};
 
+#[doc(hidden)]
+pub use self::MetricsCollector as Figures;
+#[doc(hidden)]
+pub use self::MetricsError as FiguresError;
+
 /// The longest accepted measurement window, in seconds (31 days).
 const WINDOW_MAX: u64 = 31 * 24 * 3_600;
 
 /// The saved facts of a trial are invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
-pub enum FiguresError {
+pub enum MetricsError {
     /// The measurement window is empty or longer than 31 days.
     #[error("the window of the trial lasts from {start} to {end}, expected up to a month")]
     Window {
@@ -45,7 +50,7 @@ pub enum FiguresError {
 }
 
 /// Accumulates the metrics of a trial, one operation at a time.
-pub struct Figures<'a> {
+pub struct MetricsCollector<'a> {
     facts: &'a TrialFacts,
     window: Window,
     /// The interval between the two samples of the server counters.
@@ -72,12 +77,12 @@ pub struct Figures<'a> {
     reentry: Option<Reentry>,
 }
 
-impl<'a> Figures<'a> {
+impl<'a> MetricsCollector<'a> {
     /// Creates an empty accumulator for a trial. Fails if its measurement window is invalid.
-    pub fn new(facts: &'a TrialFacts) -> Result<Self, FiguresError> {
+    pub fn new(facts: &'a TrialFacts) -> Result<Self, MetricsError> {
         let window = Window { start: facts.window_start, end: facts.window_end };
         if window.length() == 0 || window.length() / SECOND > WINDOW_MAX {
-            return Err(FiguresError::Window { start: window.start, end: window.end });
+            return Err(MetricsError::Window { start: window.start, end: window.end });
         }
         let seen = facts.servers_seen.map_or(window, |(start, end)| Window { start, end });
         Ok(Self {
@@ -230,7 +235,7 @@ impl<'a> Figures<'a> {
     }
 
     /// Returns the metrics and their latency histograms.
-    pub fn finish(mut self, history: &History) -> (TrialFigures, LatencySet) {
+    pub fn finish(mut self, history: &History) -> (TrialMetrics, LatencySet) {
         let begun = self.outcomes.total();
         let (hand_overs, busiest) = self.handoffs(history);
         let per_instance = self.facts.workers_per_instance();
@@ -239,7 +244,7 @@ impl<'a> Figures<'a> {
         for recovery in recoveries {
             self.latencies.record(Tag::whole(LatencyKind::Recovery), recovery);
         }
-        let mut figures = TrialFigures {
+        let mut figures = TrialMetrics {
             window_start_ns: self.window.start,
             window_ns: self.window.length(),
             outside: self.outside,
@@ -273,7 +278,7 @@ impl<'a> Figures<'a> {
             availability: self.phases.as_ref().map(Phases::finish),
             channels_left: channels_left(&history.aftermath),
             neighbour_failed: self.neighbour.map(|neighbour| neighbour.failed),
-            ..TrialFigures::default()
+            ..TrialMetrics::default()
         };
         figures.overtakes = by_key(&history.holds, &history.waits)
             .map(|(holds, waits)| overtakes(holds, waits, self.window))

@@ -86,8 +86,8 @@ fn denied(worker: u32, [from, until]: [u64; 2]) -> Operation {
     }
 }
 
-fn measured(facts: &TrialFacts, operations: &[Operation]) -> (TrialFigures, LatencySet) {
-    let mut figures = Figures::new(facts).unwrap();
+fn measured(facts: &TrialFacts, operations: &[Operation]) -> (TrialMetrics, LatencySet) {
+    let mut figures = MetricsCollector::new(facts).unwrap();
     for operation in operations {
         figures.operation(operation);
     }
@@ -265,7 +265,7 @@ fn each_second_has_its_faults_its_violations_and_its_cpu() {
         }
         tally.conclude(&History::default(), "")
     };
-    let mut figures = Figures::new(&facts).unwrap();
+    let mut figures = MetricsCollector::new(&facts).unwrap();
     // The second kind does not count for the cell.
     figures
         .findings(&[ViolationKind::MutualExclusion, ViolationKind::PermitOverIssue].map(overlaps));
@@ -338,7 +338,7 @@ fn sale_metrics() {
         ..History::default()
     };
     let facts = facts();
-    let sale = Figures::new(&facts).unwrap().finish(&history).0.sale.unwrap();
+    let sale = MetricsCollector::new(&facts).unwrap().finish(&history).0.sale.unwrap();
     assert_eq!((sale.sold, sale.rounds, sale.undersold, sale.duplicates), (5, 2, 1, 1));
     assert_eq!(sale.sell_out_us, Some(3_000.0));
 }
@@ -348,7 +348,7 @@ fn order_rate_excludes_operations_that_lost_the_lock() {
     let gave_up = Operation { gave_up: true, ..operation(1, [10, 11, 15]) };
     let refused = Operation { flags: flags::STALE, ..operation(2, [20, 21, 25]) };
     let facts = facts();
-    let mut figures = Figures::new(&facts).unwrap();
+    let mut figures = MetricsCollector::new(&facts).unwrap();
     for operation in [operation(0, [0, 1, 5]), gave_up, refused] {
         figures.operation(&operation);
     }
@@ -362,7 +362,7 @@ fn order_rate_excludes_operations_that_lost_the_lock() {
 /// The workload metrics for this final state, with operation 9 interrupted.
 fn business(aftermath: Aftermath) -> Business {
     let history = History { aftermath, cut_short: vec![OpId(9)], ..History::default() };
-    Figures::new(&facts()).unwrap().finish(&history).0.business
+    MetricsCollector::new(&facts()).unwrap().finish(&history).0.business
 }
 
 #[test]
@@ -434,7 +434,7 @@ fn order_state_and_transfer_metrics() {
 #[test]
 fn invalid_window_is_rejected() {
     let backwards = TrialFacts { window_end: 5, ..facts() };
-    assert!(Figures::new(&backwards).is_err());
+    assert!(MetricsCollector::new(&backwards).is_err());
     let endless = TrialFacts { window_end: u64::MAX, ..facts() };
-    assert!(Figures::new(&endless).is_err());
+    assert!(MetricsCollector::new(&endless).is_err());
 }

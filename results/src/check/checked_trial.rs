@@ -9,15 +9,15 @@ use crate::analysis::across;
 use crate::analysis::assemble::assemble_by_host;
 use crate::analysis::checker::History;
 use crate::analysis::tally::UNCONTENDED;
+use crate::check::collector::{MetricsCollector, MetricsError};
 use crate::check::consistency::{false_grants, imbalance, is_contradiction, unexplained_accesses};
 use crate::check::failures;
 use crate::check::faulted;
-use crate::check::figures::{Figures, FiguresError};
 use crate::check::hdr_log::{self, HdrLogError};
 use crate::check::hosts::{self, HostTally};
 use crate::check::impact::{self, Loss};
 use crate::check::neighbour::NeighbourFacts;
-use crate::check::trial_result::{FORMAT, TrialFigures, TrialResult};
+use crate::check::trial_result::{FORMAT, TrialMetrics, TrialResult};
 use crate::fs::atomic_file;
 use crate::fs::regular_file;
 use crate::history::HistoryError;
@@ -27,6 +27,13 @@ use crate::history::trial::TrialFacts;
 use crate::history::verdict::{Finding, Verdict};
 use crate::metrics::latency::{Latencies, LatencySet};
 use crate::metrics::service::ServiceTally;
+
+#[doc(hidden)]
+pub use self::CheckError as JudgeError;
+#[doc(hidden)]
+pub use self::CheckedTrial as Judgement;
+#[doc(hidden)]
+pub use self::check_trial as judge;
 
 /// The trial's metadata: everything recorded outside its histories.
 pub const TRIAL_FILE: &str = "trial.json";
@@ -48,7 +55,7 @@ const TRIAL_FORMAT: u32 = 1;
 /// A trial cannot be checked, or its result cannot be saved or loaded.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
-pub enum JudgeError {
+pub enum CheckError {
     /// A file cannot be read or written.
     #[error("{path}")]
     File {
@@ -86,7 +93,7 @@ pub enum JudgeError {
     History(#[from] HistoryError),
     /// The trial's metadata is invalid.
     #[error(transparent)]
-    Figures(#[from] FiguresError),
+    Figures(#[from] MetricsError),
     /// The histograms cannot be read.
     #[error("{path}")]
     Histograms {
@@ -105,7 +112,7 @@ pub enum JudgeError {
 
 /// A checked trial: its result, and the histograms from which its percentiles were computed.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Judgement {
+pub struct CheckedTrial {
     /// Findings and metrics.
     pub result: TrialResult,
     /// Latencies by tag.
@@ -116,10 +123,10 @@ pub struct Judgement {
 ///
 /// Fails if a file is missing or invalid. Violations and truncated histories are reported in the
 /// result, not as errors.
-pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
+pub fn check_trial(directory: &Path) -> Result<CheckedTrial, CheckError> {
     let facts = read_facts(directory)?;
     let aftermath: Aftermath = read(directory.join(AFTERMATH_FILE))?;
-    let mut figures = Figures::new(&facts)?;
+    let mut figures = MetricsCollector::new(&facts)?;
     let (mut contradictions, mut contenders) = (0, 0);
     let neighbour = neighbour(directory)?;
     if let Some(neighbour) = &neighbour {
@@ -185,11 +192,11 @@ pub fn judge(directory: &Path) -> Result<Judgement, JudgeError> {
         figures,
         imbalance,
     };
-    Ok(Judgement { result, latencies })
+    Ok(CheckedTrial { result, latencies })
 }
 
 /// Adds how the clients used the lock service: requests, leases and waiting time.
-fn add_usage(figures: &mut TrialFigures, facts: &TrialFacts, history: &History) {
+fn add_usage(figures: &mut TrialMetrics, facts: &TrialFacts, history: &History) {
     let requests =
         facts.agents.iter().try_fold(0, |sum: u64, agent| sum.checked_add(agent.requests?));
     figures.requests = requests.map(|requests| (requests, history.holds.len() as u64));
@@ -200,11 +207,11 @@ fn add_usage(figures: &mut TrialFigures, facts: &TrialFacts, history: &History) 
     figures.waiting_ns = facts.servers_seen.map(|seen| impact::waiting_time(history, seen));
 }
 
-fn read_facts(directory: &Path) -> Result<TrialFacts, JudgeError> {
+fn read_facts(directory: &Path) -> Result<TrialFacts, CheckError> {
     let path = directory.join(TRIAL_FILE);
     let facts: TrialFacts = read(path.clone())?;
     if facts.format != TRIAL_FORMAT {
-        return Err(JudgeError::Format { path, found: facts.format, expected: TRIAL_FORMAT });
+        return Err(CheckError::Format { path, found: facts.format, expected: TRIAL_FORMAT });
     }
     Ok(facts)
 }
@@ -247,9 +254,9 @@ fn cap_opportunities(finding: &mut Finding, contended: u64) {
 }
 
 /// Reads the latencies of the neighbour probe; `None` if it did not run.
-fn neighbour(directory: &Path) -> Result<Option<NeighbourFacts>, JudgeError> {
+fn neighbour(directory: &Path) -> Result<Option<NeighbourFacts>, CheckError> {
     match read(directory.join(NEIGHBOUR_FILE)) {
-        Err(JudgeError::File { source, .. }) if source.kind() == io::ErrorKind::NotFound => {
+        Err(CheckError::File { source, .. }) if source.kind() == io::ErrorKind::NotFound => {
             Ok(None)
         }
         found => found.map(Some),
@@ -257,45 +264,45 @@ fn neighbour(directory: &Path) -> Result<Option<NeighbourFacts>, JudgeError> {
 }
 
 /// Writes `latency.hlog` and then `result.json` to `directory`, each atomically.
-pub fn save(directory: &Path, judgement: &Judgement) -> Result<(), JudgeError> {
-    let figures = &judgement.result.figures;
+pub fn save(directory: &Path, checked: &CheckedTrial) -> Result<(), CheckError> {
+    let figures = &checked.result.figures;
     let (from, to) =
         (figures.window_start_ns, figures.window_start_ns.saturating_add(figures.window_ns));
     let mut log = Vec::new();
-    let written = hdr_log::write(&judgement.latencies, from, to, &mut log);
+    let written = hdr_log::write(&checked.latencies, from, to, &mut log);
     let path = directory.join(LATENCY_FILE);
     written.and_then(|()| atomic_file::write(&path, &log)).map_err(|s| unreadable(path, s))?;
     let path = directory.join(RESULT_FILE);
-    let mut json = serde_json::to_vec(&judgement.result)
-        .map_err(|source| JudgeError::Malformed { path: path.clone(), source })?;
+    let mut json = serde_json::to_vec(&checked.result)
+        .map_err(|source| CheckError::Malformed { path: path.clone(), source })?;
     json.push(b'\n');
     atomic_file::write(&path, &json).map_err(|source| unreadable(path, source))
 }
 
 /// Loads the files written by [`save`]. Fails if one is missing or invalid.
-pub fn load(directory: &Path) -> Result<Judgement, JudgeError> {
+pub fn load(directory: &Path) -> Result<CheckedTrial, CheckError> {
     let result = load_result(directory)?;
     let path = directory.join(LATENCY_FILE);
     let log = bytes(&path, hdr_log::SIZE_MAX)?;
     let found = hdr_log::read(&log)
-        .map_err(|source| JudgeError::Histograms { path: path.clone(), source })?;
+        .map_err(|source| CheckError::Histograms { path: path.clone(), source })?;
     let mut latencies = LatencySet::default();
     for (tag, histogram) in found {
         let exact = result.figures.latencies.get(&tag.to_string()).copied().unwrap_or_default();
         let samples = Latencies::from_saved(&histogram, exact.clipped, exact.max.map(nanos))
             .filter(|samples| samples.count() == exact.count)
-            .ok_or_else(|| JudgeError::Mismatch { path: path.clone() })?;
+            .ok_or_else(|| CheckError::Mismatch { path: path.clone() })?;
         latencies.add(tag, &samples);
     }
-    Ok(Judgement { result, latencies })
+    Ok(CheckedTrial { result, latencies })
 }
 
 /// Like [`load`], but without the histograms.
-pub fn load_result(directory: &Path) -> Result<TrialResult, JudgeError> {
+pub fn load_result(directory: &Path) -> Result<TrialResult, CheckError> {
     let path = directory.join(RESULT_FILE);
     let result: TrialResult = read(path.clone())?;
     if result.format != FORMAT {
-        return Err(JudgeError::Format { path, found: result.format, expected: FORMAT });
+        return Err(CheckError::Format { path, found: result.format, expected: FORMAT });
     }
     Ok(result)
 }
@@ -305,22 +312,22 @@ fn nanos(micros: f64) -> Nanos {
     (micros * 1e3).round() as Nanos
 }
 
-pub(crate) fn read<T: DeserializeOwned>(path: PathBuf) -> Result<T, JudgeError> {
+pub(crate) fn read<T: DeserializeOwned>(path: PathBuf) -> Result<T, CheckError> {
     let bytes = bytes(&path, SIZE_MAX)?;
-    serde_json::from_slice(&bytes).map_err(|source| JudgeError::Malformed { path, source })
+    serde_json::from_slice(&bytes).map_err(|source| CheckError::Malformed { path, source })
 }
 
-fn bytes(path: &Path, limit: u64) -> Result<Vec<u8>, JudgeError> {
+fn bytes(path: &Path, limit: u64) -> Result<Vec<u8>, CheckError> {
     let bytes = regular_file::read(path, limit + 1)
         .map_err(|source| unreadable(path.to_owned(), source))?;
     if bytes.len() as u64 > limit {
-        return Err(JudgeError::TooLarge { path: path.to_owned() });
+        return Err(CheckError::TooLarge { path: path.to_owned() });
     }
     Ok(bytes)
 }
 
-fn unreadable(path: PathBuf, source: io::Error) -> JudgeError {
-    JudgeError::File { path, source }
+fn unreadable(path: PathBuf, source: io::Error) -> CheckError {
+    CheckError::File { path, source }
 }
 
 #[cfg(test)]

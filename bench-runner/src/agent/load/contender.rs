@@ -22,8 +22,8 @@ use workloads::session::interest::{Interest, Interests};
 use workloads::session::listener::Listener;
 use workloads::surroundings::Surroundings;
 
-use crate::agent::driver::parts::setup;
-use crate::agent::driver::worker::Shift;
+use crate::agent::load::parts::setup;
+use crate::agent::load::worker::Shift;
 use crate::agent::protocol::{Assignment, Keys};
 
 /// The pauses before the attempts of a round, in milliseconds. A client may need a while to reconnect.

@@ -7,8 +7,8 @@ use strategies::clock::Moment;
 use workloads::op::Attempt;
 use workloads::timer::Alarm;
 
-use crate::agent::driver::queue::{Due, Queue};
-use crate::agent::driver::schedule::Arrival;
+use crate::agent::load::queue::{Due, Queue};
+use crate::agent::load::schedule::Arrival;
 
 /// Yield to the workers after this many consecutive overdue operations.
 const BURST: u32 = 64;
