@@ -30,7 +30,7 @@ pub struct Overrides {
 /// Another name for the key `patience`.
 pub(crate) const ACQUIRE_TIMEOUT: &str = "acquire-timeout";
 
-/// `key`, or the key that it is an alias of.
+/// Resolves the alias `acquire-timeout` to `patience`, and returns any other key unchanged.
 pub(crate) fn canonical(key: &str) -> &str {
     if key == ACQUIRE_TIMEOUT { "patience" } else { key }
 }
@@ -53,7 +53,7 @@ impl Overrides {
 /// Shortest lease.
 pub const SHORTEST_LEASE: Duration = Duration::from_millis(1);
 
-/// The block `lock`.
+/// Reads the `lock` block.
 pub fn read_lock(node: &Node, errors: &mut Vec<ValidationError>) -> Overrides {
     let Some(mut fields) = Fields::open(node, "lock", errors) else {
         return Overrides::default();
@@ -63,7 +63,7 @@ pub fn read_lock(node: &Node, errors: &mut Vec<ValidationError>) -> Overrides {
     overrides
 }
 
-/// The keys of the lock in the block of a strategy or workload.
+/// Reads the lock settings in the option block of a strategy or workload.
 pub fn read_overrides(pairs: &[Pair], errors: &mut Vec<ValidationError>) -> Overrides {
     let node = Node {
         shape: Shape::Map(pairs.to_vec()),

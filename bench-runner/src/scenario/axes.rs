@@ -1,4 +1,5 @@
-//! The axes of the matrix: lists of names, some with an option block.
+//! Reads the axes of a scenario, such as `strategies` and `workloads`. An axis is a list of names,
+//! some with an option block. Every combination of axis values is benchmarked.
 
 use strategies::catalog::OPTIONAL;
 use strategies::strategy::BackendKind;
@@ -12,10 +13,10 @@ use crate::scenario::syntax::fields::{Placed, left_out};
 use crate::scenario::syntax::values::scalar;
 use crate::scenario::syntax::yaml::{Node, Pair, Shape};
 
-/// A catalogue entry that the scenario selects, with its options.
+/// A strategy or workload that the scenario selects, with its options.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Wanted {
-    /// Its name, which the catalogue has.
+    /// Its name, which is known to exist in the catalogue.
     pub name: &'static str,
     /// The position of the name.
     pub place: Place,
@@ -119,7 +120,7 @@ pub(super) fn unknown(what: &str, item: &Item<'_>, known: &[&str]) -> Validation
             format!("`{}` is deliberately broken and only for `lockbench selftest`", item.name),
         );
     }
-    // The name of a product suggests its usual lock.
+    // For a product name such as `etcd`, suggest its usual lock, `etcd-mutex`.
     let usual = ["mutex", "lock", "lua", "advisory-lock"]
         .map(|it| format!("{}-{it}", item.name.to_lowercase()));
     let meant = usual.iter().map(String::as_str).find(|it| known.contains(it)).unwrap_or(item.name);

@@ -1,11 +1,12 @@
-//! Decimals in the free-form `options` of a driver, whose digits a float would lose: `3.20` may be a version.
+//! Preserves the exact digits of decimals in the free-form `options` of a driver (an external
+//! process that runs a lock). `3.20` may be a version number, which a float would turn into `3.2`.
 
 use serde_json::Value;
 
 use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
 
-/// Puts the text of such decimals in `block` into its `json`, and lists their JSON pointers under `numbers`.
-/// The driver receives them as numbers with these digits.
+/// For each decimal in `block` that would lose digits, stores its text in `json` and lists its JSON
+/// pointer under `numbers`. The driver receives it as a number with exactly these digits.
 pub(crate) fn keep(block: &Node, json: &mut Value) {
     let found = block.get("options").map(decimals).unwrap_or_default();
     let mut numbers = Vec::new();

@@ -17,10 +17,10 @@ use crate::scenario::syntax::yaml::{Node, Shape};
 pub const NONE: &str = "none";
 
 /// The default time of the first injection.
-const AT: Length = Length::Fixed(Duration::from_secs(1));
+const DEFAULT_AT: Length = Length::Fixed(Duration::from_secs(1));
 
 /// The bounds of durations that must not be zero.
-const SHORTEST: Bounds = Bounds::from(Duration::from_millis(1));
+const NON_ZERO: Bounds = Bounds::from(Duration::from_millis(1));
 
 /// One value of the axis: a set of faults that are injected concurrently.
 #[derive(Debug, Clone)]
@@ -35,7 +35,7 @@ pub struct FaultAt {
     pub written: Option<Node>,
 }
 
-/// One fault and its schedule, with multiples of the lease or work not yet resolved.
+/// One fault and its schedule. Relative durations, such as `2x lease`, are not yet resolved.
 #[derive(Debug, Clone)]
 pub struct WantedFault {
     /// Its catalogue entry.
@@ -157,7 +157,7 @@ fn lasting(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Lasting> {
         Shape::Scalar(scalar) if scalar.text == AUTO => return Some(Lasting::Auto),
         _ => {}
     }
-    length("for", SHORTEST, node, errors).map(Lasting::For)
+    length("for", NON_ZERO, node, errors).map(Lasting::For)
 }
 
 fn wanted(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedFault> {
@@ -179,7 +179,7 @@ fn wanted(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedFa
     let settings = entry.options.iter().map(|option| (option.name, default_setting(option)));
     let mut wanted = WantedFault {
         entry,
-        at: AT,
+        at: DEFAULT_AT,
         lasts: default_duration(entry),
         every: None,
         point: None,
@@ -191,7 +191,7 @@ fn wanted(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedFa
         wanted.at = length("at", Bounds::from(Duration::ZERO), node, errors)?;
     }
     if let Some(node) = fields.take("every") {
-        wanted.every = Some(length("every", SHORTEST, node, errors)?);
+        wanted.every = Some(length("every", NON_ZERO, node, errors)?);
     }
     if entry.lasts.is_some()
         && let Some(node) = fields.take("for")
@@ -238,7 +238,7 @@ fn read_setting(
             let word = choice(option.name, &words, node, errors);
             word.map(|word| WantedSetting::Word(word.to_owned()))
         }
-        Takes::Length => length(option.name, SHORTEST, node, errors).map(WantedSetting::Length),
+        Takes::Length => length(option.name, NON_ZERO, node, errors).map(WantedSetting::Length),
         Takes::Text => {
             let word = scalar(option.name, "a word", node, errors);
             word.map(|word| WantedSetting::Word(word.text.clone()))

@@ -27,7 +27,8 @@ pub fn read_gates(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<
     rules
 }
 
-/// `{ versus: { variant: NAME }, throughput: -5%, where: CONDITIONS }`
+/// Expands a block such as `{ versus: { variant: NAME }, throughput: -5%, where: CONDITIONS }` into
+/// rules.
 fn block(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Vec<Placed<String>>> {
     let mut fields = Fields::open(node, "a gate", errors)?;
     let base = fields.take_pair("versus").map(|pair| (pair.place, base(&pair.value, errors)));
@@ -36,12 +37,12 @@ fn block(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Vec<Placed<St
     });
     let condition = condition.unwrap_or_default();
     let mut limits = vec![("violations".to_owned(), node.place)];
-    for figure in gated() {
-        let Some(node) = fields.take(figure.name) else { continue };
-        let Some(limit) = scalar(figure.name, "a percentage such as -5%", node, errors) else {
+    for metric in gated() {
+        let Some(node) = fields.take(metric.name) else { continue };
+        let Some(limit) = scalar(metric.name, "a percentage such as -5%", node, errors) else {
             continue;
         };
-        limits.push((format!("{} {}", figure.name, limit.text), node.place));
+        limits.push((format!("{} {}", metric.name, limit.text), node.place));
     }
     fields.finish(errors);
     let Some((place, base)) = base else {

@@ -9,7 +9,7 @@ use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, Length, choice, duration, factor, length, rate};
 use crate::scenario::syntax::yaml::{Node, Shape};
 
-/// An arrival pattern, with multiples of the lease or work not yet resolved.
+/// A load as the scenario wrote it. A relative think time, such as `2x work`, is not yet resolved.
 #[derive(Debug, Clone, PartialEq)]
 pub enum WantedLoad {
     /// Closed-loop load: a worker starts its next operation after the previous one ends.
@@ -19,7 +19,7 @@ pub enum WantedLoad {
         /// The distribution of think times.
         spread: Spread,
     },
-    /// Open-loop load, which has no multiples to resolve.
+    /// Open-loop load. Its durations are absolute, so it needs no resolving.
     Scheduled(Load),
 }
 
@@ -62,7 +62,7 @@ const LOADS: [(&str, &str); 5] = [
 ];
 
 /// The bounds on the duration of a spike or a step.
-const SHORTEST: Bounds = Bounds::from(Duration::from_millis(1));
+const PHASE_BOUNDS: Bounds = Bounds::from(Duration::from_millis(1));
 
 const MAX_STEPS: usize = 100;
 
@@ -121,7 +121,7 @@ fn closed(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLo
 }
 
 fn constant(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {
-    let (mut fields, arrivals) = open(item, "constant", errors)?;
+    let (mut fields, arrivals) = open_block(item, "constant", errors)?;
     let asked = required(&mut fields, item, "rate");
     fields.finish(errors);
     let rate = rate("rate", asked?, errors)?;
@@ -129,7 +129,7 @@ fn constant(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<Wanted
 }
 
 fn ramp(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {
-    let (mut fields, arrivals) = open(item, "ramp", errors)?;
+    let (mut fields, arrivals) = open_block(item, "ramp", errors)?;
     let from = required(&mut fields, item, "from");
     let to = required(&mut fields, item, "to");
     fields.finish(errors);
@@ -139,14 +139,14 @@ fn ramp(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad
 }
 
 fn spike(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {
-    let (mut fields, arrivals) = open(item, "spike", errors)?;
+    let (mut fields, arrivals) = open_block(item, "spike", errors)?;
     let base = required(&mut fields, item, "base").and_then(|node| rate("base", node, errors));
     let peak = peak(&mut fields, item, base, errors);
     let at = fields.take("at").map_or(Some(Duration::ZERO), |node| {
         duration("at", Bounds::from(Duration::ZERO), node, errors)
     });
-    let lasts =
-        required(&mut fields, item, "for").and_then(|node| duration("for", SHORTEST, node, errors));
+    let lasts = required(&mut fields, item, "for")
+        .and_then(|node| duration("for", PHASE_BOUNDS, node, errors));
     fields.finish(errors);
     Some(WantedLoad::Scheduled(Load::Spike {
         base: base?,
@@ -192,10 +192,10 @@ fn peak(
 }
 
 fn steps(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {
-    let (mut fields, arrivals) = open(item, "steps", errors)?;
+    let (mut fields, arrivals) = open_block(item, "steps", errors)?;
     let asked = required(&mut fields, item, "rates");
     let each = required(&mut fields, item, "each")
-        .and_then(|node| duration("each", SHORTEST, node, errors));
+        .and_then(|node| duration("each", PHASE_BOUNDS, node, errors));
     fields.finish(errors);
     let rates = rates(asked?, errors)?;
     Some(WantedLoad::Scheduled(Load::Steps { rates, each: each?, arrivals: arrivals? }))
@@ -220,7 +220,7 @@ fn rates(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Vec<f64>> {
 }
 
 /// Opens the block of an open-loop load, and reads its arrival distribution.
-fn open<'n>(
+fn open_block<'n>(
     item: &Item<'n>,
     what: &'static str,
     errors: &mut Vec<ValidationError>,

@@ -17,7 +17,7 @@ mod slo;
 pub(crate) mod syntax;
 pub mod versions;
 
-// Released paths.
+// Keeps the module paths of released versions compiling.
 #[doc(hidden)]
 pub use crate::scenario::backends::{
     addresses, cluster as cluster_backends, homes, redis as redis_backends,
@@ -91,13 +91,13 @@ pub struct Scenario {
     pub trials: Option<u32>,
     /// Repetitions of each cell with a fault; `trials` by default.
     pub repeat: Option<u32>,
-    /// Whether the controls run; they do if left out.
+    /// Whether the controls (locks with a known verdict) also run; true by default.
     pub controls: bool,
     /// The response time limit of the SLO.
     pub slo_response: Option<Duration>,
-    /// The percentile at which a capacity search applies it, if not p99.
+    /// The percentile at which a capacity search applies `slo_response`; p99 by default.
     pub slo_percentile: Option<&'static str>,
-    /// How the lock's server is probed; not at all if left out.
+    /// A light extra client that measures the lock server's latency; off by default.
     pub neighbour: Option<Neighbour>,
     /// Prefix of every key; `lockbench` if left out.
     pub prefix: String,
@@ -105,10 +105,9 @@ pub struct Scenario {
     pub keep: Keep,
     /// The servers to use; managed by default.
     pub backends: WantedBackends,
-    /// The gate rules; `None` if left out.
+    /// The pass/fail rules; `None` if left out.
     pub gates: Option<Vec<Placed<String>>>,
-    /// One scenario for each combination of variant and swept values; empty without `variants` and `sweep`. If there
-    /// are any, they run instead of this one.
+    /// The scenarios that `variants` and `sweep` expand to. If any, they run instead of this one.
     pub versions: Vec<Version>,
     /// `variants` and `sweep` as written.
     pub varied: Vec<Pair>,
@@ -136,8 +135,7 @@ pub const DEFAULT_TRIALS: u32 = 3;
 pub const DEFAULT_GATE: &str = "violations == 0 where fault == none";
 
 impl Scenario {
-    /// Reads the scenario in the file `path`. Fails only if the file cannot be read; invalid content is reported in
-    /// `complaints`.
+    /// Reads the file `path`. Fails only on I/O errors; validation errors go to `complaints`.
     pub fn open(path: &Path, environment: Environment<'_>) -> anyhow::Result<Self> {
         let file = path.display().to_string();
         let mut bytes = Vec::new();
@@ -150,9 +148,8 @@ impl Scenario {
             )
         };
         // Reading one byte beyond the limit detects an oversized file, and bounds the read of `/dev/zero`.
-        let limit = yaml::MAX_BYTES as u64 + 1;
         handle
-            .take(limit)
+            .take(yaml::MAX_BYTES as u64 + 1)
             .read_to_end(&mut bytes)
             .with_context(|| format!("could not read the scenario {file}"))?;
         Ok(match syntax::characters::decode(&bytes) {
@@ -198,8 +195,7 @@ impl Scenario {
         if trees.is_empty() {
             errors.append(&mut own);
         }
-        // Skip the versions if `variants` or `sweep` is invalid: their errors would refer to text that the user never
-        // wrote.
+        // Skip versions built from an invalid `variants` or `sweep`: their errors would mislead.
         for Tree { variant, swept, root } in if errors.len() == before { trees } else { vec![] } {
             let mut scenario = Self::empty(&self.source.file, "");
             let mut found = Vec::new();

@@ -1,4 +1,4 @@
-//! Reads `neighbour`: the probe that runs against the lock server alongside the load.
+//! Reads `neighbour`: a light extra client that measures the lock server's latency during the load.
 
 use std::time::Duration;
 
@@ -8,12 +8,13 @@ use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, duration, rate};
 use crate::scenario::syntax::yaml::Node;
 
-/// A shorter baseline has too few samples.
-const SHORTEST: Duration = Duration::from_millis(100);
-/// A longer baseline would delay each trial unreasonably.
-const LONGEST: Duration = Duration::from_hours(1);
+/// The minimum of `quiet`, the baseline measurement before the load. A shorter one has too few
+/// samples.
+const QUIET_MIN: Duration = Duration::from_millis(100);
+/// The maximum of `quiet`. A longer baseline would delay each trial unreasonably.
+const QUIET_MAX: Duration = Duration::from_hours(1);
 
-/// The block `neighbour`.
+/// Reads the `neighbour` block.
 pub fn read_neighbour(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Neighbour> {
     let mut fields = Fields::open(node, "neighbour", errors)?;
     let mut neighbour = Neighbour { rate: 100.0, quiet: Duration::from_secs(1) };
@@ -29,7 +30,8 @@ pub fn read_neighbour(node: &Node, errors: &mut Vec<ValidationError>) -> Option<
         neighbour.rate = rate;
     }
     if let Some(node) = fields.take("quiet")
-        && let Some(quiet) = duration("quiet", Bounds { min: SHORTEST, max: LONGEST }, node, errors)
+        && let Some(quiet) =
+            duration("quiet", Bounds { min: QUIET_MIN, max: QUIET_MAX }, node, errors)
     {
         neighbour.quiet = quiet;
     }

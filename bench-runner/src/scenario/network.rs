@@ -8,13 +8,14 @@ use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, duration, show};
 use crate::scenario::syntax::yaml::Node;
 
-/// Below the minimum, the proxy's own overhead dominates; above the maximum, connecting alone takes seconds.
+/// The bounds of `rtt`. Below the minimum, the proxy's own overhead dominates; above the maximum,
+/// connecting alone takes seconds.
 const RTT: Bounds = Bounds { min: Duration::from_micros(100), max: Duration::from_millis(250) };
 
-/// More would come close to the election timeouts of managed servers.
+/// The bounds of `peer-rtt`. More would come close to the election timeouts of managed servers.
 const PEER_RTT: Bounds = Bounds { min: Duration::ZERO, max: Duration::from_millis(100) };
 
-/// The block `network`.
+/// Reads the `network` block.
 pub fn read_network(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Network> {
     let mut fields = Fields::open(node, "network", errors)?;
     let peer_rtt = fields

@@ -25,18 +25,18 @@ static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
 
 /// The schemas that a value may match.
 #[derive(Default)]
-struct Forms(Vec<&'static Value>);
+struct Schemas(Vec<&'static Value>);
 
 pub(super) fn scenario(root: &mut Node, errors: &mut Vec<ValidationError>) {
     if let Shape::Map(pairs) = &mut root.shape {
         pairs.retain(|pair| !pair.key.to_lowercase().starts_with("x-"));
     }
-    Forms::root().apply(root, errors);
+    Schemas::root().apply(root, errors);
     for pair in pairs(root) {
         match &*pair.key {
             "variants" => pairs(&mut pair.value)
                 .iter_mut()
-                .for_each(|it| Forms::root().apply(&mut it.value, errors)),
+                .for_each(|it| Schemas::root().apply(&mut it.value, errors)),
             "sweep" => {
                 for it in pairs(&mut pair.value) {
                     sweep(it, errors);
@@ -53,28 +53,28 @@ fn pairs(node: &mut Node) -> &mut [Pair] {
 }
 
 fn sweep(pair: &mut Pair, errors: &mut Vec<ValidationError>) {
-    let mut forms = Forms::root();
+    let mut schemas = Schemas::root();
     pair.key = pair
         .key
         .split('.')
         .map(|step| {
             let mut step = step.to_owned();
-            forms.0.extend(forms.items().0);
-            forms = forms.property(&mut step);
+            schemas.0.extend(schemas.items().0);
+            schemas = schemas.property(&mut step);
             step
         })
         .join(".");
-    forms.0.retain(|it| it["type"] != "array");
-    listed(&mut pair.value);
+    schemas.0.retain(|it| it["type"] != "array");
+    wrap_in_list(&mut pair.value);
     if let Shape::List(values) = &mut pair.value.shape {
         for value in values {
-            forms.apply(value, errors);
+            schemas.apply(value, errors);
         }
     }
 }
 
 /// Makes a single value a list of one.
-fn listed(node: &mut Node) {
+fn wrap_in_list(node: &mut Node) {
     if !node.is_empty() && !matches!(node.shape, Shape::List(_)) {
         node.shape = Shape::List(vec![node.clone()]);
     }
@@ -88,7 +88,7 @@ fn duplicates(pairs: &[Pair], errors: &mut Vec<ValidationError>) {
     }));
 }
 
-impl Forms {
+impl Schemas {
     fn root() -> Self {
         Self(vec![&SCHEMA])
     }
@@ -112,18 +112,18 @@ impl Forms {
         self.0.iter().map(|it| &it["items"]).fold(Self::default(), Self::add)
     }
 
-    /// Corrects the spelling of `key`, and returns the forms of its value.
+    /// Corrects the spelling of `key`, and returns the schemas that its value may match.
     fn property(&self, key: &mut String) -> Self {
         let known =
             self.0.iter().filter_map(|it| it["properties"].as_object()).flat_map(|it| it.keys());
         if let Some(name) = spelling::name(key, known.map(String::as_str)) {
             name.clone_into(key);
         }
-        let form = |it: &&'static Value| match &it["additionalProperties"] {
+        let schema = |it: &&'static Value| match &it["additionalProperties"] {
             any if is_text(any) => any,
             _ => &it["properties"][&*key],
         };
-        self.0.iter().map(form).fold(Self::default(), Self::add)
+        self.0.iter().map(schema).fold(Self::default(), Self::add)
     }
 
     fn apply(&self, node: &mut Node, errors: &mut Vec<ValidationError>) {
@@ -131,13 +131,13 @@ impl Forms {
             return;
         }
         if self.0.iter().all(|it| it["type"] == "array") {
-            listed(node);
+            wrap_in_list(node);
         }
         match &mut node.shape {
             Shape::List(items) => {
-                let forms = self.items();
+                let schemas = self.items();
                 for item in items {
-                    forms.apply(item, errors);
+                    schemas.apply(item, errors);
                 }
             }
             Shape::Map(pairs) => {
@@ -147,10 +147,11 @@ impl Forms {
                 duplicates(pairs, errors);
             }
             Shape::Scalar(scalar) => {
-                if let Some(text) = self.0.iter().find_map(|form| respell(scalar, form)) {
+                if let Some(text) = self.0.iter().find_map(|schema| respell(scalar, schema)) {
                     scalar.text = text;
                 }
-                // Where only text is allowed, `3.20` is text.
+                // Where the schema allows only text, treat a number such as `3.20` as a quoted
+                // string.
                 scalar.plain &=
                     !(scalar.text.parse::<f64>().is_ok() && self.0.iter().copied().all(is_text));
             }
@@ -158,34 +159,35 @@ impl Forms {
     }
 }
 
-fn is_text(form: &Value) -> bool {
-    (form["type"] == "string" || form["type"] == json!(["string", "null"]))
-        && ["pattern", "enum", "const", "format"].iter().all(|key| form[key].is_null())
+fn is_text(schema: &Value) -> bool {
+    (schema["type"] == "string" || schema["type"] == json!(["string", "null"]))
+        && ["pattern", "enum", "const", "format"].iter().all(|key| schema[key].is_null())
 }
 
-fn respell(Scalar { text, .. }: &Scalar, form: &Value) -> Option<String> {
-    let is = |kind: &str| form["type"] == kind || form["type"][0] == kind;
-    let pattern = form["pattern"].as_str().unwrap_or_default();
+fn respell(Scalar { text, .. }: &Scalar, schema: &Value) -> Option<String> {
+    let is = |kind: &str| schema["type"] == kind || schema["type"][0] == kind;
+    let pattern = schema["pattern"].as_str().unwrap_or_default();
     if is("boolean") {
         spelling::name(text, ["true", "false"].into_iter()).map(str::to_owned)
     } else if is("integer") || is("number") {
         spelling::number(text)
     } else if pattern.contains("zµ") {
-        // Options take the micro sign, but not the Greek letter.
+        // This is the duration pattern of strategy and workload options. It accepts the micro sign
+        // (U+00B5) but not the Greek mu (U+03BC), so replace the latter with `u`.
         spelling::duration(&text.replace('μ', "u"))
     } else if pattern.contains('µ') {
         spelling::duration(text)
     } else if pattern.contains("(s|m|") {
         spelling::rate(text)
-    } else if form["format"] == "rule" {
+    } else if schema["format"] == "rule" {
         rule(text)
     } else {
-        let words = form["enum"].as_array().into_iter().flatten().chain([&form["const"]]);
+        let words = schema["enum"].as_array().into_iter().flatten().chain([&schema["const"]]);
         spelling::name(text, words.filter_map(Value::as_str)).map(str::to_owned)
     }
 }
 
-/// A gate with its words respelt, if that makes it a valid one.
+/// The gate rule `text` in canonical spelling; `None` if the result is not a valid rule.
 fn rule(text: &str) -> Option<String> {
     let valid = Gate::parse(text).is_ok();
     let axes = ["strategies", "workloads", "load", "callers", "guards", "faults"]
@@ -197,8 +199,11 @@ fn rule(text: &str) -> Option<String> {
         .map(|(subject, before, word): (&str, &str, &str)| {
             let names =
                 axes.iter().filter_map(|it| it.as_array()).flatten().filter_map(Value::as_str);
-            let own = |it: &str| ["baseline", "variant"].contains(&&*it.to_lowercase());
-            let respelt = if own(before) || (own(subject) && before.ends_with('=')) {
+            let precedes_user_name =
+                |it: &str| ["baseline", "variant"].contains(&&*it.to_lowercase());
+            let respelt = if precedes_user_name(before)
+                || (precedes_user_name(subject) && before.ends_with('='))
+            {
                 None
             } else if let Some(name) = spelling::name(word, names).filter(|_| before.ends_with('='))
             {

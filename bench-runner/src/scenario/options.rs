@@ -1,4 +1,5 @@
-//! Option blocks of strategies and workloads: from the tree to the JSON that an entry is built from.
+//! Converts the option block of a strategy or workload from the YAML tree to the JSON that its
+//! constructor takes.
 
 use std::time::Duration;
 
@@ -8,12 +9,12 @@ use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::values::{Length, parse_length, show};
 use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
 
-/// The reference durations for multiples such as `2x lease`; `None` where unknown.
+/// The base durations for relative values such as `2x lease`; `None` where unknown.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Yardsticks {
     /// The lease of the cell.
     pub lease: Option<Duration>,
-    /// The work of the workload.
+    /// The time that the workload spends under the lock.
     pub work: Option<Duration>,
 }
 
@@ -34,11 +35,12 @@ impl Yardsticks {
     }
 }
 
-/// The JSON of `node`, with multiples resolved by `yardsticks`. Invalid scalars are reported and omitted.
+/// The JSON of `node`, with relative durations resolved against `yardsticks`. Invalid scalars are
+/// reported and omitted.
 pub fn to_json(node: &Node, yardsticks: Yardsticks, errors: &mut Vec<ValidationError>) -> Value {
     match &node.shape {
         _ if node.is_empty() => Value::Null,
-        Shape::Scalar(scalar) => match word(scalar, yardsticks) {
+        Shape::Scalar(scalar) => match scalar_to_json(scalar, yardsticks) {
             Ok(value) => value,
             Err((problem, remedy)) => {
                 errors.push(ValidationError::at(node.place, problem).remedy(remedy));
@@ -61,7 +63,7 @@ pub fn to_json(node: &Node, yardsticks: Yardsticks, errors: &mut Vec<ValidationE
     }
 }
 
-fn word(scalar: &Scalar, yardsticks: Yardsticks) -> Result<Value, (String, String)> {
+fn scalar_to_json(scalar: &Scalar, yardsticks: Yardsticks) -> Result<Value, (String, String)> {
     let text = scalar.text.as_str();
     if let Ok(length @ (Length::Leases(_) | Length::Works(_))) = parse_length(text) {
         return yardsticks.resolve(length).map(|length| show(length).into()).map_err(|why| {
@@ -180,7 +182,7 @@ mod tests {
     use super::*;
 
     fn plain(text: &str) -> Result<Value, (String, String)> {
-        word(&Scalar { text: text.into(), plain: true }, Yardsticks::default())
+        scalar_to_json(&Scalar { text: text.into(), plain: true }, Yardsticks::default())
     }
 
     #[test]
@@ -201,7 +203,7 @@ mod tests {
     fn multiples_become_durations() {
         let yardsticks = Yardsticks { lease: Some(Duration::from_millis(15)), work: None };
         let scalar = |text: &str| Scalar { text: text.into(), plain: true };
-        assert_eq!(word(&scalar("1.5x lease"), yardsticks), Ok("22ms 500us".into()));
-        assert!(word(&scalar("2x work"), yardsticks).is_err());
+        assert_eq!(scalar_to_json(&scalar("1.5x lease"), yardsticks), Ok("22ms 500us".into()));
+        assert!(scalar_to_json(&scalar("2x work"), yardsticks).is_err());
     }
 }

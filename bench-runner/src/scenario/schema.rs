@@ -16,7 +16,7 @@ use crate::scenario::faults::{NONE, REST};
 use crate::scenario::syntax::reference::{Form, keys};
 use crate::scenario::syntax::value_schema::load_blocks;
 
-/// The schema.
+/// The JSON Schema of a scenario file.
 pub fn schema() -> Value {
     let mut definitions = Map::new();
     let mut properties = Map::new();
@@ -76,10 +76,10 @@ fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
     };
     let names: Vec<&String> = blocks.iter().map(|(name, _)| name).collect();
     let mut forms = vec![json!({ "enum": names })];
-    let lock = matches!(axis, "strategies" | "workloads");
+    let takes_lock_keys = matches!(axis, "strategies" | "workloads");
     for (name, block) in &blocks {
         let Some(block) = block else { continue };
-        let mut block = embed(name, block.clone(), lock, definitions);
+        let mut block = embed(name, block.clone(), takes_lock_keys, definitions);
         if axis == "strategies" {
             let homes =
                 catalog::under_test().filter(|kind| name == "external" || HOMES.contains(kind));
@@ -122,7 +122,12 @@ fn fault_block(entry: &Entry) -> Value {
 
 /// Prepares the option schema of an entry for embedding: moves its definitions to `definitions` and rewrites its
 /// references.
-fn embed(name: &str, mut block: Value, lock: bool, definitions: &mut Map<String, Value>) -> Value {
+fn embed(
+    name: &str,
+    mut block: Value,
+    takes_lock_keys: bool,
+    definitions: &mut Map<String, Value>,
+) -> Value {
     let Some(map) = block.as_object_mut() else { return json!({}) };
     map.shift_remove("$schema");
     map.shift_remove("title");
@@ -134,10 +139,10 @@ fn embed(name: &str, mut block: Value, lock: bool, definitions: &mut Map<String,
             _ => Vec::new(),
         })
     {
-        redirect(name, &mut value);
+        rewrite_refs(name, &mut value);
         definitions.insert(format!("{name}-{definition}"), value);
     }
-    if lock {
+    if takes_lock_keys {
         let keys = keys().filter_map(|key| {
             let name = key.path.strip_prefix("lock.")?;
             let mut schema = key.form.schema();
@@ -149,11 +154,11 @@ fn embed(name: &str, mut block: Value, lock: bool, definitions: &mut Map<String,
             properties.extend(keys);
         }
     }
-    redirect(name, &mut block);
+    rewrite_refs(name, &mut block);
     block
 }
 
-fn redirect(name: &str, value: &mut Value) {
+fn rewrite_refs(name: &str, value: &mut Value) {
     match value {
         Value::Object(map) => {
             for (key, value) in map {
@@ -166,11 +171,11 @@ fn redirect(name: &str, value: &mut Value) {
                             }
                         }
                     }
-                    value => redirect(name, value),
+                    value => rewrite_refs(name, value),
                 }
             }
         }
-        Value::Array(values) => values.iter_mut().for_each(|value| redirect(name, value)),
+        Value::Array(values) => values.iter_mut().for_each(|value| rewrite_refs(name, value)),
         _ => {}
     }
 }

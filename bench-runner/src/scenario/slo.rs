@@ -1,4 +1,4 @@
-//! The block `slo`.
+//! Reads the `slo` block (service level objective).
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, choice, duration};
 use crate::scenario::syntax::yaml::Node;
 
-/// The response time, and the name of its percentile.
+/// Returns the response time limit, and the name of the percentile that it applies to.
 pub(super) fn read(
     node: &Node,
     errors: &mut Vec<ValidationError>,

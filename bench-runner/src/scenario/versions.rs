@@ -1,7 +1,8 @@
-//! Expands `variants` and `sweep` into versions of the scenario.
+//! Expands `variants` and `sweep` into *versions*: copies of the scenario with one variant and one
+//! combination of swept values applied.
 //!
-//! Each override is applied to the YAML tree, which is then read like any other. Every value keeps its position, so a
-//! validation error points to where it was written.
+//! Each override is applied to the YAML tree, which is then read like any other. Every value keeps
+//! its position, so a validation error points to where it was written.
 
 use crate::scenario::asked::canonical;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
@@ -37,7 +38,8 @@ pub struct Swept {
 }
 
 impl Swept {
-    /// The list and the name of the entry that it applies to; `None` if it applies to all cells.
+    /// The list and the item that this value applies to, such as `strategies` and `redis-lua`;
+    /// `None` if it applies to all cells.
     pub fn entry(&self) -> Option<(&str, &str)> {
         let (list, rest) = self.path.split_once('.')?;
         let name = rest.split('.').next()?;
@@ -180,7 +182,8 @@ fn merge(node: &mut Node, changes: &Node) {
         *node = changes.clone();
         return;
     };
-    // The settings of one server, such as `disposable`, must not carry over to another.
+    // When the override names another server, drop the old settings: `disposable`, for example,
+    // must not carry over.
     let has = |pairs: &[Pair], key| pairs.iter().any(|pair| pair.key == key);
     let external = |pairs: &[Pair]| {
         has(pairs, "address")
@@ -230,7 +233,7 @@ fn dimension(pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<Dimension
         errors.push(ValidationError::at(pair.value.place, "there is no value to sweep over"));
     }
     let mut choices: Vec<Choice> = Vec::new();
-    // To a driver, 3.2 and 3.20 may be different versions.
+    // Compare driver options and versions as text, because 3.2 and 3.20 may be different versions.
     let verbatim = pair.key.split('.').any(|step| matches!(step, "options" | "version"));
     for item in items {
         let Some(Scalar { text, .. }) = scalar("a swept value", "a single value", item, errors)
@@ -255,7 +258,7 @@ fn dimension(pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<Dimension
     Some(Dimension { path: pair.key.clone(), place: pair.place, choices })
 }
 
-/// `tree` once per value of `dimension`.
+/// One copy of `tree` for each value of `dimension`.
 fn swept(tree: &Tree, dimension: &Dimension, errors: &mut Vec<ValidationError>) -> Vec<Tree> {
     let one = |choice: &Choice| {
         let mut tree = tree.clone();

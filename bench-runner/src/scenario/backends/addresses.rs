@@ -1,4 +1,7 @@
-//! What the addresses of all backends have in common. `${ENV}` is expanded here and nowhere else.
+//! Settings that all backends share: managed or external, and the limits of an external server.
+//! `${ENV}` is expanded here and nowhere else.
+//!
+//! A *ceiling* is the most load that the owner of an external server allows.
 
 use crate::plan::Ceiling;
 use crate::scenario::options::find;
@@ -38,11 +41,12 @@ impl Terms {
 pub enum Written<'n> {
     /// `managed: ..`
     Managed(&'n Node),
-    /// `address: ..` and its terms.
+    /// `address: ..`, with what the server's owner permits.
     Address(&'n Node, Terms),
 }
 
-/// Reads the block of a backend: either managed, or an address with its terms. `form` is the syntax hint for errors.
+/// Reads the block of a backend: either `managed`, or `address` with `disposable` and `ceiling`.
+/// `form` is the syntax hint for errors.
 pub fn written<'n>(
     node: &'n Node,
     form: &str,
@@ -164,7 +168,7 @@ fn substitute(
             ValidationError::at(place, format!("the environment variable `{reference}` is not set"))
                 .remedy(format!("export {reference}=..."))
         }),
-        // Anything else may contain a password, and is not quoted.
+        // Any other reference may contain a password, so the error does not quote it.
         _ => environment(reference).ok_or_else(malformed),
     }
 }

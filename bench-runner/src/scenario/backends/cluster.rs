@@ -11,7 +11,8 @@ use crate::scenario::syntax::yaml::Node;
 pub const MANAGED: ClusterBackend =
     ClusterBackend::Managed { promotion: Promotion::Automatic, persistence: Persistence::None };
 
-/// Three masters with a replica each.
+/// Reads `backends.redis-cluster`. A managed Cluster always has three masters with one replica
+/// each.
 pub fn backend(node: &Node, errors: &mut Vec<ValidationError>) -> Option<ClusterBackend> {
     let mut fields = managed(node, "redis-cluster", errors)?;
     let choices = [Promotion::Automatic, Promotion::Operator].map(|it| (it.name(), it));

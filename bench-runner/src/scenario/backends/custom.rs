@@ -1,4 +1,4 @@
-//! `binary` and `config` of managed Redis servers.
+//! Reads the `binary` and `config` keys of managed Redis servers.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

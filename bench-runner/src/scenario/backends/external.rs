@@ -17,7 +17,7 @@ use crate::scenario::syntax::yaml::{Node, Shape};
 
 pub(super) struct Reader<'a> {
     pub(super) product: &'a str,
-    /// How to write this backend.
+    /// The syntax hint for errors.
     pub(super) form: &'a str,
     pub(super) environment: Environment<'a>,
     pub(super) errors: &'a mut Vec<ValidationError>,
@@ -106,7 +106,8 @@ impl Reader<'_> {
         Some(address)
     }
 
-    /// One address for the servers in `list`: the Sentinels of `master`, or else Cluster nodes.
+    /// Combines the addresses in `list` into one. They are Sentinels if `master` is given, and
+    /// otherwise Cluster nodes.
     fn seeds(
         &mut self,
         block: &Node,
@@ -148,7 +149,7 @@ pub(super) fn is_external(node: &Node) -> bool {
     address || ["address", "sentinels", "master"].iter().any(|key| node.get(key).is_some())
 }
 
-/// Reads such a node.
+/// Reads the block of an external Sentinel deployment or Cluster.
 pub(super) fn topology(
     kind: BackendKind,
     mut block: Node,

@@ -34,11 +34,11 @@ pub struct WantedBackends {
     pub redis_replicated: Option<Placed<ReplicatedBackend>>,
     /// The Redis Cluster under test.
     pub redis_cluster: Option<Placed<ClusterBackend>>,
-    /// The nodes of the quorum; empty if the scenario does not name it.
+    /// The independent servers of `redis-quorum`; empty if the scenario does not name it.
     pub redis_quorum: Vec<Placed<RedisBackend>>,
     /// Servers of other kinds under test, and external Sentinel deployments and Clusters.
     pub services: BTreeMap<BackendKind, Placed<ServiceBackend>>,
-    /// The resource store.
+    /// The resource store: the Redis that holds the protected resource.
     pub witness: Option<Placed<RedisBackend>>,
     /// The programs and configurations of managed Redis servers.
     pub custom: BTreeMap<BackendKind, CustomServer>,
@@ -71,15 +71,15 @@ pub fn read_backends(
     };
     let mut wanted = WantedBackends {
         custom,
-        redis: one(&mut fields, "redis", redis::backend, environment, errors),
-        redis_replicated: one(
+        redis: read_backend(&mut fields, "redis", redis::backend, environment, errors),
+        redis_replicated: read_backend(
             &mut fields,
             "redis-replicated",
             |node, _, errors| replicated::backend(node, errors),
             environment,
             errors,
         ),
-        redis_cluster: one(
+        redis_cluster: read_backend(
             &mut fields,
             "redis-cluster",
             |node, _, errors| cluster::backend(node, errors),
@@ -91,7 +91,7 @@ pub fn read_backends(
             .map(|node| quorum(node, environment, errors))
             .unwrap_or_default(),
         services: services(&mut fields, environment, errors),
-        witness: one(&mut fields, "witness", redis::backend, environment, errors),
+        witness: read_backend(&mut fields, "witness", redis::backend, environment, errors),
     };
     fields.finish(errors);
     wanted.services.extend(topologies.into_iter().flatten());
@@ -99,7 +99,7 @@ pub fn read_backends(
     wanted
 }
 
-fn one<T>(
+fn read_backend<T>(
     fields: &mut Fields<'_>,
     key: &'static str,
     read: Reader<T>,
@@ -176,7 +176,8 @@ impl WantedBackends {
         redis.into_iter().flatten().chain(self.services.keys().copied())
     }
 
-    /// Every Redis server that the scenario names.
+    /// The standalone Redis servers that the scenario names: `redis`, the quorum nodes and the
+    /// resource store. Excludes replicated, Sentinel and Cluster backends.
     pub fn redis_servers(&self) -> impl Iterator<Item = &Placed<RedisBackend>> {
         self.redis.iter().chain(&self.redis_quorum).chain(&self.witness)
     }
@@ -237,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_elsewhere_needs_a_ceiling() {
+    fn remote_server_needs_a_ceiling() {
         let (_, errors) = read("redis: redis://redis.example.com:6379");
         assert!(errors[0].message.contains("has no ceiling"), "{errors:?}");
         let (backends, errors) = read(
@@ -248,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn the_witness_is_another_server() {
+    fn resource_store_must_differ_from_the_lock_server() {
         let (_, errors) = read("redis: redis://127.0.0.1:7001\nwitness: redis://127.0.0.1:7001/3");
         assert!(errors[0].message.contains("witness"), "{errors:?}");
     }

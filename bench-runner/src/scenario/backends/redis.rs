@@ -37,7 +37,7 @@ pub fn same_server(one: &RedisBackend, other: &RedisBackend) -> bool {
     matches!((server(one), server(other)), (Some(one), Some(other)) if one == other)
 }
 
-/// One Redis server.
+/// Reads one Redis server: managed, or an address.
 pub fn backend(
     node: &Node,
     environment: Environment<'_>,
@@ -122,7 +122,7 @@ pub fn quorum(
     }
 }
 
-/// One address per node.
+/// Reads a list with one address per quorum node.
 fn addresses(
     items: &[Node],
     environment: Environment<'_>,

@@ -14,7 +14,7 @@ pub const MANAGED: ReplicatedBackend =
 /// The minimum and maximum number of replicas.
 pub const REPLICAS: (u64, u64) = (1, 4);
 
-/// A master and its replicas.
+/// Reads `backends.redis-replicated`.
 pub fn backend(node: &Node, errors: &mut Vec<ValidationError>) -> Option<ReplicatedBackend> {
     let mut fields = managed(node, "redis-replicated", errors)?;
     let replicas = fields.take("replicas");

@@ -32,7 +32,7 @@ fn form(entry: &Entry) -> String {
     format!("write managed: {{ nodes: {} }} or address: {}", entry.size, entry.example)
 }
 
-/// The servers of one service.
+/// Reads the servers of one service: managed, or an address.
 pub fn backend(
     entry: &Entry,
     node: &Node,

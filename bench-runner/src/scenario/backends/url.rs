@@ -1,4 +1,4 @@
-//! Addresses as people write them, turned into one form for each backend.
+//! Normalises the many ways to write a server address into one URL form for each backend.
 
 use std::num::NonZeroU16;
 
@@ -59,7 +59,8 @@ pub(super) fn parse(product: &str, text: &str) -> Result<ServerAddress, String> 
     Ok(read_login(address))
 }
 
-/// Encodes the credentials properly. If the password reads differently with and without decoding, it keeps both readings.
+/// Percent-encodes the credentials. A password such as `a%40b` may or may not be encoded already,
+/// so the other interpretation is kept in the `ALTERNATIVE` option.
 fn read_login(address: ServerAddress) -> ServerAddress {
     let Some((_, written)) = address.credentials().and_then(|it| it.split_once(':')) else {
         return address;
@@ -72,14 +73,14 @@ fn read_login(address: ServerAddress) -> ServerAddress {
         .with_option(ALTERNATIVE, other.as_deref())
 }
 
-/// Checks its hosts, options and TLS files.
+/// Checks the hosts, options and TLS files of `address`.
 pub(super) fn validate(product: &str, address: &ServerAddress) -> Result<(), String> {
     if product == "redis" {
-        // The parser's own message could repeat the credentials.
+        // Discard the parser's message, which could contain the credentials.
         dial::settings(address).map_err(|_| "the address is not a valid URL")?;
     } else if address.hosts().any(str::is_empty) {
         return Err("the address has no host".to_owned());
-    } else if let Some(host) = address.hosts().find(|host| !has_good_port(host)) {
+    } else if let Some(host) = address.hosts().find(|host| !has_valid_port(host)) {
         return Err(format!("{host} has no port from 1 to 65535"));
     }
     #[cfg(feature = "postgres")]
@@ -87,7 +88,8 @@ pub(super) fn validate(product: &str, address: &ServerAddress) -> Result<(), Str
         && let Err(error) =
             strategies::postgres::connection::config(&address.with_option(ALTERNATIVE, None))
     {
-        // Backquoted parts of an address are masked, but this names only an option.
+        // Diagnostics mask backquoted text that is part of a secret. This message quotes only an
+        // option name, so use plain quotes to keep it visible.
         return Err(format!("{:#}", anyhow::Error::from(error)).replace('`', "'"));
     }
     if address.is_encrypted() {
@@ -102,7 +104,7 @@ pub(super) fn validate(product: &str, address: &ServerAddress) -> Result<(), Str
 }
 
 /// Whether the port of `host` is valid or omitted.
-fn has_good_port(host: &str) -> bool {
+fn has_valid_port(host: &str) -> bool {
     // In a bracketed IPv6 address, the last colon does not start a port.
     let port = host.rsplit_once(':').filter(|_| !host.ends_with(']'));
     port.is_none_or(|(_, port)| port.parse::<NonZeroU16>().is_ok())

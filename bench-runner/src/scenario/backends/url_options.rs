@@ -1,4 +1,4 @@
-//! The options of an address. Each one is honoured or rejected, never ignored.
+//! Validates the query options of a server URL. Each one is honoured or rejected, never ignored.
 
 use strategies::net::address::ServerAddress;
 use strategies::net::tls;
@@ -15,7 +15,7 @@ pub(super) fn check_options(
     let tail = text.trim().rsplit('@').next().unwrap_or_default();
     let tail = tail.split('#').next().filter(|_| product == "redis").unwrap_or(tail);
     let pairs = tail.split_once('?').unwrap_or_default().1.split('&');
-    // Saved scenarios have their options masked.
+    // Skip masked options (`***`), which saved scenarios contain.
     for pair in pairs.filter(|it| !it.is_empty() && !it.contains("***")) {
         let is_name =
             |name: &str| name.chars().all(|it| it.is_ascii_alphabetic() || "_-.".contains(it));
@@ -36,7 +36,7 @@ fn reject(problem: &str, remedy: &str) -> Result<(), Rejection> {
 
 fn is_honoured(product: &str, (name, value): (&str, &str), address: &ServerAddress) -> bool {
     match (product, name) {
-        // Its client rejects the options that it does not know.
+        // The PostgreSQL client rejects unknown options itself.
         ("postgres", _) | ("redis", "protocol") => true,
         ("redis", "db" | "user" | "pass") => address.socket().is_some(),
         ("redis", "sslmode") => {

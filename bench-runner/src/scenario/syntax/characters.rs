@@ -1,4 +1,5 @@
-//! The encoding of a scenario file, and characters that look right but are not YAML.
+//! Decodes a scenario file, and finds characters that resemble YAML syntax but are not, such as a
+//! full-width colon.
 
 use encoding_rs::{GB18030, UTF_8, UTF_16BE, UTF_16LE};
 
@@ -9,7 +10,7 @@ use crate::scenario::syntax::{secrets, yaml};
 pub(crate) fn decode(bytes: &[u8]) -> Result<String, ValidationError> {
     let lossy = String::from_utf8_lossy(bytes);
     if bytes.len() > yaml::MAX_BYTES {
-        // The parser rejects it by its length.
+        // Skip decoding: the parser will reject this text as too long.
         return Ok(format!(" {lossy}"));
     }
     let encodings: &[_] = match bytes {
@@ -43,7 +44,7 @@ pub(crate) fn root_causes(
 ) -> Vec<ValidationError> {
     let line =
         |error: &ValidationError| error.place.map(|place| source.line_and_column(place.start).0);
-    let mut causes = suspects(&source.text);
+    let mut causes = suspicious_characters(&source.text);
     let lines: Vec<_> = causes.iter().filter_map(line).collect();
     errors.retain(|error| {
         lines.iter().all(|cause| {
@@ -56,7 +57,7 @@ pub(crate) fn root_causes(
 }
 
 /// Finds the first suspicious character of each line, outside comments, quotes and the scenario's name.
-fn suspects(text: &str) -> Vec<ValidationError> {
+fn suspicious_characters(text: &str) -> Vec<ValidationError> {
     if text.len() > yaml::MAX_BYTES {
         return Vec::new();
     }
@@ -81,7 +82,8 @@ fn suspects(text: &str) -> Vec<ValidationError> {
                 }
                 '{' | '[' if begins => depth += 1,
                 '}' | ']' => depth = depth.saturating_sub(1),
-                // A masked secret may hide closing brackets.
+                // A masked secret at the end of the line may hide closing brackets, so assume that
+                // all are closed.
                 '*' if before == '*' && line.trim_end().len() == at + 1 => depth = 0,
                 _ => first = first.or_else(|| lookalike(sign, place)),
             }

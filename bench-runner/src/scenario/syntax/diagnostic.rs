@@ -20,7 +20,7 @@ pub struct Source {
 /// Longest piece of a source line that is shown, in characters.
 const WIDTH: usize = 120;
 /// The maximum number of errors shown. More than this suggests the wrong file.
-const MOST: usize = 50;
+const MAX_SHOWN: usize = 50;
 
 impl Source {
     /// The 1-based line and column of a byte offset. The column counts characters.
@@ -39,12 +39,12 @@ impl Source {
         let mut text = String::new();
         let shown = Self { text: secrets::covered(&self.text), file: self.file.clone() };
         let secrets = secrets::places(&self.text);
-        for error in sorted.iter().take(MOST) {
+        for error in sorted.iter().take(MAX_SHOWN) {
             shown.render_one(&self.without_secrets(error, &secrets), &mut text);
         }
         let count = errors.len();
-        if count > MOST {
-            push(&mut text, format_args!("the other {} are not shown\n", count - MOST));
+        if count > MAX_SHOWN {
+            push(&mut text, format_args!("the other {} are not shown\n", count - MAX_SHOWN));
         }
         let noun = if count == 1 { "validation error" } else { "validation errors" };
         push(&mut text, format_args!("{count} {noun}; nothing was started\n"));
@@ -59,9 +59,9 @@ impl Source {
         secrets: &[Range<usize>],
     ) -> ValidationError {
         let Place { start, end } = error.place.unwrap_or_default();
-        let there = secrets.iter().filter(|secret| secret.start < end && start < secret.end);
-        let there: Vec<&str> = there.map(|secret| &self.text[secret.clone()]).collect();
-        let unquoted = |words: &str| secrets::unquoted(words, &there);
+        let overlapping = secrets.iter().filter(|secret| secret.start < end && start < secret.end);
+        let overlapping: Vec<&str> = overlapping.map(|secret| &self.text[secret.clone()]).collect();
+        let unquoted = |words: &str| secrets::unquoted(words, &overlapping);
         ValidationError {
             place: error.place,
             message: secrets::patterns::removed(&unquoted(&error.message)),
@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_complaint_shows_file_line_column_and_the_place_underlined() {
+    fn error_shows_its_position_and_underlines_the_source() {
         let source = Source { file: "a.yaml".into(), text: "name: x\r\nstrategey: y\r\n".into() };
         let error = ValidationError::at(Place { start: 9, end: 18 }, "unknown key `strategey`")
             .suggest("strategey", &["strategies", "name"]);
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn places_beyond_the_text_and_inside_characters_are_shown_all_the_same() {
+    fn invalid_positions_do_not_panic() {
         let source = Source { file: "a".into(), text: "é: ü".into() };
         for start in 0..9 {
             for end in 0..9 {

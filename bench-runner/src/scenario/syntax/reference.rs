@@ -43,7 +43,7 @@ pub enum Form {
     Word(&'static [&'static str]),
     /// A list of names of this kind, some with options.
     Axis(&'static str),
-    /// A URL, or a block that says managed or address.
+    /// A URL, or a block with `managed` or `address`.
     Backend,
     /// A Redis master with replicas.
     Replicated,
@@ -57,9 +57,9 @@ pub enum Form {
     Rules,
     /// A block of keys.
     Block,
-    /// Names with partial scenarios.
+    /// A mapping from variant names to scenario overrides.
     Variants,
-    /// Paths with lists of values.
+    /// A mapping from dotted paths to lists of values.
     Sweep,
 }
 
@@ -67,7 +67,8 @@ const fn key(path: &'static str, form: Form, default: &'static str, meaning: &'s
     Key { path, form, default, meaning }
 }
 
-/// Every key, in the order of the reference page. The keys of services precede that of the resource store.
+/// Every key, in the order of the reference page. The keys of services (backends other than Redis)
+/// come just before `backends.witness`.
 pub fn keys() -> impl Iterator<Item = Key> {
     KEYS.iter().flat_map(|known| {
         let services = catalog::services().filter(move |_| known.path == WITNESS);
@@ -78,7 +79,7 @@ pub fn keys() -> impl Iterator<Item = Key> {
     })
 }
 
-/// The key of the resource store.
+/// The key of the resource store, the Redis that holds the protected resource.
 const WITNESS: &str = "backends.witness";
 
 /// Every key but those of services.

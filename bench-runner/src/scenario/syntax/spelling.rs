@@ -1,4 +1,5 @@
-//! Common spellings of names, numbers, rates and durations. Each function returns `None` for what it leaves alone.
+//! Normalises common spellings of names, numbers, rates and durations. Each function returns `None`
+//! if it has no replacement for its input.
 
 /// The one of `known` that differs from `word` only in letter case and word separators.
 pub(crate) fn name<'k>(word: &str, mut known: impl Iterator<Item = &'k str>) -> Option<&'k str> {
@@ -7,14 +8,15 @@ pub(crate) fn name<'k>(word: &str, mut known: impl Iterator<Item = &'k str>) -> 
     known.find(|it| fold(it) == word)
 }
 
-/// `1_000`, `1,000`, `1e3`, `1.5k`, `2M` or `1万` in digits.
+/// Converts `1_000`, `1,000`, `1e3`, `1.5k`, `2M` or `1万` to plain digits.
 pub(crate) fn number(text: &str) -> Option<String> {
     let suffixes = [('k', 3), ('K', 3), ('w', 4), ('W', 4), ('万', 4), ('M', 6)];
     let (digits, power) = suffixes
         .iter()
         .find_map(|(sign, power)| Some((text.strip_suffix(*sign)?.trim_end(), *power)))
         .unwrap_or((text, 0));
-    // A leading zero may mean octal, and a comma that does not group thousands may be a decimal point.
+    // Leave ambiguous numbers alone: a leading zero may mean octal, and a comma that does not group
+    // thousands may be a decimal point.
     let decimal = digits.starts_with(|it| matches!(it, '1'..='9')) || digits.starts_with("0.");
     if !decimal || digits.split(',').skip(1).any(|group| group.len() != 3) {
         return None;
@@ -27,7 +29,7 @@ pub(crate) fn number(text: &str) -> Option<String> {
     (value < 1e15).then(|| value.to_string())
 }
 
-/// `1000rps`, `10k/s` or `60 per minute` as `N/s`, `N/m` or `N/h`.
+/// Converts `1000rps`, `10k/s` or `60 per minute` to `N/s`, `N/m` or `N/h`.
 pub(crate) fn rate(text: &str) -> Option<String> {
     fn strip<'t>(text: &'t str, words: &[&str]) -> Option<&'t str> {
         let lower = text.to_ascii_lowercase();
@@ -47,12 +49,14 @@ pub(crate) fn rate(text: &str) -> Option<String> {
     };
     let bare = strip(count, &["requests", "reqs", "req", "ops", "op", "次"]).unwrap_or(count);
     let digits = number(bare).unwrap_or_else(|| bare.to_owned());
-    // A valid spelling stays, because a swept value is part of a cell's id.
+    // Keep a spelling that is already valid. The values of a `sweep` appear in cell ids, so
+    // rewriting one would change an id that saved runs use.
     let valid = digits == count && (unit == short || unit == "min") && text.contains('/');
     (!valid && digits.parse::<f64>().is_ok()).then(|| format!("{digits}/{short}"))
 }
 
-/// `500MS`, `1_000ms` or `2秒`. `1M` may be a month, and stays an error.
+/// Converts a duration such as `500MS`, `1_000ms` or `2秒` to standard units. `1M` could mean a
+/// minute or a month, so it is left for validation to reject.
 pub(crate) fn duration(text: &str) -> Option<String> {
     let units = [
         ("毫秒", "ms"),

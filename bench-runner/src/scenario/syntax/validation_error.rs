@@ -11,10 +11,10 @@ pub struct Place {
     pub end: usize,
 }
 
-/// One thing that is wrong.
+/// One problem in a scenario.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ValidationError {
-    /// Where; `None` if it concerns the file as a whole.
+    /// The position of the problem; `None` if it concerns the file as a whole.
     pub place: Option<Place>,
     /// What is wrong: a lower-case fragment that names the thing.
     pub message: String,
@@ -33,14 +33,14 @@ impl ValidationError {
         Self { place: None, message: message.into(), remedy: None }
     }
 
-    /// The same with a remedy.
+    /// Adds a suggested fix.
     #[must_use]
     pub fn remedy(mut self, remedy: impl Into<String>) -> Self {
         self.remedy = Some(remedy.into());
         self
     }
 
-    /// The same with the nearest of `known` as its remedy, or with all of them if none is near.
+    /// Suggests the name in `known` that is closest to `word`, or lists them all if none is close.
     #[must_use]
     pub fn suggest(self, word: &str, known: &[&str]) -> Self {
         match nearest(word, known) {

@@ -130,7 +130,7 @@ pub fn quorum() -> Value {
     ] })
 }
 
-/// The servers of a service: managed, or an address.
+/// The servers of a backend other than Redis: managed, or an address.
 pub fn service(entry: &Entry) -> Value {
     json!({ "anyOf": [
         { "const": "managed" },
@@ -140,7 +140,8 @@ pub fn service(entry: &Entry) -> Value {
     ] })
 }
 
-/// The `properties` of one topology, with those that every managed Redis takes.
+/// The `managed` block of a Redis topology: its own `properties`, plus those that every managed
+/// Redis takes.
 fn managed_redis(mut properties: Value) -> Value {
     properties["persistence"] = json!({ "enum": ["none", "aof-everysec", "aof-always"] });
     properties["binary"] = json!({ "type": "string" });

@@ -9,7 +9,7 @@ pub use strategies::net::address::is_loopback;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
 
-/// A duration, or a multiple of one that is known only for a cell.
+/// An absolute duration, or a relative one such as `2x lease`, which is resolved for each cell.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Length {
     /// An absolute duration.
@@ -144,7 +144,7 @@ pub fn parse_length(text: &str) -> Result<Length, (String, String)> {
     if !rest.is_empty() {
         return Err(bad());
     }
-    // A century is far beyond every bound, and far below what a `Duration` holds.
+    // Cap at about a century, which exceeds every bound but cannot overflow a `Duration`.
     let seconds = (nanos / 1e9).min(3.2e9);
     let whole = Duration::try_from_secs_f64(seconds).map_err(|_| bad())?;
     Ok(Length::Fixed(whole))

@@ -13,7 +13,7 @@ use crate::scenario::syntax::validation_error::{Place, ValidationError};
 pub const MAX_BYTES: usize = 1 << 20;
 /// The maximum number of nodes in a tree, including those repeated by aliases.
 const MAX_NODES: usize = 20_000;
-/// Keys are no longer checked after this many errors.
+/// After this many errors, further mapping keys are dropped unchecked.
 const MAX_ERRORS: usize = 200;
 /// Deepest nesting.
 const MAX_DEPTH: usize = 32;
@@ -92,7 +92,8 @@ pub fn read(text: &str, errors: &mut Vec<ValidationError>) -> Result<Node, Valid
     build(text, errors, false)
 }
 
-/// The tree of `text`, if it shows every value. Collections may have tags, as in a Redisson configuration.
+/// Parses `text`; `None` on any error, because the tree might then lack some values. Collections
+/// may have tags, as in a Redisson configuration.
 pub(crate) fn complete(text: &str) -> Option<Node> {
     let mut errors = Vec::new();
     build(text, &mut errors, true).ok().filter(|_| errors.is_empty())
@@ -165,7 +166,7 @@ impl<'t> Builder<'t, '_> {
     fn next(&mut self) -> Result<(Event<'t>, Span), ValidationError> {
         match self.parser.next_event() {
             Some(Ok(event)) => Ok(event),
-            Some(Err(error)) => Err(unreadable(self.text, &error)),
+            Some(Err(error)) => Err(syntax_error(self.text, &error)),
             None => Ok((Event::StreamEnd, Span::default())),
         }
     }
@@ -188,7 +189,7 @@ impl<'t> Builder<'t, '_> {
         let (shape, end, anchor) = match event {
             Event::Scalar(text, style, anchor, tag) => {
                 if let Some(tag) = tag {
-                    self.errors.push(refused_tag(place, &tag.original()));
+                    self.errors.push(unsupported_tag(place, &tag.original()));
                 }
                 let plain = style == ScalarStyle::Plain;
                 (Shape::Scalar(Scalar { text: text.into_owned(), plain }), place.end, anchor)
@@ -198,7 +199,7 @@ impl<'t> Builder<'t, '_> {
             {
                 let _ = anchor;
                 let tag = tag.map(|tag| tag.original()).unwrap_or_default();
-                return Err(refused_tag(place, &tag));
+                return Err(unsupported_tag(place, &tag));
             }
             Event::SequenceStart(_, anchor, _) => {
                 let (items, end) = self.list(depth)?;
@@ -310,7 +311,7 @@ fn merge(value: Node) -> Result<Vec<Pair>, ValidationError> {
     }
 }
 
-fn refused_tag(place: Place, tag: &str) -> ValidationError {
+fn unsupported_tag(place: Place, tag: &str) -> ValidationError {
     ValidationError::at(place, format!("tags such as `{tag}` are not supported"))
         .remedy("write the value without its tag")
 }
@@ -320,7 +321,7 @@ fn place(text: &str, span: Span) -> Place {
     Place { start: range.start.min(text.len()), end: range.end.min(text.len()) }
 }
 
-fn unreadable(text: &str, error: &granit_parser::ScanError) -> ValidationError {
+fn syntax_error(text: &str, error: &granit_parser::ScanError) -> ValidationError {
     let start = error.marker().byte_offset().unwrap_or_else(|| {
         text.char_indices().nth(error.marker().index()).map_or(text.len(), |(at, _)| at)
     });

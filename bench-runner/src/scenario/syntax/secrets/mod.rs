@@ -1,4 +1,5 @@
-//! The secrets in a scenario or a driver's configuration: found by structure if the file parses, and otherwise by pattern.
+//! Finds and masks the secrets in a scenario or in a driver's configuration file. They are found by
+//! YAML structure if the file parses, and otherwise by pattern.
 
 mod parts;
 pub(super) mod patterns;
@@ -28,13 +29,14 @@ pub fn removed(text: &str) -> String {
     clean
 }
 
-/// `text` with each byte of a secret covered, so that every line and place stays where it is.
+/// `text` with each byte of a secret replaced by `*`, so that line numbers and byte offsets do not
+/// change.
 pub fn covered(text: &str) -> String {
     let cover = |byte: u8| if byte == b'\n' { '\n' } else { '*' };
     replaced(text, &places(text), |secret| secret.bytes().map(cover).collect())
 }
 
-/// Where the secrets of `text` are, in order, and none within another.
+/// The byte ranges of the secrets in `text`, sorted and disjoint.
 pub fn places(text: &str) -> Vec<Range<usize>> {
     let Some(found) = Findings::of(text) else { return patterns::places(text) };
     let mut all = found.in_comments(text);
@@ -49,7 +51,7 @@ pub fn places(text: &str) -> Vec<Range<usize>> {
     merged(all)
 }
 
-/// The secrets of `text` themselves, to mask them elsewhere.
+/// The secret values in `text`, for masking them in other output.
 pub(crate) fn values(text: &str) -> Vec<String> {
     if let Some(found) = Findings::of(text) {
         return found.words().map(str::to_owned).collect();
@@ -58,20 +60,21 @@ pub(crate) fn values(text: &str) -> Vec<String> {
     all.map(|it| text[it].trim_matches(['"', '\'', '*', '&', '!']).to_owned()).collect()
 }
 
-/// `words` about a part of a text, without the `secrets` of that part: neither whole nor in pieces that are quoted.
+/// Masks `secrets` in the message `words`: whole secrets, and any backquoted text that is part of a
+/// secret or contains one.
 pub fn unquoted(words: &str, secrets: &[&str]) -> String {
     let long = secrets.iter().filter(|secret| secret.len() >= WORD_MIN);
     let words = long.fold(words.to_owned(), |words, secret| words.replace(secret, "***"));
-    let is_one = |quoted: &str| {
+    let overlaps_secret = |quoted: &str| {
         secrets.iter().any(|secret| secret.contains(quoted) || quoted.contains(secret))
     };
     let pieces = words.split('`').enumerate();
-    let pieces =
-        pieces.map(|(place, piece)| if place % 2 == 1 && is_one(piece) { "***" } else { piece });
+    let pieces = pieces
+        .map(|(place, piece)| if place % 2 == 1 && overlaps_secret(piece) { "***" } else { piece });
     pieces.collect::<Vec<_>>().join("`")
 }
 
-/// The place of a block scalar includes the indentation around it.
+/// `place` without surrounding whitespace, which the range of a block scalar includes.
 fn trimmed(text: &str, place: Place) -> Range<usize> {
     let written = text[place.start..place.end].trim_end();
     let end = place.start + written.len();

@@ -5,7 +5,8 @@ use std::ops::Range;
 use itertools::Itertools;
 use results::stats::intervals::union;
 
-/// A shorter secret is not searched for in other text, because it would be found everywhere.
+/// The minimum length of a secret that is also searched for in other text. A shorter one would
+/// match everywhere.
 pub(super) const WORD_MIN: usize = 4;
 
 /// Whether `name`, such as `sslKeystorePassword` or `--auth-token`, names a secret itself. `password-file` does not.
@@ -29,16 +30,17 @@ pub(super) fn is_secret_name(name: &str) -> bool {
     let stem = letters.strip_suffix('s').unwrap_or(&letters);
     let last = name.rsplit(|it: char| !it.is_alphabetic()).find(|it| !it.is_empty());
     let last = last.unwrap_or_default();
-    let hump = last.rfind(char::is_uppercase).map_or(last, |at| &last[at..]);
-    let of_a_lock = ["fenc", "owner", "lock"].iter().any(|it| letters.starts_with(it));
+    let last_camel_word = last.rfind(char::is_uppercase).map_or(last, |at| &last[at..]);
+    let is_lock_token = ["fenc", "owner", "lock"].iter().any(|it| letters.starts_with(it));
     ENDINGS.iter().any(|it| letters.ends_with(it) || stem.ends_with(it))
-        || (letters.ends_with("token") && !of_a_lock)
+        || (letters.ends_with("token") && !is_lock_token)
         || ["pass", "pw", "auth"]
             .iter()
-            .any(|it| last.eq_ignore_ascii_case(it) || hump.eq_ignore_ascii_case(it))
+            .any(|it| last.eq_ignore_ascii_case(it) || last_camel_word.eq_ignore_ascii_case(it))
 }
 
-/// Whether `value` is a switch, a relative path or a shell variable, and so no secret whatever its name.
+/// Whether `value` is a boolean-like word, a relative path or a shell variable. Such a value is not
+/// a secret, even under a name like `password`.
 pub(super) fn is_harmless(value: &str) -> bool {
     let value = value.trim_matches(['"', '\'']);
     ["", "true", "false", "none", "null", "yes", "no", "on", "off"]
@@ -47,12 +49,13 @@ pub(super) fn is_harmless(value: &str) -> bool {
         || value.strip_prefix('$').is_some_and(|it| is_variable_name(it) && it == it.to_uppercase())
 }
 
-/// Whether `name` can only be the name of an environment variable.
+/// Whether `name` has only the characters of an environment variable's name.
 pub(crate) fn is_variable_name(name: &str) -> bool {
     name.chars().all(|sign| sign.is_ascii_alphanumeric() || sign == '_')
 }
 
-/// `range` of `text` without variable references. The default in `${NAME:-default}` is literal.
+/// The parts of `range` in `text` that are not variable references. The default in
+/// `${NAME:-default}` counts as literal text.
 pub(super) fn literals(text: &str, range: Range<usize>) -> Vec<Range<usize>> {
     let references = text.match_indices("${").filter_map(|(start, _)| {
         let end = start + text[start..].find('}')?;
@@ -94,7 +97,8 @@ pub(super) fn in_address(text: &str) -> Vec<Range<usize>> {
     found
 }
 
-/// The secrets in any other text. With `colon`, `name:value` assigns wherever it is.
+/// The secrets in text that is not a backend address. If `colon` is set, `name:value` counts as an
+/// assignment anywhere, not only after a space or a quote.
 pub(super) fn in_text(text: &str, colon: bool) -> Vec<Range<usize>> {
     let (mut found, mut offset) = (assigned(text, colon), 0);
     for word in text.split_inclusive(char::is_whitespace) {
@@ -104,7 +108,7 @@ pub(super) fn in_text(text: &str, colon: bool) -> Vec<Range<usize>> {
             let flag = before.split(':').next().and_then(|it| it.rfind('=')).map_or(0, |it| it + 1);
             let begin = before.find("://").map(|it| it + 3);
             let begin = begin.or((has_port && !host.starts_with("sha256:")).then_some(flag));
-            // In `https://host:80/path/@name`, the sign belongs to the path.
+            // In `https://host:80/path/@name`, the `@` belongs to the path, not to a login.
             let is_login = |begin: &usize| {
                 let (user, rest) = before[*begin..].split_once(':').unwrap_or_default();
                 !user.contains('/')
@@ -118,7 +122,8 @@ pub(super) fn in_text(text: &str, colon: bool) -> Vec<Range<usize>> {
     found
 }
 
-/// What to hide of `user:password`; `None` without a colon. If both are literal, the user is hidden too.
+/// The ranges to mask in `user:password`; `None` if there is no colon. If neither part has a
+/// variable, the user is masked too.
 fn password(text: &str, login: Range<usize>) -> Option<Vec<Range<usize>>> {
     let all = literals(text, login.clone());
     let colon = all.iter().find_map(|it| Some(it.start + text[it.clone()].find(':')?))?;
@@ -126,7 +131,8 @@ fn password(text: &str, login: Range<usize>) -> Option<Vec<Range<usize>>> {
     Some(if !secret.is_empty() && all.first() == Some(&login) { all } else { secret })
 }
 
-/// The values in `password=x`, `--password x` and `"password": "x"`.
+/// The ranges of the values assigned to secret names, as in `password=x`, `--password x` and
+/// `"password": "x"`.
 fn assigned(text: &str, colon: bool) -> Vec<Range<usize>> {
     let (mut found, mut offset) = (Vec::new(), 0);
     let ends_name = |it: char| !it.is_alphanumeric() && !"-_.".contains(it);
@@ -138,7 +144,8 @@ fn assigned(text: &str, colon: bool) -> Vec<Range<usize>> {
             continue;
         }
         let rest = behind.trim_start_matches(['"', '\'', ' ']);
-        // Elsewhere a colon separates a host from its port, or the parts of a key.
+        // Otherwise a colon is an assignment only if the name follows a space or a quote. Elsewhere
+        // it separates a host from its port, or the parts of a key.
         let colon = colon || before.ends_with([' ', '"', '\'']);
         let flag = name.starts_with('-') && behind.starts_with(' ') && !rest.starts_with('-');
         let value = rest.strip_prefix('=').or(rest.strip_prefix([':', '：']).filter(|_| colon));
@@ -158,13 +165,14 @@ fn assigned(text: &str, colon: bool) -> Vec<Range<usize>> {
     found
 }
 
-/// `found` in order, and none within another.
+/// Sorts the ranges in `found` and merges those that overlap.
 pub(super) fn merged(found: Vec<Range<usize>>) -> Vec<Range<usize>> {
     let places = found.into_iter().filter(|it| !it.is_empty()).map(|it| (it.start, it.end));
     union(places.sorted()).map(|(start, end)| start..end).collect()
 }
 
-/// `text` with each of `places`, which are [`merged`], replaced.
+/// `text` with each range in `places` replaced by the result of `by`. The ranges must be sorted and
+/// disjoint.
 pub(super) fn replaced(text: &str, places: &[Range<usize>], by: impl Fn(&str) -> String) -> String {
     let (mut clean, mut from) = (String::with_capacity(text.len()), 0);
     for place in places {

@@ -32,12 +32,12 @@ pub(super) fn places(text: &str) -> Vec<Range<usize>> {
     for (at, _) in SECRET_NAMES.iter().flat_map(|name| lower.match_indices(name)) {
         found.extend(value_of(text, at));
     }
-    elsewhere(text, &mut found);
-    merged(found).into_iter().flat_map(|place| besides_variables(text, place)).collect()
+    add_other_occurrences(text, &mut found);
+    merged(found).into_iter().flat_map(|place| outside_variables(text, place)).collect()
 }
 
 /// The parts of `place` outside `${NAME}`. The name of a variable is not secret, and the user needs it to set the variable.
-fn besides_variables(text: &str, place: Range<usize>) -> Vec<Range<usize>> {
+fn outside_variables(text: &str, place: Range<usize>) -> Vec<Range<usize>> {
     let mut parts = Vec::new();
     let mut from = place.start;
     while let Some(variable) = variable(text, from..place.end) {
@@ -50,7 +50,7 @@ fn besides_variables(text: &str, place: Range<usize>) -> Vec<Range<usize>> {
     parts
 }
 
-/// The first `${..}` of a part of `text`, if it is a variable.
+/// The range of the first `${..}` within `part`, if it is a variable reference.
 fn variable(text: &str, part: Range<usize>) -> Option<Range<usize>> {
     let start = part.start + text[part.clone()].find("${")?;
     let end = start + text[start..part.end].find('}')?;
@@ -95,7 +95,8 @@ fn value_of(text: &str, at: usize) -> Option<Range<usize>> {
     let value = behind.trim_start_matches(['"', '\'', ' ']).strip_prefix([':', '=', '：'])?;
     let begin = text.len() - value.trim_start_matches(' ').len();
     let value = &text[begin..];
-    // A variable is no secret, and neither is the rest of its line.
+    // A value that is only a variable reference is not a secret, and neither is the rest of its
+    // line.
     let inner = begin + usize::from(value.starts_with(['"', '\'']));
     if let Some(name) = variable(text, inner..text.len()).filter(|it| it.start == inner)
         && text[name.end..].strip_prefix(&text[begin..inner]).is_some_and(|rest| {
@@ -138,8 +139,8 @@ fn value_end(text: &str, at: usize) -> usize {
     at + rest[..length].trim_end_matches([' ', '}', ',']).len()
 }
 
-/// Finds the passwords of `found` again, such as in a comment.
-fn elsewhere(text: &str, found: &mut Vec<Range<usize>>) {
+/// Adds to `found` every other occurrence of its passwords, such as in a comment.
+fn add_other_occurrences(text: &str, found: &mut Vec<Range<usize>>) {
     let words = found.iter().map(|place| &text[place.clone()]);
     let words: Vec<&str> = words
         .map(|secret| secret.split_once(':').map_or(secret, |(_, password)| password))
@@ -156,7 +157,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_of_variables_are_no_secrets() {
+    fn variable_names_are_not_masked() {
         let named = "redis: redis://${REDIS_USER}:${REDIS_PASSWORD}@h:1";
         assert_eq!(removed(named), named);
         assert_eq!(removed("redis: redis://${USER}:c4nary@h:1"), "redis: redis://${USER}***@h:1");

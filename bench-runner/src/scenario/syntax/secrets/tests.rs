@@ -8,7 +8,7 @@ fn under_backends(text: &str) -> String {
 }
 
 #[test]
-fn what_is_no_secret_stays() {
+fn non_secret_values_are_not_masked() {
     let text = r#"# Ask ops@example.com for the password
 name: checkout@peak:1
 prefix: "auth:secret"

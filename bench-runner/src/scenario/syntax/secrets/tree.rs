@@ -10,7 +10,7 @@ use crate::scenario::syntax::spelling;
 use crate::scenario::syntax::validation_error::Place;
 use crate::scenario::syntax::yaml::{self, Node, Pair, Scalar, Shape};
 
-/// What a node is a part of.
+/// The section of the scenario that a node is in, which decides what counts as a secret.
 #[derive(Clone, Copy, PartialEq)]
 enum Zone {
     /// The file, or one variant.
@@ -30,9 +30,9 @@ enum Zone {
 /// A scalar with literal secrets.
 pub(crate) struct Secret {
     scalar: Scalar,
-    /// Where they are in its value.
+    /// The byte ranges of the secrets in the scalar's value.
     parts: Vec<Range<usize>>,
-    /// Whether it goes to a driver.
+    /// Whether the value is passed to a driver, the process of an `external` strategy.
     pub(crate) for_driver: bool,
 }
 
@@ -58,7 +58,8 @@ impl Secret {
         }
     }
 
-    /// Where the secrets are in `written`: all of it if escapes or line breaks make it differ from the value.
+    /// The ranges of the secrets in `written`, the scalar's source text. If escapes or line breaks
+    /// make it differ from the value, all its literal text counts as secret.
     pub(super) fn places_in(&self, written: &str) -> Vec<Range<usize>> {
         let quote = usize::from(!self.scalar.plain);
         if written.get(quote..written.len().saturating_sub(quote)) == Some(self.value()) {
@@ -79,7 +80,7 @@ pub(crate) struct Findings {
 }
 
 impl Findings {
-    /// `None` if `text` does not parse.
+    /// Finds the secrets in `text`; `None` if it does not parse.
     pub(crate) fn of(text: &str) -> Option<Self> {
         let mut found = Self::default();
         found.walk(&yaml::complete(text)?, Zone::Scenario, false);
@@ -114,7 +115,7 @@ impl Findings {
         merged(found)
     }
 
-    /// With `secret`, the whole value is one.
+    /// Collects the secrets in and below `node`. If `secret` is set, the whole value is a secret.
     fn walk(&mut self, node: &Node, zone: Zone, secret: bool) {
         match &node.shape {
             Shape::Scalar(scalar) => {
@@ -151,7 +152,7 @@ impl Findings {
                     // Without a space after its colon, `password:x` is a key.
                     let key = Scalar { text: pair.key.clone(), plain: true };
                     self.note(pair.place, &key, parts::in_text(&pair.key, true), zone);
-                    let (inner, named) = below(zone, pair);
+                    let (inner, named) = zone_of_value(zone, pair);
                     self.walk(&pair.value, inner, named || (secret && zone == Zone::Backend));
                 }
             }
@@ -163,7 +164,7 @@ impl Findings {
         if parts.is_empty() {
             return;
         }
-        // Aliases lead to one scalar from several zones.
+        // YAML aliases can reach the same scalar from several zones, so merge the findings.
         let new = || Secret { scalar: scalar.clone(), parts: Vec::new(), for_driver: false };
         let secret = self.secrets.entry(place).or_insert_with(new);
         parts.append(&mut secret.parts);
@@ -173,7 +174,7 @@ impl Findings {
 }
 
 /// The zone of the value of `pair`, and whether its key makes it a secret.
-fn below(zone: Zone, Pair { key, value, .. }: &Pair) -> (Zone, bool) {
+fn zone_of_value(zone: Zone, Pair { key, value, .. }: &Pair) -> (Zone, bool) {
     let is = |key: &str, names: &str| spelling::name(key, names.split(' ')).is_some();
     match zone {
         Zone::Public => (zone, false),
@@ -194,7 +195,7 @@ fn below(zone: Zone, Pair { key, value, .. }: &Pair) -> (Zone, bool) {
         }
         // `password`, or an unknown key, which may be a misspelling of it.
         Zone::Backend => (zone, true),
-        // The key of a sweep is a path.
+        // A key under `sweep` is a dotted path, so check each of its segments.
         _ if zone == Zone::Driver || key.split('.').any(|it| is(it, "external")) => {
             (Zone::Driver, is_secret_name(key))
         }
