@@ -1,4 +1,7 @@
-//! How long it takes to read, check and delete the keys that a trial used.
+//! Estimates how long it takes to read, check and delete the keys that a trial used.
+//!
+//! Here a *key* is a logical lock key, and a *name* is one of the server-side keys that it uses. A
+//! *ceiling* is the rate limit of an external server.
 
 use std::time::Duration;
 
@@ -11,14 +14,15 @@ use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Backends, Cell};
 use crate::planning::matrix::cells::planned_operations;
 
-/// Names that a server looks up or deletes per second, in batches; a guess.
+/// A rough estimate of the names that a server looks up or deletes per second, in batches.
 const NAMES_PER_SECOND: f64 = 50_000.0;
-/// Requests per second that are sent one after the other; a guess.
+/// A rough estimate of the sequential requests per second.
 const ROUND_TRIPS_PER_SECOND: f64 = 5_000.0;
-/// The most commands that read the resource of one key, and the most names that it has.
+/// Upper bounds for the protected resource of one key: the commands that read it, and its names.
 const RESOURCE: (f64, f64) = (5.0, 7.0);
 
-/// An estimate for one trial of `cell`, within the ceilings. Less than a tenth of a second is part of the general overhead.
+/// The cleanup time of one trial of `cell`, allowing for ceilings. It is rounded down to a tenth of
+/// a second, because the general per-trial overhead covers the rest.
 pub(crate) fn of(cell: &Cell, backends: &Backends) -> Duration {
     let seconds = cell.resolve().map_or(0.0, |cell| seconds(&cell, backends));
     Duration::try_from_secs_f64((seconds * 10.0).floor() / 10.0).unwrap_or_default()
@@ -30,7 +34,8 @@ fn seconds(cell: &ResolvedCell, backends: &Backends) -> f64 {
     let keys = all * (1.0 - (-planned_operations(cell) / all).exp());
     let batch = BATCH as f64;
     let external = |kind| backends.spec(kind).and_then(|it| it.external().first().cloned());
-    // The time for so many `requests`, which take `unlimited` seconds without a ceiling.
+    // The time for `requests` requests under the ceiling of `kind`. Without a ceiling, they take
+    // `unlimited` seconds.
     let within = |kind, requests: f64, unlimited: f64| {
         let ceiling = external(kind).and_then(|it| it.ceiling);
         ceiling.map_or(unlimited, |it| unlimited.max(requests / it.operations))
@@ -47,7 +52,7 @@ fn seconds(cell: &ResolvedCell, backends: &Backends) -> f64 {
     let requests = if kind == BackendKind::RedisCluster { names } else { names / batch };
     seconds += within(kind, requests, names / NAMES_PER_SECOND);
     if let Demand::Permits(limit) = cell.workload.demand() {
-        // Every permit is acquired and released once more.
+        // The leak check acquires and releases every permit once more.
         let permits = Some(keys * f64::from(limit.get()));
         let requests = 2.0 * permits.filter(|it| *it <= PERMITS_COUNTED_MAX as f64).unwrap_or(0.0);
         let counting = within(kind, requests, requests / ROUND_TRIPS_PER_SECOND);

@@ -7,7 +7,7 @@ use crate::scenario::Scenario;
 /// The warning on every result of a run with adjustable clocks.
 const WARNING: &str = "clocks: a clock fault gives the server under test and all agents adjustable wall clocks; each clock read costs a system call";
 
-/// Whether a fault of any version sets a wall clock.
+/// Whether any fault sets a wall clock, including those in variants and sweeps.
 fn sets_any(scenario: &Scenario) -> bool {
     let mut faults = scenario.faults.iter().flat_map(|at| &at.wanted);
     faults.any(|wanted| wanted.entry.target == Target::Clock)

@@ -1,4 +1,5 @@
-//! The variables and files of drivers. Only starting a driver needs them, so they are not a part of the plan.
+//! The environment variables and configuration files of drivers, the processes that run real client
+//! libraries. They are needed only to start a driver, so they are not part of the plan.
 
 use std::cell::RefCell;
 use std::path::Path;
@@ -16,15 +17,19 @@ use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::secrets::{self, Findings};
 use crate::scenario::syntax::yaml::{self, Node, Shape};
 
-/// What keeps the drivers of `scenario` from starting: an unset variable, a missing file, or a literal secret.
-/// A secret is allowed if the `resumed` plan has it, because an earlier release has already saved it.
+/// The errors that prevent the drivers of `scenario` from starting: an unset variable, a missing
+/// file, or a literal secret. A secret is allowed if the `resumed` plan contains it, because an
+/// earlier release has then saved it already.
 pub(crate) fn errors(
     scenario: &Scenario,
     environment: Environment<'_>,
     resumed: &Value,
 ) -> Vec<ValidationError> {
     let found = Findings::of(&scenario.source.text).unwrap_or_default();
-    let exposed = found.secrets.iter().filter(|(_, it)| it.for_driver && !has(resumed, it.value()));
+    let exposed = found
+        .secrets
+        .iter()
+        .filter(|(_, it)| it.for_driver && !contains_value(resumed, it.value()));
     let mut errors: Vec<_> = exposed
         .map(|(place, _)| {
             ValidationError::at(*place, "this looks like a secret, and what a driver is given is saved with the results")
@@ -56,16 +61,16 @@ pub(crate) fn errors(
     errors
 }
 
-fn has(plan: &Value, text: &str) -> bool {
+fn contains_value(plan: &Value, text: &str) -> bool {
     match plan {
-        Value::Array(items) => items.iter().any(|it| has(it, text)),
-        Value::Object(map) => map.values().any(|it| has(it, text)),
+        Value::Array(items) => items.iter().any(|it| contains_value(it, text)),
+        Value::Object(map) => map.values().any(|it| contains_value(it, text)),
         Value::Number(number) => number.to_string() == text,
         other => other == text,
     }
 }
 
-/// The text of a `config`, as it is written.
+/// Reads a driver's configuration file, without expanding variables.
 pub(crate) fn config(path: &str) -> Result<String> {
     let bytes = regular_file::read(Path::new(path), yaml::MAX_BYTES as u64)
         .with_context(|| format!("could not read {path}"))?;
@@ -74,8 +79,9 @@ pub(crate) fn config(path: &str) -> Result<String> {
 
 /// Reads the files of the drivers of `plan`, and expands their variables.
 pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<DriverInputs> {
-    let (mut inputs, taken) = (DriverInputs::default(), RefCell::new(Vec::new()));
-    let recorded = |name: &str| environment(name).inspect(|it| taken.borrow_mut().push(it.clone()));
+    let (mut inputs, used_values) = (DriverInputs::default(), RefCell::new(Vec::new()));
+    let recorded =
+        |name: &str| environment(name).inspect(|it| used_values.borrow_mut().push(it.clone()));
     for driver in plan.resolved().filter_map(|cell| cell.strategy.driver().cloned()) {
         for (name, written) in driver.env {
             let value = expand(&written, Place::default(), &recorded, &mut Vec::new())
@@ -88,7 +94,7 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
             inputs.configs.insert(path, text);
         }
     }
-    for value in taken.take() {
+    for value in used_values.take() {
         inputs.secrets.extend(ServerAddress::new(&value).secrets());
         inputs.secrets.push(value);
     }
@@ -97,7 +103,8 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
     Ok(inputs)
 }
 
-/// `text` with the variables that are set or have a default. Redisson looks for the others among its system properties.
+/// Expands the variables in `text` that are set or have a default. The others stay, because
+/// Redisson looks them up in its system properties.
 fn expand_known(text: &str, environment: Environment<'_>) -> String {
     let expanded = |piece: &str| {
         expand(piece, Place::default(), environment, &mut Vec::new())

@@ -15,7 +15,7 @@ use crate::scenario::{DEFAULT_LEASE, DEFAULT_PATIENCE, Scenario};
 
 /// Builds the effective scenario of `plan`, ignoring its existing `effective` field.
 pub fn effective(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) -> Value {
-    let mut effective = settled(scenario, plan, pairs);
+    let mut effective = common_fields(scenario, plan, pairs);
     // Written only when set, so that other runs still match those saved earlier.
     if let (Some(block), Some(repeat)) = (effective.as_object_mut(), plan.repeat) {
         block.insert("repeat".to_owned(), repeat.into());
@@ -26,7 +26,7 @@ pub fn effective(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
     effective
 }
 
-fn settled(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) -> Value {
+fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) -> Value {
     let keep = match plan.keep {
         Keep::All => "all",
         Keep::Violations => "violations",
@@ -60,7 +60,7 @@ fn settled(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) -> Val
     })
 }
 
-/// Adds the variations of `scenario` to `effective`, as written.
+/// Adds the `variants` and `sweep` blocks of `scenario` to `effective`, as written.
 pub fn varied(mut effective: Value, scenario: &Scenario) -> Value {
     let found = Findings::of(&scenario.source.text).unwrap_or_default();
     if let Some(block) = effective.as_object_mut() {
@@ -71,7 +71,7 @@ pub fn varied(mut effective: Value, scenario: &Scenario) -> Value {
     effective
 }
 
-/// Converts a tree as written, with every value as text and secrets removed.
+/// Converts a YAML tree to JSON, with every scalar as a string and secrets masked.
 fn plain(node: &Node, found: &Findings) -> Value {
     match &node.shape {
         Shape::Scalar(scalar) => match found.secrets.get(&node.place) {
@@ -166,7 +166,8 @@ fn backends(backends: &Backends) -> Value {
     serde_json::to_value(backends).unwrap_or(Value::Null)
 }
 
-/// The default percentile is left out, as in plans that `--resume` compares with.
+/// The `slo` block. It omits the default percentile, so that `--resume` still matches plans that
+/// were saved without one.
 fn slo(response: std::time::Duration, percentile: Option<&str>) -> Value {
     let mut slo = json!({ "response": show(response) });
     if let Some(percentile) = percentile {

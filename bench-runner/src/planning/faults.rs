@@ -1,4 +1,8 @@
-//! Resolves the faults of each cell, and validates them against the measured window, the clients and the servers.
+//! Resolves the faults of each cell, and validates them against the measured window, the clients
+//! and the servers.
+//!
+//! A `Pair` is one strategy with one workload. It determines the lease and the work time, so
+//! relative durations such as `2x lease` are resolved for each pair.
 
 use std::time::Duration;
 
@@ -24,8 +28,8 @@ use crate::scenario::faults::{FaultAt, Lasting, WantedFault, WantedSetting};
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::values::{Length, show};
 
-/// The faults of the cells of `pair` with multiples resolved, each with its index in the axis. Reports those that
-/// cannot be injected.
+/// The resolved faults for `pair`, each with its index in the `faults` axis. Adds an error to
+/// `found` for each fault that cannot be injected.
 pub fn of_pair(
     scenario: &Scenario,
     pair: &Pair,
@@ -93,7 +97,8 @@ fn affected_targets(wanted: &WantedFault) -> Vec<String> {
         .collect()
 }
 
-/// Resolves the multiples of a fault for a cell of `pair`. The error names the option that cannot be resolved.
+/// Resolves the durations and target servers of a fault for `pair`. The error names the option that
+/// cannot be resolved.
 fn resolve(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Result<Fault, String> {
     let time = |what: &str, length: Length| {
         pair.yardsticks().resolve(length).map_err(|why| format!("{what}: {why}"))
@@ -144,7 +149,7 @@ fn resolve(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Result<Fau
     })
 }
 
-/// A setting, its multiple resolved by `time`.
+/// Converts a fault option, using `time` to resolve a relative duration.
 fn setting_of(
     name: &str,
     wanted: &WantedSetting,
@@ -174,7 +179,8 @@ fn servers_of(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Vec<Str
     let Some((kind, spec)) =
         backend_with(scenario, pair, Capability::Proxy).filter(|(kind, _)| named(*kind))
     else {
-        // A placeholder that saved plans contain, and `--resume` compares.
+        // This name is only a placeholder, but it must not change: `--resume` compares it with
+        // saved plans.
         return vec!["redis".to_owned()];
     };
     let size = match spec.external() {

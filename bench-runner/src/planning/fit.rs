@@ -1,11 +1,15 @@
-//! Checks that every value of an axis applies to some cell. One that applies to none is a validation error.
+//! Checks that every value of a scenario axis (a strategy, a workload, a fault and so on) is used
+//! by some applicable cell. A value that is not is a validation error.
+//!
+//! A *misfit* is the reason why a cell is inapplicable.
 
 use results::gate::rule::Field;
 
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 
-/// This reason is not an error: that a lock has no such vulnerable point is itself a result.
+/// The one misfit that is never an error: it is a useful result that a lock never reaches the
+/// injection point of a fault.
 pub(super) const NO_POINT: &str = "its clients never pass this fault point";
 
 /// One value of an axis.
@@ -80,11 +84,11 @@ impl Fit {
     /// applies at all, only the values that caused it are reported.
     pub fn complaints(&self) -> Vec<ValidationError> {
         let nothing_fits = !self.0.iter().flatten().any(|value| value.fits);
-        let blameless = |value: &Value, misfit: Misfit| {
+        let exempt = |value: &Value, misfit: Misfit| {
             value.place == Place::default() || (nothing_fits && misfit.blamed != value.axis)
         };
         let error = |value: &Value| {
-            let misfit = value.misfit.filter(|misfit| !value.fits && !blameless(value, *misfit))?;
+            let misfit = value.misfit.filter(|misfit| !value.fits && !exempt(value, *misfit))?;
             let Value { axis, name, .. } = value;
             let message = format!("{} `{name}` applies to no cell: {}", axis.name(), misfit.reason);
             Some(ValidationError::at(value.place, message).remedy(remedy(*axis, misfit.reason)))

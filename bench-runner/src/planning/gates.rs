@@ -1,4 +1,5 @@
-//! Validates the gates of a scenario: each must parse and match at least one cell.
+//! Validates the gates (pass/fail rules) of a scenario: each must parse and match at least one
+//! cell.
 
 use results::gate::{Gate, GateError};
 
@@ -23,10 +24,10 @@ fn parse_error(scenario: &Scenario, gate: &Placed<String>, error: GateError) -> 
     // An offset in the rule maps directly to the file unless the rule is quoted or folded.
     let plain = scenario.source.text.get(start..end) == Some(gate.value.as_str());
     let at = if plain { (start + error.offset).min(end.saturating_sub(1)) } else { start };
-    let error = ValidationError::at(Place { start: at, end }, format!("gate: {}", error.message));
+    let located = ValidationError::at(Place { start: at, end }, format!("gate: {}", error.message));
     match error.remedy {
-        Some(remedy) => error.remedy(remedy),
-        None => error.remedy("`lockbench list gates` lists the metrics"),
+        Some(remedy) => located.remedy(remedy),
+        None => located.remedy("`lockbench list gates` lists the metrics"),
     }
 }
 
@@ -48,11 +49,11 @@ pub fn idle(scenario: &Scenario, plan: &Plan) -> Vec<ValidationError> {
         });
         return usual.into_iter().collect();
     };
-    let about_none = gates.iter().filter(|gate| idle(&gate.value));
+    let unmatched = gates.iter().filter(|gate| idle(&gate.value));
     let error = |gate: &Placed<String>| {
         ValidationError::at(gate.place, format!("no cell matches the gate `{}`", gate.value)).remedy(
             "correct the `where` clause; run `lockbench plan` without this gate to list the cells",
         )
     };
-    about_none.map(error).collect()
+    unmatched.map(error).collect()
 }

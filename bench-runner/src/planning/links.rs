@@ -17,16 +17,17 @@ use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::values::show;
 
-/// The network of the cells of `version`. If any cell of the scenario needs a proxy, for latency or for a fault, all
+/// The network for the cells of `version`, which is `scenario` with one variant and one set of
+/// swept values applied. If any cell of the scenario needs a proxy, for latency or for a fault, all
 /// cells use proxies, so that they stay comparable.
 pub fn network(scenario: &Scenario, version: &Scenario) -> Option<Network> {
-    let apart = any_version(scenario, |it| breaks_links(it) || isolates(it));
+    let apart = any_version(scenario, |it| has_network_fault(it) || isolates_leader(it));
     let peers = any_version(scenario, |it| {
-        isolates(it) || it.network.is_some_and(|it| it.peer_rtt.is_some())
+        isolates_leader(it) || it.network.is_some_and(|it| it.peer_rtt.is_some())
     });
     let linked = apart || any_version(scenario, |version| version.network.is_some());
-    let near = Network { rtt: Duration::ZERO, jitter: Duration::ZERO, apart, peer_rtt: None };
-    let own = version.network.unwrap_or(near);
+    let no_latency = Network { rtt: Duration::ZERO, jitter: Duration::ZERO, apart, peer_rtt: None };
+    let own = version.network.unwrap_or(no_latency);
     linked.then(|| Network {
         apart,
         peer_rtt: peers.then(|| own.peer_rtt.unwrap_or_default()),
@@ -34,7 +35,7 @@ pub fn network(scenario: &Scenario, version: &Scenario) -> Option<Network> {
     })
 }
 
-fn isolates(scenario: &Scenario) -> bool {
+fn isolates_leader(scenario: &Scenario) -> bool {
     scenario
         .faults
         .iter()
@@ -42,11 +43,11 @@ fn isolates(scenario: &Scenario) -> bool {
         .any(|wanted| wanted.entry.name == ISOLATE_LEADER)
 }
 
-fn any_version(scenario: &Scenario, is_so: fn(&Scenario) -> bool) -> bool {
-    is_so(scenario) || scenario.versions.iter().any(|version| is_so(&version.scenario))
+fn any_version(scenario: &Scenario, predicate: fn(&Scenario) -> bool) -> bool {
+    predicate(scenario) || scenario.versions.iter().any(|version| predicate(&version.scenario))
 }
 
-fn breaks_links(scenario: &Scenario) -> bool {
+fn has_network_fault(scenario: &Scenario) -> bool {
     let mut faults = scenario.faults.iter().flat_map(|at| &at.wanted);
     faults.any(|wanted| wanted.entry.target == Target::Link)
 }
@@ -63,7 +64,7 @@ pub fn complaints(
     let encrypted = scenario.backends.redis_servers().filter(|backend| {
         matches!(&backend.value, RedisBackend::Address { address, .. } if address.reveal().starts_with("rediss://"))
     });
-    let distant = network.and_then(|it| it.peer_rtt).is_some_and(|rtt| !rtt.is_zero());
+    let has_peer_latency = network.and_then(|it| it.peer_rtt).is_some_and(|rtt| !rtt.is_zero());
     let backends = scenario.backends.resolve(|kind| matrix.needs.contains(&kind));
     let direct = backends.specs().filter_map(|(kind, spec)| {
 let (name, can) = (kind.name(), |capability| supports(kind, capability));
@@ -74,7 +75,7 @@ if spec.external().iter().any(|it| can(Capability::Redirects) || it.address.sock
 let problem = format!("backends.{name}: a Unix socket, or an external Sentinel or Cluster, cannot be reached through a proxy, which `network` and network faults need");
 return Some(ValidationError::of_file(problem).remedy("remove them, or use a managed backend")); }
 let has_peers = can(Capability::Election) || can(Capability::Replication);
-(distant && has_peers && !(can(Capability::PeerProxy) && spec.external().is_empty())).then(|| {
+(has_peer_latency && has_peers && !(can(Capability::PeerProxy) && spec.external().is_empty())).then(|| {
  ValidationError::of_file(format!("network.peer-rtt: the links between the servers of backends.{name} cannot be proxied")).remedy("remove it, or use a managed zookeeper, etcd or redis-replicated") }) });
     let encrypted = encrypted
         .map(|backend| {
@@ -116,8 +117,8 @@ pub fn warning(plan: &Plan) -> Option<String> {
     let networks = plan.networks();
     let mut lengths: Vec<String> = networks.iter().map(|network| show(network.rtt)).collect();
     lengths.dedup();
-    let farthest = networks.last()?;
-    if farthest.rtt.is_zero() {
+    let slowest = networks.last()?;
+    if slowest.rtt.is_zero() {
         return Some("network: all cells use proxies because a network fault or peer-rtt needs them; do not compare with unproxied cells".to_owned());
     }
     Some(format!(

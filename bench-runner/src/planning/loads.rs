@@ -9,7 +9,8 @@ use crate::scenario::loads::{LoadAt, WantedLoad};
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::values::show;
 
-/// The load of a cell, its multiples resolved.
+/// Resolves `load` for one strategy and workload: a relative think time, such as `2x work`, becomes
+/// a duration.
 pub fn resolve(load: &LoadAt, pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<Load> {
     match &load.value {
         WantedLoad::Scheduled(load) => Some(load.clone()),
@@ -34,10 +35,10 @@ pub fn highest_rate(scenario: &Scenario) -> f64 {
 
 /// Validation errors for schedules that extend beyond the measured window.
 pub fn misfits(scenario: &Scenario) -> Vec<ValidationError> {
-    scenario.loads.iter().filter_map(|load| misfit(scenario, load)).collect()
+    scenario.loads.iter().filter_map(|load| exceeds_window(scenario, load)).collect()
 }
 
-fn misfit(scenario: &Scenario, load: &LoadAt) -> Option<ValidationError> {
+fn exceeds_window(scenario: &Scenario, load: &LoadAt) -> Option<ValidationError> {
     let (needed, words) = match &load.value {
         WantedLoad::Scheduled(Load::Spike { at, lasts, .. }) => {
             (*at + *lasts, format!("the spike ends {} after", show(*at + *lasts)))
@@ -58,7 +59,7 @@ fn misfit(scenario: &Scenario, load: &LoadAt) -> Option<ValidationError> {
     })
 }
 
-/// A load as it is stored: the shape of the scenario, defaults included.
+/// The load as JSON for saved results, in scenario syntax and with all defaults filled in.
 pub fn load_value(load: &Load) -> Value {
     let rate = |rate: &f64| format!("{rate}/s");
     let mut block = match load {

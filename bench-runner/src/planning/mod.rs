@@ -1,4 +1,8 @@
 //! Turns a scenario into a plan, or into a list of validation errors.
+//!
+//! The axes of the scenario expand into *cells*, each of which runs for several *trials*.
+//! *Controls* are extra cells with a known verdict. A *version* is the scenario with one variant
+//! and one combination of swept values applied.
 
 pub(crate) mod cleanup_time;
 pub mod clocks;
@@ -17,7 +21,7 @@ pub mod selection;
 pub mod sense;
 pub mod versus;
 
-// Released paths.
+// Keeps the module paths of released versions compiling.
 #[doc(hidden)]
 pub use crate::planning::matrix::{
     cells, controls, entries, expansion, homes, names, pairs, versions,
@@ -69,7 +73,8 @@ impl Plan {
             }
             plan.warnings.extend(links::warning(plan));
             plan.warnings.extend(links::too_far(plan));
-            // A rule may refer to something that is misspelt or was rejected.
+            // Report unmatched gates only if there is no other error: a gate may refer to a value
+            // that was misspelt or rejected.
             if errors.is_empty() {
                 errors.extend(gates::idle(scenario, plan));
             }
@@ -118,7 +123,7 @@ impl Plan {
         self.quiet() + self.warmup + self.measure + OVERHEAD
     }
 
-    /// The time under load.
+    /// The total time for which the run generates load.
     pub fn loaded(&self) -> Duration {
         self.of_trials(self.warmup) + self.of_controls(Control::WARMUP + Control::MEASURE)
     }
@@ -140,7 +145,8 @@ impl Plan {
         each.saturating_mul(u32::try_from(self.controls.len()).unwrap_or(u32::MAX))
     }
 
-    /// The time before the load of each trial during which only the neighbour runs.
+    /// The time before each trial's load during which the `neighbour` probe measures the idle
+    /// server.
     pub fn quiet(&self) -> Duration {
         self.neighbour.map_or(Duration::ZERO, |neighbour| neighbour.quiet)
     }
@@ -175,6 +181,7 @@ fn all_versions(scenario: &Scenario, errors: &mut Vec<ValidationError>) -> Optio
     Some(plan)
 }
 
+/// Plans one version of a scenario. The plan is valid only if `errors` stays empty.
 fn draft(
     scenario: &Scenario,
     network: Option<Network>,
@@ -189,7 +196,7 @@ fn draft(
     let mut matrix = expand(scenario, &pairs, errors);
     let controls = controls_of(scenario, &pairs, errors);
     let gates = gates::rules(scenario, errors);
-    ceilings(scenario, errors);
+    check_ceilings(scenario, errors);
     errors.extend(loads::misfits(scenario));
     errors.extend(links::complaints(scenario, network, &matrix));
     for cell in &mut matrix.cells {
@@ -228,18 +235,18 @@ fn draft(
 
 /// Pairs every strategy with every workload. If one axis is empty, the other is still built to collect its validation errors.
 fn all_pairs(scenario: &Scenario, errors: &mut Vec<ValidationError>) -> Vec<Vec<Option<Pair>>> {
-    let alone =
+    let placeholders =
         Yardsticks { lease: Some(Duration::from_secs(1)), work: Some(Duration::from_secs(1)) };
     if scenario.workloads.is_empty() {
         for wanted in &scenario.strategies {
             let Some(entry) = strategies::catalog::find(wanted.name) else { continue };
-            entries::build(wanted, alone, entry.build, errors);
+            entries::build(wanted, placeholders, entry.build, errors);
         }
     }
     if scenario.strategies.is_empty() {
         for wanted in &scenario.workloads {
             let Some(entry) = workloads::catalog::find(wanted.name) else { continue };
-            entries::build(wanted, alone, entry.build, errors);
+            entries::build(wanted, placeholders, entry.build, errors);
         }
     }
     let row = |strategy, errors: &mut Vec<ValidationError>| {
@@ -275,7 +282,7 @@ fn controls_of(
     all
 }
 
-fn ceilings(scenario: &Scenario, errors: &mut Vec<ValidationError>) {
+fn check_ceilings(scenario: &Scenario, errors: &mut Vec<ValidationError>) {
     let (rate, callers) = (loads::highest_rate(scenario), scenario.clients.total());
     let redis = scenario.backends.redis_servers().map(|redis| (redis.value.ceiling(), redis.place));
     let services = scenario.backends.services.values();
@@ -286,7 +293,7 @@ fn ceilings(scenario: &Scenario, errors: &mut Vec<ValidationError>) {
 }
 
 /// Explains why wake-ups are not checked for `pair`, if the reason is too few connections.
-fn unjudged_wake_ups(pair: &Pair, clients: Clients) -> Option<String> {
+fn unchecked_wake_ups(pair: &Pair, clients: Clients) -> Option<String> {
     let pooled = scarce_connections(&*pair.strategy, clients)?;
     let claimed = pair.strategy_entry.claims.wake_up;
     claimed.then(|| {
@@ -301,7 +308,7 @@ fn warnings(scenario: &Scenario, pairs: &[Vec<Option<Pair>>], matrix: &Matrix) -
     let mut warnings: Vec<String> = Vec::new();
     for pair in pairs.iter().flatten().flatten() {
         warnings.extend(pair.warning.clone());
-        warnings.extend(unjudged_wake_ups(pair, scenario.clients));
+        warnings.extend(unchecked_wake_ups(pair, scenario.clients));
         if pair.lock.patience > scenario.measure {
             warnings.push(format!(
                 "an acquire timeout of {} is longer than the window of {}: clients still waiting at the end are cancelled, not denied",

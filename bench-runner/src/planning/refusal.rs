@@ -1,4 +1,5 @@
-//! Turns serde's errors about options into readable validation errors, with a position and a spelling suggestion.
+//! Turns serde's errors about the options of a strategy or workload (an *entry*) into readable
+//! validation errors, with a position and a spelling suggestion.
 
 use results::text::nearest::nearest;
 use strategies::strategy::OptionError;
@@ -66,7 +67,7 @@ fn unknown_key(wanted: &Wanted, path: &str, key: UnknownName<'_>) -> (String, Va
     let block = path.strip_suffix(written).unwrap_or(path).trim_end_matches('.');
     let path = if block.is_empty() { written.to_owned() } else { format!("{block}.{written}") };
     if block.is_empty() {
-        known.extend(keys_of_the_lock(wanted.name));
+        known.extend(common_keys(wanted.name));
     }
     let place = key_place(wanted, &path).unwrap_or_else(|| place(wanted, &path));
     let message = format!("unknown key `{written}` in {}", wanted.name);
@@ -74,14 +75,14 @@ fn unknown_key(wanted: &Wanted, path: &str, key: UnknownName<'_>) -> (String, Va
 }
 
 /// The keys that the block of the entry `name` accepts besides its own options.
-fn keys_of_the_lock(name: &str) -> Vec<&'static str> {
+fn common_keys(name: &str) -> Vec<&'static str> {
     let strategy = strategies::catalog::find(name);
-    let movable =
+    let has_backend_option =
         strategy.is_some_and(|entry| entry.needs.iter().any(|kind| homes::HOMES.contains(kind)));
     Overrides::KEYS
         .into_iter()
         .chain([ACQUIRE_TIMEOUT])
-        .chain(movable.then_some(homes::KEY))
+        .chain(has_backend_option.then_some(homes::KEY))
         .collect()
 }
 

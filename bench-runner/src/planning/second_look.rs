@@ -1,5 +1,5 @@
-//! Finds the cells that may be re-run to confirm a regression: those that a gate compares with a base, and their bases.
-//! A metric that was worse only once does not fail a gate.
+//! Finds the cells that may be re-run to confirm a regression: those that a gate compares with a
+//! base, and their base cells. A metric fails such a gate only if it is worse in the re-run too.
 
 use std::collections::HashSet;
 
@@ -14,13 +14,13 @@ pub fn cells(plan: &Plan) -> Vec<&Cell> {
     let gates = plan.gates.iter().filter_map(|rule| Gate::parse(rule).ok());
     let mut ids = HashSet::new();
     for gate in gates.filter(Gate::looks_twice) {
-        ids.extend(sides(&gate, plan));
+        ids.extend(compared_cells(&gate, plan));
     }
     plan.cells.iter().filter(|cell| ids.contains(cell.head.id.as_str())).collect()
 }
 
 /// The ids of the cells that `gate` checks, and of their base cells in the same plan.
-fn sides<'p>(gate: &Gate, plan: &'p Plan) -> Vec<&'p str> {
+fn compared_cells<'p>(gate: &Gate, plan: &'p Plan) -> Vec<&'p str> {
     let base = match gate.base() {
         Some(Base::Variant(name)) => Some(name),
         _ => None,
@@ -28,10 +28,10 @@ fn sides<'p>(gate: &Gate, plan: &'p Plan) -> Vec<&'p str> {
     let heads = plan.cells.iter().map(|cell| &cell.head).filter(|head| head.applicable);
     let (bases, others): (Vec<&CellHead>, Vec<&CellHead>) =
         heads.partition(|head| base.is_some() && head.variant.as_ref() == base);
-    let judged: Vec<&CellHead> = others.into_iter().filter(|head| gate.matches(head)).collect();
-    let points: HashSet<_> = judged.iter().map(|head| point(head)).collect();
+    let candidates: Vec<&CellHead> = others.into_iter().filter(|head| gate.matches(head)).collect();
+    let points: HashSet<_> = candidates.iter().map(|head| point(head)).collect();
     let bases = bases.into_iter().filter(|head| points.contains(&point(head)));
-    bases.chain(judged.iter().copied()).map(|head| head.id.as_str()).collect()
+    bases.chain(candidates.iter().copied()).map(|head| head.id.as_str()).collect()
 }
 
 /// The coordinates that pair a cell with its counterpart in another variant.

@@ -10,8 +10,8 @@ use crate::plan::{Cell, Plan};
 /// Keeps only the cells whose ids match `pattern`, in which `*` matches any text and `?` one character. Drops the gates
 /// that need the other cells. Fails if no applicable cell matches.
 pub fn select(plan: &mut Plan, pattern: &str) -> Result<(), String> {
-    let asked = |cell: &Cell| matches(pattern, &cell.head.id);
-    let (cells, others): (Vec<Cell>, Vec<Cell>) = plan.cells.drain(..).partition(asked);
+    let selected = |cell: &Cell| matches(pattern, &cell.head.id);
+    let (cells, others): (Vec<Cell>, Vec<Cell>) = plan.cells.drain(..).partition(selected);
     let others: Vec<String> = others.into_iter().map(|cell| cell.head.id).collect();
     if !cells.iter().any(|cell| cell.head.applicable) {
         let all: Vec<String> = cells.into_iter().map(|cell| cell.head.id).chain(others).collect();
@@ -24,14 +24,14 @@ pub fn select(plan: &mut Plan, pattern: &str) -> Result<(), String> {
     if others.is_empty() {
         return Ok(());
     }
-    let (gates, idle) = plan.gates.drain(..).partition(|rule| can_answer(rule, &plan.cells));
+    let (gates, dropped) = plan.gates.drain(..).partition(|rule| can_evaluate(rule, &plan.cells));
     plan.gates = gates;
-    plan.left_out = Some(LeftOut { only: pattern.to_owned(), cells: others, gates: idle });
+    plan.left_out = Some(LeftOut { only: pattern.to_owned(), cells: others, gates: dropped });
     Ok(())
 }
 
 /// Whether `rule` matches any of `cells` and, if it compares variants, its base variant is among them.
-fn can_answer(rule: &str, cells: &[Cell]) -> bool {
+fn can_evaluate(rule: &str, cells: &[Cell]) -> bool {
     let Ok(gate) = Gate::parse(rule) else { return true };
     let heads = || cells.iter().map(|cell| &cell.head).filter(|head| head.applicable);
     let Some(Base::Variant(base)) = gate.base() else {

@@ -14,7 +14,7 @@ pub use crate::plan::checks::{kind, scarce_connections};
 use crate::plan::{Cell, Clients, Lock};
 use crate::planning::fit::Misfit;
 
-/// Why a point of the matrix is inapplicable; `None` if it applies.
+/// Why this combination of strategy, workload and settings is inapplicable; `None` if it applies.
 pub fn nonsense(
     entry: &Entry,
     workload: &dyn Workload,
@@ -23,13 +23,14 @@ pub fn nonsense(
     clients: Clients,
 ) -> Option<Misfit> {
     let misfit = |blamed, reason| Some(Misfit::of(blamed, reason));
-    let unguarded = || workload.supports(guard).err().and_then(|why| misfit(Field::Guard, why));
+    let unsupported_guard =
+        || workload.supports(guard).err().and_then(|why| misfit(Field::Guard, why));
     if entry.role == Role::NoLock {
         return match guard {
             Guard::None => misfit(Field::Strategy, "already covered by control-none"),
             Guard::Fence => misfit(Field::Guard, "there is no lock to issue fencing tokens"),
             _ if caller != Caller::Naive => misfit(Field::Caller, "there is no lease to check"),
-            Guard::Cas | Guard::Atomic => unguarded(),
+            Guard::Cas | Guard::Atomic => unsupported_guard(),
         };
     }
     if guard == Guard::Fence && !entry.claims.tokens {
@@ -49,17 +50,19 @@ pub fn nonsense(
         let reason = "it works within one process only, and there are several agents";
         return misfit(Field::Strategy, reason);
     }
-    unguarded()
+    unsupported_guard()
 }
 
-/// Returns a misfit if `workload` relies on lease expiry and the locks of `strategy` do not expire.
+/// Why the cell is inapplicable, if `workload` relies on lease expiry and the locks of `strategy`
+/// do not expire.
 pub fn endless(strategy: &dyn Strategy, workload: &dyn Workload) -> Option<Misfit> {
     let reason = "its locks do not expire, and the workload never releases them";
     let endless = workload.lapses() && !strategy.lapses();
     endless.then_some(Misfit::of(Field::Workload, reason))
 }
 
-/// Returns a misfit if `strategy` does not support the lock mode that `workload` needs.
+/// Why the cell is inapplicable, if `strategy` does not support the lock mode that `workload`
+/// needs.
 pub fn modeless(strategy: &dyn Strategy, workload: &dyn Workload) -> Option<Misfit> {
     let lack = strategy.modes().lack(match workload.demand() {
         // Without a shared mode, readers take the lock exclusively.
@@ -76,8 +79,8 @@ pub fn checks(cell: &Cell) -> Vec<Check> {
     cell.resolve().map(|cell| checks::checks(&cell)).unwrap_or_default()
 }
 
-/// The kinds that count as violations of `cell`: those that are checked, except what the guard tolerates and what the
-/// strategy does not guarantee.
+/// The violation kinds that count against `cell`: those that are checked, except any that its guard
+/// (resource-side protection) tolerates or that its lock does not guarantee against.
 pub fn counted(cell: &Cell) -> Vec<ViolationKind> {
     cell.resolve().map(|cell| checks::counted(&cell)).unwrap_or_default()
 }

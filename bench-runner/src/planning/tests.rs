@@ -184,7 +184,7 @@ fn a_sweep_is_an_axis_and_its_value_is_used() {
 }
 
 #[test]
-fn a_sweep_reaches_into_lists_by_name_and_leaves_others_alone() {
+fn sweep_changes_only_the_named_list_item() {
     let text = "name: x\nstrategies: [redis-lua, redis-set-nx]\nworkloads: [lock-only: { hold: 1ms }]\nload: [closed, constant: { rate: 1/s }]\nsweep: { strategies.redis-lua.retry.fixed: [1ms, 9ms], load.constant.rate: [5/s, 6/s] }\n";
     assert_eq!(
         ids(text),
@@ -266,7 +266,7 @@ fn sweep_and_variant_errors_have_a_position() {
 }
 
 #[test]
-fn blocks_override_the_lock_and_the_strategy_wins() {
+fn strategy_lock_settings_override_workload_and_scenario() {
     let plan = plan(
         "name: x\nlock: { lease: 3s, patience: 1s }\nstrategies:\n  - redis-lua\n  - redis-lua: { lease: 15ms, allow-short-lease: true }\nworkloads:\n  - seckill: { work: 20ms, lease: 30ms, patience: 2x lease }\n",
     )
@@ -430,7 +430,7 @@ fn misspelt_key_is_not_also_reported_as_missing() {
 }
 
 #[test]
-fn a_lease_that_ends_with_the_work_is_too_short() {
+fn lease_equal_to_the_work_time_is_rejected() {
     let message = only_error("redis-lua", "seckill: { work: 10ms }", "lock: { lease: 10ms }");
     assert!(
         message.contains("a fixed lease of 10ms is no longer than the work of 10ms"),
@@ -472,7 +472,7 @@ fn misspelt_strategy_causes_no_further_errors() {
 }
 
 /// The CPU time needed to find and render the validation errors of `text`.
-fn work_of(text: &str) -> Duration {
+fn validation_time(text: &str) -> Duration {
     let begun = cpu_time();
     let scenario = Scenario::parse("s.yaml", text, &|_: &str| None);
     let errors = Plan::from_scenario(&scenario).expect_err("it is none");
@@ -490,7 +490,7 @@ fn validation_time_is_linear_in_the_number_of_errors() {
     };
     let kinds: [&dyn Fn(usize) -> String; 3] = [&same, &many, &unknown];
     for text in kinds {
-        let (few, all) = (work_of(&text(1_000)), work_of(&text(10_000)));
+        let (few, all) = (validation_time(&text(1_000)), validation_time(&text(10_000)));
         // Quadratic growth would take a hundred times as long.
         assert!(all < few * 40, "{few:?} and {all:?}");
     }
@@ -552,7 +552,7 @@ proptest! {
     }
 
     #[test]
-    fn no_mutilated_scenario_makes_the_reader_panic(
+    fn corrupted_scenario_never_panics(
         at in any::<prop::sample::Index>(),
         length in 0_usize..40,
         patch in "[-\\[\\]{}:,&*!|>'\"#%@` \t\na-z0-9]{0,12}",
@@ -811,9 +811,9 @@ fn ensemble_faults_reject_external_and_single_servers() {
             format!("{MINIMAL}faults: [none, {fault}]\nbackends: {{ zookeeper: {zookeeper} }}\n");
         plan(&text.replace("redis-lua", "zookeeper-mutex")).expect_err(fault)
     };
-    let foreign = "{ address: \"zookeeper://127.0.0.1:1\", disposable: true }";
+    let external = "{ address: \"zookeeper://127.0.0.1:1\", disposable: true }";
     for fault in ["kill-leader", "expire-session", "pause-server"] {
-        let error = plan_with(fault, foreign);
+        let error = plan_with(fault, external);
         assert!(error.contains("needs a managed server"), "{error}");
         assert!(error.contains("zookeeper: managed"), "{error}");
     }

@@ -1,5 +1,5 @@
-//! Validates gates that compare with a base: the variants must exist, and there must be enough trials to detect a
-//! change.
+//! Validates `versus` gates, which compare cells with a base (another variant or an earlier run):
+//! the variants must exist, and there must be enough trials to detect a change.
 
 use results::comparison::trials_needed;
 use results::gate::Gate;

@@ -1,4 +1,4 @@
-//! Makes one cell from a point of the matrix.
+//! Builds a cell from one combination of axis values, and estimates the size of its histories.
 
 use std::time::Duration;
 
@@ -17,17 +17,17 @@ use crate::scenario::syntax::values::show;
 /// Compressed history bytes of one operation: up to twelve records of about six bytes.
 const BYTES_PER_OPERATION: f64 = 72.0;
 
-/// The header, and a block of the file system.
+/// The fixed size of a history file: its header, plus one file system block.
 const BYTES_PER_HISTORY: u64 = 8 << 10;
 
-/// The facts, result and histograms of a trial.
+/// The size of a trial's other files: metadata, result and histograms.
 const BYTES_PER_TRIAL: u64 = 32 << 10;
 /// The estimated duration of an operation excluding its work, used to estimate history sizes.
 const OVERHEAD: Duration = Duration::from_micros(500);
 /// An upper bound on the operations per second that one host can generate.
 pub(crate) const MOST_PER_SECOND: f64 = 150_000.0;
 
-/// A point of the matrix besides the strategy and the workload.
+/// The settings of a cell other than its strategy and workload.
 #[derive(Debug, Clone)]
 pub struct Point {
     /// Id of the cell.
@@ -114,7 +114,8 @@ fn history_bytes(point: &Point) -> u64 {
     fixed + (operations(point) * BYTES_PER_OPERATION) as u64
 }
 
-/// The operations of one trial of `cell`, which the planner saves as the size of its histories.
+/// The estimated number of operations in one trial of `cell`. The plan does not store it, so it is
+/// derived from the estimated history size.
 pub(crate) fn planned_operations(cell: &Cell) -> f64 {
     let fixed = BYTES_PER_TRIAL + BYTES_PER_HISTORY * u64::from(cell.clients.instances);
     cell.history_bytes.saturating_sub(fixed) as f64 / BYTES_PER_OPERATION

@@ -1,4 +1,5 @@
-//! The controls of each workload: one lock that must show violations and two that must pass.
+//! Builds the controls of each workload: cells with a known verdict, which verify the checkers. One
+//! lock must show violations, and two must pass.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! Builds catalogue entries from option blocks, and reports every invalid option at its position.
+//! Builds strategies and workloads (catalogue entries) from their option blocks, and reports every
+//! invalid option at its position.
 
 use serde_json::Value;
 use strategies::strategy::OptionError;
@@ -30,7 +31,7 @@ pub fn build<T>(
         }
         None => Value::Null,
     };
-    // A block that held only the lock's keys counts as absent.
+    // A block that held only lock settings, such as `lease`, is empty by now and counts as absent.
     let options = if options.as_object().is_some_and(serde_json::Map::is_empty) {
         Value::Null
     } else {
@@ -43,12 +44,12 @@ pub fn build<T>(
             Ok(_) => return None,
             Err(error) => {
                 let error = located(error, &rest, build);
-                let (path, error) = explain(wanted, &error);
+                let (path, explained) = explain(wanted, &error);
                 // Do not report an error that is caused by the earlier removal of an invalid option.
                 let caused_by_removal =
                     wanted.options.as_ref().is_some_and(|block| lacks(block, &rest, &path));
                 if !caused_by_removal {
-                    errors.push(error);
+                    errors.push(explained);
                 }
                 if !remove(&mut rest, &path) {
                     return None;
@@ -59,7 +60,8 @@ pub fn build<T>(
     None
 }
 
-/// `error` with a path. If it has none, finds the offending option by omitting each in turn.
+/// Returns `error` with the path of the offending option. If the path is missing, finds the option
+/// by omitting each in turn.
 fn located<T>(
     error: OptionError,
     block: &Value,

@@ -1,4 +1,5 @@
-//! Expands the axes into their Cartesian product.
+//! Expands the axes of a scenario into their Cartesian product, the matrix. Each combination, or
+//! *point*, becomes a cell.
 
 use std::collections::BTreeSet;
 
@@ -88,15 +89,16 @@ pub fn expand(
             }
         }
     }
-    // A value may only seem to apply to no cell because its counterpart was misspelt or rejected.
+    // Report unused values only if there is no other error: a value may look unused just because
+    // its counterpart was misspelt or rejected.
     if errors.is_empty() {
         errors.extend(fit.complaints());
     }
     matrix
 }
 
-/// Every point of a pair under one load, with its indices in the axes of callers, guards and faults. The ids are left
-/// empty.
+/// Every combination of client behaviour, guard and faults for `pair` under one load, with its
+/// indices in those three axes. The ids are left empty.
 fn points(
     scenario: &Scenario,
     pair: &Pair,

@@ -9,7 +9,7 @@ const CELL: usize = 150;
 
 /// `name` as lower-case ASCII words joined by dashes, at most 69 characters; with a hash of `name` if anything had to change.
 pub fn slug(name: &str) -> String {
-    let plain = words(name, SLUG);
+    let plain = kebab_case(name, SLUG);
     let reserved = matches!(plain.as_str(), "" | "con" | "prn" | "aux" | "nul" | "latest")
         || (plain.len() == 4 && (plain.starts_with("com") || plain.starts_with("lpt")));
     if plain == name && !reserved {
@@ -19,25 +19,26 @@ pub fn slug(name: &str) -> String {
     format!("{stem}-{}", hash(name))
 }
 
-/// `text` as one path-safe word for a cell id, at most 40 characters and a hash.
+/// `text` as one path-safe word of at most 40 characters, for a cell id. Longer text is truncated
+/// and ends in a hash.
 pub fn word(text: &str) -> String {
-    let plain = words(text, usize::MAX);
-    if plain.len() <= 40 { plain } else { format!("{}-{}", words(text, 31), hash(text)) }
+    let plain = kebab_case(text, usize::MAX);
+    if plain.len() <= 40 { plain } else { format!("{}-{}", kebab_case(text, 31), hash(text)) }
 }
 
-fn words(text: &str, longest: usize) -> String {
-    let mut words = String::new();
+fn kebab_case(text: &str, longest: usize) -> String {
+    let mut joined = String::new();
     for char in text.chars() {
-        if words.len() >= longest {
+        if joined.len() >= longest {
             break;
         }
         if char.is_ascii_alphanumeric() {
-            words.push(char.to_ascii_lowercase());
-        } else if !words.is_empty() && !words.ends_with('-') {
-            words.push('-');
+            joined.push(char.to_ascii_lowercase());
+        } else if !joined.is_empty() && !joined.ends_with('-') {
+            joined.push('-');
         }
     }
-    words.trim_end_matches('-').to_owned()
+    joined.trim_end_matches('-').to_owned()
 }
 
 /// Eight hexadecimal digits that are the same for the same text everywhere (FNV-1a).
@@ -61,7 +62,7 @@ pub fn cell_id(labels: &[&str]) -> String {
 /// One label for each value of an axis: its name, followed by the options that differ if the name appears more than
 /// once.
 pub fn labels(values: &[(&str, Option<&Node>)]) -> Vec<String> {
-    let options: Vec<Vec<String>> = values.iter().map(|(_, block)| parts(*block)).collect();
+    let options: Vec<Vec<String>> = values.iter().map(|(_, block)| option_words(*block)).collect();
     let mut labels: Vec<String> = Vec::new();
     for ((name, block), own) in values.iter().zip(&options) {
         let same = values.iter().zip(&options).filter(|((other, _), _)| other == name);
@@ -78,27 +79,27 @@ pub fn labels(values: &[(&str, Option<&Node>)]) -> Vec<String> {
     labels
 }
 
-fn suffix<'p>(parts: impl Iterator<Item = &'p String>) -> String {
-    let whole = parts.fold(String::new(), |whole, part| whole + "+" + part);
+fn suffix<'p>(words: impl Iterator<Item = &'p String>) -> String {
+    let whole = words.fold(String::new(), |whole, part| whole + "+" + part);
     if whole.len() <= 48 { whole } else { format!("+{}", hash(&whole)) }
 }
 
 /// Every option of `block` as one word.
-fn parts(block: Option<&Node>) -> Vec<String> {
-    let mut parts = Vec::new();
+fn option_words(block: Option<&Node>) -> Vec<String> {
+    let mut words = Vec::new();
     if let Some(block) = block {
-        flatten("", block, &mut parts);
+        flatten("", block, &mut words);
     }
-    parts.iter().map(|part| words(part, 40)).collect()
+    words.iter().map(|part| kebab_case(part, 40)).collect()
 }
 
-fn flatten(path: &str, node: &Node, parts: &mut Vec<String>) {
+fn flatten(path: &str, node: &Node, words: &mut Vec<String>) {
     match &node.shape {
-        Shape::Scalar(scalar) => parts.push(format!("{path} {}", scalar.text)),
-        Shape::List(items) => items.iter().for_each(|item| flatten(path, item, parts)),
+        Shape::Scalar(scalar) => words.push(format!("{path} {}", scalar.text)),
+        Shape::List(items) => items.iter().for_each(|item| flatten(path, item, words)),
         Shape::Map(pairs) => {
             for pair in pairs {
-                flatten(format!("{path} {}", pair.key).trim(), &pair.value, parts);
+                flatten(format!("{path} {}", pair.key).trim(), &pair.value, words);
             }
         }
     }
@@ -110,7 +111,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn hostile_names_become_harmless_ones() {
+    fn unsafe_names_become_safe_slugs() {
         assert_eq!(slug("flash-sale"), "flash-sale");
         let long = "x".repeat(300);
         for hostile in [

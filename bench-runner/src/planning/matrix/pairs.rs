@@ -40,7 +40,7 @@ pub struct Pair {
 }
 
 impl Pair {
-    /// The reference durations for multiples of the lease and of the work.
+    /// The lease and the work time, for resolving relative durations such as `2x lease`.
     pub fn yardsticks(&self) -> Yardsticks {
         Yardsticks { lease: Some(self.lock.lease), work: Some(self.workload.work()) }
     }
@@ -202,7 +202,8 @@ fn short_lease(
     None
 }
 
-/// Returns a validation error if the rate or the number of clients exceeds the server's ceiling.
+/// Returns a validation error if the rate or the number of clients exceeds `ceiling`, the most load
+/// that the owner of an external server allows.
 pub fn ceiling_complaint(
     ceiling: Option<Ceiling>,
     callers: u32,

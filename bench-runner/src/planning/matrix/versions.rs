@@ -1,4 +1,7 @@
 //! Merges the plans of all versions of a scenario into one, in which each cell records its version.
+//!
+//! A *version* is the scenario with one entry of `variants` and one combination of `sweep` values
+//! applied.
 
 use std::collections::HashSet;
 
@@ -16,7 +19,7 @@ pub fn merged(plans: Vec<(&Version, Plan)>) -> Option<Plan> {
     let mut ids = HashSet::new();
     for (version, mut plan) in plans {
         for cell in &mut plan.cells {
-            mark(cell, version);
+            record_version(cell, version);
             cell.measure =
                 whole.as_ref().filter(|whole| whole.measure != plan.measure).map(|_| plan.measure);
         }
@@ -50,8 +53,8 @@ fn add(whole: &mut Plan, mut plan: Plan) {
 }
 
 /// Records the variant and the swept values in the id and options of `cell`.
-fn mark(cell: &mut Cell, version: &Version) {
-    let swept: Vec<&Swept> = version.swept.iter().filter(|swept| concerns(swept, cell)).collect();
+fn record_version(cell: &mut Cell, version: &Version) {
+    let swept: Vec<&Swept> = version.swept.iter().filter(|swept| affects(swept, cell)).collect();
     let label = label(&swept);
     let mut parts = vec![cell.head.id.as_str()];
     parts.extend(version.variant.as_deref());
@@ -65,8 +68,9 @@ fn mark(cell: &mut Cell, version: &Version) {
     cell.head.swept = label;
 }
 
-/// Whether the swept value affects `cell`. An option of an entry affects only the cells that use that entry.
-fn concerns(swept: &Swept, cell: &Cell) -> bool {
+/// Whether the swept value affects `cell`. An option of a strategy, workload or load affects only
+/// the cells that use it.
+fn affects(swept: &Swept, cell: &Cell) -> bool {
     match swept.entry() {
         Some(("strategies", name)) => cell.head.strategy == name,
         Some(("workloads", name)) => cell.head.workload == name,
@@ -82,8 +86,8 @@ fn label(swept: &[&Swept]) -> Option<String> {
         .iter()
         .map(|one| {
             let short = last(&one.path);
-            let unclear = swept.iter().filter(|other| last(&other.path) == short).count() > 1;
-            let name = if unclear { one.path.as_str() } else { short.as_str() };
+            let ambiguous = swept.iter().filter(|other| last(&other.path) == short).count() > 1;
+            let name = if ambiguous { one.path.as_str() } else { short.as_str() };
             word(&format!("{name} {}", one.value))
         })
         .collect();
