@@ -1,4 +1,4 @@
-//! One description for the servers of every backend.
+//! A uniform description of the servers of any backend, whatever the product.
 
 use std::fmt;
 
@@ -8,7 +8,8 @@ use strategies::strategy::{BackendKind, ServerAddress};
 use crate::plan::backends::{Backends, Ceiling, RedisBackend, ServiceBackend};
 use crate::plan::redis::{ClusterBackend, Persistence, Promotion, ReplicatedBackend};
 
-/// The nodes of a managed Redis Cluster: three masters, the fewest that can vote, with a replica each.
+/// The number of nodes in a managed Redis Cluster: three masters, the minimum for a failover vote,
+/// with one replica each.
 pub const CLUSTER_NODES: usize = 6;
 
 #[derive(Debug, Clone, PartialEq)]
@@ -43,7 +44,7 @@ impl BackendSpec {
         }
     }
 
-    /// Empty for a managed backend.
+    /// The external servers; empty for a managed backend.
     pub(crate) fn external(&self) -> &[External] {
         match self {
             Self::Managed(_) => &[],

@@ -1,4 +1,8 @@
-//! The servers of a plan as `plan.json` saves them. Code reads them through `Backends::specs`.
+//! The servers of a plan, in the form that `plan.json` stores. Code reads them through
+//! `Backends::specs`.
+//!
+//! lockbench starts and stops *managed* servers. *External* ones already run and are given by
+//! address, with a *ceiling*: the most load that their owner allows.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -33,11 +37,11 @@ pub struct Backends {
     pub custom: BTreeMap<BackendKind, CustomServer>,
 }
 
-/// How a managed Redis differs from the default one. Both can run arbitrary code.
+/// A custom binary and configuration for a managed Redis. Either can run arbitrary code.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct CustomServer {
     pub(crate) binary: Option<PathBuf>,
-    /// Directives with their values; a file is an `include`.
+    /// Redis configuration directives and their values. A configuration file becomes an `include`.
     pub(crate) config: Vec<(String, String)>,
 }
 
@@ -50,7 +54,7 @@ pub fn server_name(kind: BackendKind, number: usize) -> String {
 }
 
 impl Backends {
-    /// Whether every backend that both have is the same in both.
+    /// Whether every backend that `self` and `other` have in common is configured identically.
     pub(crate) fn agrees_with(&self, other: &Self) -> bool {
         self.specs().all(|(kind, spec)| {
             other

@@ -1,4 +1,5 @@
-//! Selects the checks for the histories of a cell, and the violations that count against it.
+//! Selects the checks that run on the histories of a cell (one benchmark configuration), and the
+//! violations that count against it.
 
 use std::time::Duration;
 
@@ -11,7 +12,8 @@ use workloads::workload::{Demand, Workload};
 use crate::plan::Clients;
 use crate::plan::resolved::ResolvedCell;
 
-/// The most permits that are counted after a trial, over all keys that it used.
+/// After a trial, semaphore permits are counted to detect leaks. This is the most that are counted,
+/// over all keys that the trial used.
 pub(crate) const PERMITS_COUNTED_MAX: u64 = 10_000;
 
 /// The time allowed for connecting and counting the permits once.
@@ -23,7 +25,7 @@ const WAKE_SLACK: Duration = Duration::from_millis(250);
 /// The fault that makes two servers grant the same lock independently.
 const SPLIT_BRAIN: &str = "split-brain";
 
-/// The fault that puts servers and clients on two sides of a partition.
+/// The fault that partitions the leader from the other servers, with clients on both sides.
 pub(crate) const ISOLATE_LEADER: &str = "isolate-leader";
 
 /// All checks to run on the histories of `cell`.
@@ -36,10 +38,11 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
     };
     let mut checks = vec![exclusion];
     if entry.claims.mutual_exclusion && workload.lapses() {
-        // Clients neither release nor wait.
+        // In this workload clients neither release nor wait, so those checks do not apply.
         checks.extend([Check::GrantBornDead, Check::Leak]);
     } else if entry.claims.mutual_exclusion && permits {
-        // A release cannot be attributed to a specific permit, and the permits are never all free at once.
+        // Skip the release and wake-up checks: a release cannot be attributed to a specific permit,
+        // and the permits are never all free at once.
         checks.extend([Check::GrantBornDead, Check::Starvation, Check::Leak]);
     } else if entry.claims.mutual_exclusion {
         checks.extend([
@@ -51,7 +54,7 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
         checks.extend(wake_bound(cell).map(|bound_ns| Check::LostWakeUp { bound_ns }));
     }
     if entry.role == Role::Lock && !workload.lapses() {
-        checks.extend(hygiene(cell, entry, permits));
+        checks.extend(ownership_checks(cell, entry, permits));
     }
     if cell.faults.iter().any(|fault| [SPLIT_BRAIN, ISOLATE_LEADER].contains(&&*fault.name)) {
         checks.extend((!permits).then_some(Check::SplitGrant));
@@ -67,7 +70,8 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
     checks
 }
 
-/// The checks that need more than the driver of `cell` reports.
+/// The violation kinds that cannot be checked because the driver of `cell` (an external process
+/// that runs the lock) does not report enough. Empty if the cell has no driver.
 pub(crate) fn unchecked(cell: &ResolvedCell) -> Vec<ViolationKind> {
     use ViolationKind as Kind;
     let Some(driver) = cell.strategy.driver() else { return Vec::new() };
@@ -81,7 +85,7 @@ pub(crate) fn unchecked(cell: &ResolvedCell) -> Vec<ViolationKind> {
 }
 
 /// The checks of whether clients and server agree on who holds the lock, and who is next.
-fn hygiene(cell: &ResolvedCell, entry: &Entry, permits: bool) -> Vec<Check> {
+fn ownership_checks(cell: &ResolvedCell, entry: &Entry, permits: bool) -> Vec<Check> {
     let strategy = &*cell.strategy;
     let nanos = |duration: Duration| u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX);
     let sleep = strategy.wake_bound(cell.lock.policy());
@@ -102,8 +106,9 @@ fn hygiene(cell: &ResolvedCell, entry: &Entry, permits: bool) -> Vec<Check> {
     checks
 }
 
-/// The checks between the lock and the protected resource. With `cas`, a stale holder can write only a value that no other client
-/// has changed, so accepting the write is harmless.
+/// The checks for stale writes and fencing tokens. Stale writes are not checked under `cas`: a
+/// stale holder can then overwrite only a value that no other client has changed, which is
+/// harmless.
 fn guarded(cell: &ResolvedCell, entry: &Entry, workload: &dyn Workload) -> Vec<Check> {
     let by_holder = [Guard::None, Guard::Fence].map(Guard::name).contains(&cell.guard.as_str());
     let writes = entry.claims.mutual_exclusion && workload.register() && by_holder;
@@ -128,7 +133,8 @@ pub fn scarce_connections(strategy: &dyn Strategy, clients: Clients) -> Option<u
     (pooled < u64::from(clients.workers)).then_some(pooled)
 }
 
-/// The violation kinds that count for `cell`: those checked, except any that the guard tolerates or that no guarantee covers.
+/// The violation kinds that count against `cell`: those that are checked, except any that its guard
+/// (resource-side protection) tolerates or that its lock does not guarantee against.
 pub(crate) fn counted(cell: &ResolvedCell) -> Vec<ViolationKind> {
     let guarded = cell.guard != Guard::None.name();
     let best_effort = cell.strategy.queue_positions_expire();
@@ -145,7 +151,7 @@ pub(crate) fn counted(cell: &ResolvedCell) -> Vec<ViolationKind> {
 
 fn claimed(kind: ViolationKind, entry: &Entry) -> bool {
     let Claims { no_leak, no_starvation, wake_up, fifo, .. } = entry.claims;
-    // A control tests mutual exclusion only.
+    // A control (a lock with a known verdict) tests mutual exclusion only.
     let lock = !matches!(entry.role, Role::Control { .. });
     lock && match kind {
         ViolationKind::Leak => no_leak,

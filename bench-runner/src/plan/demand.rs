@@ -1,4 +1,5 @@
-//! Estimates the peak command rate that a cell sends to a server, for comparison with the server's ceiling.
+//! Estimates the peak command rate that a cell sends to a server, for comparison with the server's
+//! ceiling: the most load that its owner allows.
 
 use std::fmt;
 use std::time::Duration;
@@ -33,15 +34,15 @@ impl Demand {
     }
 
     pub(crate) fn of_resolved(cell: &ResolvedCell, kind: BackendKind) -> Option<Self> {
-        let operations = rate(cell)? * tries(cell);
-        let registered =
+        let operations = rate(cell)? * operations_per_arrival(cell);
+        let resource =
             if kind == BackendKind::Witness { cell.register_commands().len() } else { 0 };
-        let (asked, waiting) = if cell.needs.contains(&kind) {
+        let (lock, waiting) = if cell.needs.contains(&kind) {
             (lock_commands(cell), waiting(cell, operations))
         } else {
             (0, 0.0)
         };
-        Some(Self { operations, commands: registered + asked, waiting })
+        Some(Self { operations, commands: resource + lock, waiting })
     }
 
     /// All commands per second.
@@ -72,7 +73,7 @@ fn rate(cell: &Cell) -> Option<f64> {
 }
 
 /// The most operations that one arrival can cause: the original, its retries and its duplicate submission.
-fn tries(cell: &Cell) -> f64 {
+fn operations_per_arrival(cell: &Cell) -> f64 {
     let option = |name: &str| cell.head.options["workload"][name].as_f64().unwrap_or_default();
     1.0 + option("retries") + option("duplicates")
 }
@@ -89,17 +90,19 @@ fn waiting(cell: &ResolvedCell, operations: f64) -> f64 {
     if cell.lock.patience.is_zero() {
         return 0.0;
     }
-    let Some(pause) = pause(cell) else { return operations * f64::from(cell.clients.instances) };
+    let Some(interval) = retry_interval(cell) else {
+        return operations * f64::from(cell.clients.instances);
+    };
     // An attempt that misses the quorum is also released on every node.
     let each = if cell.needs.contains(&BackendKind::RedisQuorum) { 2.0 } else { 1.0 };
-    each * f64::from(cell.clients.total()) / pause.as_secs_f64()
+    each * f64::from(cell.clients.total()) / interval.as_secs_f64()
 }
 
 /// The average retry interval of a spin lock, whose back-off grows from 1 ms.
 const SPIN: Duration = Duration::from_millis(10);
 
 /// The interval between attempts of a polling lock; `None` if it has none, as when waiters are notified.
-fn pause(cell: &ResolvedCell) -> Option<Duration> {
+fn retry_interval(cell: &ResolvedCell) -> Option<Duration> {
     use BackendKind::{Redis, RedisCluster, RedisReplicated};
     let strategy = &cell.strategy;
     let options = strategy.options();
@@ -113,7 +116,7 @@ fn pause(cell: &ResolvedCell) -> Option<Duration> {
         return strategy.poll_interval().or(spins.then_some(SPIN));
     };
     let retry: Retry = from_value(retry.clone()).ok()?;
-    Some(retry.shortest()).filter(|pause| !pause.is_zero())
+    Some(retry.shortest()).filter(|interval| !interval.is_zero())
 }
 
 #[cfg(test)]

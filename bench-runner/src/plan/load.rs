@@ -102,7 +102,7 @@ impl Spread {
     }
 }
 
-/// A segment of a schedule, in which the rate changes linearly.
+/// One segment of an arrival schedule. Within it, the rate is constant or changes linearly.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Leg {
     /// Its duration.

@@ -1,4 +1,8 @@
 //! The plan: a validated scenario, expanded into cells, with every default resolved.
+//!
+//! A *cell* is one combination of the scenario's axes: strategy, workload, load, client behaviour,
+//! resource-side protection and faults. A *trial* is one repetition of a cell. An *agent* is a
+//! process that generates load, and a *gate* is a pass/fail rule on the results.
 
 pub(crate) mod backend_spec;
 mod backends;
@@ -28,7 +32,7 @@ pub use crate::plan::load::{Arrivals, Load};
 use crate::plan::neighbour::Neighbour;
 pub use crate::plan::redis::{ClusterBackend, Persistence, Promotion, ReplicatedBackend};
 
-/// Everything a run needs. Holds no `Option` that means "decide later" and no string to parse.
+/// Everything that a run needs, with all defaults applied and all values validated.
 #[derive(Debug, Clone, Serialize)]
 pub struct Plan {
     /// The scenario's name as its author wrote it.
@@ -56,11 +60,13 @@ pub struct Plan {
     pub keep: Keep,
     /// The response time limit for SLO attainment and goodput.
     pub slo_response: Option<Duration>,
-    /// The probe that runs against the lock server alongside the load; `None` if disabled.
+    /// A light extra client that measures the lock server's latency during the load; `None` if
+    /// disabled.
     pub neighbour: Option<Neighbour>,
     /// The cells of the matrix, in the order of the axes. Includes inapplicable cells, each with its reason.
     pub cells: Vec<Cell>,
-    /// The controls: one set per workload, empty if the scenario turned them off.
+    /// Cells with a known verdict, which verify the checkers: one set per workload, or none if the
+    /// scenario turned them off.
     pub controls: Vec<Control>,
     /// The servers to use.
     pub backends: Backends,
@@ -128,10 +134,10 @@ pub struct Cell {
     pub clients: Clients,
     /// The proxies between clients and servers; `None` for direct connections.
     pub network: Option<Network>,
-    /// The measured window, if its variant has its own.
+    /// The measured window, if the cell's variant (a named set of scenario overrides) changes it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub measure: Option<Duration>,
-    /// Its servers, if its variant cannot use those of the plan.
+    /// The cell's own servers, if its variant cannot use those of the plan.
     #[serde(skip_serializing_if = "Option::is_none", skip_deserializing)]
     pub backends: Option<Backends>,
     /// The kinds that count as violations of this cell.
@@ -158,10 +164,10 @@ impl Control {
     pub const TRIALS: u32 = 1;
 }
 
-/// An entry of a catalogue with its option block as the scenario gave it.
+/// A strategy or workload, with its options as the scenario gave them.
 #[derive(Debug, Clone, PartialEq, Serialize, serde::Deserialize)]
 pub struct Chosen {
-    /// Name of the entry.
+    /// Its name in the catalogue.
     pub name: String,
     /// Its option block; `null` if none was given.
     pub options: Value,
@@ -170,7 +176,7 @@ pub struct Chosen {
 /// A fault and its schedule.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Fault {
-    /// Name of its entry.
+    /// Its name in the fault catalogue.
     pub name: String,
     /// The first injection, as an offset into the measured window.
     pub at: Duration,
@@ -205,7 +211,8 @@ impl Fault {
     /// The most injections of one fault in a trial.
     pub(crate) const INJECTIONS_MAX: usize = 100_000;
 
-    /// Whether the servers under test are of this `kind`, which must be one with numbered servers.
+    /// Whether the servers under test are of this `kind`. Works only for kinds whose server names
+    /// are numbered, such as `etcd-1`.
     pub fn is_on(&self, kind: BackendKind) -> bool {
         self.servers.iter().any(|server| server.starts_with(kind.name()))
     }

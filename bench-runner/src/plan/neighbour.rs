@@ -1,4 +1,5 @@
-//! The probe that measures what the locks do to other users of their server.
+//! The neighbour: a light client that sends periodic requests (probes) to the lock server, to
+//! measure how the lock traffic affects the server's other users.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! A plan whose variants run on different servers, as one plan for each set of servers.
+//! Splits a plan into *parts*, one for each set of servers. A plan has several parts if its
+//! variants (named sets of scenario overrides) use different servers.
 
 use itertools::Itertools;
 use strategies::net::address::ServerAddress;
@@ -32,7 +33,8 @@ impl Plan {
         cell.backends.as_ref().unwrap_or(&self.backends)
     }
 
-    /// Each part with the prefix of its server names: none for the first, which has the controls, and `VARIANT/` for the others.
+    /// Returns each part with the prefix for its server names. The first part has no prefix and
+    /// runs the controls; the others use `VARIANT/`.
     pub(crate) fn parts(&self) -> Vec<(String, Self)> {
         let empty = Self { cells: Vec::new(), ..self.clone() };
         let mut parts = vec![(String::new(), empty.clone())];

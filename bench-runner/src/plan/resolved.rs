@@ -13,7 +13,7 @@ use workloads::workload::Workload;
 use crate::failure::Failure;
 use crate::plan::{Cell, Plan};
 
-/// Dereferences to the cell as it is saved.
+/// A cell with its strategy and workload. Dereferences to the saved `Cell`.
 pub(crate) struct ResolvedCell {
     pub(crate) saved: Cell,
     pub(crate) entry: &'static Entry,
@@ -22,7 +22,7 @@ pub(crate) struct ResolvedCell {
 }
 
 impl Cell {
-    /// Fails only for a cell that the planner did not make.
+    /// Builds the strategy and the workload. Cannot fail for a cell from this build's planner.
     pub(crate) fn resolve(&self) -> Result<ResolvedCell, Failure> {
         let unknown = |name: &str| Failure::usage(anyhow!("{name} is not in this build"));
         let entry =
@@ -39,7 +39,8 @@ impl Cell {
 }
 
 impl Plan {
-    /// The cells that run, controls included, to size and check servers. One that does not resolve fails when it is scheduled.
+    /// The cells that will run, including controls, for sizing and checking servers. A cell that
+    /// does not resolve is skipped here, and fails later when it is scheduled.
     pub(crate) fn resolved(&self) -> impl Iterator<Item = ResolvedCell> {
         let cells = self.cells.iter().filter(|cell| cell.head.applicable);
         cells.chain(self.controls.iter().map(|control| &control.cell)).flat_map(Cell::resolve)
@@ -62,7 +63,8 @@ impl ResolvedCell {
         [COMMANDS, books, self.workload.commands(), fence].concat()
     }
 
-    /// The connections of one instance to each lock server: one per worker unless the scenario sets `connections`, plus the client's own.
+    /// The number of connections from one instance to each lock server: one per worker unless the
+    /// scenario sets `connections`, plus those for pub/sub and renewals.
     pub(crate) fn connections_per_instance(&self) -> u64 {
         self.connections_of(self.clients.workers)
     }
@@ -75,8 +77,10 @@ impl ResolvedCell {
         configured.unwrap_or(workers.into()) + u64::from(self.strategy.connections_aside())
     }
 
+    /// The number of connections from all clients to each lock server.
     pub(crate) fn connections(&self) -> u64 {
-        // Under faults, each agent has a contender: one more instance with one worker.
+        // Under faults, each agent process also runs a contender, an extra client that competes for
+        // keys in use. It counts as one more instance with one worker.
         let contenders = if self.faults.is_empty() { 0 } else { self.clients.agents };
         u64::from(self.clients.instances) * self.connections_per_instance()
             + u64::from(contenders) * self.connections_of(1)
