@@ -22,7 +22,8 @@ pub const RUN_FILE: &str = "run.json";
 pub const JOURNAL_FILE: &str = "journal.json";
 /// The scenario as its author wrote it, without secrets.
 pub const SCENARIO_FILE: &str = "scenario.yaml";
-/// Marks a trial that was checked although lockbench was killed during it. Its keys may still exist.
+/// The marker file of a trial that was checked although lockbench was killed during it. The trial's
+/// keys may still exist.
 pub const CUT_OFF: &str = "cut-off";
 
 /// The folder of a run, locked for this process until dropped.
@@ -51,7 +52,7 @@ impl RunDirectory {
     pub fn create(out: Option<&Path>, slug: &str, prefix: &str) -> Result<Self, Failure> {
         let out = out_folder(out)?;
         let parent = fs::canonicalize(&out).map_err(|e| unusable(&out, &e))?;
-        let name = take_name(&parent, &format!("{}-{slug}", timestamp()))
+        let name = create_unique(&parent, &format!("{}-{slug}", timestamp()))
             .map_err(|error| unusable(&out, &error))?;
         let path = parent.join(&name);
         let lock = lock(&path)?;
@@ -105,7 +106,7 @@ impl RunDirectory {
 
     /// Atomically writes a file of the run.
     pub fn write(&self, name: &str, content: &[u8]) -> Result<(), Failure> {
-        write_whole(&self.path.join(name), content).map_err(Failure::from)
+        write_atomically(&self.path.join(name), content).map_err(Failure::from)
     }
 
     /// Atomically writes a value as a JSON file of the run.
@@ -113,7 +114,8 @@ impl RunDirectory {
         write_json(&self.path.join(name), value).map_err(Failure::from)
     }
 
-    /// `plan` under the rules that this run started with, so that old and new trials are checked the same way.
+    /// Returns `plan` with the settings and counted violation kinds that were saved when this run
+    /// started, so that trials before and after a resume are checked the same way.
     pub(crate) fn with_saved_rules(&self, plan: &Plan) -> anyhow::Result<Plan> {
         let saved: Value = read_json(&self.path.join("plan.json"))?;
         let mut plan = plan.clone();
@@ -155,7 +157,7 @@ pub fn write_json<T: Serialize>(path: &Path, value: &T) -> anyhow::Result<()> {
     let mut content = serde_json::to_vec_pretty(value)
         .with_context(|| format!("could not serialize {}", path.display()))?;
     content.push(b'\n');
-    write_whole(path, &content)
+    write_atomically(path, &content)
 }
 
 /// The maximum number of bytes read from a JSON file. A longer file is truncated and fails to parse.
@@ -168,7 +170,7 @@ pub fn read_json<T: DeserializeOwned>(path: &Path) -> anyhow::Result<T> {
     serde_json::from_slice(&content).with_context(|| format!("could not parse {}", path.display()))
 }
 
-fn write_whole(path: &Path, content: &[u8]) -> anyhow::Result<()> {
+fn write_atomically(path: &Path, content: &[u8]) -> anyhow::Result<()> {
     atomic_file::write(path, content).with_context(|| format!("could not write {}", path.display()))
 }
 
@@ -209,20 +211,23 @@ pub fn lock(path: &Path) -> Result<File, Failure> {
     }
 }
 
-/// The link is only a convenience, so an unrelated file with its name is left untouched.
+/// Points the `latest` symlink in `out` at the run `name`. The link is only a convenience, so an
+/// unrelated file with its name is left untouched.
 fn point_latest(out: &Path, name: &str) {
     let latest = out.join("latest");
-    let beside = out.join(format!(".latest-{name}"));
+    let temporary = out.join(format!(".latest-{name}"));
     if latest.symlink_metadata().is_ok_and(|found| !found.is_symlink()) {
         return;
     }
-    if std::os::unix::fs::symlink(name, &beside).is_ok() && fs::rename(&beside, &latest).is_err() {
-        let _ = fs::remove_file(&beside);
+    if std::os::unix::fs::symlink(name, &temporary).is_ok()
+        && fs::rename(&temporary, &latest).is_err()
+    {
+        let _ = fs::remove_file(&temporary);
     }
 }
 
 /// Creates the directory `name` in `parent`, or `name-2` and so on if other runs started in the same second. Returns the name used.
-fn take_name(parent: &Path, name: &str) -> io::Result<String> {
+fn create_unique(parent: &Path, name: &str) -> io::Result<String> {
     let mut number = 1;
     loop {
         let free = if number == 1 { name.to_owned() } else { format!("{name}-{number}") };
@@ -239,7 +244,8 @@ fn timestamp() -> String {
     humantime::format_rfc3339_seconds(now).to_string().replace(':', "-")
 }
 
-/// The parts of a plan that its scenario determines. Messages, estimates and the choice of checkers vary between releases.
+/// The parts of a plan that its scenario determines. Messages, estimates and the choice of checkers
+/// are removed, because they vary between releases.
 fn inputs(mut plan: Value) -> Value {
     fn remove(value: &mut Value, pointer: &str, keys: &[&str]) {
         if let Some(Value::Object(map)) = value.pointer_mut(pointer) {
@@ -247,7 +253,8 @@ fn inputs(mut plan: Value) -> Value {
         }
     }
     remove(&mut plan, "", &["warnings", "default_gates", "server_warmup"]);
-    // The cells show what the variants change, and releases mask their text differently.
+    // `variants` and `sweep` can be ignored, because the cells reflect them. Releases also mask the
+    // secrets in them differently.
     remove(&mut plan, "/effective", &["lockbench", INVOCATION, "variants", "sweep"]);
     for (list, cell) in [("cells", ""), ("controls", "/cell")] {
         for entry in plan.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {

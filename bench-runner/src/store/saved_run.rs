@@ -24,10 +24,11 @@ use crate::store::run_directory::{
 pub struct SavedRun {
     path: PathBuf,
     plan: Value,
-    /// The run's journal, or why it is unreadable. Loaded with the first trial, because a result can be kept without any trials.
+    /// The content of `journal.json`, which identifies the run, or why it is unreadable. It is
+    /// loaded with the first trial, because a run that is kept without trials does not need it.
     journal: OnceCell<Result<Journal, String>>,
     /// The lock that keeps other processes from writing to the run.
-    alone: Option<File>,
+    write_lock: Option<File>,
 }
 
 /// One trial of a saved run.
@@ -45,7 +46,8 @@ impl SavedTrial {
         self.folder.join(RESULT_FILE).exists()
     }
 
-    /// Fails with a [`Misuse`] that suggests a fix if a history is missing, unless its agent was lost.
+    /// Fails with a [`Misuse`] that suggests a fix if a history file is missing. Agent processes
+    /// that were lost during the trial are exempt.
     pub fn require_histories(&self) -> anyhow::Result<()> {
         let kept = self.facts.agents.iter().filter(|agent| agent.lost.is_none());
         let mut names = kept.flat_map(|agent| &agent.histories);
@@ -69,18 +71,18 @@ impl SavedRun {
     pub fn open(path: &Path) -> anyhow::Result<Self> {
         let kept = Path::new(DEFAULT_OUT).join(path);
         let path = if !path.is_dir() && kept.is_dir() { kept } else { path.to_owned() };
-        let foreign = |error: anyhow::Error| {
+        let not_a_run = |error: anyhow::Error| {
             Misuse(format!("{} is not a run directory: {error:#}", path.display()))
         };
-        let plan = read_json(&path.join("plan.json")).map_err(foreign)?;
-        Ok(Self { path, plan, journal: OnceCell::new(), alone: None })
+        let plan = read_json(&path.join("plan.json")).map_err(not_a_run)?;
+        Ok(Self { path, plan, journal: OnceCell::new(), write_lock: None })
     }
 
     /// Opens a run for writing and locks it until dropped. Fails with [`Misuse`] if another lockbench holds the lock.
     pub fn open_alone(path: &Path) -> anyhow::Result<Self> {
         let saved = Self::open(path)?;
-        let alone = lock(&saved.path).map_err(|failure| Misuse(failure.to_string()))?;
-        Ok(Self { alone: Some(alone), ..saved })
+        let write_lock = lock(&saved.path).map_err(|failure| Misuse(failure.to_string()))?;
+        Ok(Self { write_lock: Some(write_lock), ..saved })
     }
 
     /// Its folder.
@@ -98,7 +100,8 @@ impl SavedRun {
         self.plan.pointer("/left_out/only")?.as_str()
     }
 
-    /// A list from the plan, such as `cells` or `gates`. A missing list is a [`Misuse`], because it is not evidence of an empty one.
+    /// A list from the plan, such as `cells` or `gates`. A missing list is a [`Misuse`] error, and
+    /// is not treated as empty.
     pub fn planned(&self, list: &str) -> Result<&[Value], Misuse> {
         let found = self.plan.get(list).and_then(Value::as_array).map(Vec::as_slice);
         found.ok_or_else(|| {
@@ -123,7 +126,7 @@ impl SavedRun {
             return Err(Misuse(format!("{path} has no {RUN_FILE}: {remedy}")).into());
         }
         let result = match run_file::load(&self.path.join(RUN_FILE)) {
-            Err(error) if is_damage(&error) && self.has_trials().unwrap_or(false) => {
+            Err(error) if is_corrupt(&error) && self.has_trials().unwrap_or(false) => {
                 let path = shell(self.path.display());
                 Err(format!(
                     "{path}/{RUN_FILE} is truncated or damaged: `lockbench judge {path}` rebuilds it from the saved trials"
@@ -141,7 +144,7 @@ impl SavedRun {
         let file = self.path.join(RUN_FILE);
         let state = match run_file::load(&file) {
             _ if !file.exists() => "missing",
-            Err(error) if is_damage(&error) => "truncated or damaged",
+            Err(error) if is_corrupt(&error) => "truncated or damaged",
             _ => return self.result(),
         };
         if !self.has_trials()? {
@@ -194,7 +197,7 @@ impl SavedRun {
     /// Loads trial `trial` of `cell`. Fails with [`Misuse`] if the run has no such cell or never reached that trial.
     pub fn trial(&self, cell: &str, trial: u32) -> anyhow::Result<SavedTrial> {
         let cells = self.cells();
-        // Only ids of the plan become paths.
+        // Accept only ids from the plan, because the id becomes part of a path.
         if !cells.contains(&cell) {
             let hint = nearest(cell, &cells).map_or_else(
                 || format!("it has {}", cells.join(", ")),
@@ -234,14 +237,14 @@ impl SavedRun {
             .filter(|number| folder.join(number.to_string()).join(TRIAL_FILE).exists())
             .map(|number| self.trial(cell, number));
         let mut trials = trials.collect::<anyhow::Result<Vec<SavedTrial>>>()?;
-        let growing = self.alone.is_none() && RunDirectory::is_busy(&self.path);
-        trials.retain(|trial| !growing || trial.is_judged());
+        let in_progress = self.write_lock.is_none() && RunDirectory::is_busy(&self.path);
+        trials.retain(|trial| !in_progress || trial.is_judged());
         Ok(trials)
     }
 }
 
 /// Whether a result file is invalid JSON. Valid JSON may come from another version and must not be replaced.
-fn is_damage(error: &RunFileError) -> bool {
+fn is_corrupt(error: &RunFileError) -> bool {
     matches!(error, RunFileError::Unfit { why: Unfit::Malformed(why), .. } if why.is_eof() || why.is_syntax())
 }
 

@@ -1,4 +1,5 @@
-//! The results of a selftest, and the cached score of this build that run reports show.
+//! The results of `lockbench selftest`, and their score. The score is cached for each build, so
+//! that run reports can show it.
 
 use std::fs::{self, File};
 use std::io::Read;
@@ -65,9 +66,10 @@ impl Score {
     /// The score of `lines`.
     pub fn of(lines: &[Line]) -> Self {
         let share = |defective: bool| {
-            let mine = lines.iter().filter(move |line| (line.group != Group::Control) == defective);
-            let right = mine.clone().filter(|line| line.right).count() as u64;
-            Share { right, all: mine.count() as u64 }
+            let group =
+                lines.iter().filter(move |line| (line.group != Group::Control) == defective);
+            let right = group.clone().filter(|line| line.right).count() as u64;
+            Share { right, all: group.count() as u64 }
         };
         Self { caught: share(true), cleared: share(false) }
     }

@@ -1,4 +1,4 @@
-//! The violations of a saved run, traced from its histories.
+//! Builds traces of the violations in a saved run from its histories.
 
 use std::time::Duration;
 
@@ -50,7 +50,8 @@ impl SavedRun {
         let cell = serde_json::from_value::<Cell>(cell.clone()).ok()?.resolve().ok()?;
         let granted = facts.agents.iter().filter_map(|agent| agent.session_timeout).max();
         let driver = cell.strategy.driver().is_some();
-        // The trial has a lease for every driver whose backend has no sessions.
+        // A driver (an external client process) uses sessions if the trial recorded no lease
+        // length: one is recorded for every driver whose backend has no sessions.
         let sessions = driver && facts.renewed_lease_ns.is_none()
             || cell.entry.needs.iter().any(|kind| {
                 matches!(kind, BackendKind::ZooKeeper | BackendKind::Etcd | BackendKind::Postgres)
@@ -74,11 +75,11 @@ impl SavedRun {
     /// Adds a timeline for each kind of violation to `report`, or the reason why there is none.
     pub(crate) fn add_timelines(&self, report: &mut Report<'_>) {
         report.add_timelines(|cell, place| {
-            self.picture(cell, place).map_err(|error| format!("{error:#}"))
+            self.timeline(cell, place).map_err(|error| format!("{error:#}"))
         });
     }
 
-    fn picture(&self, cell: &str, place: Place) -> Result<Picture> {
+    fn timeline(&self, cell: &str, place: Place) -> Result<Picture> {
         let trial = self.trial(cell, place.trial)?;
         let result = checked_trial::load_result(&trial.folder)?;
         let found = result.violations().find(|(number, _)| *number == place.violation);
@@ -89,7 +90,8 @@ impl SavedRun {
 
 /// The command that reruns this trial; `None` for a control, which has no scenario of its own.
 fn replay(run: &SavedRun, cell: &str, trial: u32) -> Option<String> {
-    // The probes of a capacity search depend on each other.
+    // A trial of a capacity search cannot be rerun alone, because each step depends on earlier
+    // ones.
     if !run.plan()["effective"]["capacity"].is_null() {
         return None;
     }

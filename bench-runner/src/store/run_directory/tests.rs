@@ -4,7 +4,7 @@ use super::*;
 use crate::exit::Exit;
 
 #[test]
-fn a_run_gets_a_folder_of_its_own_and_the_link_points_at_it() {
+fn new_run_has_its_own_directory_and_becomes_latest() {
     let out = tempfile::tempdir().unwrap();
     let run = RunDirectory::create(Some(out.path()), "sale", "lockbench").unwrap();
     run.write_json("plan.json", &json!({"a": 1})).unwrap();
@@ -73,7 +73,7 @@ fn resume_rejects_a_different_plan_and_names_the_difference() {
 }
 
 #[test]
-fn a_write_that_fails_leaves_the_old_file_whole() {
+fn failed_write_keeps_the_old_file() {
     let out = tempfile::tempdir().unwrap();
     let path = out.path().join("run.json");
     write_json(&path, &json!(1)).unwrap();
