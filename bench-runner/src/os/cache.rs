@@ -12,7 +12,7 @@ pub(crate) fn variable(name: &str) -> Option<PathBuf> {
     std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from)
 }
 
-/// `None` if neither `XDG_CACHE_HOME` nor `HOME` is set.
+/// The cache directory of lockbench; `None` if neither `XDG_CACHE_HOME` nor `HOME` is set.
 pub(crate) fn directory() -> Option<PathBuf> {
     let base = variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")))?;
     std::path::absolute(base.join("lockbench")).ok()
@@ -29,9 +29,9 @@ pub(crate) fn is_writable(path: &Path) -> bool {
 pub(crate) fn substitute() -> Result<PathBuf> {
     let path =
         std::path::absolute(std::env::temp_dir().join(format!("lockbench-cache-{}", geteuid())))?;
-    // It usually exists.
+    // Ignore errors: the directory usually exists already, and it is checked below.
     let _ = DirBuilder::new().mode(0o700).create(&path);
-    // Programs are started from it, so it must not be another user's.
+    // Programs are run from this directory, so no other user may own it or write to it.
     let private = path
         .symlink_metadata()
         .is_ok_and(|it| it.is_dir() && it.uid() == geteuid().as_raw() && it.mode() & 0o022 == 0);

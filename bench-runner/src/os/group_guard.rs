@@ -1,4 +1,5 @@
-//! Ends a process group when lockbench ends, however that happens. The parent-death signal reaches only its first process.
+//! Kills a process group when lockbench exits, even by a crash. The parent-death signal is not
+//! enough, because it reaches only the group's leader.
 
 use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command, Stdio};
@@ -10,16 +11,17 @@ use nix::unistd::Pid;
 #[derive(Debug)]
 pub(crate) struct GroupGuard {
     group: Pid,
-    /// Waits for the end of its standard input. `None` on a system without a shell.
+    /// A shell that kills the group when its standard input closes, which happens when this process
+    /// dies. `None` on a system without a shell.
     watcher: Option<Child>,
 }
 
 impl GroupGuard {
-    /// For the group that process `leader` leads.
+    /// Guards the process group whose leader has the id `leader`.
     pub(crate) fn new(leader: u32) -> Self {
         let mut watcher = Command::new("/bin/sh");
         watcher.args(["-c", r#"read -r _; kill -9 "-$0""#, &leader.to_string()]).env_clear();
-        // In a group of its own, which neither Ctrl-C nor a fault reaches.
+        // The watcher gets its own process group, so that neither Ctrl-C nor a fault reaches it.
         watcher.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
         Self { group: Pid::from_raw(leader.cast_signed()), watcher: watcher.spawn().ok() }
     }

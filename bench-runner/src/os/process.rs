@@ -15,7 +15,8 @@ use procfs::process::{Stat, all_processes};
 pub struct Process {
     pid: i32,
     started: u64,
-    /// The process group that it shares with its driver, and that signals then reach.
+    /// The process group that it shares with its driver (a process that runs a real client
+    /// library). If set, signals go to the whole group.
     group: Option<i32>,
 }
 
@@ -39,7 +40,8 @@ impl Process {
         all.filter(|stat| stat.pgrp == group && stat.state != 'Z').map(|stat| stat.pid).collect()
     }
 
-    /// Whether it is stopped. If it has stopped itself at a fault point, this stops the rest of its group.
+    /// Whether the process and its whole group are stopped. A process that stops itself at a fault
+    /// injection point stops only itself, so this also stops the rest of its group.
     pub(crate) fn complete_stop(self) -> bool {
         self.with_group(None).stands_still()
             && (self.group.is_none() || self.signal(Signal::SIGSTOP).is_ok())

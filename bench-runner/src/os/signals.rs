@@ -11,7 +11,7 @@ use tokio::time::sleep;
 use crate::exit::Exit;
 
 /// The timeout of each final request to a server after a stop has been requested.
-const LAST_WORD: Duration = Duration::from_millis(300);
+const SHUTDOWN_GRACE: Duration = Duration::from_millis(300);
 
 /// The shutdown state requested by the user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,7 +35,7 @@ impl Signals {
     pub fn listen(tasks: &mut JoinSet<()>) -> Result<Self> {
         let interrupt = signal(SignalKind::interrupt()).context("cannot listen to SIGINT")?;
         let terminate = signal(SignalKind::terminate()).context("cannot listen to SIGTERM")?;
-        let hangup = if outlives_terminal() {
+        let hangup = if hangup_is_ignored() {
             None
         } else {
             Some(signal(SignalKind::hangup()).context("cannot listen to SIGHUP")?)
@@ -45,7 +45,7 @@ impl Signals {
         Ok(Self { wish })
     }
 
-    /// Signals that the returned sender raises, instead of the operating system.
+    /// Creates a listener that is driven by the returned sender instead of the operating system.
     pub(crate) fn channel() -> (watch::Sender<Wish>, Self) {
         let (sender, wish) = watch::channel(Wish::GoOn);
         (sender, Self { wish })
@@ -82,7 +82,7 @@ impl Signals {
     /// Returns the result of `work`, or `None` if it is still running shortly after a stop request. This keeps an unresponsive
     /// server from delaying shutdown.
     pub async fn spare<T>(&self, work: impl Future<Output = T>) -> Option<T> {
-        self.spare_for(LAST_WORD, work).await
+        self.spare_for(SHUTDOWN_GRACE, work).await
     }
 
     /// Like `spare`, but `work` may continue for `limit` after the stop request.
@@ -92,13 +92,13 @@ impl Signals {
         work: impl Future<Output = T>,
     ) -> Option<T> {
         let mut signals = self.clone();
-        let impatience = async {
+        let deadline = async {
             signals.stop().await;
             sleep(limit).await;
         };
         tokio::select! {
             done = work => Some(done),
-            () = impatience => None,
+            () = deadline => None,
         }
     }
 
@@ -111,7 +111,7 @@ impl Signals {
 }
 
 /// Whether the parent process set SIGHUP to be ignored, as `nohup` does. If so, it stays ignored.
-fn outlives_terminal() -> bool {
+fn hangup_is_ignored() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
     let ignored = ignored.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
@@ -119,7 +119,8 @@ fn outlives_terminal() -> bool {
     ignored.is_some_and(|mask| mask & 1 != 0)
 }
 
-async fn heard(signal: Option<&mut Signal>) -> Option<()> {
+/// Waits for `signal`, or forever if it is `None`.
+async fn receive(signal: Option<&mut Signal>) -> Option<()> {
     match signal {
         Some(signal) => signal.recv().await,
         None => std::future::pending().await,
@@ -135,7 +136,7 @@ async fn forward(
         let exit = tokio::select! {
             Some(()) = interrupt.recv() => Exit::Interrupted,
             Some(()) = terminate.recv() => Exit::Terminated,
-            Some(()) = heard(hangup.as_mut()) => Exit::Terminated,
+            Some(()) = receive(hangup.as_mut()) => Exit::Terminated,
             else => return,
         };
         wish.send_modify(|wish| {

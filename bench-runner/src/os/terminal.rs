@@ -26,7 +26,7 @@ pub fn note(text: &str) {
 
 fn styled_note(text: &str) {
     let mut output = anstream::stderr().lock();
-    // Standard error is where a failure would be reported.
+    // Ignore a failure, because there is nowhere left to report it.
     let _ = output.write_all(text.as_bytes()).and_then(|()| output.flush());
 }
 
