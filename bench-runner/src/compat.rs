@@ -1,4 +1,5 @@
-//! Keeps the paths of released versions compiling. The product does not use them.
+//! Re-exports that keep the Rust paths of released versions compiling. lockbench itself does not
+//! use them.
 #![allow(missing_docs, reason = "hidden from the documentation")]
 
 pub use crate::agent::{driver, pool as agents, protocol as assignment};

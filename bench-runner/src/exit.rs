@@ -5,13 +5,14 @@ use std::process::ExitCode;
 /// The exit codes of the command line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Exit {
-    /// Measured, and every gate passes.
+    /// The run completed, and every gate (pass/fail rule) passed.
     Pass,
-    /// Measured, and a gate fails or has no data.
+    /// The run completed, but a gate failed or had no data.
     Gate,
     /// Invalid arguments or scenario. Nothing was sent to any server.
     Usage,
-    /// Could not measure, or a control got an unexpected verdict.
+    /// The environment prevented measuring, or a control (a lock with a known verdict) got an
+    /// unexpected verdict.
     Environment,
     /// Only part of the run was measured. The results so far were saved.
     Partial,

@@ -1,4 +1,4 @@
-//! The binary `lockbench`: nothing else in this workspace ends the process.
+//! The `lockbench` binary. No other code in this workspace exits the process.
 
 use std::process::ExitCode;
 
