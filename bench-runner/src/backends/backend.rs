@@ -48,30 +48,31 @@ impl Counters {
         if self.process != before.process {
             return ServerFacts::default();
         }
-        let more = |after: Option<u64>, before| {
+        let increase = |after: Option<u64>, before| {
             after.zip(before).and_then(|(a, b): (u64, u64)| a.checked_sub(b))
         };
         ServerFacts {
             commands: self.commands.checked_sub(before.commands),
-            bytes: more(self.bytes, before.bytes),
-            cpu_us: more(self.cpu_us, before.cpu_us),
-            syncs: more(self.syncs, before.syncs),
-            sync_us: more(self.sync_us, before.sync_us),
-            watches: more(self.watches, before.watches),
-            requests: more(self.requests, before.requests),
+            bytes: increase(self.bytes, before.bytes),
+            cpu_us: increase(self.cpu_us, before.cpu_us),
+            syncs: increase(self.syncs, before.syncs),
+            sync_us: increase(self.sync_us, before.sync_us),
+            watches: increase(self.watches, before.watches),
+            requests: increase(self.requests, before.requests),
             slowlog: None,
         }
     }
 }
 
-/// The traffic that reading the counters has caused, by server process.
+/// The commands and bytes that lockbench has spent on reading the counters, by server process.
 #[derive(Debug)]
-pub(crate) struct Readings(BTreeMap<u32, (u64, u64)>);
+pub(crate) struct ReadOverhead(BTreeMap<u32, (u64, u64)>);
 
-impl Readings {
+impl ReadOverhead {
     pub(crate) const NONE: Self = Self(BTreeMap::new());
 
-    /// `counters` without the earlier readings. This one took one command and `bytes`.
+    /// Subtracts the cost of all earlier readings from `counters`, and records the cost of this
+    /// reading: one command and `bytes`.
     pub(crate) fn deduct(&mut self, mut counters: Counters, bytes: u64) -> Counters {
         let own = self.0.entry(counters.process).or_default();
         counters.commands = counters.commands.saturating_sub(own.0);
@@ -96,7 +97,8 @@ pub trait Backend: Debug {
     /// Server information, by server name.
     fn infos(&self) -> BTreeMap<String, ServerInfo>;
 
-    /// Adds this backend's address to the `endpoints` that strategies use, routed through `links` if clients use proxies.
+    /// Adds this backend's address to the `endpoints` that strategies use, routed through `links`
+    /// if clients use proxies.
     fn enter(&self, endpoints: &mut Endpoints, links: Option<AgentLinks<'_>>);
 
     /// Warnings about other clients of external servers. Called while no agent is running.
@@ -121,7 +123,8 @@ pub trait Backend: Debug {
     /// Deletes exactly `objects`; on managed servers, only those that exist.
     async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64>;
 
-    /// Waits up to `patience` for lock objects to expire and returns the rest, except those that persist by design.
+    /// Waits up to `patience` for lock objects to expire, and returns those that remain, except
+    /// those that persist by design.
     async fn leftovers(
         &mut self,
         objects: LockObjects<'_>,
@@ -137,9 +140,9 @@ pub trait Backend: Debug {
         before: &Snapshot,
         after: &Snapshot,
     ) -> BTreeMap<String, ServerFacts> {
-        let look = |snapshot: &Snapshot, name: &str| snapshot.get(name).copied().flatten();
+        let counters_of = |snapshot: &Snapshot, name: &str| snapshot.get(name).copied().flatten();
         let facts = self.infos().into_keys().map(|name| {
-            let both = look(before, &name).zip(look(after, &name));
+            let both = counters_of(before, &name).zip(counters_of(after, &name));
             (name, both.map(|(before, after)| after.since(before)).unwrap_or_default())
         });
         facts.collect()
@@ -181,7 +184,8 @@ pub trait Backend: Debug {
         self.expire_sessions(of, &local_ports::connections(of)?).await
     }
 
-    /// The same for a process whose `connections` have these server and source ports, as the servers see them.
+    /// Like `end_sessions`, but for a process whose `connections` are given as pairs of server port
+    /// and source port, as the servers see them.
     async fn expire_sessions(
         &self,
         _of: Process,
@@ -190,7 +194,7 @@ pub trait Backend: Debug {
         Ok(0)
     }
 
-    /// Commits `marker` through the managed server at `node`.
+    /// Writes a key named `marker` through the managed server at `node`, to check replication.
     async fn write_marker(&self, node: &ServerAddress, _marker: &str) -> Result<()> {
         bail!("{node} does not replicate")
     }

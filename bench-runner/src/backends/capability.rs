@@ -8,17 +8,19 @@ pub(crate) enum Capability {
     Clock,
     /// Clients can reach the servers through proxies.
     Proxy,
-    /// Its servers tell clients each other's addresses.
+    /// The servers tell clients the addresses of other servers.
     Redirects,
     /// Managed servers can reach each other through proxies.
     PeerProxy,
     /// Clients count the votes of independent servers.
     Voting,
-    /// It has a leader or a master, or a minority that stands in for one.
+    /// The backend has a leader or a master, or a minority of its nodes can be targeted in place of
+    /// one.
     Leader,
     /// One Redis server holds all keys, scripts and subscriptions.
     Standalone,
-    /// The neighbour probe can read from it.
+    /// The neighbour probe can read from the backend. It sends a GET at a low rate, to measure how
+    /// locking affects other clients.
     Neighbour,
     /// The servers elect a leader.
     Election,
@@ -34,12 +36,13 @@ pub(crate) enum Capability {
     Sentinels,
     /// Keys are sharded by slot.
     Slots,
-    /// It runs on a JVM, and is slow until its code is compiled.
+    /// The servers run on a JVM, and are slow until their code is compiled.
     Jvm,
 }
 
 impl Capability {
-    /// Why a fault does not apply to a lock whose backend lacks this; `None` if the limit is lockbench's.
+    /// The reason why a fault does not apply to a lock whose backend lacks this capability. `None`
+    /// if the limitation is in lockbench rather than in the backend.
     pub(crate) const fn missing(self) -> Option<&'static str> {
         Some(match self {
             Self::Election | Self::Leader => "its backend has no leader election",

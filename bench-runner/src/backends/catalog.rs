@@ -1,4 +1,5 @@
-//! Every backend. To add one: a variant of `BackendKind`, a folder beside this file, and a line below.
+//! The list of all backends. To add one, add a variant of `BackendKind`, a folder beside this file,
+//! and a line in `PROVIDERS`.
 
 use strategies::strategy::BackendKind;
 
@@ -36,7 +37,8 @@ pub(crate) fn under_test() -> impl Iterator<Item = BackendKind> {
     PROVIDERS.iter().map(|provider| provider.kind()).filter(|kind| kind.under_test())
 }
 
-/// The backends with the usual scenario syntax.
+/// The backends other than Redis, which share one scenario syntax: `managed: { nodes }` or
+/// `address`.
 pub(crate) fn services() -> impl Iterator<Item = &'static Entry> {
     PROVIDERS.iter().filter_map(|provider| provider.service())
 }

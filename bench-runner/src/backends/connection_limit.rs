@@ -20,7 +20,8 @@ pub(super) struct Limit<'a> {
 }
 
 impl Limit<'_> {
-    /// Refuses clients that cannot fit even on an idle server, and returns a warning if they may not fit now.
+    /// Checks a run that opens between `least` and `most` connections. Fails if `least` would not
+    /// fit even on an idle server, and returns a warning if `most` does not fit now.
     pub(super) fn admits(&self, least: u64, most: u64) -> Result<Option<String>, Refusal> {
         let Self { setting, value, used } = *self;
         let remedy = "raise the limit, or lower `clients`";

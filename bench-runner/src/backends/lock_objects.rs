@@ -7,7 +7,8 @@ use strategies::strategy::Strategy;
 /// The maximum number of names per command.
 pub const BATCH: usize = 500;
 
-/// Identifies the server objects of a trial's locks. Names are generated on demand because there may be millions.
+/// Identifies the server objects of a trial's locks. Names are generated on demand because there
+/// may be millions.
 #[derive(Clone, Copy)]
 pub struct LockObjects<'a> {
     /// Their common prefix; the key of lock `k` is `<prefix>:<k>`.
@@ -57,7 +58,8 @@ impl LockObjects<'_> {
 
 type Names<'a> = Box<dyn Fn(&str) -> Vec<String> + 'a>;
 
-/// Some of the locks under a prefix. [`LockObjects`] numbers its locks without gaps, so its lock `n` stands for the `n`-th of these.
+/// A subset of the locks under a prefix. [`LockObjects`] numbers its locks without gaps, so this
+/// type maps lock number `n` to the `n`-th key of the subset.
 pub(crate) struct Locks<'a> {
     prefix: &'a str,
     count: u32,
@@ -68,16 +70,16 @@ pub(crate) struct Locks<'a> {
 impl<'a> Locks<'a> {
     /// The locks `<prefix>:<key>` of `strategy`, for each of `keys`.
     pub(crate) fn new(strategy: &'a dyn Strategy, prefix: &'a str, keys: &'a [u32]) -> Self {
-        let real = move |name: &str| {
-            let place = name.rsplit_once(':').and_then(|(_, place)| place.parse::<usize>().ok());
-            let key = place.and_then(|place| keys.get(place));
+        let real_name = move |name: &str| {
+            let index = name.rsplit_once(':').and_then(|(_, index)| index.parse::<usize>().ok());
+            let key = index.and_then(|index| keys.get(index));
             key.map_or_else(|| name.to_owned(), |key| format!("{prefix}:{key}"))
         };
         Self {
             prefix,
             count: keys.len().try_into().unwrap_or(u32::MAX),
-            of: Box::new(move |name| strategy.objects(&real(name))),
-            kept: Box::new(move |name| strategy.keeps(&real(name))),
+            of: Box::new(move |name| strategy.objects(&real_name(name))),
+            kept: Box::new(move |name| strategy.keeps(&real_name(name))),
         }
     }
 

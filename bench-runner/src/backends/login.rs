@@ -1,14 +1,16 @@
-//! Handles passwords that contain `%XX`. Only a login attempt shows whether they are literal or percent-encoded.
+//! Handles passwords that contain `%XX`. Only a login attempt shows whether they are literal or
+//! percent-encoded.
 
 use strategies::net::address::{SENTINEL_LOGIN, ServerAddress};
 
 use crate::backends::refusal::{Cause, Classified};
 
-/// Names the options that hold the alternative interpretation of a password.
+/// The address option that holds the alternative interpretation of a password.
 pub(crate) const ALTERNATIVE: &str = "other-password";
 pub(crate) const SENTINEL_ALTERNATIVE: &str = "other-sentinel-password";
 
-/// Calls `open` with `address`, and retries with the alternative password if the server rejects the first.
+/// Calls `open` with `address`, and retries with the alternative password if the server rejects the
+/// first.
 pub(crate) async fn either<T, E: Classified>(
     address: &ServerAddress,
     mut open: impl AsyncFnMut(&ServerAddress) -> Result<T, E>,

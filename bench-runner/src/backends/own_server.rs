@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::supervisor::client::SupervisorLink;
 
-/// A server that the supervisor started for us.
+/// A managed server, which the supervisor process started for this run.
 #[async_trait(?Send)]
 pub trait OwnServer: Debug {
     /// Its process.
@@ -21,10 +21,12 @@ pub trait OwnServer: Debug {
         Ok(())
     }
 
-    /// Restarts the stopped server with the same address and directory. Does not wait for readiness.
+    /// Restarts the stopped server with the same address and directory. Does not wait for
+    /// readiness.
     async fn launch(&mut self, link: &mut SupervisorLink) -> Result<()>;
 
-    /// Whether this server, rather than another process at its address, is serving. Uses a short timeout.
+    /// Whether this server, rather than another process at its address, is serving. Uses a short
+    /// timeout.
     async fn serves(&self) -> bool;
 }
 

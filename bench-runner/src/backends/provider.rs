@@ -41,7 +41,7 @@ pub(crate) struct Provision<'a> {
     pub(crate) clocks: &'a BTreeMap<String, WallClock>,
     /// Receives the process ids of managed servers, by name.
     pub(crate) pids: &'a mut BTreeMap<String, u32>,
-    /// Receives the links between members, if the plan wants any.
+    /// Receives the proxies between the servers of a backend, if the plan needs any.
     pub(crate) peers: Option<&'a mut PeerLinks>,
 }
 
@@ -51,7 +51,8 @@ pub(crate) trait Provider: Sync {
 
     fn capabilities(&self) -> &'static [Capability];
 
-    /// Its scenario syntax, if that is the usual `managed: { nodes }` or `address`.
+    /// The catalogue entry of a backend with the common scenario syntax (`managed: { nodes }` or
+    /// `address`); `None` for Redis.
     fn service(&self) -> Option<&'static Entry> {
         None
     }
@@ -67,7 +68,8 @@ pub(crate) trait Provider: Sync {
     async fn clean(&self, address: &ServerAddress, objects: LockObjects<'_>)
     -> anyhow::Result<u64>;
 
-    /// The commands that grant a user just what `plan` needs on one server; `address` is `None` for a managed one.
+    /// The commands that grant a user just what `plan` needs on one server; `address` is `None` for
+    /// a managed one.
     fn access_rules(&self, plan: &Plan, address: Option<&ServerAddress>) -> Option<String>;
 }
 

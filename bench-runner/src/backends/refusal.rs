@@ -8,7 +8,7 @@ use workloads::register::RegisterError;
 
 use crate::failure::Failure;
 
-/// What callers tell apart.
+/// The causes that callers handle differently.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Cause {
     /// No server replied, so a quorum may run without it.
@@ -34,7 +34,8 @@ impl Refusal {
         Self { cause: Cause::Login, message: message.into() }
     }
 
-    /// The failure of the server `name` at `place`.
+    /// Converts this into an environment failure whose message names the server and its address,
+    /// `place`.
     pub(crate) fn at(self, name: &str, place: impl std::fmt::Display) -> Failure {
         let message = format!("{name} at {place}: {}", self.message);
         Failure::environment(Self { message, ..self })
@@ -55,9 +56,9 @@ pub(crate) trait Classified {
 impl Classified for anyhow::Error {
     fn cause(&self) -> Cause {
         let refusal = self.chain().find_map(|it| it.downcast_ref::<Refusal>());
-        let of_witness =
+        let of_resource_store =
             || self.downcast_ref::<RegisterError>().map_or(Cause::Other, Classified::cause);
-        refusal.map_or_else(of_witness, |it| it.cause)
+        refusal.map_or_else(of_resource_store, |it| it.cause)
     }
 }
 
@@ -69,7 +70,8 @@ impl Classified for Failure {
 
 impl Classified for RegisterError {
     fn cause(&self) -> Cause {
-        // A reason starts with the error code. Redis 5 and twemproxy have none for a wrong password.
+        // `reason` starts with the error code. Redis 5 and twemproxy have no specific code for a
+        // wrong password, so their message is matched instead.
         let is_login = |it: &str| it.starts_with("WRONGPASS ") || it == "ERR invalid password";
         match self.of_client() {
             LockError::Refused { reason, .. } if is_login(reason) => Cause::Login,
@@ -78,7 +80,8 @@ impl Classified for RegisterError {
     }
 }
 
-/// The server that was expected at an address, for the transport failures that all backends share.
+/// Describes the kind of server expected at an address. Builds the messages for transport failures,
+/// which all backends share.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Expected {
     pub(crate) product: &'static str,
@@ -93,7 +96,7 @@ impl Expected {
             return cause.into();
         }
         match error.kind() {
-            // NotFound is a Unix socket without a server.
+            // `NotFound` means that the path of a Unix socket does not exist.
             io::ErrorKind::ConnectionRefused | io::ErrorKind::NotFound => {
                 Refusal::down("connection refused; start the server, or correct its address")
             }

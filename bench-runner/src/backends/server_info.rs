@@ -5,7 +5,8 @@ use std::collections::HashMap;
 use serde::Serialize;
 use strategies::clock::Moment;
 
-/// Server information for the environment record and the preconditions. Fields that are not reported are `None`.
+/// Server information for the environment record and the preconditions. Fields that are not
+/// reported are `None`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct ServerInfo {
     /// `redis` or `valkey`.
@@ -20,7 +21,8 @@ pub struct ServerInfo {
     pub persistence: Option<String>,
     /// Its eviction policy.
     pub maxmemory_policy: Option<String>,
-    /// The number of replicas required to accept a write, if reported.
+    /// The current number of healthy replicas, which Redis reports only if writes require a minimum
+    /// number of them.
     pub min_replicas: Option<u64>,
     /// Replicas connected.
     pub replicas: Option<u64>,
@@ -29,9 +31,10 @@ pub struct ServerInfo {
     pub settings: Vec<String>,
     /// Whether the server is managed.
     pub managed: bool,
-    /// The startup time of a managed server in milliseconds; for a group of servers, the time until all were ready.
+    /// The startup time of a managed server in milliseconds; for a group of servers, the time until
+    /// all were ready.
     pub ready_ms: Option<u64>,
-    /// Whether it runs on this host, sharing cores with the generator.
+    /// Whether the server runs on this host, sharing cores with the load generator.
     pub same_host: bool,
     /// The address of an external server, without credentials.
     pub address: Option<String>,
@@ -82,7 +85,8 @@ impl Info {
 }
 
 impl ServerInfo {
-    /// Whether both describe the same server, regardless of address; `false` if the id is not reported.
+    /// Whether both describe the same server, regardless of address; `false` if the id is not
+    /// reported.
     pub fn is_same(&self, other: &Self) -> bool {
         self.run_id.is_some() && self.run_id == other.run_id
     }
@@ -159,7 +163,7 @@ mod tests {
         aof_enabled:0\r\nmaxmemory_policy:volatile-lru\r\nused_cpu_sys:12.034567\r\n";
 
     #[test]
-    fn what_redis_says_is_understood() {
+    fn redis_info_is_parsed() {
         let server = ServerInfo::from_info(&Info::parse(REDIS), Some(""));
         assert_eq!(server.product.as_deref(), Some("redis"));
         assert_eq!(server.version.as_deref(), Some("7.0.15"));
@@ -168,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn valkey_is_told_from_the_redis_it_speaks() {
+    fn valkey_is_distinguished_from_redis() {
         let text = format!("{REDIS}valkey_version:9.1.0\r\n");
         let server = ServerInfo::from_info(&Info::parse(&text), None);
         assert_eq!(server.product.as_deref(), Some("valkey"));
@@ -176,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_said_is_not_known() {
+    fn unreported_fields_are_none() {
         let server = ServerInfo::from_info(&Info::parse(""), None);
         assert_eq!(server, ServerInfo::default());
     }

@@ -33,8 +33,8 @@ pub struct Entry {
     pub example: &'static str,
     /// Finds the server binary.
     pub program: fn() -> Result<PathBuf, Failure>,
-    /// The commands with which an operator grants the user `lockbench` only what a run needs on names with this prefix. Lines
-    /// that start with `#` describe follow-up steps.
+    /// The commands with which an operator grants the user `lockbench` only what a run needs on
+    /// names with this prefix. Lines that start with `#` describe follow-up steps.
     pub rights: fn(&ServerAddress, &str) -> String,
     /// Starts or connects to the servers.
     pub service: &'static dyn Service,
@@ -46,7 +46,8 @@ pub trait Service: Debug + Sync {
     /// Starts managed servers on free loopback ports and waits until they are ready.
     async fn start(&self, order: Order<'_>) -> Result<Started, Failure>;
 
-    /// The same, with proxies between the servers if there are `peers` to receive them.
+    /// Like `start`. With `peers`, the servers connect to each other through proxies, which are
+    /// added to `peers`.
     async fn start_with(
         &self,
         order: Order<'_>,
@@ -55,7 +56,8 @@ pub trait Service: Debug + Sync {
         self.start(order).await
     }
 
-    /// Runs the preflight on external servers. May create an object named `probe`, and removes it afterwards.
+    /// Runs the preflight on external servers. May create an object named `probe`, and removes it
+    /// afterwards.
     async fn look_at(
         &self,
         address: &ServerAddress,
@@ -85,7 +87,7 @@ pub struct Started {
     pub backend: Box<dyn Backend>,
 }
 
-/// The name and the own address of each server in `address`.
+/// The name and the individual address of each server in `address`.
 pub(crate) fn nodes(kind: BackendKind, address: &ServerAddress) -> Vec<(String, ServerAddress)> {
     (1..)
         .zip(address.hosts())

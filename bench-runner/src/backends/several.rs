@@ -33,7 +33,7 @@ pub async fn delete<'b, B: Backend + ?Sized + 'b>(
     deleted.into_iter().sum()
 }
 
-/// All [`Backend::counters`].
+/// The counters of all servers, by name.
 pub async fn counters<'b, B: Backend + ?Sized + 'b>(
     all: impl IntoIterator<Item = &'b mut B>,
 ) -> Snapshot {
@@ -44,7 +44,7 @@ pub async fn counters<'b, B: Backend + ?Sized + 'b>(
     counters
 }
 
-/// All [`Backend::facts`].
+/// The activity of all servers between two snapshots of their counters, by name.
 pub async fn facts<'b, B: Backend + ?Sized + 'b>(
     all: impl IntoIterator<Item = &'b mut B>,
     (before, after): (&Snapshot, &Snapshot),
@@ -56,7 +56,7 @@ pub async fn facts<'b, B: Backend + ?Sized + 'b>(
     facts
 }
 
-/// The combined [`Backend::silent`] lists.
+/// The names of all unresponsive servers.
 pub async fn silent<'b, B: Backend + ?Sized + 'b>(
     all: impl IntoIterator<Item = &'b mut B>,
 ) -> Vec<String> {

@@ -35,7 +35,7 @@ use crate::os::process::cpu_us;
 pub const PATIENCE: Duration = Duration::from_secs(5);
 
 /// The polling interval while waiting for leased keys to expire.
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// One member of a cluster.
 #[derive(Debug)]
@@ -65,16 +65,18 @@ impl std::fmt::Debug for EtcdCluster {
     }
 }
 
-/// Sends a request that any member can serve, trying other members if one is down. Times out after [`PATIENCE`].
+/// Sends a request that any member can serve, trying other members if one is down. Times out after
+/// [`PATIENCE`].
 pub async fn answered_by_any<T>(request: impl AsyncFnMut() -> Result<T, Error>) -> Result<T> {
-    in_words(answer(PATIENCE, request).await)
+    with_request_error(answer(PATIENCE, request).await)
 }
 
-fn in_words<T>(answer: Option<Result<T, Error>>) -> Result<T> {
-    Ok(answer.ok_or(RequestError::Silent)?.map_err(|it| RequestError::Failed(Box::new(it)))?)
+fn with_request_error<T>(answer: Option<Result<T, Error>>) -> Result<T> {
+    Ok(answer.ok_or(RequestError::Timeout)?.map_err(|it| RequestError::Failed(Box::new(it)))?)
 }
 
-/// The status of the member at zero-based index `place` in `address`. etcd 3.6 requires credentials for this.
+/// The status of the member at zero-based index `place` in `address`. etcd 3.6 requires credentials
+/// for this.
 pub async fn status(address: &ServerAddress, place: usize) -> Result<StatusResponse> {
     let url = members(address).swap_remove(place);
     let asking = async {
@@ -88,7 +90,7 @@ pub async fn status(address: &ServerAddress, place: usize) -> Result<StatusRespo
             reply => reply,
         }
     };
-    in_words(timeout(PATIENCE, Box::pin(asking)).await.ok())
+    with_request_error(timeout(PATIENCE, Box::pin(asking)).await.ok())
 }
 
 /// `leader` or `follower`; `None` for a member that knows no leader.
@@ -102,7 +104,7 @@ pub fn role(status: &StatusResponse) -> Option<String> {
 }
 
 impl EtcdCluster {
-    /// The cluster at `address`, with a client that is connected to it.
+    /// Wraps the cluster at `address`. `client` must already be connected to it.
     pub const fn new(address: ServerAddress, members: Vec<EtcdMember>, client: Client) -> Self {
         Self { address, members, client }
     }
@@ -130,7 +132,7 @@ impl EtcdCluster {
     }
 
     /// The remaining lock keys and their TTLs.
-    async fn look(&mut self, objects: LockObjects<'_>) -> Result<Vec<Leftover>> {
+    async fn remaining_keys(&mut self, objects: LockObjects<'_>) -> Result<Vec<Leftover>> {
         let mut leases: BTreeMap<i64, Option<u64>> = BTreeMap::new();
         let mut found = Vec::new();
         for key in self.keys(objects).await? {
@@ -153,10 +155,10 @@ impl EtcdCluster {
 
 impl EtcdMember {
     /// Reads the counters; `None` for an external cluster, whose counters include other clients.
-    async fn look_at_counters(&self) -> Option<Counters> {
+    async fn read_counters(&self) -> Option<Counters> {
         let pid = self.process.as_ref()?.pid;
         let page = fetch(&self.address, "/metrics").await.ok()?;
-        let count = |name| sum(&page, name).map(whole);
+        let count = |name| sum(&page, name).map(to_count);
         let received = count("etcd_network_client_grpc_received_bytes_total");
         let sent = count("etcd_network_client_grpc_sent_bytes_total");
         Some(Counters {
@@ -167,7 +169,7 @@ impl EtcdMember {
             cpu_us: cpu_us(pid),
             syncs: count("etcd_disk_wal_fsync_duration_seconds_count"),
             sync_us: sum(&page, "etcd_disk_wal_fsync_duration_seconds_sum")
-                .map(|seconds| whole(seconds * 1e6)),
+                .map(|seconds| to_count(seconds * 1e6)),
             watches: count("etcd_debugging_mvcc_events_total"),
         })
     }
@@ -179,8 +181,8 @@ impl EtcdMember {
     clippy::cast_sign_loss,
     reason = "counters are whole and not negative"
 )]
-const fn whole(figure: f64) -> u64 {
-    figure as u64
+const fn to_count(value: f64) -> u64 {
+    value as u64
 }
 
 #[async_trait(?Send)]
@@ -245,21 +247,21 @@ impl Backend for EtcdCluster {
         objects: LockObjects<'_>,
         patience: Duration,
     ) -> Result<Vec<Leftover>> {
-        let give_up = Moment::now() + patience;
+        let deadline = Moment::now() + patience;
         loop {
-            let found = self.look(objects).await?;
-            let going = found.iter().any(|key| key.expires_in_ms.is_some());
-            if !going || Moment::now() >= give_up {
+            let found = self.remaining_keys(objects).await?;
+            let expiring = found.iter().any(|key| key.expires_in_ms.is_some());
+            if !expiring || Moment::now() >= deadline {
                 return Ok(found);
             }
-            sleep(LOOK_AGAIN).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
     async fn counters(&mut self) -> Snapshot {
         let mut counters = Snapshot::new();
         for member in &self.members {
-            counters.insert(member.name.clone(), member.look_at_counters().await);
+            counters.insert(member.name.clone(), member.read_counters().await);
         }
         counters
     }

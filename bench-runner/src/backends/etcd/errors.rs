@@ -14,7 +14,7 @@ const UNAUTHENTICATED: i32 = 16;
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RequestError {
     #[error("no answer within 5 s")]
-    Silent,
+    Timeout,
     #[error("{}", words(.0))]
     Failed(Box<Error>),
 }
@@ -26,11 +26,12 @@ pub(super) fn expected(address: &ServerAddress) -> Expected {
 fn client_error(error: &anyhow::Error) -> Option<&Error> {
     match error.downcast_ref()? {
         RequestError::Failed(error) => Some(error),
-        RequestError::Silent => None,
+        RequestError::Timeout => None,
     }
 }
 
-/// Whether a member answered that it wants other credentials.
+/// Whether a member rejected the request for missing or wrong credentials, or for missing
+/// permissions.
 pub(super) fn is_denied(error: &anyhow::Error) -> bool {
     matches!(client_error(error), Some(Error::GRpcStatus(status))
         if [PERMISSION_DENIED, UNAUTHENTICATED].contains(&(status.code() as i32))
@@ -38,7 +39,7 @@ pub(super) fn is_denied(error: &anyhow::Error) -> bool {
 }
 
 /// Why a member that accepts connections did not report its status.
-pub(super) fn no_status(expected: Expected, error: &anyhow::Error) -> Refusal {
+pub(super) fn diagnose_status_error(expected: Expected, error: &anyhow::Error) -> Refusal {
     let Some(error) = client_error(error) else { return expected.silent() };
     match (io_cause(error), error) {
         (Some(io), _) => expected.io(io),
@@ -52,8 +53,8 @@ pub(super) fn no_status(expected: Expected, error: &anyhow::Error) -> Refusal {
     }
 }
 
-/// Why a cluster did not take a write.
-pub(super) fn no_write(error: &anyhow::Error) -> Refusal {
+/// Explains why a write to the cluster failed.
+pub(super) fn diagnose_write_error(error: &anyhow::Error) -> Refusal {
     let timed_out = "a write timed out; check that the cluster has a quorum";
     let (code, message) = match client_error(error) {
         None => return timed_out.into(),

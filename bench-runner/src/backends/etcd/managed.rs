@@ -27,7 +27,7 @@ pub struct ManagedMember {
     pub address: String,
     /// How it was started.
     command: ServerCommand,
-    /// The setting that it has only behind peer proxies.
+    /// An extra setting, used only when the members connect to each other through proxies.
     pub(super) tuning: Option<&'static str>,
 }
 
@@ -71,7 +71,8 @@ pub(super) async fn launch(
     let tuning = peers.is_some().then_some(PRE_VOTE);
     let cluster = server_setup::etcd::members(servers, peers.is_some())?;
     if let Some(peers) = peers {
-        // A member receives Raft streams over connections that it dials, so each ordered pair needs a link.
+        // A member receives Raft streams over connections that it dials, so each ordered pair needs
+        // a link.
         for (from, to) in iproduct!(1..=servers, 1..=servers).filter(|(from, to)| from != to) {
             let (from, port) = (format!("etcd-{from}"), cluster[to - 1].peer_port);
             let listen = Listen::Unix {

@@ -9,9 +9,10 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 /// The request timeout.
-const PATIENCE: Duration = Duration::from_secs(5);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Fetches `path` from the member at `address` (`host:port`). An HTTP error page is returned like any other page.
+/// Fetches `path` from the member at `address` (`host:port`). An HTTP error page is returned like
+/// any other page.
 pub async fn fetch(address: &str, path: &str) -> Result<String> {
     let asking = async {
         let mut stream = TcpStream::connect(address).await?;
@@ -23,19 +24,19 @@ pub async fn fetch(address: &str, path: &str) -> Result<String> {
         let (_, page) = answer.split_once("\r\n\r\n").context("the response is not HTTP")?;
         anyhow::Ok(page.to_owned())
     };
-    match timeout(PATIENCE, asking).await {
+    match timeout(REQUEST_TIMEOUT, asking).await {
         Ok(answer) => answer,
-        Err(_) => bail!("no answer within {} s", PATIENCE.as_secs()),
+        Err(_) => bail!("no answer within {} s", REQUEST_TIMEOUT.as_secs()),
     }
 }
 
 /// Sums the metric `name` over all labels on a metrics page; `None` if it is absent.
 pub fn sum(page: &str, name: &str) -> Option<f64> {
-    let figures = page.lines().filter_map(|line| {
+    let values = page.lines().filter_map(|line| {
         let (labels, value) = line.strip_prefix(name)?.rsplit_once(' ')?;
         (labels.is_empty() || labels.starts_with('{')).then(|| value.parse::<f64>().ok())?
     });
-    figures.reduce(|sum, figure| sum + figure)
+    values.reduce(|sum, sample| sum + sample)
 }
 
 #[cfg(test)]
@@ -43,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn figures_with_all_labels_are_summed() {
+    fn metric_is_summed_over_all_labels() {
         let page = "# HELP calls All.\n# TYPE calls counter\ncalls{method=\"Range\"} 3\ncalls{method=\"Txn\"} 1.5e+03\ncalls_late 7\nfree 2\n";
         assert_eq!(sum(page, "calls"), Some(1503.0));
         assert_eq!(sum(page, "free"), Some(2.0));

@@ -11,7 +11,9 @@ use tokio::time::timeout;
 use crate::backends::etcd::cluster::{
     EtcdCluster, EtcdMember, PATIENCE, answered_by_any, role, status,
 };
-use crate::backends::etcd::errors::{expected, is_denied, no_status, no_write};
+use crate::backends::etcd::errors::{
+    diagnose_status_error, diagnose_write_error, expected, is_denied,
+};
 use crate::backends::etcd::managed::{ManagedMember, settings};
 use crate::backends::refusal::Refusal;
 use crate::backends::server_info::ServerInfo;
@@ -22,11 +24,11 @@ pub async fn check_ours(
     started: Vec<ManagedMember>,
     ready_ms: Option<u64>,
 ) -> Result<EtcdCluster, Failure> {
-    let places: Vec<&str> = started.iter().map(|member| member.address.as_str()).collect();
-    let address = ServerAddress::new(format!("etcd://{}", places.join(",")));
-    let mut looked_at = Vec::new();
+    let hosts: Vec<&str> = started.iter().map(|member| member.address.as_str()).collect();
+    let address = ServerAddress::new(format!("etcd://{}", hosts.join(",")));
+    let mut checked = Vec::new();
     for (place, member) in started.into_iter().enumerate() {
-        let mut found = look_at(&address, place).await?;
+        let mut found = check_member(&address, place).await?;
         found.process = Some(member);
         found.info.managed = true;
         found.info.same_host = true;
@@ -36,11 +38,11 @@ pub async fn check_ours(
             .settings
             .extend(found.process.as_ref().and_then(|it| it.tuning).map(str::to_owned));
         found.info.ready_ms = ready_ms;
-        looked_at.push(found);
+        checked.push(found);
     }
     let connected = answered_by_any(async || connect(&address, PATIENCE).await).await;
     let client = connected.map_err(Failure::environment)?;
-    Ok(EtcdCluster::new(address, looked_at, client))
+    Ok(EtcdCluster::new(address, checked, client))
 }
 
 /// Checks the external cluster at `address`, including permission to write `probe`.
@@ -48,7 +50,7 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, F
     let mut found = Vec::new();
     let mut refusals = Vec::new();
     for place in 0..address.hosts().count() {
-        match look_at(&address, place).await {
+        match check_member(&address, place).await {
             Ok(mut member) => {
                 member.info.address = Some(member.address.clone());
                 found.push(member);
@@ -58,7 +60,7 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, F
     }
     // At least one member must be up.
     let Some(first) = found.first_mut() else { return Err(refusals.remove(0)) };
-    first.info.warnings.push(SYNCS.to_owned());
+    first.info.warnings.push(FSYNC_WARNING.to_owned());
     if !address.path().is_empty() {
         first
             .info
@@ -74,15 +76,18 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, F
         return Err(refuse(&address, what));
     }
     let connected = answered_by_any(async || connect(&address, PATIENCE).await).await;
-    let mut client = connected.map_err(|error| refuse(&address, no_write(&error)))?;
-    try_out(&mut client, probe).await.map_err(|error| refuse(&address, no_write(&error)))?;
+    let mut client = connected.map_err(|error| refuse(&address, diagnose_write_error(&error)))?;
+    check_write_access(&mut client, probe)
+        .await
+        .map_err(|error| refuse(&address, diagnose_write_error(&error)))?;
     Ok(EtcdCluster::new(address, found, client))
 }
 
-const SYNCS: &str = "etcd: could not check whether members fsync each write before replying";
+const FSYNC_WARNING: &str =
+    "etcd: could not check whether members fsync each write before replying";
 
 /// Checks the member at zero-based index `place` in `address`.
-async fn look_at(address: &ServerAddress, place: usize) -> Result<EtcdMember, Failure> {
+async fn check_member(address: &ServerAddress, place: usize) -> Result<EtcdMember, Failure> {
     let name = format!("etcd-{}", place + 1);
     let url = members(address).swap_remove(place);
     let host = url.split_once("://").map_or(url.as_str(), |(_, host)| host).to_owned();
@@ -98,7 +103,9 @@ async fn look_at(address: &ServerAddress, place: usize) -> Result<EtcdMember, Fa
         Err(error) if is_denied(&error) => None,
         Err(error) => {
             let tls = diagnosis::probe(&address.at(address.scheme(), &host)).await;
-            return Err(fail(tls.map_or_else(|| no_status(expected, &error), Refusal::from)));
+            return Err(fail(
+                tls.map_or_else(|| diagnose_status_error(expected, &error), Refusal::from),
+            ));
         }
     };
     let info = ServerInfo {
@@ -114,8 +121,9 @@ fn refuse(address: &ServerAddress, why: impl Into<Refusal>) -> Failure {
     why.into().at("etcd", address.servers())
 }
 
-/// Commits a transaction that needs the permission and the space to write a key, but never does.
-async fn try_out(client: &mut Client, probe: &str) -> Result<()> {
+/// Commits a transaction whose `put` never executes. etcd still checks that the user may write the
+/// key and that the database has space.
+async fn check_write_access(client: &mut Client, probe: &str) -> Result<()> {
     let never = Txn::new()
         .when([Compare::version(probe, CompareOp::Less, 0)])
         .and_then([TxnOp::put(probe, "", None)])

@@ -1,4 +1,4 @@
-//! The limits of PostgreSQL on the connections of our user.
+//! Checks the connection limits that PostgreSQL applies to the user of a run.
 
 use strategies::strategy::BackendKind;
 use tokio_postgres::Row;
@@ -8,7 +8,8 @@ use crate::backends::refusal::Refusal;
 use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
 
-/// Each limit that applies: its name, its value and the open connections that it counts.
+/// Returns one row for each limit that applies: its name, its value, and the open connections that
+/// count towards it.
 pub(super) const QUERY: &str = "WITH me AS (SELECT * FROM pg_roles WHERE rolname = session_user),
     sessions AS (SELECT * FROM pg_stat_activity WHERE datid IS NOT NULL AND usesysid IS NOT NULL)
     SELECT 'max_connections'::text, current_setting('max_connections')::bigint
@@ -23,7 +24,8 @@ pub(super) const QUERY: &str = "WITH me AS (SELECT * FROM pg_roles WHERE rolname
 /// Compares `plan` with the rows of [`QUERY`], and returns the warnings.
 pub(super) fn check(limits: &[Row], plan: &Plan) -> Result<Vec<String>, Refusal> {
     let most = largest(plan, BackendKind::Postgres, ResolvedCell::connections);
-    // A pooler may share the connections of transaction-level locks, but not those of session-level ones.
+    // A pooler may share the connections of transaction-level locks, but not those of session-level
+    // ones.
     let least = largest(plan, BackendKind::Postgres, |cell| {
         if cell.strategy.options()["level"] == "session" { cell.clients.total().into() } else { 0 }
     });

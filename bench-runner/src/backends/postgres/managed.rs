@@ -1,4 +1,5 @@
-//! Finds the PostgreSQL binaries, and initializes and starts managed servers with explicit configuration.
+//! Finds the PostgreSQL binaries, and initializes and starts managed servers with explicit
+//! configuration.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -18,16 +19,16 @@ use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::{Account, Farewell, Manners, ServerCommand};
 
 /// The timeout for each of initialization and startup.
-const READY_WITHIN: Duration = Duration::from_secs(30);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Settings other than the port and connection limit: full durability.
 const SETTINGS: [&str; 2] = ["fsync=on", "synchronous_commit=on"];
 
-/// Counts statements immediately; the built-in counters lag by up to a second.
-const COUNTER: &str = "pg_stat_statements";
+/// The extension that counts statements without delay; the built-in counters lag by up to a second.
+const STATISTICS_EXTENSION: &str = "pg_stat_statements";
 
 /// Connections reserved for the superuser and the controller.
-const CONNECTIONS_ASIDE: u64 = 10;
+const RESERVED_CONNECTIONS: u64 = 10;
 
 /// A managed PostgreSQL server.
 #[derive(Debug, Clone)]
@@ -45,7 +46,8 @@ pub fn find() -> Result<PathBuf, Failure> {
     postgres::find().map_err(Failure::environment)
 }
 
-/// Initializes a data directory, starts the server on a free loopback port and waits until it is ready.
+/// Initializes a data directory, starts the server on a free loopback port and waits until it is
+/// ready.
 pub async fn start(order: Order<'_>) -> Result<ManagedServer, Failure> {
     let program = find()?;
     let account = postgres::account().map_err(Failure::environment)?;
@@ -78,15 +80,16 @@ impl Programs<'_> {
     }
 
     /// Initializes the data directory.
-    async fn lay_out(&mut self, program: PathBuf) -> Result<()> {
-        // The data need not survive a host crash, and skipping the final sync cuts the time to a third.
+    async fn init_data_directory(&mut self, program: PathBuf) -> Result<()> {
+        // The data need not survive a host crash, and skipping the final sync cuts the time to a
+        // third.
         let arguments = LAYOUT.map(str::to_owned).to_vec();
         let pid = self.start(program, arguments, Farewell::Quit).await?;
-        let give_up = Moment::now() + READY_WITHIN;
+        let deadline = Moment::now() + STARTUP_TIMEOUT;
         let ended = loop {
             match self.link.status(pid).await? {
                 Some(how) => break how,
-                None if Moment::now() > give_up => bail!("initdb timed out"),
+                None if Moment::now() > deadline => bail!("initdb timed out"),
                 None => sleep(Duration::from_millis(10)).await,
             }
         };
@@ -104,24 +107,24 @@ async fn launch(
 ) -> Result<ManagedServer> {
     let Order { link, connections, logs, .. } = order;
     let mut programs = Programs { link, log: logs.join("postgres.log"), account };
-    programs.lay_out(program.with_file_name("initdb")).await?;
+    programs.init_data_directory(program.with_file_name("initdb")).await?;
     let port = free_port()?;
     let mut settings: Vec<String> = SETTINGS.map(str::to_owned).to_vec();
-    settings.push(format!("max_connections={}", connections + CONNECTIONS_ASIDE));
+    settings.push(format!("max_connections={}", connections + RESERVED_CONNECTIONS));
     if counts_statements(program) {
-        settings.push(format!("shared_preload_libraries={COUNTER}"));
+        settings.push(format!("shared_preload_libraries={STATISTICS_EXTENSION}"));
     }
     let arguments = postgres::arguments(port, &settings);
     let pid = programs.start(program.to_owned(), arguments, Farewell::Quit).await?;
     let address = ServerAddress::new(format!("postgres://lockbench@127.0.0.1:{port}/postgres"));
-    let give_up = Moment::now() + READY_WITHIN;
+    let deadline = Moment::now() + STARTUP_TIMEOUT;
     while !answers(&address).await {
         if let Some(how) = programs.link.status(pid).await? {
             let log = programs.log.display();
             bail!("PostgreSQL {how} during startup; see {log}");
         }
-        if Moment::now() > give_up {
-            bail!("PostgreSQL is not ready after {} s", READY_WITHIN.as_secs());
+        if Moment::now() > deadline {
+            bail!("PostgreSQL is not ready after {} s", STARTUP_TIMEOUT.as_secs());
         }
         sleep(Duration::from_millis(20)).await;
     }
@@ -131,14 +134,14 @@ async fn launch(
 /// Whether `pg_stat_statements` is installed; some systems package it separately.
 fn counts_statements(program: &Path) -> bool {
     let folder = program.parent().and_then(Path::parent).unwrap_or(program);
-    ["lib", "lib/pgsql", "lib64/pgsql", "lib/postgresql"]
-        .iter()
-        .any(|libraries| folder.join(libraries).join(COUNTER).with_extension("so").is_file())
+    ["lib", "lib/pgsql", "lib64/pgsql", "lib/postgresql"].iter().any(|libraries| {
+        folder.join(libraries).join(STATISTICS_EXTENSION).with_extension("so").is_file()
+    })
 }
 
 async fn answers(address: &ServerAddress) -> bool {
     let asking = async {
-        let (client, connection) = connect(address, READY_WITHIN).await.ok()?;
+        let (client, connection) = connect(address, STARTUP_TIMEOUT).await.ok()?;
         tokio::select! {
             answer = client.simple_query("SELECT 1") => answer.ok(),
             _ = connection => None,

@@ -14,17 +14,17 @@ use crate::failure::Failure;
 use crate::os::process::Family;
 
 /// Queries the server's recovery state, version and durability settings.
-const ABOUT: &str = "SELECT pg_is_in_recovery(), current_setting('server_version'),
+const SERVER_INFO_QUERY: &str = "SELECT pg_is_in_recovery(), current_setting('server_version'),
     current_setting('fsync'), current_setting('synchronous_commit')";
 
 /// Acquires and releases a probe lock.
-const TRY_OUT: &str =
+const TEST_LOCK_QUERY: &str =
     "SELECT pg_try_advisory_lock(hashtext($1), 0), pg_advisory_unlock(hashtext($1), 0)";
 
 /// Checks the managed server `started`.
 pub async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failure> {
     let ManagedServer { pid, address, settings } = started;
-    let mut server = look_at(&address).await?;
+    let mut server = connect_and_check(&address).await?;
     match server.connection.ask("CREATE EXTENSION pg_stat_statements", &[]).await {
         Ok(_) => server.counts = true,
         Err(error) => server
@@ -41,10 +41,10 @@ pub async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failur
 
 /// Checks the external server at `address` by acquiring and releasing the lock `probe`.
 pub async fn check(address: &ServerAddress, probe: &str) -> Result<PostgresServer, Failure> {
-    let mut server = look_at(address).await?;
+    let mut server = connect_and_check(address).await?;
     let tried = server
         .connection
-        .ask(&TRY_OUT.replace("$1", &format!("'{}'", probe.replace(['\'', '\\'], ""))), &[])
+        .ask(&TEST_LOCK_QUERY.replace("$1", &format!("'{}'", probe.replace(['\'', '\\'], ""))), &[])
         .await;
     tried.map_err(|error| {
         refuse(address, format!("could not acquire and release a lock: {error:#}"))
@@ -53,24 +53,26 @@ pub async fn check(address: &ServerAddress, probe: &str) -> Result<PostgresServe
     Ok(server)
 }
 
-async fn look_at(address: &ServerAddress) -> Result<PostgresServer, Failure> {
+async fn connect_and_check(address: &ServerAddress) -> Result<PostgresServer, Failure> {
     let encrypted = address.is_encrypted();
     let expected = Expected { product: "PostgreSQL", limit: "max_connections", encrypted };
     let connection = match timeout(PATIENCE, PostgresConnection::open(address)).await {
         Ok(Ok(connection)) => connection,
-        Ok(Err(error)) => return Err(refuse(address, no_connection(expected, &error))),
+        Ok(Err(error)) => return Err(refuse(address, diagnose_connect_error(expected, &error))),
         Err(_) => return Err(refuse(address, expected.silent())),
     };
-    let about =
-        connection.ask(ABOUT, &[]).await.map_err(|error| refuse(address, format!("{error:#}")))?;
-    let [row] = about.as_slice() else { return Err(refuse(address, expected.foreign())) };
+    let rows = connection
+        .ask(SERVER_INFO_QUERY, &[])
+        .await
+        .map_err(|error| refuse(address, format!("{error:#}")))?;
+    let [row] = rows.as_slice() else { return Err(refuse(address, expected.foreign())) };
     if row.get(0) {
         return Err(refuse(
             address,
             "the server is a standby and does not share locks with its primary; use the address of the primary",
         ));
     }
-    let setting = |place: usize, name: &str| format!("{name}={}", row.get::<_, &str>(place));
+    let setting = |column: usize, name: &str| format!("{name}={}", row.get::<_, &str>(column));
     let info = ServerInfo {
         product: Some("postgresql".to_owned()),
         version: row.get::<_, &str>(1).split(' ').next().map(str::to_owned),
@@ -92,8 +94,8 @@ fn refuse(address: &ServerAddress, why: impl Into<Refusal>) -> Failure {
 }
 
 /// The cause of a connection failure and its remedy.
-fn no_connection(expected: Expected, error: &Error) -> Refusal {
-    let Some(reply) = error.as_db_error() else { return no_answer(expected, error) };
+fn diagnose_connect_error(expected: Expected, error: &Error) -> Refusal {
+    let Some(reply) = error.as_db_error() else { return diagnose_transport_error(expected, error) };
     let with = |remedy: &str| format!("{remedy} ({})", reply.message());
     match *reply.code() {
         SqlState::INVALID_PASSWORD => Refusal::login(with("wrong user or password; correct them in the address")),
@@ -114,11 +116,11 @@ fn no_connection(expected: Expected, error: &Error) -> Refusal {
 }
 
 /// Diagnoses a connection failure without an error reply from the server.
-fn no_answer(expected: Expected, error: &Error) -> Refusal {
+fn diagnose_transport_error(expected: Expected, error: &Error) -> Refusal {
     if let Some(io) = diagnosis::io_cause(error) {
         return expected.io(io);
     }
-    // The client keeps the kinds of its own errors private.
+    // `tokio_postgres` does not expose the kinds of its own errors, so match on their messages.
     match std::error::Error::source(error).map(ToString::to_string).as_deref() {
         _ if error.is_closed() => expected.closed(),
         Some("server does not support TLS") => "the server does not offer TLS; enable it there, or remove `sslmode` and `tls`".into(),

@@ -30,7 +30,7 @@ use crate::plan::Plan;
 pub const PATIENCE: Duration = Duration::from_secs(5);
 
 /// The polling interval while waiting for session locks to be released.
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The advisory lock ids held in the current database, with their holders.
 const LOCKED: &str = "SELECT (classid::bigint << 32) | objid::bigint, pid FROM pg_locks
@@ -38,24 +38,24 @@ const LOCKED: &str = "SELECT (classid::bigint << 32) | objid::bigint, pid FROM p
     AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
 
 /// Terminates sessions left by a trial so that they do not affect the next one.
-const END_OTHERS: &str = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+const TERMINATE_OTHERS: &str = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity
     WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()";
 
-/// Terminates the sessions with these client ports and returns those that end within a second. With `AND` instead of `CASE`, the
-/// planner may call the function before it compares the port.
-const END_FROM: &str = "SELECT pid FROM pg_stat_activity
+/// Terminates the sessions with these client ports and returns those that end within a second. With
+/// `AND` instead of `CASE`, the planner may call the function before it compares the port.
+const TERMINATE_BY_PORT: &str = "SELECT pid FROM pg_stat_activity
     WHERE CASE WHEN client_port = ANY($1) THEN pg_terminate_backend(pid, 1000) END";
 
 /// The number of statements executed, excluding queries of this counter.
 const STATEMENTS: &str = "SELECT coalesce(sum(calls), 0)::bigint FROM pg_stat_statements
     WHERE query NOT LIKE '%pg_stat_%'";
 
-/// The WAL sync count and, if timing is enabled, the sync time in microseconds. Some versions do not report these, and all lag by
-/// up to a second.
+/// The WAL sync count and, if timing is enabled, the sync time in microseconds. Some versions do
+/// not report these, and all lag by up to a second.
 const SYNCS: &str = "SELECT wal_sync, CASE WHEN current_setting('track_wal_io_timing')::boolean
     THEN (wal_sync_time * 1000)::bigint END FROM pg_stat_wal";
 
-/// The same since PostgreSQL 18.
+/// The equivalent of `SYNCS` for PostgreSQL 18 and later.
 const SYNCS_18: &str =
     "SELECT sum(fsyncs)::bigint, CASE WHEN current_setting('track_wal_io_timing')::boolean
     THEN (sum(fsync_time) * 1000)::bigint END FROM pg_stat_io WHERE object = 'wal'";
@@ -64,22 +64,23 @@ const SYNCS_18: &str =
 #[derive(Debug)]
 pub struct PostgresConnection {
     client: Client,
-    _carrier: JoinSet<()>,
+    _task: JoinSet<()>,
 }
 
 impl PostgresConnection {
     /// Connects to the server at `address`, as its user.
     pub async fn open(address: &ServerAddress) -> Result<Self, Error> {
         let (client, connection) = connect(address, PATIENCE).await?;
-        let mut carrier = JoinSet::new();
+        let mut task = JoinSet::new();
         // The next query reports a connection failure.
-        carrier.spawn(async move { drop(connection.await) });
-        Ok(Self { client, _carrier: carrier })
+        task.spawn(async move { drop(connection.await) });
+        Ok(Self { client, _task: task })
     }
 
     /// Runs `query` and returns its rows.
     pub async fn ask(&self, query: &str, values: &[&(dyn ToSql + Sync)]) -> Result<Vec<Row>> {
-        // A query with values is prepared, which fails behind a transaction-mode pooler: those are for managed servers.
+        // A query with parameters uses a prepared statement, which fails behind a transaction-mode
+        // pooler. Such queries are therefore only sent to managed servers.
         let asking = async {
             if values.is_empty() {
                 self.client.query_typed(query, &[]).await
@@ -129,8 +130,9 @@ impl PostgresServer {
             .ask(if major >= Some(18) { SYNCS_18 } else { SYNCS }, &[])
             .await
             .unwrap_or_default();
-        let figure = |place| rows.first()?.get::<_, Option<i64>>(place).map(i64::unsigned_abs);
-        (figure(0), figure(1))
+        let column_value =
+            |place| rows.first()?.get::<_, Option<i64>>(place).map(i64::unsigned_abs);
+        (column_value(0), column_value(1))
     }
 
     /// The locks of a trial that are held, and the sessions that hold them.
@@ -141,8 +143,11 @@ impl PostgresServer {
         if all.is_empty() {
             return Ok(all);
         }
-        let ours = objects.batches().flatten();
-        Ok(ours.filter_map(|name| all.get_key_value(&name)).map(|(n, p)| (n.clone(), *p)).collect())
+        let names = objects.batches().flatten();
+        Ok(names
+            .filter_map(|name| all.get_key_value(&name))
+            .map(|(n, p)| (n.clone(), *p))
+            .collect())
     }
 }
 
@@ -180,7 +185,7 @@ impl Backend for PostgresServer {
 
     async fn refresh(&mut self) -> Result<()> {
         if self.info.managed {
-            self.ask(END_OTHERS, &[]).await?;
+            self.ask(TERMINATE_OTHERS, &[]).await?;
         }
         Ok(())
     }
@@ -189,7 +194,8 @@ impl Backend for PostgresServer {
         Ok(self.held(objects).await?.len() as u64)
     }
 
-    /// A lock cannot be revoked, so this terminates its session. Only this run's sessions hold these locks.
+    /// A lock cannot be revoked, so this terminates its session. Only this run's sessions hold
+    /// these locks.
     async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
         let held = self.held(objects).await?;
         if !held.is_empty() {
@@ -206,14 +212,14 @@ impl Backend for PostgresServer {
         objects: LockObjects<'_>,
         patience: Duration,
     ) -> Result<Vec<Leftover>> {
-        let give_up = Moment::now() + patience;
+        let deadline = Moment::now() + patience;
         loop {
             let held = self.held(objects).await?;
-            if held.is_empty() || Moment::now() >= give_up {
+            if held.is_empty() || Moment::now() >= deadline {
                 let left = held.into_keys();
                 return Ok(left.map(|name| Leftover { name, expires_in_ms: None }).collect());
             }
-            sleep(LOOK_AGAIN).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -250,7 +256,8 @@ impl Backend for PostgresServer {
         }
         let port = self.address.hosts().find_map(|host| host.rsplit_once(':')?.1.parse().ok());
         let port = port.with_context(|| format!("{} has no port", self.place()))?;
-        let callers: Vec<i32> = local_ports::select(port, own).into_iter().map(i32::from).collect();
-        Ok(self.connection.ask(END_FROM, &[&callers]).await?.len())
+        let client_ports: Vec<i32> =
+            local_ports::select(port, own).into_iter().map(i32::from).collect();
+        Ok(self.connection.ask(TERMINATE_BY_PORT, &[&client_ports]).await?.len())
     }
 }

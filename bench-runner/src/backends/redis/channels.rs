@@ -11,22 +11,26 @@ use crate::backends::redis::permissions::pattern;
 use crate::network::redis_connection::ask;
 
 /// How long a server may take to notice that a connection was closed.
-const NOTICED_WITHIN: Duration = Duration::from_secs(2);
+const DISCONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The polling interval during that wait.
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The channels containing `prefix` that still have subscribers. Empty if the server does not list channels.
+/// The channels containing `prefix` that still have subscribers. Empty if the server does not list
+/// channels.
 pub async fn channels_left(connection: &mut MultiplexedConnection, prefix: &str) -> Vec<Leftover> {
-    let give_up = Moment::now() + NOTICED_WITHIN;
-    let (pattern, ours) = (format!("*{}*", pattern(prefix)), format!("{prefix}:"));
+    let deadline = Moment::now() + DISCONNECT_TIMEOUT;
+    let (pattern, key_prefix) = (format!("*{}*", pattern(prefix)), format!("{prefix}:"));
     loop {
         let asked = ask(connection, &["PUBSUB", "CHANNELS", &pattern]).await;
         let open: Vec<String> = asked.unwrap_or_default();
-        if open.is_empty() || Moment::now() >= give_up {
-            return open.iter().map(|name| Leftover::channel(&name.replace(&ours, ""))).collect();
+        if open.is_empty() || Moment::now() >= deadline {
+            return open
+                .iter()
+                .map(|name| Leftover::channel(&name.replace(&key_prefix, "")))
+                .collect();
         }
-        sleep(LOOK_AGAIN).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -45,7 +49,7 @@ mod tests {
     use crate::network::redis_connection::connect;
 
     #[tokio::test]
-    async fn a_channel_is_left_for_as_long_as_somebody_listens() {
+    async fn channel_is_a_leftover_while_it_has_a_subscriber() {
         let server = RedisServer::start(&[]);
         let mut controller = connect(&ServerAddress::new(server.url())).await.unwrap();
         let mut connection = Client::open(server.url()).unwrap().get_connection().unwrap();
@@ -62,7 +66,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn where_channels_are_not_told_none_is_known() {
+    async fn no_channels_are_reported_without_pubsub_permission() {
         let server = RedisServer::start(&[]);
         let rights = ["ACL", "SETUSER", "poor", "on", ">word", "~*", "+@all", "-pubsub"];
         server.ask::<()>(&rights);

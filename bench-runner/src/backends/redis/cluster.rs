@@ -33,8 +33,8 @@ pub struct RedisCluster {
 }
 
 impl RedisCluster {
-    /// Forms a Cluster from unconnected `nodes`: the first half share the slots, and each of the rest replicates one of them.
-    /// Waits until all nodes agree.
+    /// Forms a Cluster from unconnected `nodes`: the first half share the slots, and each of the
+    /// rest replicates one of them. Waits until all nodes agree.
     pub async fn form(mut nodes: Vec<Replica>, promotion: Promotion) -> Result<Self> {
         introduce(&mut nodes).await?;
         let mut replicas = nodes.split_off(nodes.len() / 2);
@@ -56,7 +56,7 @@ impl RedisCluster {
         Ok(cluster)
     }
 
-    /// Each master with its replica.
+    /// The shards, each a master with its replica.
     pub fn parts(&mut self) -> &mut [RedisReplicated] {
         &mut self.parts
     }
@@ -68,10 +68,10 @@ impl RedisCluster {
 
     /// An existing key and the index of its master. While clients are running, this is a lock key.
     pub async fn some_key(&mut self) -> Result<Option<(usize, String)>> {
-        for (place, part) in self.parts.iter_mut().enumerate() {
+        for (index, part) in self.parts.iter_mut().enumerate() {
             let key: Option<String> = part.master().server.ask(&["RANDOMKEY"]).await?;
             if let Some(key) = key {
-                return Ok(Some((place, key)));
+                return Ok(Some((index, key)));
             }
         }
         Ok(None)
@@ -80,8 +80,8 @@ impl RedisCluster {
     /// Targets faults at the master of a currently held lock. Returns whether one was found.
     pub async fn aim(&mut self) -> Result<bool> {
         let found = self.some_key().await?;
-        if let Some((place, _)) = &found {
-            self.struck = *place;
+        if let Some((index, _)) = &found {
+            self.struck = *index;
         }
         Ok(found.is_some())
     }
@@ -115,21 +115,21 @@ impl RedisCluster {
 async fn introduce(nodes: &mut [Replica]) -> Result<()> {
     let masters = nodes.len() / 2;
     let ports = nodes.iter().map(Replica::port).collect::<Result<Vec<u16>>>()?;
-    for (place, node) in nodes.iter_mut().enumerate() {
+    for (index, node) in nodes.iter_mut().enumerate() {
         // Distinct epochs spare the nodes from resolving epoch collisions first.
-        let epoch = (place + 1).to_string();
+        let epoch = (index + 1).to_string();
         node.server.ask::<()>(&["CLUSTER", "SET-CONFIG-EPOCH", &epoch]).await?;
-        if place < masters {
-            let first = |place: usize| usize::from(SLOTS) * place / masters;
+        if index < masters {
+            let first = |index: usize| usize::from(SLOTS) * index / masters;
             let slots: Vec<String> =
-                (first(place)..first(place + 1)).map(|slot| slot.to_string()).collect();
+                (first(index)..first(index + 1)).map(|slot| slot.to_string()).collect();
             let mut command = vec!["CLUSTER", "ADDSLOTS"];
             command.extend(slots.iter().map(String::as_str));
             node.server.ask::<()>(&command).await?;
         }
     }
-    for (place, node) in nodes.iter_mut().enumerate() {
-        for (_, port) in ports.iter().enumerate().filter(|(other, _)| *other != place) {
+    for (index, node) in nodes.iter_mut().enumerate() {
+        for (_, port) in ports.iter().enumerate().filter(|(other, _)| *other != index) {
             let port = port.to_string();
             node.server.ask::<()>(&["CLUSTER", "MEET", "127.0.0.1", &port]).await?;
         }
@@ -139,9 +139,9 @@ async fn introduce(nodes: &mut [Replica]) -> Result<()> {
 
 /// Makes `replica` replicate the master at `port` once it has discovered that master.
 async fn assign(replica: &mut Replica, port: u16) -> Result<()> {
-    let give_up = Moment::now() + SETTLED_WITHIN;
+    let deadline = Moment::now() + SETTLED_WITHIN;
     while replica.replication().await?.follows != Some(port) {
-        if Moment::now() > give_up {
+        if Moment::now() > deadline {
             bail!("{} does not know its master", replica.server.name);
         }
         replica.follow(Some(port)).await?;
@@ -193,10 +193,10 @@ impl Backend for RedisCluster {
         objects: LockObjects<'_>,
         patience: Duration,
     ) -> Result<Vec<Leftover>> {
-        let give_up = Moment::now() + patience;
+        let deadline = Moment::now() + patience;
         let mut left = Vec::new();
         for part in &mut self.parts {
-            left.extend(part.leftovers(objects, give_up.since(Moment::now())).await?);
+            left.extend(part.leftovers(objects, deadline.since(Moment::now())).await?);
         }
         Ok(left)
     }

@@ -1,4 +1,5 @@
-//! An external Sentinel deployment or Cluster. Its masters are looked up before each use, because its operator may replace them.
+//! An external Sentinel deployment or Cluster. Its masters are looked up before each use, because
+//! its operator may replace them.
 
 mod discovery;
 
@@ -36,7 +37,8 @@ pub(super) struct ExternalTopology {
     /// Server information for the initial masters.
     infos: BTreeMap<String, ServerInfo>,
     failovers: Vec<String>,
-    /// How long to wait for a missing master; zero once that has failed.
+    /// How long to wait for a missing master. It is zero after such a wait has timed out, until the
+    /// masters are found again.
     patience: Duration,
 }
 
@@ -98,7 +100,8 @@ impl ExternalTopology {
     }
 
     async fn current_masters(&self) -> Result<Vec<Master>> {
-        // The seed of a Cluster may be the node that failed.
+        // The configured Cluster node may be the one that failed, so also ask the last known
+        // masters.
         let seeds = self
             .masters
             .iter()
@@ -129,7 +132,7 @@ impl ExternalTopology {
         Ok(masters)
     }
 
-    async fn follow(&mut self) -> Result<()> {
+    async fn update_masters(&mut self) -> Result<()> {
         let (before, deadline) = (self.hosts(), Moment::now() + std::mem::take(&mut self.patience));
         self.masters = loop {
             match self.current_masters().await {
@@ -150,13 +153,13 @@ impl ExternalTopology {
         Ok(())
     }
 
-    /// Does `work` on each master, with the objects in its slots.
-    async fn each<T>(
+    /// Runs `work` on each current master, with the objects in that master's slots.
+    async fn for_each_master<T>(
         &mut self,
         objects: LockObjects<'_>,
         work: impl AsyncFn(&mut RedisServer, LockObjects<'_>) -> Result<T>,
     ) -> Result<Vec<T>> {
-        self.follow().await?;
+        self.update_masters().await?;
         let mut results = Vec::new();
         for Master { server, slots } in &mut self.masters {
             let of = |key: &str| {
@@ -203,15 +206,23 @@ impl Backend for ExternalTopology {
     }
 
     async fn refresh(&mut self) -> Result<()> {
-        self.follow().await
+        self.update_masters().await
     }
 
     async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64> {
-        Ok(self.each(objects, async |server, own| server.count(own).await).await?.iter().sum())
+        Ok(self
+            .for_each_master(objects, async |server, own| server.count(own).await)
+            .await?
+            .iter()
+            .sum())
     }
 
     async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
-        Ok(self.each(objects, async |server, own| server.delete(own).await).await?.iter().sum())
+        Ok(self
+            .for_each_master(objects, async |server, own| server.delete(own).await)
+            .await?
+            .iter()
+            .sum())
     }
 
     async fn leftovers(
@@ -221,7 +232,7 @@ impl Backend for ExternalTopology {
     ) -> Result<Vec<Leftover>> {
         let deadline = Moment::now() + patience;
         Ok(self
-            .each(objects, async |server, own| {
+            .for_each_master(objects, async |server, own| {
                 server.leftovers(own, deadline.since(Moment::now())).await
             })
             .await?
@@ -233,7 +244,7 @@ impl Backend for ExternalTopology {
     }
 
     async fn silent(&mut self) -> Vec<String> {
-        Vec::from_iter(self.follow().await.err().map(|_| self.kind.name().to_owned()))
+        Vec::from_iter(self.update_masters().await.err().map(|_| self.kind.name().to_owned()))
     }
 
     fn place(&self) -> String {

@@ -24,7 +24,7 @@ use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::ServerCommand;
 
 /// How long a server may take to answer its first PING.
-const READY_WITHIN: Duration = Duration::from_secs(10);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The number of ports to try, since another process may bind a free port first.
 const ATTEMPTS: u32 = 5;
@@ -65,13 +65,13 @@ pub fn find() -> Result<PathBuf, Failure> {
 }
 
 /// The offset of the cluster bus port from the client port.
-const TO_OTHERS: u16 = 10_000;
+const BUS_PORT_OFFSET: u16 = 10_000;
 
 /// A free client port whose cluster bus port is also free.
 fn free_port_of_node() -> io::Result<u16> {
     loop {
         let port = free_port()?;
-        if TcpListener::bind(("127.0.0.1", port + TO_OTHERS)).is_ok() {
+        if TcpListener::bind(("127.0.0.1", port + BUS_PORT_OFFSET)).is_ok() {
             return Ok(port);
         }
     }
@@ -107,7 +107,7 @@ pub(super) async fn start_custom(
         let command = ServerCommand {
             folder,
             program: program.clone(),
-            arguments: [arguments(order, port), configured(custom, port, &own)?].concat(),
+            arguments: [arguments(order, port), custom_arguments(custom, port, &own)?].concat(),
             environment: environment(order.clock),
             log: order.log.to_owned(),
         };
@@ -125,7 +125,8 @@ pub(super) async fn start_custom(
 }
 
 impl ManagedRedis {
-    /// The offset of its wall clock from the host's monotonic clock in nanoseconds, accurate to one round trip.
+    /// The offset of its wall clock from the host's monotonic clock in nanoseconds, accurate to one
+    /// round trip.
     pub async fn clock_ahead(&self) -> Result<i64> {
         clock_ahead(&self.address).await
     }
@@ -188,12 +189,13 @@ fn arguments(order: Order<'_>, port: u16) -> Vec<String> {
     server_setup::redis::arguments(port, &options)
 }
 
-/// The scenario's directives, and then those that keep the server private whatever a production file says.
-fn configured(custom: &CustomServer, port: u16, directory: &Path) -> io::Result<Vec<String>> {
+/// The arguments for the scenario's `config` directives, followed by overrides that keep the server
+/// local and isolated even if the scenario includes a production configuration file.
+fn custom_arguments(custom: &CustomServer, port: u16, directory: &Path) -> io::Result<Vec<String>> {
     let mut words = Vec::new();
     for (name, value) in &custom.config {
         words.push(format!("--{name}"));
-        // The server has another working directory.
+        // Make the path absolute, because the server runs in another working directory.
         if name == "include" {
             words.push(std::path::absolute(value)?.display().to_string());
         } else {
@@ -217,7 +219,7 @@ fn configured(custom: &CustomServer, port: u16, directory: &Path) -> io::Result<
 
 /// The settings for a Cluster node.
 fn node_settings(promotion: Promotion) -> [(&'static str, &'static str); 5] {
-    let (silent, waits_for_operator) = match promotion {
+    let (node_timeout, waits_for_operator) = match promotion {
         // A shorter timeout would fail over healthy masters on a busy host.
         Promotion::Automatic => ("2000", "no"),
         Promotion::Operator => ("15000", "yes"),
@@ -225,7 +227,7 @@ fn node_settings(promotion: Promotion) -> [(&'static str, &'static str); 5] {
     [
         ("--cluster-enabled", "yes"),
         ("--cluster-announce-ip", "127.0.0.1"),
-        ("--cluster-node-timeout", silent),
+        ("--cluster-node-timeout", node_timeout),
         ("--cluster-replica-no-failover", waits_for_operator),
         // Allow promotion however long the replica has been disconnected.
         ("--cluster-replica-validity-factor", "0"),
@@ -238,7 +240,7 @@ async fn wait_until_ready(
     pid: u32,
     address: &ServerAddress,
 ) -> Result<bool> {
-    let give_up = Moment::now() + READY_WITHIN;
+    let deadline = Moment::now() + STARTUP_TIMEOUT;
     loop {
         if link.status(pid).await?.is_some() {
             return Ok(false);
@@ -246,8 +248,8 @@ async fn wait_until_ready(
         if answering_process(address).await == Some(u64::from(pid)) {
             return Ok(true);
         }
-        if Moment::now() > give_up {
-            bail!("the server at {address} did not respond within {} s", READY_WITHIN.as_secs());
+        if Moment::now() > deadline {
+            bail!("the server at {address} did not respond within {} s", STARTUP_TIMEOUT.as_secs());
         }
         sleep(Duration::from_millis(10)).await;
     }

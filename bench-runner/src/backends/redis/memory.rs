@@ -9,8 +9,8 @@ use strategies::clock::Moment;
 use crate::backends::redis::server::RedisServer;
 use crate::backends::server_info::Info;
 
-/// The controller's probe key, removed immediately after it is written.
-const TRIAL_KEY: &str = "lockbench:memory";
+/// The key that tests whether writes succeed. It is deleted immediately after it is written.
+const TEST_KEY: &str = "lockbench:memory";
 
 /// A server's memory limit and eviction policy.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -51,28 +51,29 @@ impl RedisServer {
         Ok(())
     }
 
-    /// Evicts every key that `policy` allows. Returns the time of the request and the number evicted.
+    /// Evicts every key that `policy` allows. Returns the time of the request and the number
+    /// evicted.
     pub async fn evict(&mut self, policy: &str) -> Result<(Moment, u64)> {
         let evicted = async |server: &mut Self| server.stat("stats", "evicted_keys").await;
-        let (usual, before) = (self.memory().await?, evicted(self).await?);
-        let short = Memory { policy: policy.to_owned(), ..Memory::none() };
+        let (original, before) = (self.memory().await?, evicted(self).await?);
+        let restricted = Memory { policy: policy.to_owned(), ..Memory::none() };
         // Send one batch, because a client command in between would be rejected.
-        let mut piece: Vec<&[&str]> = Vec::new();
-        let (short, usual) = (short.settings(), usual.settings());
-        piece.extend(short.iter().map(<[&str; 4]>::as_slice));
-        piece.push(&["PING"]);
-        piece.extend(usual.iter().rev().map(<[&str; 4]>::as_slice));
-        let told = Moment::now();
-        self.ask_together::<()>(&piece).await?;
-        Ok((told, evicted(self).await?.saturating_sub(before)))
+        let mut batch: Vec<&[&str]> = Vec::new();
+        let (restricted, original) = (restricted.settings(), original.settings());
+        batch.extend(restricted.iter().map(<[&str; 4]>::as_slice));
+        batch.push(&["PING"]);
+        batch.extend(original.iter().rev().map(<[&str; 4]>::as_slice));
+        let sent_at = Moment::now();
+        self.ask_together::<()>(&batch).await?;
+        Ok((sent_at, evicted(self).await?.saturating_sub(before)))
     }
 
     /// Whether a write succeeds now instead of failing with OOM.
     pub async fn takes_a_key(&mut self) -> Result<bool> {
-        let answer: RedisResult<Value> = self.try_ask(&["SET", TRIAL_KEY, "1", "PX", "1000"]).await;
+        let answer: RedisResult<Value> = self.try_ask(&["SET", TEST_KEY, "1", "PX", "1000"]).await;
         match answer {
             Ok(_) => {
-                self.ask::<()>(&["DEL", TRIAL_KEY]).await?;
+                self.ask::<()>(&["DEL", TEST_KEY]).await?;
                 Ok(true)
             }
             Err(error) if error.code() == Some("OOM") => Ok(false),

@@ -15,7 +15,7 @@ use crate::plan::{Cell, Plan};
 const CONTROLLER: &[&str] = &["PING", "DEL"];
 
 /// Additional commands for lock servers, to check for name collisions and leftover locks.
-const LOOK_AT_LOCKS: &[&str] = &["EXISTS", "PTTL"];
+const LOCK_INSPECTION: &[&str] = &["EXISTS", "PTTL"];
 
 /// Optional commands. Without them, the run continues and reports what it could not determine.
 pub const WELCOME: &[&str] = &["INFO", "CONFIG|GET", "CLIENT|ID", "CLIENT|LIST", "PUBSUB|CHANNELS"];
@@ -31,12 +31,13 @@ pub struct Permissions {
     channels: Vec<String>,
     /// Commands that a library sends only in some setups, which the preflight does not require.
     unchecked: Vec<&'static str>,
-    /// Rules that older servers reject, after the Redis version that introduced them.
+    /// Rules that older servers reject, as pairs of the first Redis version that accepts them and
+    /// the rules.
     since: BTreeSet<(&'static str, &'static str)>,
     /// Commands that libraries send to Sentinels.
     sentinel: Vec<&'static str>,
     /// Whether a library sends `CLIENT SETINFO` on every connection.
-    identifies: bool,
+    sends_setinfo: bool,
     /// Whether the user's own driver sends commands that are not known here.
     incomplete: bool,
 }
@@ -56,10 +57,12 @@ impl Permissions {
             Self::new(plan, lock_commands(plan, kind).chain(faults).chain(routing.iter().copied()));
         let all = format!("{}:*", pattern(&plan.prefix));
         for lock in locks_on(plan, kind) {
-            // The prefix pattern covers names under the prefix; a lock's other names derive from its key.
+            // The prefix pattern covers names under the prefix; a lock's other names derive from
+            // its key.
             let names = lock.objects(&all).into_iter().chain(lock.passing(&all));
             permissions.keys.extend(names.filter(|name| !name.starts_with(&all)));
-            // Redisson also passes a channel in a script's key list, so the server checks it as a key.
+            // Redisson also passes a channel in a script's key list, so the server checks it as a
+            // key.
             permissions.keys.extend(lock.channels(&all));
             permissions.channels.extend(lock.channels(&all));
             if let Some(driver) = lock.driver() {
@@ -76,8 +79,8 @@ impl Permissions {
 
     /// The permissions `plan` needs on the resource store.
     pub fn on_witness(plan: &Plan) -> Self {
-        let registers = plan.resolved().flat_map(|cell| cell.register_commands());
-        Self::new(plan, lock_commands(plan, BackendKind::Witness).chain(registers))
+        let resource_commands = plan.resolved().flat_map(|cell| cell.register_commands());
+        Self::new(plan, lock_commands(plan, BackendKind::Witness).chain(resource_commands))
     }
 
     fn new(plan: &Plan, commands: impl Iterator<Item = &'static str>) -> Self {
@@ -91,7 +94,8 @@ impl Permissions {
         Self { commands: all, keys, ..Self::default() }
     }
 
-    /// The command that grants `user` exactly these permissions. The operator fills in the password.
+    /// The command that grants `user` exactly these permissions. The operator fills in the
+    /// password.
     pub fn acl(&self, user: &str) -> impl fmt::Display {
         let keys: Vec<String> = self.keys.iter().map(|keys| format!("~{keys}")).collect();
         let channels = self.channels.iter().map(|channels| format!("&{channels}"));
@@ -105,12 +109,13 @@ impl Permissions {
         )
     }
 
-    /// [`Self::acl`] for the server at `address`, and the additions for newer servers. Comments start with `#`.
+    /// [`Self::acl`] for the server at `address`, and the additions for newer servers. Comments
+    /// start with `#`.
     pub(super) fn rules(&self, user: &str, address: Option<&ServerAddress>) -> String {
         let selects = address.is_some_and(|it| dial::settings(it).is_ok_and(|it| it.db() != 0));
         let mut lines =
             vec![format!("{}{}", self.acl(user), if selects { " +select" } else { "" })];
-        let identity = self.identifies.then_some(("7.2", "+client|setinfo"));
+        let identity = self.sends_setinfo.then_some(("7.2", "+client|setinfo"));
         for (version, rules) in self.since.iter().copied().chain(identity) {
             lines.push(format!("# on Redis {version} or later, also\nACL SETUSER {user} {rules}"));
         }
@@ -127,7 +132,7 @@ impl Permissions {
             "# on every sentinel with authentication: ACL SETUSER {user} reset on >PASSWORD -@all {}",
             allow(own.iter().chain(&self.sentinel))
         );
-        if !self.identifies {
+        if !self.sends_setinfo {
             return rules;
         }
         format!(
@@ -140,13 +145,15 @@ fn allow<'a>(commands: impl Iterator<Item = &'a &'static str>) -> String {
     commands.unique().map(|command| format!("+{}", command.to_lowercase())).join(" ")
 }
 
-/// The commands used by the locks that `plan` runs on this kind of server, and by their observers.
+/// The commands that the locks of `plan` send to this kind of server, and those with which the
+/// controller inspects these locks.
 fn lock_commands(plan: &Plan, on: BackendKind) -> impl Iterator<Item = &'static str> {
     let cells = plan.resolved().filter(move |cell| cell.needs.contains(&on));
-    cells.flat_map(|cell| [cell.lock_commands(), LOOK_AT_LOCKS].concat())
+    cells.flat_map(|cell| [cell.lock_commands(), LOCK_INSPECTION].concat())
 }
 
-/// The commands that clients of `cell` send to the protected resource; empty if the workload has none.
+/// The commands that clients of `cell` send to the protected resource; empty if the workload has
+/// none.
 pub fn register_commands(cell: &Cell) -> Vec<&'static str> {
     cell.resolve().map(|cell| cell.register_commands()).unwrap_or_default()
 }

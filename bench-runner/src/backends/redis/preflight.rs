@@ -22,9 +22,9 @@ const OLDEST: (u64, u64, u64) = (2, 6, 12);
 /// Deletes the probe key.
 const REMOVE: &str = "DEL";
 
-/// The probe order. Reads come first and reveal a replica that has lost its master. [`REMOVE`] comes next, so nothing is written
-/// until deletion is known to work.
-fn turn(command: &str) -> u8 {
+/// The order in which commands are tried. `GET` comes first, because it reveals a replica that has
+/// lost its master. [`REMOVE`] comes next, so nothing is written until deletion is known to work.
+fn probe_order(command: &str) -> u8 {
     match command {
         "GET" => 0,
         REMOVE => 1,
@@ -52,7 +52,7 @@ pub async fn check(
     let mut connection = candidate.connect().await?;
     let (info, save) = candidate.info(&mut connection).await?;
     if let Some(info) = &info {
-        candidate.look_at(info)?;
+        candidate.check_suitability(info)?;
     }
     candidate.try_commands(&mut connection).await?;
     let mut server =
@@ -156,14 +156,16 @@ impl Candidate<'_> {
             Err(error) => error,
         };
         let answered = error.code().is_some() || error.kind() == ErrorKind::AuthenticationFailed;
-        // A second handshake would only time out too.
-        let silent = error.is_timeout() && self.address.is_encrypted();
-        let tls = if answered || silent { None } else { diagnosis::probe(self.address).await };
+        // After a TLS timeout, skip the TLS diagnosis: its handshake would time out too.
+        let tls_timed_out = error.is_timeout() && self.address.is_encrypted();
+        let tls =
+            if answered || tls_timed_out { None } else { diagnosis::probe(self.address).await };
         Err(self.refuse(tls.map_or_else(|| self.answer(&error), Refusal::from)))
     }
 
-    /// Sends a command; `None` if the server does not know it. Some proxies disconnect instead of saying so.
-    async fn try_out<T: redis::FromRedisValue>(
+    /// Sends a command; `None` if the server does not know it. Some proxies disconnect instead of
+    /// saying so.
+    async fn try_command<T: redis::FromRedisValue>(
         &self,
         connection: &mut MultiplexedConnection,
         words: &[&str],
@@ -178,12 +180,12 @@ impl Candidate<'_> {
         })
     }
 
-    /// INFO and the save points, each only where it is allowed.
+    /// Reads `INFO` and the `save` setting. Each is `None` if the server does not allow it.
     async fn info(
         &self,
         connection: &mut MultiplexedConnection,
     ) -> Result<(Option<Info>, Option<String>), Failure> {
-        let info = match self.try_out::<String>(connection, &["INFO"]).await? {
+        let info = match self.try_command::<String>(connection, &["INFO"]).await? {
             Some(Err(error)) if !matches!(error.code(), Some("NOPERM" | "ERR")) => {
                 return Err(self.refuse(self.answer(&error)));
             }
@@ -191,13 +193,13 @@ impl Candidate<'_> {
         };
         // Many servers deny this, which leaves snapshot persistence unknown.
         let save = self
-            .try_out::<Vec<String>>(connection, &["CONFIG", "GET", "save"])
+            .try_command::<Vec<String>>(connection, &["CONFIG", "GET", "save"])
             .await?
             .and_then(Result::ok);
         Ok((info, save.and_then(|pair| pair.into_iter().nth(1))))
     }
 
-    fn look_at(&self, info: &Info) -> Result<(), Failure> {
+    fn check_suitability(&self, info: &Info) -> Result<(), Failure> {
         if info.flag("loading") {
             return Err(self
                 .refuse("the server is still loading its data (LOADING); retry when it is ready"));
@@ -206,8 +208,8 @@ impl Candidate<'_> {
             return Err(self.refuse(REPLICA));
         }
 
-        let ours = self.name.starts_with(BackendKind::RedisCluster.name());
-        if info.flag("cluster_enabled") && !ours {
+        let cluster_expected = self.name.starts_with(BackendKind::RedisCluster.name());
+        if info.flag("cluster_enabled") && !cluster_expected {
             let of_quorum = self.name.starts_with(BackendKind::RedisQuorum.name());
             return Err(self.refuse(if of_quorum { ONE_CLUSTER } else { CLUSTER }));
         }
@@ -230,15 +232,17 @@ impl Candidate<'_> {
         let (mut missing, mut unknown) = (Vec::new(), Vec::new());
         let mut keys = false;
         let mut commands = self.commands.to_vec();
-        commands.sort_by_key(|command| turn(command));
+        commands.sort_by_key(|command| probe_order(command));
         for command in commands {
             if missing.contains(&REMOVE) || unknown.contains(&REMOVE) || keys {
                 break;
             }
             let (words, undo) = (samples::sample(command, self.probe_key), connection.clone());
-            let reply = self.try_out::<Value>(connection, &words);
-            let Some(reply) = samples::undone(command, self.probe_key, undo, reply).await? else {
-                // EVAL loads scripts too.
+            let reply = self.try_command::<Value>(connection, &words);
+            let Some(reply) = samples::with_cleanup(command, self.probe_key, undo, reply).await?
+            else {
+                // A missing `SCRIPT LOAD` is acceptable if the run uses `EVAL`, which also loads
+                // scripts.
                 unknown.extend(
                     Some(command)
                         .filter(|it| *it != "SCRIPT|LOAD" || !self.commands.contains(&"EVAL")),
@@ -248,12 +252,12 @@ impl Candidate<'_> {
             let Err(error) = reply else { continue };
             let details = error.detail().unwrap_or_default();
             match error.code() {
-                // Keys and commands share this code.
+                // `NOPERM` is returned for both denied keys and denied commands.
                 Some("NOPERM") if details.contains("to access") => keys = true,
                 Some("NOPERM") => missing.push(command),
                 // An unknown script, a wrong type: the command was understood and allowed.
                 Some("NOSCRIPT" | "WRONGTYPE") => {}
-                Some("ERR") if is_misuse(details) => {}
+                Some("ERR") if is_argument_error(details) => {}
 
                 _ => return Err(self.refuse(self.answer(&error))),
             }
@@ -297,8 +301,8 @@ fn is_unknown(error: &RedisError) -> bool {
             .any(|it| text.contains(it))
 }
 
-/// Whether a command was permitted but failed because of its arguments.
-fn is_misuse(details: &str) -> bool {
+/// Whether a command was permitted, but failed because of its arguments.
+fn is_argument_error(details: &str) -> bool {
     ["not an integer", "syntax error", "only support SYNC|ASYNC", "wrong number of arguments"]
         .iter()
         .any(|words| details.contains(words))
@@ -314,14 +318,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn versions_compare_by_number_and_not_by_letter() {
+    fn versions_compare_numerically() {
         assert!(version_of("2.6.9") < Some(OLDEST));
         assert!(version_of("10.0.0") > Some(OLDEST));
         assert_eq!(version_of("next"), None);
     }
 
     #[test]
-    fn what_a_server_echoes_is_printed_without_secrets() {
+    fn credentials_in_server_replies_are_redacted() {
         let address = ServerAddress::new("redis://alice:canary@127.0.0.1:1");
         let candidate =
             Candidate { name: "redis", address: &address, probe_key: "k", commands: &[] };

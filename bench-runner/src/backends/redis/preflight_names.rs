@@ -10,10 +10,12 @@ use crate::backends::redis::server::RedisServer;
 use crate::failure::Failure;
 use crate::plan::Plan;
 
-/// No script has this hash, and the server checks the ACL for its keys first.
+/// A hash that matches no script. `EVALSHA` checks key permissions before it looks up the script,
+/// so this tests access to a key without running anything.
 const NO_SCRIPT: &str = "0000000000000000000000000000000000000000";
 
-/// Tries the names that the locks of `plan` derive from `key`. A check that cannot be made becomes a warning.
+/// Tries the names that the locks of `plan` derive from `key`. A check that cannot be made becomes
+/// a warning.
 pub(crate) async fn check(server: &mut RedisServer, plan: &Plan, key: &str) -> Result<(), Failure> {
     let (mut keys, mut channels) = (BTreeSet::new(), BTreeSet::new());
     for lock in locks_on(plan, server.kind) {

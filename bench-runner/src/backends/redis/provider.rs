@@ -60,7 +60,8 @@ impl Redis {
         Ok(server)
     }
 
-    /// A minority of external nodes may be unreachable. One that rejects the run is an error.
+    /// Opens all nodes of a quorum. Tolerates unreachable external nodes unless they are the
+    /// majority, but fails if a reachable node fails the preflight.
     async fn quorum(
         &self,
         spec: &BackendSpec,

@@ -23,12 +23,14 @@ use crate::network::links::AgentLinks;
 #[derive(Debug)]
 pub struct RedisQuorum {
     nodes: Vec<RedisServer>,
-    /// The unreachable nodes with their positions. Clients still count them.
+    /// The unreachable nodes, with their indexes in the quorum. Clients still count them when they
+    /// compute the majority.
     pub(super) down: Vec<(usize, ServerAddress)>,
 }
 
 impl RedisQuorum {
-    /// Builds a quorum of `nodes` that passed the preflight. Fails if two are the same server, which would fake a majority.
+    /// Builds a quorum of `nodes` that passed the preflight. Fails if two are the same server,
+    /// which would fake a majority.
     pub fn new(nodes: Vec<RedisServer>) -> Result<Self, Failure> {
         for (place, node) in nodes.iter().enumerate() {
             let same = |other: &&RedisServer| node.info.is_same(&other.info);

@@ -55,8 +55,8 @@ impl Replica {
         Ok(Replication::of(&info))
     }
 
-    /// Makes it a replica of the server at `port`. `None` promotes it to master; in a Cluster it takes over its former master's
-    /// slots.
+    /// Makes it a replica of the server at `port`. `None` promotes it to master; in a Cluster it
+    /// takes over its former master's slots.
     pub async fn follow(&mut self, port: Option<u16>) -> Result<()> {
         let node = self.server.info.is_node();
         match port {
@@ -67,8 +67,8 @@ impl Replica {
         }
     }
 
-    /// Makes a Cluster node replicate the node at `port`, provided it knows that node and no longer owns slots. The caller must
-    /// verify the result and retry.
+    /// Makes a Cluster node replicate the node at `port`, provided it knows that node and no longer
+    /// owns slots. The caller must verify the result and retry.
     async fn join(&mut self, port: u16) -> Result<()> {
         // Repeating the command would restart the sync.
         if self.replication().await?.follows == Some(port) {
@@ -82,7 +82,8 @@ impl Replica {
         }
     }
 
-    /// Restarts the stopped server as a replica of the server at `port`. Does not wait for readiness.
+    /// Restarts the stopped server as a replica of the server at `port`. Does not wait for
+    /// readiness.
     pub async fn raise(&mut self, port: u16, supervisor: &mut SupervisorLink) -> Result<()> {
         // A Cluster node learns its master from the other nodes.
         if !self.server.info.is_node() {
@@ -133,8 +134,8 @@ impl OwnServer for Replica {
 impl Replication {
     fn of(info: &Info) -> Self {
         let replica = info.text("role") == Some("slave");
-        let online = |place: &u64| {
-            let follower = info.text(&format!("slave{place}"));
+        let online = |index: &u64| {
+            let follower = info.text(&format!("slave{index}"));
             follower.is_some_and(|follower| follower.contains("state=online"))
         };
         let known = info.count("connected_slaves").unwrap_or_default();
@@ -160,7 +161,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_master_counts_who_is_up_to_date() {
+    fn master_counts_only_synced_replicas() {
         let text = "role:master\r\nconnected_slaves:2\r\nmaster_repl_offset:70\r\n\
             slave0:ip=127.0.0.1,port=1,state=online,offset=70,lag=0\r\n\
             slave1:ip=127.0.0.1,port=2,state=wait_bgsave,offset=0,lag=0\r\n";
@@ -170,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn a_replica_says_whom_it_follows() {
+    fn replica_reports_its_master() {
         let text = "role:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:7001\r\n\
             master_link_status:down\r\nslave_repl_offset:14\r\nconnected_slaves:0\r\n";
         let replication = Replication::of(&Info::parse(text));
@@ -180,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_has_a_name_once_it_has_shaken_hands() {
+    fn node_id_is_found_only_after_the_handshake() {
         let nodes = "a1 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 0-5460\n\
             b2 127.0.0.1:7002@17002 handshake - 0 0 0 connected\n";
         assert_eq!(node_at(nodes, 7001), Some("a1"));

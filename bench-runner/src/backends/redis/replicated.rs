@@ -1,4 +1,5 @@
-//! A managed Redis master and its replicas: on their own, monitored by sentinels, or as one shard of a Cluster.
+//! A managed Redis master and its replicas: on their own, monitored by sentinels, or as one shard
+//! of a Cluster.
 
 mod backend;
 
@@ -45,24 +46,25 @@ pub struct RedisReplicated {
 }
 
 impl RedisReplicated {
-    /// Makes the first of `members` the master of the rest, and waits until all replicas and sentinels agree.
+    /// Makes the first of `members` the master of the rest, and waits until all replicas and
+    /// sentinels agree.
     pub async fn new(members: Vec<Replica>, successors: Successors) -> Result<Self> {
-        let mut together = Self { members, successors, master: 0, former: None };
-        let port = together.master().port()?;
-        for member in &mut together.members {
+        let mut group = Self { members, successors, master: 0, former: None };
+        let port = group.master().port()?;
+        for member in &mut group.members {
             member.hurry().await?;
         }
-        for replica in together.replicas() {
+        for replica in group.replicas() {
             replica.follow(Some(port)).await?;
         }
-        together.settle().await?;
+        group.settle().await?;
         // The server information was collected before replication was set up.
-        let followers = together.members.len() - 1;
-        together.master().server.info.replicas = Some(followers as u64);
-        for replica in together.replicas() {
+        let followers = group.members.len() - 1;
+        group.master().server.info.replicas = Some(followers as u64);
+        for replica in group.replicas() {
             replica.server.info.role = Some("slave".to_owned());
         }
-        Ok(together)
+        Ok(group)
     }
 
     /// The master.
@@ -82,7 +84,7 @@ impl RedisReplicated {
     /// All but the master.
     pub fn replicas(&mut self) -> impl Iterator<Item = &mut Replica> {
         let master = self.master;
-        let others = self.members.iter_mut().enumerate().filter(move |(place, _)| *place != master);
+        let others = self.members.iter_mut().enumerate().filter(move |(index, _)| *index != master);
         others.map(|(_, member)| member)
     }
 
@@ -116,9 +118,9 @@ impl RedisReplicated {
 
     /// Whether a replica has been promoted. If so, records it as the master.
     pub async fn has_successor(&mut self) -> Result<bool> {
-        for place in (0..self.members.len()).filter(|place| *place != self.master) {
-            if self.members[place].replication().await?.follows.is_none() {
-                self.former = Some(std::mem::replace(&mut self.master, place));
+        for index in (0..self.members.len()).filter(|index| *index != self.master) {
+            if self.members[index].replication().await?.follows.is_none() {
+                self.former = Some(std::mem::replace(&mut self.master, index));
                 return Ok(true);
             }
         }
@@ -127,7 +129,7 @@ impl RedisReplicated {
 
     /// The former master; `None` once it has rejoined as a replica.
     pub fn former(&mut self) -> Option<&mut Replica> {
-        self.former.map(|place| &mut self.members[place])
+        self.former.map(|index| &mut self.members[index])
     }
 
     /// Promotes the most up-to-date replica, as an operator would.
@@ -139,12 +141,12 @@ impl RedisReplicated {
                 best = Some((offset, replica));
             }
         }
-        let (_, heir) = best.context("there is no replica")?;
-        heir.follow(None).await
+        let (_, successor) = best.context("there is no replica")?;
+        successor.follow(None).await
     }
 
-    /// Restarts a killed master as a replica once it has a successor, and returns whether it is serving. Does not wait, so
-    /// callers poll it.
+    /// Restarts a killed master as a replica once it has a successor, and returns whether it is
+    /// serving. Does not wait, so callers poll it.
     pub async fn raise_former(&mut self, supervisor: &mut SupervisorLink) -> Result<bool> {
         if self.former.is_none() && !self.has_successor().await? {
             if !self.heals_itself() {
@@ -180,7 +182,8 @@ impl RedisReplicated {
         settled(async || self.unsettled().await).await
     }
 
-    /// Describes what still keeps [`RedisReplicated::settle`] waiting, if anything, and corrects what a command can correct.
+    /// Describes what still keeps [`RedisReplicated::settle`] waiting, if anything, and corrects
+    /// what a command can correct.
     pub async fn unsettled(&mut self) -> Result<Option<String>> {
         // A master that was merely slow may have been replaced.
         if self.heals_itself()
@@ -241,11 +244,11 @@ impl RedisReplicated {
     }
 }
 
-/// Polls `look` until it reports no problem. On timeout, fails with the last problem reported.
-pub async fn settled(mut look: impl AsyncFnMut() -> Result<Option<String>>) -> Result<()> {
-    let give_up = Moment::now() + SETTLED_WITHIN;
-    while let Some(why) = look().await? {
-        if Moment::now() > give_up {
+/// Polls `check` until it reports no problem. On timeout, fails with the last problem reported.
+pub async fn settled(mut check: impl AsyncFnMut() -> Result<Option<String>>) -> Result<()> {
+    let deadline = Moment::now() + SETTLED_WITHIN;
+    while let Some(why) = check().await? {
+        if Moment::now() > deadline {
             bail!("{why} after {} s", SETTLED_WITHIN.as_secs());
         }
         sleep(LOOK_AGAIN).await;

@@ -27,7 +27,8 @@ pub async fn start(
     start_with(setup, link, None).await
 }
 
-/// With `peers`, each server announces a proxy as its own address, so replicas and sentinels reach it only through that.
+/// Like `start`. With `peers`, each server announces the address of a proxy as its own, so that
+/// replicas and sentinels reach it only through that proxy.
 pub(super) async fn start_with(
     setup: &Setup<'_>,
     link: &mut SupervisorLink,
@@ -75,10 +76,10 @@ pub(super) async fn start_with(
         [] => Successors::ByOperator,
         _ => Successors::BySentinels(watching),
     };
-    let together = RedisReplicated::new(members, successors).await;
-    let mut together = together.context("redis-replicated").map_err(Failure::environment)?;
-    served_together(together.members(), began);
-    Ok(Some(together))
+    let group = RedisReplicated::new(members, successors).await;
+    let mut group = group.context("redis-replicated").map_err(Failure::environment)?;
+    record_startup_time(group.members(), began);
+    Ok(Some(group))
 }
 
 /// Starts the plan's Redis Cluster, if any, and waits until it is healthy.
@@ -98,14 +99,14 @@ pub async fn start_cluster(
         server.info.settings.push(format!("promotion={}", promotion.name()));
         nodes.push(Replica::new(server, process.context("managed server has no process")?));
     }
-    let together = RedisCluster::form(nodes, promotion).await;
-    let mut together = together.context("redis-cluster").map_err(Failure::environment)?;
-    served_together(together.parts().iter_mut().flat_map(RedisReplicated::members), began);
-    Ok(Some(together))
+    let group = RedisCluster::form(nodes, promotion).await;
+    let mut group = group.context("redis-cluster").map_err(Failure::environment)?;
+    record_startup_time(group.parts().iter_mut().flat_map(RedisReplicated::members), began);
+    Ok(Some(group))
 }
 
 /// Records the time from `began` until all `members` were ready.
-fn served_together<'a>(members: impl Iterator<Item = &'a mut Replica>, began: Moment) {
+fn record_startup_time<'a>(members: impl Iterator<Item = &'a mut Replica>, began: Moment) {
     let ready_ms = millis_since(began);
     members.for_each(|member| member.server.info.ready_ms = ready_ms);
 }

@@ -23,20 +23,21 @@ use crate::supervisor::protocol::ServerCommand;
 /// The master's name in the sentinel configuration.
 pub const MASTER: &str = "lockbench";
 
-/// How long a master may be unresponsive before a sentinel marks it down. A shorter timeout would fail over healthy masters on a
-/// busy host.
+/// How long a master may be unresponsive before a sentinel marks it down. A shorter timeout would
+/// fail over healthy masters on a busy host.
 pub const DOWN_AFTER: Duration = Duration::from_millis(500);
 
-/// After a failover, a sentinel may take a second to connect to the new master. With a shorter timeout it declares that one
-/// down too, and fails over again if another replica is available.
+/// A longer `DOWN_AFTER`. After a failover, a sentinel may take a second to connect to the new
+/// master. With a shorter timeout it would mark the new master down too, and fail over again if
+/// another replica is available.
 pub(super) const STABLE_DOWN_AFTER: Duration = Duration::from_millis(1300);
 
-/// How long a sentinel waits before reconfiguring a replica that follows the wrong master. It retries a failover after twice this
-/// time.
+/// How long a sentinel waits before reconfiguring a replica that follows the wrong master. It
+/// retries a failover after twice this time.
 const FAILOVER_TIMEOUT: Duration = Duration::from_secs(6);
 
-/// How long it may take to answer its first PING.
-const READY_WITHIN: Duration = Duration::from_secs(10);
+/// How long a sentinel may take to answer its first PING.
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The number of ports to try, since another process may bind a free port first.
 const ATTEMPTS: u32 = 5;
@@ -105,7 +106,7 @@ pub(super) async fn start_with(
         };
         let pid = link.start_server(command).await?;
         let address = ServerAddress::new(format!("redis://127.0.0.1:{own}"));
-        if answers(link, pid, &address).await? {
+        if wait_until_ready(link, pid, &address).await? {
             return Ok(Sentinel { at: format!("127.0.0.1:{own}"), address });
         }
     }
@@ -138,8 +139,12 @@ fn write_settings(
 }
 
 /// Returns `false` if the sentinel exited because another process took its port.
-async fn answers(link: &mut SupervisorLink, pid: u32, address: &ServerAddress) -> Result<bool> {
-    let give_up = Moment::now() + READY_WITHIN;
+async fn wait_until_ready(
+    link: &mut SupervisorLink,
+    pid: u32,
+    address: &ServerAddress,
+) -> Result<bool> {
+    let deadline = Moment::now() + STARTUP_TIMEOUT;
     loop {
         if link.status(pid).await?.is_some() {
             return Ok(false);
@@ -149,7 +154,7 @@ async fn answers(link: &mut SupervisorLink, pid: u32, address: &ServerAddress) -
         {
             return Ok(true);
         }
-        if Moment::now() > give_up {
+        if Moment::now() > deadline {
             bail!("the sentinel at {address} does not answer");
         }
         sleep(Duration::from_millis(10)).await;
@@ -179,13 +184,14 @@ impl Sentinel {
         let replicas: Vec<HashMap<String, String>> =
             ask(&mut connection, &["SENTINEL", "REPLICAS", MASTER]).await?;
         let field = |name: &str| master.get(name).map(String::as_str).unwrap_or_default();
-        let fit = |replica: &&HashMap<String, String>| {
+        let promotable = |replica: &&HashMap<String, String>| {
             let is = |name: &str, word: &str| replica.get(name).is_some_and(|it| it == word);
             is("flags", "slave") && is("master-link-status", "ok")
         };
         Ok(Opinion {
             master: field("port").parse().ok(),
-            replicas: (field("flags") == "master").then(|| replicas.iter().filter(fit).count()),
+            replicas: (field("flags") == "master")
+                .then(|| replicas.iter().filter(promotable).count()),
             others: field("num-other-sentinels").parse().unwrap_or_default(),
         })
     }

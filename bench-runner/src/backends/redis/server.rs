@@ -17,7 +17,7 @@ use strategies::net::ceiling::batch_size;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use tokio::time::{sleep, timeout};
 
-use crate::backends::backend::{Backend, Counters, Readings, Snapshot};
+use crate::backends::backend::{Backend, Counters, ReadOverhead, Snapshot};
 use crate::backends::lock_objects::{BATCH, LockObjects};
 use crate::backends::own_server::OwnServer;
 use crate::backends::redis::channels::{channels_left, tells_channels};
@@ -28,14 +28,14 @@ use crate::backends::server_info::{Info, ServerInfo};
 use crate::network::links::AgentLinks;
 use crate::network::redis_connection::{ask, connect};
 
-/// The timeout after a previous request timed out. It is short because a run sends each server many requests.
-const SHORT_PATIENCE: Duration = Duration::from_millis(500);
+/// The timeout after a request has timed out. It is short because many more may follow.
+const SHORT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The polling interval while waiting for objects to expire.
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The maximum number of client list polls while waiting for other clients to disconnect.
-const LOOKS: u32 = 4;
+/// The most `CLIENT LIST` polls while waiting for other clients to disconnect.
+const MAX_CLIENT_POLLS: u32 = 4;
 
 /// The most commands in one pipeline. Each pipeline has its own timeout.
 const PIPELINE: usize = 64;
@@ -52,15 +52,14 @@ pub struct RedisServer {
     /// The information it reported.
     pub info: ServerInfo,
     connection: MultiplexedConnection,
-    /// Whether the last request timed out.
-    silent: bool,
-    readings: Readings,
+    last_timed_out: bool,
+    overhead: ReadOverhead,
     /// Its process, if it is a managed server without replication.
     pub(super) process: Option<ManagedRedis>,
 }
 
 impl RedisServer {
-    /// A server that passed the preflight.
+    /// Wraps an open `connection` to the server at `address`.
     pub fn new(
         (kind, name): (BackendKind, String),
         address: ServerAddress,
@@ -73,8 +72,8 @@ impl RedisServer {
             address,
             info,
             connection,
-            silent: false,
-            readings: Readings::NONE,
+            last_timed_out: false,
+            overhead: ReadOverhead::NONE,
             process: None,
         }
     }
@@ -91,16 +90,16 @@ impl RedisServer {
 
     /// Sends a command, with a short timeout if the previous one timed out.
     pub(crate) async fn try_ask<T: FromRedisValue>(&mut self, command: &[&str]) -> RedisResult<T> {
-        let patience = if self.silent { SHORT_PATIENCE } else { Duration::MAX };
-        let answer = timeout(patience, self.ask_twice(command)).await;
+        let patience = if self.last_timed_out { SHORT_TIMEOUT } else { Duration::MAX };
+        let answer = timeout(patience, self.ask_with_retry(command)).await;
         let answer =
             answer.unwrap_or_else(|_| Err(io::Error::from(io::ErrorKind::TimedOut).into()));
-        self.silent = answer.as_ref().is_err_and(RedisError::is_timeout);
+        self.last_timed_out = answer.as_ref().is_err_and(RedisError::is_timeout);
         answer
     }
 
     /// Retries once on a new connection if the current one is broken.
-    async fn ask_twice<T: FromRedisValue>(&mut self, command: &[&str]) -> RedisResult<T> {
+    async fn ask_with_retry<T: FromRedisValue>(&mut self, command: &[&str]) -> RedisResult<T> {
         match ask(&mut self.connection, command).await {
             Err(error) if error.is_unrecoverable_error() => {
                 if let Ok(connection) = connect(&self.address).await {
@@ -117,19 +116,19 @@ impl RedisServer {
         &mut self,
         commands: &[&[&str]],
     ) -> Result<T> {
-        let mut piece = Pipeline::new();
+        let mut pipeline = Pipeline::new();
         for words in commands {
             let mut command = Cmd::new();
             for word in *words {
                 command.arg(*word);
             }
-            piece.add_command(command);
+            pipeline.add_command(command);
         }
-        let answer = piece.query_async(&mut self.connection).await;
+        let answer = pipeline.query_async(&mut self.connection).await;
         answer.with_context(|| format!("{} at {} failed", self.name, self.address))
     }
 
-    /// Whether it responds. An error reply, such as for a failed save or while loading data, counts as a response.
+    /// Whether the server responds. An error reply, such as `LOADING`, counts as a response.
     pub async fn answers(&mut self) -> bool {
         match self.try_ask::<Value>(&["PING"]).await {
             Ok(_) => true,
@@ -138,29 +137,29 @@ impl RedisServer {
     }
 
     /// The number of other clients, if reported. Called while no agent is running.
-    async fn others(&mut self) -> Option<usize> {
+    async fn other_clients(&mut self) -> Option<usize> {
         let me: u64 = self.ask(&["CLIENT", "ID"]).await.ok()?;
         let mut seen = 0;
-        // The last trial's agent and resource connections have just closed, and may still be listed.
-        for _ in 0..LOOKS {
+        // The last trial's connections have just closed, and may still be listed.
+        for _ in 0..MAX_CLIENT_POLLS {
             let clients: String = self.ask(&["CLIENT", "LIST"]).await.ok()?;
             seen = clients.lines().filter(|client| is_other(client, me)).count();
             if seen == 0 {
                 break;
             }
-            sleep(LOOK_AGAIN).await;
+            sleep(POLL_INTERVAL).await;
         }
         Some(seen)
     }
 
-    /// The replies to `verb` for each of `names` on its own, in pipelines.
-    async fn each<T: FromRedisValue>(&mut self, verb: &str, names: &[String]) -> Result<Vec<T>> {
+    /// Sends `verb` once for each of `names`, in pipelines, and returns the replies.
+    async fn per_key<T: FromRedisValue>(&mut self, verb: &str, names: &[String]) -> Result<Vec<T>> {
         let mut replies = Vec::new();
         for batch in names.chunks(batch_size(&self.address, PIPELINE)) {
             let commands: Vec<[&str; 2]> = batch.iter().map(|name| [verb, name]).collect();
             let commands: Vec<&[&str]> = commands.iter().map(|words| &words[..]).collect();
             let mut reply = self.ask_together::<Vec<T>>(&commands).await;
-            // PING replaces a broken connection.
+            // `answers` sends PING, which reconnects if necessary, so a retry can succeed.
             if reply.is_err() && self.answers().await {
                 reply = self.ask_together(&commands).await;
             }
@@ -169,8 +168,8 @@ impl RedisServer {
         Ok(replies)
     }
 
-    /// The sum of the replies to `verb` for `names`, in one command if the server takes that.
-    async fn over(&mut self, verb: &str, names: &[String]) -> Result<u64> {
+    /// Sums the replies to `verb` for `names`, using one multi-key command where possible.
+    async fn sum_over(&mut self, verb: &str, names: &[String]) -> Result<u64> {
         if !self.info.is_node() {
             let command: Vec<&str> = once(verb).chain(names.iter().map(String::as_str)).collect();
             let reply = self.ask(&command).await;
@@ -180,21 +179,21 @@ impl RedisServer {
                 return reply;
             }
         }
-        // A Cluster or a sharding proxy takes the keys of one slot only.
-        Ok(self.each::<u64>(verb, names).await?.iter().sum())
+        // A Cluster or a sharding proxy rejects a command whose keys are in different slots.
+        Ok(self.per_key::<u64>(verb, names).await?.iter().sum())
     }
 
-    /// Reads the counters; `None` for an external server, whose counters include other clients.
-    async fn look_at_counters(&mut self) -> Option<Counters> {
+    /// Reads the counters; `None` for an external server, where they include other clients.
+    async fn read_counters(&mut self) -> Option<Counters> {
         if !self.info.managed {
             return None;
         }
         let reply: String = self.ask(&["INFO", "everything"]).await.ok()?;
-        Some(self.readings.deduct(counters(&Info::parse(&reply))?, reply.len() as u64))
+        Some(self.overhead.deduct(counters(&Info::parse(&reply))?, reply.len() as u64))
     }
 
-    /// Its activity between two snapshots, and its slow log.
-    async fn between(&mut self, before: Option<Counters>, after: Option<Counters>) -> ServerFacts {
+    /// The server's activity between two snapshots, and its slow log.
+    async fn activity(&mut self, before: Option<Counters>, after: Option<Counters>) -> ServerFacts {
         let slowlog = if self.info.managed { self.slow_log().await.ok() } else { None };
         let Some((before, after)) = before.zip(after) else {
             return ServerFacts { slowlog, ..ServerFacts::default() };
@@ -207,8 +206,9 @@ impl RedisServer {
         Ok(entries.into_iter().filter_map(slow_command).collect())
     }
 
-    /// The names that may be left over: on an external server, those of every batch in which any exists.
-    async fn there(&mut self, objects: LockObjects<'_>) -> Result<Vec<String>> {
+    /// The names that may still exist. For an external server, this is a superset: it includes
+    /// every batch of names of which at least one exists.
+    async fn candidates(&mut self, objects: LockObjects<'_>) -> Result<Vec<String>> {
         let (kept, mut names) = (objects.kept(), Vec::new());
         if self.info.managed {
             names = self.scan(objects.prefix).await?;
@@ -217,8 +217,9 @@ impl RedisServer {
         }
         for mut batch in objects.batches() {
             batch.retain(|name| !kept.contains(name));
-            // On a Cluster, EXISTS would cost as much as the per-key check it is meant to avoid.
-            if !batch.is_empty() && (self.info.is_node() || self.over("EXISTS", &batch).await? > 0)
+            // On a Cluster, EXISTS costs as much as the per-key check that it would avoid.
+            if !batch.is_empty()
+                && (self.info.is_node() || self.sum_over("EXISTS", &batch).await? > 0)
             {
                 names.append(&mut batch);
             }
@@ -226,16 +227,17 @@ impl RedisServer {
         Ok(names)
     }
 
-    /// Returns the `names` that exist, with their TTLs. Drops the rest from the list, because nothing recreates them.
-    async fn look(&mut self, prefix: &str, names: &mut Vec<String>) -> Result<Vec<Leftover>> {
+    /// Returns the `names` that exist, with their TTLs. Drops the rest from the list, because
+    /// nothing recreates them.
+    async fn existing(&mut self, prefix: &str, names: &mut Vec<String>) -> Result<Vec<Leftover>> {
         let (mut found, mut left) = (Vec::new(), Vec::new());
-        let ours = format!("{prefix}:");
-        let times: Vec<i64> = self.each("PTTL", names).await?;
+        let key_prefix = format!("{prefix}:");
+        let times: Vec<i64> = self.per_key("PTTL", names).await?;
         for (name, remaining) in names.drain(..).zip(times) {
             // -2: the key does not exist; -1: it has no expiry.
             if remaining >= -1 {
                 found.push(Leftover {
-                    name: name.replace(&ours, ""),
+                    name: name.replace(&key_prefix, ""),
                     expires_in_ms: u64::try_from(remaining).ok(),
                 });
                 left.push(name);
@@ -286,7 +288,7 @@ impl Backend for RedisServer {
         if self.info.managed {
             return Vec::new();
         }
-        let others = match self.others().await {
+        let others = match self.other_clients().await {
             Some(0) => None,
             Some(_) => Some(
                 "other clients were connected during the run: the metrics include their activity",
@@ -295,10 +297,10 @@ impl Backend for RedisServer {
                 Some("CLIENT LIST is not allowed: could not check for other clients during the run")
             }
         };
-        let silent =
+        let denied =
             self.kind != BackendKind::Witness && !tells_channels(&mut self.connection).await;
         let channels =
-            silent.then_some("PUBSUB is not allowed: could not check for leaked channels");
+            denied.then_some("PUBSUB is not allowed: could not check for leaked channels");
         let warnings = others.into_iter().chain(channels);
         warnings.map(|warning| format!("{}: {warning}", self.name)).collect()
     }
@@ -317,7 +319,7 @@ impl Backend for RedisServer {
         }
         let mut sum = 0;
         for batch in objects.batches() {
-            sum += self.over("EXISTS", &batch).await?;
+            sum += self.sum_over("EXISTS", &batch).await?;
         }
         Ok(sum)
     }
@@ -326,12 +328,12 @@ impl Backend for RedisServer {
         let mut sum = 0;
         if self.info.managed {
             for batch in self.scan(objects.prefix).await?.chunks(BATCH) {
-                sum += self.over("DEL", batch).await?;
+                sum += self.sum_over("DEL", batch).await?;
             }
             return Ok(sum);
         }
         for batch in objects.batches() {
-            sum += self.over("DEL", &batch).await?;
+            sum += self.sum_over("DEL", &batch).await?;
         }
         Ok(sum)
     }
@@ -341,22 +343,22 @@ impl Backend for RedisServer {
         objects: LockObjects<'_>,
         patience: Duration,
     ) -> Result<Vec<Leftover>> {
-        let give_up = Moment::now() + patience;
-        let mut names = self.there(objects).await?;
+        let deadline = Moment::now() + patience;
+        let mut names = self.candidates(objects).await?;
         let mut found = loop {
-            let found = self.look(objects.prefix, &mut names).await?;
+            let found = self.existing(objects.prefix, &mut names).await?;
             let expiring = found.iter().any(|object| object.expires_in_ms.is_some());
-            if !expiring || Moment::now() >= give_up {
+            if !expiring || Moment::now() >= deadline {
                 break found;
             }
-            sleep(LOOK_AGAIN).await;
+            sleep(POLL_INTERVAL).await;
         };
         found.extend(channels_left(&mut self.connection, objects.prefix).await);
         Ok(found)
     }
 
     async fn counters(&mut self) -> Snapshot {
-        [(self.name.clone(), self.look_at_counters().await)].into()
+        [(self.name.clone(), self.read_counters().await)].into()
     }
 
     async fn facts(
@@ -364,9 +366,9 @@ impl Backend for RedisServer {
         before: &Snapshot,
         after: &Snapshot,
     ) -> BTreeMap<String, ServerFacts> {
-        let look = |snapshot: &Snapshot| snapshot.get(&self.name).copied().flatten();
-        let (before, after) = (look(before), look(after));
-        [(self.name.clone(), self.between(before, after).await)].into()
+        let read = |snapshot: &Snapshot| snapshot.get(&self.name).copied().flatten();
+        let (before, after) = (read(before), read(after));
+        [(self.name.clone(), self.activity(before, after).await)].into()
     }
 
     async fn silent(&mut self) -> Vec<String> {
@@ -399,7 +401,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_locks_left_is_found_wherever_their_names_have_the_prefix() {
+    async fn leftovers_are_found_with_the_prefix_anywhere_in_the_name() {
         let server = test_servers::RedisServer::start(&[]);
         let token = |key: &str| vec![format!("redisson_lock_token:{{{key}}}")];
         let names = ["run:lock:0", "redisson_lock_queue:{run:lock:0}", "run:register"];
@@ -410,13 +412,13 @@ mod tests {
         let connection = connect(&address).await.unwrap();
         let info = ServerInfo { managed: true, ..ServerInfo::default() };
         let name = (BackendKind::Redis, "redis".to_owned());
-        let mut ours = RedisServer::new(name, address, info, connection);
+        let mut managed_server = RedisServer::new(name, address, info, connection);
         let of = |key: &str| vec![key.to_owned()];
         let objects = LockObjects { prefix: "run:lock", keys: 1, of: &of, kept: &token };
-        let left = ours.leftovers(objects, Duration::ZERO).await.unwrap();
+        let left = managed_server.leftovers(objects, Duration::ZERO).await.unwrap();
         let left: Vec<&str> = left.iter().map(|object| object.name.as_str()).collect();
         assert_eq!(left, ["redisson_lock_queue:{0}", "0"]);
-        assert_eq!(ours.delete(objects).await.unwrap(), 3);
+        assert_eq!(managed_server.delete(objects).await.unwrap(), 3);
         assert_eq!(server.keys(), ["run:register"]);
     }
 }

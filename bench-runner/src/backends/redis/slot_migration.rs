@@ -5,10 +5,10 @@ use anyhow::Result;
 use crate::backends::redis::cluster::RedisCluster;
 
 /// The number of keys listed per batch.
-const AT_ONCE: &str = "100";
+const BATCH_SIZE: &str = "100";
 
 /// The timeout for migrating one key, in milliseconds.
-const KEY_WITHIN: &str = "5000";
+const MIGRATE_TIMEOUT_MS: &str = "5000";
 
 /// A slot migration.
 #[derive(Debug, Clone, Copy)]
@@ -22,9 +22,10 @@ pub struct SlotMigration {
 }
 
 impl SlotMigration {
-    /// Starts the migration: the target accepts the slot's keys, and the source redirects clients there for keys it lacks.
+    /// Starts the migration: the target accepts the slot's keys, and the source redirects clients
+    /// there for keys it lacks.
     pub async fn begin(self, cluster: &mut RedisCluster) -> Result<()> {
-        let (from, to) = (name(cluster, self.from).await?, name(cluster, self.to).await?);
+        let (from, to) = (node_id(cluster, self.from).await?, node_id(cluster, self.to).await?);
         self.set(cluster, self.to, &["IMPORTING", &from]).await?;
         self.set(cluster, self.from, &["MIGRATING", &to]).await
     }
@@ -32,7 +33,7 @@ impl SlotMigration {
     /// Moves one key atomically, and returns whether it still existed.
     pub async fn carry(self, cluster: &mut RedisCluster, key: &str) -> Result<bool> {
         let port = cluster.parts()[self.to].master().port()?.to_string();
-        let command = ["MIGRATE", "127.0.0.1", &port, key, "0", KEY_WITHIN];
+        let command = ["MIGRATE", "127.0.0.1", &port, key, "0", MIGRATE_TIMEOUT_MS];
         let answer: String = cluster.parts()[self.from].master().server.ask(&command).await?;
         Ok(answer != "NOKEY")
     }
@@ -41,7 +42,7 @@ impl SlotMigration {
     pub async fn finish(self, cluster: &mut RedisCluster) -> Result<()> {
         let slot = self.slot.to_string();
         loop {
-            let command = ["CLUSTER", "GETKEYSINSLOT", &slot, AT_ONCE];
+            let command = ["CLUSTER", "GETKEYSINSLOT", &slot, BATCH_SIZE];
             let master = cluster.parts()[self.from].master();
             let keys: Vec<String> = master.server.ask(&command).await?;
             if keys.is_empty() {
@@ -51,23 +52,23 @@ impl SlotMigration {
                 self.carry(cluster, &key).await?;
             }
         }
-        let to = name(cluster, self.to).await?;
+        let to = node_id(cluster, self.to).await?;
         // Tell the new owner first, or the slot would briefly have no owner.
-        let others = (0..cluster.parts().len()).filter(|place| *place != self.to);
-        for place in std::iter::once(self.to).chain(others) {
-            self.set(cluster, place, &["NODE", &to]).await?;
+        let others = (0..cluster.parts().len()).filter(|index| *index != self.to);
+        for index in std::iter::once(self.to).chain(others) {
+            self.set(cluster, index, &["NODE", &to]).await?;
         }
         Ok(())
     }
 
-    async fn set(self, cluster: &mut RedisCluster, place: usize, to: &[&str]) -> Result<()> {
+    async fn set(self, cluster: &mut RedisCluster, index: usize, to: &[&str]) -> Result<()> {
         let slot = self.slot.to_string();
         let command = [&["CLUSTER", "SETSLOT", &slot], to].concat();
-        cluster.parts()[place].master().server.ask(&command).await
+        cluster.parts()[index].master().server.ask(&command).await
     }
 }
 
-/// The node id of the master at index `place`.
-async fn name(cluster: &mut RedisCluster, place: usize) -> Result<String> {
-    cluster.parts()[place].master().server.ask(&["CLUSTER", "MYID"]).await
+/// The node id of the master at `index`.
+async fn node_id(cluster: &mut RedisCluster, index: usize) -> Result<String> {
+    cluster.parts()[index].master().server.ask(&["CLUSTER", "MYID"]).await
 }

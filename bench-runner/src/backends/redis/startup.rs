@@ -25,7 +25,7 @@ pub struct Needs {
     name: String,
     commands: Vec<&'static str>,
     cluster: Option<Promotion>,
-    /// Makes the key of the preflight fall into a slot of this server.
+    /// A suffix for the preflight's test key that makes it hash to a Cluster slot of this server.
     pub(super) probe_suffix: String,
 }
 
@@ -41,7 +41,8 @@ impl Needs {
         }
     }
 
-    /// The requirements for a node of a Cluster that is not formed yet, where commands with keys cannot be tried.
+    /// The requirements for a node of a Cluster that is not formed yet, where commands with keys
+    /// cannot be tried.
     pub const fn of_node(name: String, promotion: Promotion) -> Self {
         let kind = BackendKind::RedisCluster;
         Self {
@@ -137,9 +138,9 @@ async fn check_connection_limit(server: &mut RedisServer, plan: &Plan) -> Result
     let least = largest(plan, server.kind, |cell| {
         if cell.strategy.options()["connections"] == "per-worker" { workers(cell) } else { 0 }
     });
-    let registers =
+    let resource_cells =
         plan.resolved().filter(|it| server.kind == BackendKind::Witness && it.workload.register());
-    let most = registers
+    let most = resource_cells
         .map(|it| workers(&it))
         .fold(largest(plan, server.kind, ResolvedCell::connections), u64::max);
     let admitted = Limit { setting: "maxclients", value, used }.admits(least, most);

@@ -1,4 +1,5 @@
-//! Finds out whether an ensemble admits the sessions of a run. Stock servers do not report `maxClientCnxns`, so it is tried.
+//! Checks whether an ensemble admits the sessions of a run. By default, servers do not report
+//! `maxClientCnxns`, so the check opens that many connections.
 
 use std::io::ErrorKind;
 
@@ -12,13 +13,15 @@ use crate::backends::refusal::Refusal;
 use crate::backends::zookeeper::four_letter_words::{PATIENCE, ask};
 use crate::plan::Plan;
 
-/// Refuses `plan` if `servers` together close some of the connections that its sessions need.
+/// Fails if `servers` together accept fewer connections than the sessions of `plan` need.
 pub(super) async fn check<'a>(
     address: &ServerAddress,
     servers: impl Iterator<Item = &'a str>,
     plan: &Plan,
 ) -> Result<(), Refusal> {
-    // The limit is per client host, and a TLS port may limit pending handshakes instead. Agents diagnose both cases.
+    // Skip the check for remote load hosts, because the limit is per client host, and for TLS,
+    // whose port may limit pending handshakes instead. In both cases, the agents report the problem
+    // when they connect.
     if address.is_encrypted() || plan.effective["hosts"].is_number() {
         return Ok(());
     }
@@ -29,7 +32,8 @@ pub(super) async fn check<'a>(
     });
     let mut admitted = 0;
     for server in servers {
-        // The timeout is shorter than the 10 s after which a server closes a connection without a session.
+        // The timeout is shorter than the 10 s after which a server closes a connection without a
+        // session.
         match timeout(PATIENCE, admitted_by(server, needed - admitted)).await {
             Ok(Some(count)) if admitted + count < needed => admitted += count,
             _ => return Ok(()),
@@ -46,12 +50,14 @@ async fn admitted_by(server: &str, wanted: u64) -> Option<u64> {
     let mut all = Vec::new();
     for number in 1..=wanted {
         if number == wanted || number % 10 == 0 {
-            // Another thread of the server counts connections, so a burst can pass the limit. Let it catch up.
+            // Another thread of the server counts connections, so a burst can pass the limit. Let
+            // it catch up.
             let _ = ask(server, "srvr").await;
         }
         all.push(TcpStream::connect(server).await.ok()?.into_std().ok()?);
     }
-    // The server accepts in order, so it has decided on the others once it answers or closes this one.
+    // The server accepts connections in order. Once it answers or closes this one, it has accepted
+    // or closed all earlier ones.
     let _ = ask(server, "srvr").await;
     all.retain(|it| it.peek(&mut [0]).is_err_and(|error| error.kind() == ErrorKind::WouldBlock));
     Some(all.len() as u64)

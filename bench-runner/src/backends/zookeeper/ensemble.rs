@@ -14,7 +14,7 @@ use strategies::zookeeper::connection::{self as zookeeper_connection, is_encrypt
 use tokio::time::{sleep, timeout};
 use zookeeper_client::{Acls, Client, CreateMode, Error, SessionState};
 
-use crate::backends::backend::{Backend, Counters, Readings, Snapshot};
+use crate::backends::backend::{Backend, Counters, ReadOverhead, Snapshot};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
 use crate::backends::server_info::ServerInfo;
@@ -30,10 +30,10 @@ use crate::os::process::{Process, cpu_us};
 use crate::plan::Plan;
 
 /// The polling interval while waiting for ephemeral nodes to disappear.
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The node reserved for the servers' internal data.
-const THEIR_OWN: &str = "zookeeper";
+const RESERVED_NODE: &str = "zookeeper";
 
 /// One server of an ensemble.
 #[derive(Debug)]
@@ -54,7 +54,7 @@ pub struct ZooKeeperEnsemble {
     address: ServerAddress,
     servers: Vec<ZooKeeperServer>,
     client: Client,
-    readings: Readings,
+    overhead: ReadOverhead,
 }
 
 /// Opens a new session at `address`. Times out after [`PATIENCE`].
@@ -66,20 +66,21 @@ pub async fn connect(address: &ServerAddress) -> Result<Client> {
 }
 
 impl ZooKeeperEnsemble {
-    /// The ensemble at `address`, with a session that is open.
+    /// Wraps the ensemble at `address`. `client` must have an open session with it.
     pub const fn new(
         address: ServerAddress,
         servers: Vec<ZooKeeperServer>,
         client: Client,
     ) -> Self {
-        Self { address, servers, client, readings: Readings::NONE }
+        Self { address, servers, client, overhead: ReadOverhead::NONE }
     }
 
     fn is_managed(&self) -> bool {
         self.servers.iter().all(|server| server.info.managed)
     }
 
-    /// Sends a request, and retries once on a new session if the current one has ended or lost its connection.
+    /// Sends a request, and retries once on a new session if the current one has ended or lost its
+    /// connection.
     async fn ask<T>(&mut self, request: impl AsyncFn(&Client) -> Result<T, Error>) -> Result<T> {
         let once = async |client: &Client| {
             let answer = timeout(PATIENCE, request(client)).await;
@@ -102,7 +103,7 @@ impl ZooKeeperEnsemble {
 
 impl ZooKeeperServer {
     /// Reads the counters; `None` for an external ensemble, whose counters include other clients.
-    async fn look_at_counters(&self) -> Option<Counters> {
+    async fn read_counters(&self) -> Option<Counters> {
         let pid = self.process.as_ref()?.pid;
         let answer = ask(&self.address, "mntr").await.ok()?;
         Some(Counters {
@@ -114,13 +115,13 @@ impl ZooKeeperServer {
             syncs: figure(&answer, "cnt_fsynctime"),
             // Each sync is rounded down to whole milliseconds.
             sync_us: figure(&answer, "sum_fsynctime").map(|millis| millis * 1000),
-            watches: watches_told(&answer),
+            watches: watches_triggered(&answer),
         })
     }
 }
 
 /// The number of watches triggered, over all event types, according to an `mntr` reply.
-fn watches_told(answer: &str) -> Option<u64> {
+fn watches_triggered(answer: &str) -> Option<u64> {
     let of = |event| figure(answer, &format!("sum_node_{event}_watch_count"));
     ["created", "deleted", "changed", "children"].into_iter().map(of).sum()
 }
@@ -160,13 +161,13 @@ impl Backend for ZooKeeperEnsemble {
         if !self.is_managed() {
             return Ok(());
         }
-        let names = self.top_level().await?.into_iter().filter(|name| name != THEIR_OWN);
+        let names = self.top_level().await?.into_iter().filter(|name| name != RESERVED_NODE);
         self.delete_trees(names.map(|name| format!("/{name}")).collect()).await.map(|_| ())
     }
 
     async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64> {
         let mut paths = self.paths(objects).await?;
-        Ok(self.look(objects, &mut paths).await?.len() as u64)
+        Ok(self.remaining_nodes(objects, &mut paths).await?.len() as u64)
     }
 
     async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
@@ -179,23 +180,23 @@ impl Backend for ZooKeeperEnsemble {
         objects: LockObjects<'_>,
         patience: Duration,
     ) -> Result<Vec<Leftover>> {
-        let give_up = Moment::now() + patience;
+        let deadline = Moment::now() + patience;
         let mut paths = self.paths(objects).await?;
         loop {
-            let found = self.look(objects, &mut paths).await?;
-            let going = found.iter().any(|node| node.expires_in_ms.is_some());
-            if !going || Moment::now() >= give_up {
+            let found = self.remaining_nodes(objects, &mut paths).await?;
+            let expiring = found.iter().any(|node| node.expires_in_ms.is_some());
+            if !expiring || Moment::now() >= deadline {
                 return Ok(found);
             }
-            sleep(LOOK_AGAIN).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
     async fn counters(&mut self) -> Snapshot {
         let mut counters = Snapshot::new();
         for server in &self.servers {
-            let read = server.look_at_counters().await;
-            counters.insert(server.name.clone(), read.map(|read| self.readings.deduct(read, 0)));
+            let read = server.read_counters().await;
+            counters.insert(server.name.clone(), read.map(|read| self.overhead.deduct(read, 0)));
         }
         counters
     }

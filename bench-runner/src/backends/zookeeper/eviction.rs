@@ -1,5 +1,5 @@
-//! Simulates the expiry of another client's session on a managed ZooKeeper server: resumes the session, as its client would after
-//! a disconnect, and closes it.
+//! Simulates the expiry of another client's session on a managed ZooKeeper server: resumes the
+//! session, as its client would after a disconnect, and closes it.
 
 use std::collections::BTreeSet;
 
@@ -13,17 +13,19 @@ use crate::backends::zookeeper::four_letter_words::PATIENCE;
 /// The sessions in a `cons` reply whose clients connect from one of `ports`.
 pub fn sessions(answer: &str, ports: &BTreeSet<u16>) -> Vec<i64> {
     let session = |line: &str| {
-        let (client, figures) = line.trim().split_once('[')?;
+        let (client, fields) = line.trim().split_once('[')?;
         let port = client.rsplit_once(':')?.1.parse().ok()?;
-        let number = figures.split_once("sid=0x")?.1.split(',').next()?;
-        // The top bit may be set, because the high bits hold the id of the server that created the session.
+        let number = fields.split_once("sid=0x")?.1.split(',').next()?;
+        // The top bit may be set, because the high bits hold the id of the server that created the
+        // session.
         let number = u64::from_str_radix(number, 16).ok()?.cast_signed();
         ports.contains(&port).then_some(number)
     };
     answer.lines().filter_map(session).collect()
 }
 
-/// Ends `session`, whose client is connected to the server at `address`. Fails if the server refuses or the session survives.
+/// Ends `session`, whose client is connected to the server at `address`. Fails if the server
+/// refuses or the session survives.
 pub async fn evict(address: &str, session: i64) -> Result<()> {
     let evicting = async {
         let (mut stream, alive) = take_over(address, session).await?;
@@ -65,7 +67,8 @@ async fn frame(stream: &mut TcpStream) -> Result<Vec<u8>> {
     Ok(frame)
 }
 
-/// The session password, which every ZooKeeper server derives from the session id: the first bytes of `java.util.Random`.
+/// The session password, which every ZooKeeper server derives from the session id: the first bytes
+/// of `java.util.Random`.
 fn password(session: i64) -> [u8; 16] {
     const MULTIPLIER: u64 = 0x5_DEEC_E66D;
     const MASK: u64 = (1 << 48) - 1;
@@ -84,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sessions_are_told_by_the_ports_of_their_clients() {
+    fn sessions_are_selected_by_client_port() {
         let answer = " /127.0.0.1:40001[1](queued=0,recved=4,sent=4,sid=0x100001a2b3c0000,lop=PING)\n \
                       /127.0.0.1:40002[1](queued=0,recved=4,sent=4,sid=0xf00001a2b3c0001,lop=PING)\n \
                       /127.0.0.1:40003[0](queued=0,recved=1,sent=0)\n\n";

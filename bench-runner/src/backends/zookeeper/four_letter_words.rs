@@ -11,8 +11,9 @@ use tokio::time::timeout;
 /// The request timeout.
 pub const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Sends `word` to the server at `address` (`host:port`) and returns the reply. Fails if the server is unreachable, does not
-/// reply within [`PATIENCE`], or does not support these commands.
+/// Sends `word` to the server at `address` (`host:port`) and returns the reply unparsed, even if it
+/// is empty or says that the command is not allowed. Fails if the connection fails, the reply is
+/// too large, or it does not end within [`PATIENCE`].
 pub async fn ask(address: &str, word: &str) -> Result<String> {
     let asking = async {
         let mut stream = TcpStream::connect(address).await?;
@@ -27,8 +28,8 @@ pub async fn ask(address: &str, word: &str) -> Result<String> {
     }
 }
 
-/// Checks that `address` accepts a connection within [`PATIENCE`]. Sends nothing, because a TLS server does not reply to
-/// plain-text commands.
+/// Checks that `address` accepts a connection within [`PATIENCE`]. Sends nothing, because a TLS
+/// server does not reply to plain-text commands.
 pub async fn reach(address: &str) -> Result<()> {
     match timeout(PATIENCE, TcpStream::connect(address)).await {
         Ok(connected) => connected.map(|_| ()).map_err(Into::into),
@@ -37,11 +38,12 @@ pub async fn reach(address: &str) -> Result<()> {
 }
 
 /// A server that takes longer to report its role is not serving: it is paused or still starting.
-const SERVES: Duration = Duration::from_millis(500);
+const ROLE_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// The role of the server at `address`: `leader`, `follower` or `standalone`; `None` while it is not serving.
+/// The role of the server at `address`: `leader`, `follower`, `observer`, `standalone` or
+/// `read-only`. `None` if it is not serving or does not allow `srvr`.
 pub async fn role(address: &str) -> Option<String> {
-    let answer = timeout(SERVES, ask(address, "srvr")).await.ok()?.ok()?;
+    let answer = timeout(ROLE_TIMEOUT, ask(address, "srvr")).await.ok()?.ok()?;
     match Srvr::read(&answer).ok()? {
         Srvr::Serves { mode, .. } => Some(mode),
         Srvr::Waits | Srvr::Withheld => None,
@@ -64,7 +66,8 @@ pub enum Srvr {
     Serves {
         /// The version, such as `3.8.0`.
         version: String,
-        /// `leader`, `follower` or `standalone`; `read-only` where it may serve readers without a quorum.
+        /// `leader`, `follower` or `standalone`; `read-only` where it may serve readers without a
+        /// quorum.
         mode: String,
     },
     /// It is not serving requests.
@@ -97,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn figures_and_modes_are_read() {
+    fn mntr_and_srvr_replies_are_parsed() {
         let answer = "zk_version\t3.8.0--1, built\nzk_packets_received\t42\n";
         assert_eq!(figure(answer, "packets_received"), Some(42));
         assert_eq!(figure(answer, "packets_sent"), None);

@@ -39,7 +39,7 @@ pub struct ManagedServer {
     pub address: String,
     /// How it was started.
     command: ServerCommand,
-    /// The setting that it has only behind peer proxies.
+    /// An extra setting, used only when the servers connect to each other through proxies.
     pub(super) tuning: Option<&'static str>,
 }
 
@@ -115,7 +115,8 @@ pub(super) async fn launch(
     Ok(started)
 }
 
-/// Opens a quorum link and an election link for each ordered pair of servers, and returns the ports that each server must use.
+/// Opens a proxy for the quorum port and one for the election port for each ordered pair of
+/// servers, and returns the ports that each server must use.
 async fn route(
     link: &mut SupervisorLink,
     peers: &mut PeerLinks,
@@ -125,9 +126,10 @@ async fn route(
     let name = |index: usize| format!("zookeeper-{}", index + 1);
     for (from, to) in iproduct!(0..size, 0..size).filter(|(from, to)| from != to) {
         let (real, proxy) = (routes[to][to], routes[from][to]);
-        // A follower may dial before the new leader listens.
+        // The proxy retries, because a follower may connect before the new leader listens.
         let quorum = Adapter { retry: true, ..Adapter::on_port(proxy.0) };
-        // A server with a higher id hangs up, and calls back at the address in the greeting.
+        // A server with a higher id closes the connection and connects back to the address in the
+        // greeting, so that address is rewritten to lead through a proxy too.
         let rewrite = Some(Rewrite::Greeting(routes[from][from].1, routes[to][from].1));
         let election = Adapter { rewrite, ..Adapter::on_port(proxy.1) };
         for (port, adapter) in [(real.0, quorum), (real.1, election)] {

@@ -37,7 +37,7 @@ const ENTRY: Entry = Entry {
     example: "zookeeper://127.0.0.1:2181,127.0.0.1:2182/chroot",
     program: || managed::find().map(|(java, _)| java),
     rights: |address, _| {
-        // What is not below a node of its own would shut out everybody else.
+        // Use a chroot node, because restricting the root would lock out all other users.
         let whole = address.servers().split_once('/').filter(|(_, path)| !path.is_empty());
         let (hosts, path) = whole.unwrap_or((address.servers().trim_end_matches('/'), "lockbench"));
         format!(

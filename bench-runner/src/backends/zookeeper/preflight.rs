@@ -18,11 +18,11 @@ pub async fn check_ours(
     servers: Vec<ManagedServer>,
     ready_ms: Option<u64>,
 ) -> Result<ZooKeeperEnsemble, Failure> {
-    let places: Vec<&str> = servers.iter().map(|server| server.address.as_str()).collect();
-    let address = ServerAddress::new(format!("zookeeper://{}", places.join(",")));
-    let mut looked_at = Vec::new();
+    let hosts: Vec<&str> = servers.iter().map(|server| server.address.as_str()).collect();
+    let address = ServerAddress::new(format!("zookeeper://{}", hosts.join(",")));
+    let mut checked = Vec::new();
     for (number, server) in (1..).zip(servers) {
-        let (mut found, _) = look_at(&address, (number, &server.address)).await?;
+        let (mut found, _) = check_server(&address, (number, &server.address)).await?;
         found.process = Some(server);
         found.info.managed = true;
         found.info.same_host = true;
@@ -32,10 +32,10 @@ pub async fn check_ours(
             .settings
             .extend(found.process.as_ref().and_then(|it| it.tuning).map(str::to_owned));
         found.info.ready_ms = ready_ms;
-        looked_at.push(found);
+        checked.push(found);
     }
     let client = connect(&address).await.map_err(Failure::environment)?;
-    Ok(ZooKeeperEnsemble::new(address, looked_at, client))
+    Ok(ZooKeeperEnsemble::new(address, checked, client))
 }
 
 /// Checks the external ensemble at `address` by creating and deleting the node `probe`.
@@ -43,7 +43,7 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsem
     let (mut servers, mut said) = (Vec::new(), Vec::new());
     let mut refusals = Vec::new();
     for place in (1..).zip(address.hosts()) {
-        match look_at(&address, place).await {
+        match check_server(&address, place).await {
             Ok((mut server, srvr)) => {
                 server.info.address = Some(server.address.clone());
                 servers.push(server);
@@ -57,19 +57,25 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsem
     if let Some(what) = without_quorum(&said) {
         return Err(refuse(&address, what));
     }
-    first.info.warnings.push(SYNCS.to_owned());
+    first.info.warnings.push(FSYNC_WARNING.to_owned());
     first.info.warnings.extend(refusals.iter().map(|why| format!("could not check {why}")));
     let client = match connect(&address).await {
         Ok(client) => client,
         Err(error) => {
-            return Err(refuse(&address, no_session(&address, &first.address, &error).await));
+            return Err(refuse(
+                &address,
+                diagnose_session_error(&address, &first.address, &error).await,
+            ));
         }
     };
-    try_out(&client, probe).await.map_err(|error| refuse(&address, no_node(&error)))?;
+    check_write_access(&client, probe)
+        .await
+        .map_err(|error| refuse(&address, diagnose_write_error(&error)))?;
     Ok(ZooKeeperEnsemble::new(address, servers, client))
 }
 
-const SYNCS: &str = "zookeeper: could not check whether servers fsync each write before replying";
+const FSYNC_WARNING: &str =
+    "zookeeper: could not check whether servers fsync each write before replying";
 
 /// The reason, if any, why servers with these `srvr` replies cannot serve locks.
 fn without_quorum(said: &[Srvr]) -> Option<&'static str> {
@@ -83,7 +89,7 @@ fn without_quorum(said: &[Srvr]) -> Option<&'static str> {
 }
 
 /// Checks one server of `ensemble`, and returns it with its `srvr` reply.
-async fn look_at(
+async fn check_server(
     ensemble: &ServerAddress,
     (number, host): (usize, &str),
 ) -> Result<(ZooKeeperServer, Srvr), Failure> {
@@ -95,7 +101,7 @@ async fn look_at(
     } else {
         ask(&address, "srvr").await.map(|answer| match &*answer {
             "" => Err(expected.closed()),
-            answer => Srvr::read(answer).map_err(|_| NO_ZOOKEEPER.into()),
+            answer => Srvr::read(answer).map_err(|_| NOT_ZOOKEEPER.into()),
         })
     };
     let said = said.unwrap_or_else(|error| {
@@ -121,7 +127,7 @@ async fn look_at(
     Ok((ZooKeeperServer { name, address, process: None, info }, said))
 }
 
-const NO_ZOOKEEPER: &str =
+const NOT_ZOOKEEPER: &str =
     "not a ZooKeeper server; correct the address (use zookeepers:// only for TLS)";
 
 fn expected(address: &ServerAddress) -> Expected {
@@ -140,8 +146,9 @@ fn refuse(address: &ServerAddress, why: impl Into<Refusal>) -> Failure {
     why.into().at("zookeeper", address.servers())
 }
 
-/// The client hides failures of the transport, so `server` is probed for them.
-async fn no_session(address: &ServerAddress, server: &str, error: &Error) -> Refusal {
+/// Explains why no session could be opened. The client library hides transport errors, so this
+/// connects to `server` again to find them.
+async fn diagnose_session_error(address: &ServerAddress, server: &str, error: &Error) -> Refusal {
     let server = address.at(address.scheme(), server);
     match error.downcast_ref::<ZooKeeperError>() {
         Some(ZooKeeperError::AuthFailed) => {
@@ -157,7 +164,7 @@ async fn no_session(address: &ServerAddress, server: &str, error: &Error) -> Ref
 }
 
 /// Creates and deletes a node.
-async fn try_out(client: &Client, probe: &str) -> Result<(), ZooKeeperError> {
+async fn check_write_access(client: &Client, probe: &str) -> Result<(), ZooKeeperError> {
     let path = format!("/{probe}");
     let options = CreateMode::Ephemeral.with_acls(Acls::anyone_all());
     match client.create(&path, b"", &options).await {
@@ -167,7 +174,7 @@ async fn try_out(client: &Client, probe: &str) -> Result<(), ZooKeeperError> {
     }
 }
 
-fn no_node(error: &ZooKeeperError) -> Refusal {
+fn diagnose_write_error(error: &ZooKeeperError) -> Refusal {
     match error {
         // Digest authentication accepts any password, so a wrong one shows only here.
         ZooKeeperError::NoAuth => Refusal::login(
@@ -183,7 +190,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_server_that_takes_writes_is_enough() {
+    fn one_writable_server_implies_a_quorum() {
         let serves = |mode: &str| Srvr::Serves { version: "3.8.0".into(), mode: mode.into() };
         let why = |said: &[Srvr]| without_quorum(said).unwrap_or_default();
         assert!(why(&[Srvr::Waits, Srvr::Waits]).contains("not serving requests"));

@@ -16,7 +16,8 @@ use crate::network::redis_connection::ask;
 /// The slots of each master, by `host:port`.
 pub(super) type Masters = BTreeMap<String, Vec<RangeInclusive<u16>>>;
 
-/// The first answer of any server in `address`.
+/// Asks all sentinels or Cluster nodes in `address` for the masters concurrently, and returns the
+/// first successful reply.
 pub(super) async fn masters(address: &ServerAddress) -> Result<Masters, Failure> {
     let seeds: Vec<_> = if address.is_cluster() {
         address.hosts().map(|host| address.node(host)).collect()

@@ -1,4 +1,5 @@
-//! What client libraries send besides the commands of their locks. `runs::drivers::acl` checks it against the ACL log.
+//! The commands that client libraries send besides those of their locks. The tests in
+//! `runs::drivers::acl` check this list against the server's ACL log.
 
 use strategies::program::{Library, Program};
 use strategies::strategy::BackendKind::{self, RedisCluster, RedisReplicated};
@@ -13,9 +14,9 @@ impl Permissions {
             Program::Library(Library::RedisPy, _) => {
                 self.commands.extend((kind == RedisCluster).then_some("COMMAND"));
                 self.sentinel.push("SENTINEL|MASTERS");
-                self.identifies = true;
+                self.sends_setinfo = true;
             }
-            Program::Library(Library::Redsync, _) => self.identifies = true,
+            Program::Library(Library::Redsync, _) => self.sends_setinfo = true,
             Program::Library(Library::Curator, _) => {}
             Program::Command(..) => self.incomplete = true,
         }

@@ -5,15 +5,16 @@ use redis::aio::MultiplexedConnection;
 
 use crate::network::redis_connection::ask;
 
-/// The samples that create their key without an expiry.
+/// The commands whose sample request creates its key without an expiry.
 const CREATING: &[&str] = &[
     "SETNX", "INCR", "INCRBY", "DECR", "DECRBY", "HSET", "HSETNX", "HINCRBY", "RPUSH", "LPUSH",
     "SADD", "ZADD", "ZINCRBY",
 ];
 
-/// Awaits the `request` that tries `command`. If that creates `key`, its deletion is sent without waiting for the reply, so
-/// that a process which ends in the preflight leaves nothing.
-pub(super) async fn undone<T>(
+/// Awaits `request`, which tries `command`. If the command creates `key`, a `DEL` is sent right
+/// behind it, before the reply arrives, so that no key remains if the process ends during the
+/// preflight.
+pub(super) async fn with_cleanup<T>(
     command: &str,
     key: &str,
     mut connection: MultiplexedConnection,
@@ -21,7 +22,7 @@ pub(super) async fn undone<T>(
 ) -> T {
     let deletion = async {
         if CREATING.contains(&command) {
-            // The preflight deletes it again at its end.
+            // Errors are ignored, because the preflight deletes the key again at its end.
             let _ = ask::<Value>(&mut connection, &["DEL", key]).await;
         }
     };
@@ -33,7 +34,8 @@ pub(super) fn sample<'a>(command: &'static str, key: &'a str) -> Vec<&'a str> {
     match command {
         "CLUSTER|SLOTS" | "CLUSTER|NODES" => command.split('|').collect(),
         "WAIT" => vec![command, "0", "1"],
-        // Without a channel, pub/sub commands only show that they exist. Channels are checked by their real names later.
+        // Without a channel, pub/sub commands only show that they exist. Channels are checked by
+        // their real names later.
         "ROLE" | "ASKING" | "INFO" | "PING" | "TIME" | "DBSIZE" | "COMMAND" | "SUBSCRIBE"
         | "PSUBSCRIBE" | "PUBLISH" => {
             vec![command]

@@ -1,4 +1,4 @@
-//! Finds and deletes the nodes of locks, many with each request.
+//! Finds and deletes the ZooKeeper nodes of locks, using batched requests.
 
 use std::cmp::Reverse;
 use std::collections::HashSet;
@@ -16,7 +16,7 @@ use crate::backends::lock_objects::{BATCH, LockObjects};
 const LONGEST_SESSION_MS: u64 = 60_000;
 
 /// Above this many locks, listing the root is cheaper than asking for each of them.
-const NAMED_MAX: u32 = 10_000;
+const LIST_ROOT_THRESHOLD: u32 = 10_000;
 
 #[derive(Clone, Copy)]
 enum Read {
@@ -25,7 +25,7 @@ enum Read {
 }
 
 impl Read {
-    async fn together(
+    async fn batched(
         self,
         client: &Client,
         paths: &[String],
@@ -40,7 +40,7 @@ impl Read {
         reader.commit().await
     }
 
-    async fn alone(self, client: &Client, path: &str) -> Result<MultiReadResult, Error> {
+    async fn single(self, client: &Client, path: &str) -> Result<MultiReadResult, Error> {
         let reply = match self {
             Self::Children => client
                 .list_children(path)
@@ -68,16 +68,16 @@ impl ZooKeeperEnsemble {
         what: Read,
         paths: &[String],
     ) -> Result<Vec<(String, MultiReadResult)>> {
-        // Reading several nodes with one request came with ZooKeeper 3.6.
+        // Servers before ZooKeeper 3.6 cannot read several nodes in one request.
         let mut versions = self.servers.iter().filter_map(|it| it.info.version.as_deref());
         let mut replies = Vec::new();
         if versions.any(|it| it.starts_with("3.4.") || it.starts_with("3.5.")) {
             for path in paths {
-                replies.push(self.ask(async |client| what.alone(client, path).await).await?);
+                replies.push(self.ask(async |client| what.single(client, path).await).await?);
             }
         } else {
             for batch in paths.chunks(BATCH) {
-                replies.extend(self.ask(async |client| what.together(client, batch).await).await?);
+                replies.extend(self.ask(async |client| what.batched(client, batch).await).await?);
             }
         }
         let mut found = Vec::new();
@@ -103,15 +103,18 @@ impl ZooKeeperEnsemble {
         Ok((parents, below))
     }
 
-    /// The paths of locks that may exist. A managed ensemble has nothing but this trial's nodes under their prefix.
+    /// The paths of locks that may exist. A managed ensemble has nothing but this trial's nodes
+    /// under their prefix.
     pub(super) async fn paths(&mut self, objects: LockObjects<'_>) -> Result<Vec<String>> {
         if self.is_managed() {
             let names = self.top_level().await?.into_iter();
-            let ours = names.filter(|name| name.starts_with(objects.prefix));
-            return Ok(ours.map(|name| format!("/{name}")).collect());
+            let matching = names.filter(|name| name.starts_with(objects.prefix));
+            return Ok(matching.map(|name| format!("/{name}")).collect());
         }
-        // The root may be unreadable, or too large to list.
-        let listed = if objects.keys > NAMED_MAX { self.top_level().await.ok() } else { None };
+        // With many locks, list the root to skip those that do not exist. A failure is ignored,
+        // because the root may be unreadable or too large to list.
+        let listed =
+            if objects.keys > LIST_ROOT_THRESHOLD { self.top_level().await.ok() } else { None };
         let listed: Option<HashSet<String>> = listed.map(HashSet::from_iter);
         let paths = objects.batches().flatten().filter_map(|name| {
             let name = name.trim_start_matches('/');
@@ -136,7 +139,8 @@ impl ZooKeeperEnsemble {
         for batch in nodes.chunks(BATCH) {
             let mut batch = batch.to_vec();
             while let Some(gone) = self.ask(async |client| delete(client, &batch).await).await? {
-                // Empty containers and the nodes of expired sessions go by themselves, usually several at once.
+                // The server removes empty containers and the nodes of expired sessions itself,
+                // usually several at once. So check which nodes still exist before retrying.
                 batch.remove(gone);
                 batch = self.children(&batch).await?.0;
             }
@@ -145,8 +149,9 @@ impl ZooKeeperEnsemble {
         Ok(deleted)
     }
 
-    /// The nodes below `paths`, except those that stay by design. Narrows `paths` to their parents, for the next look.
-    pub(super) async fn look(
+    /// Returns the nodes below `paths`, except those that persist by design. Replaces `paths` with
+    /// the parents of those nodes, so that the next call checks only these.
+    pub(super) async fn remaining_nodes(
         &mut self,
         objects: LockObjects<'_>,
         paths: &mut Vec<String>,
@@ -175,7 +180,7 @@ impl ZooKeeperEnsemble {
     }
 }
 
-/// Deletes all of `paths`, or nothing; then it returns the index of one that no longer exists.
+/// Deletes `paths` atomically. If one no longer exists, deletes nothing and returns its index.
 async fn delete(client: &Client, paths: &[String]) -> Result<Option<usize>, Error> {
     let mut writer = client.new_multi_writer();
     for path in paths {
