@@ -10,8 +10,8 @@ use crate::backends::backend::Backend;
 use crate::backends::lock_objects::LockObjects;
 use crate::os::signals::Signals;
 
-/// How long an external server may take, after an interrupt, to show that it still answers.
-const SIGN_OF_LIFE: Duration = Duration::from_secs(2);
+/// After an interrupt, how long to wait for an external server to respond to a liveness check.
+const LIVENESS_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Testbed {
     /// Deletes `objects` from the server of a lock with these `needs`.
@@ -24,9 +24,11 @@ impl Testbed {
         self.clean(needs, signals, async |server| server.delete(objects).await.map(|_| ())).await
     }
 
-    /// Runs `deletion` on the backend of one of these `kinds`. It fails only if an external server may have kept keys.
+    /// Runs `deletion` on the backend of one of these `kinds`. Fails only if keys may remain on an
+    /// external server.
     ///
-    /// An interrupt cuts it short only on a server that is managed or does not answer. Each request has its own timeout.
+    /// An interrupt cancels the deletion only if the server is managed or unresponsive. Each
+    /// request has its own timeout.
     pub(crate) async fn clean(
         &mut self,
         kinds: &[BackendKind],
@@ -35,11 +37,11 @@ impl Testbed {
     ) -> Result<()> {
         let Some(server) = self.lock_server(kinds) else { return Ok(()) };
         if server.infos().values().all(|it| it.managed) {
-            // It is emptied before the next trial anyway.
+            // Ignore the result, because a managed server is emptied before the next trial anyway.
             signals.spare(deletion(server)).await;
             return Ok(());
         }
-        let silent = signals.spare_for(SIGN_OF_LIFE, server.silent()).await;
+        let silent = signals.spare_for(LIVENESS_TIMEOUT, server.silent()).await;
         if silent.is_some_and(|it| it.is_empty()) {
             return deletion(server).await;
         }

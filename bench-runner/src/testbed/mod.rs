@@ -1,4 +1,7 @@
-//! The running servers of a run, and the controls over them.
+//! The running servers of a run, and the operations on them.
+//!
+//! A link is a proxy between clients and a server, which adds latency or network faults. The
+//! resource store (`witness`) is the Redis that holds the data protected by the locks.
 
 mod deletion;
 mod servers;
@@ -37,10 +40,11 @@ use crate::plan::Network;
 use crate::plan::server_name;
 use crate::supervisor::client::SupervisorLink;
 
-/// The name of the active drivers in a snapshot.
+/// The key under which a snapshot of counters holds the CPU time of the active drivers.
 pub(crate) const DRIVERS: &str = "drivers";
 
-/// The servers of a run. [`Testbed::end`] stops them; if it is dropped instead, the supervisor does.
+/// The servers of a run. [`Testbed::end`] stops them; if it is dropped instead, the supervisor
+/// does.
 #[derive(Debug)]
 pub struct Testbed {
     link: SupervisorLink,
@@ -53,12 +57,13 @@ pub struct Testbed {
     clocks: BTreeMap<String, WallClock>,
     pids: BTreeMap<String, u32>,
     /// Servers under test that are paused by a fault.
-    still: Vec<Process>,
+    paused: Vec<Process>,
     pub(crate) drivers: Drivers,
 }
 
 impl Testbed {
-    /// Starts the managed servers, inspects the external ones, and verifies that the run can use them all.
+    /// Starts the managed servers, inspects the external ones, and verifies that the run can use
+    /// them all.
     pub async fn start(setup: Setup<'_>) -> Result<Self, Failure> {
         let mut link = SupervisorLink::start(setup.program).await.map_err(Failure::environment)?;
         let mut pids = BTreeMap::new();
@@ -84,8 +89,9 @@ impl Testbed {
             };
             backends.push(provider(kind).ok_or_else(missing)?.open(&spec, cx).await?);
         }
-        // The resource store precedes the slower protocols, so its PING calibrates the links to all managed servers.
-        // Load hosts open their own links.
+        // The resource store comes before the backends with slower protocols, so its PING is used
+        // to calibrate the links to all managed servers. In a distributed run, each load host opens
+        // its own links instead.
         for backend in backends.iter().filter(|_| setup.plan.hosts().is_none()) {
             let redirects = supports(backend.kind(), Capability::Redirects);
             links
@@ -97,13 +103,14 @@ impl Testbed {
 
         let drivers = Drivers::new(setup.plan.secrets(), link.folder(), setup.logs);
         let testbed =
-            Self { link, backends, links, shim, clocks, pids, still: Vec::new(), drivers };
-        testbed.check_witness()?;
+            Self { link, backends, links, shim, clocks, pids, paused: Vec::new(), drivers };
+        testbed.check_resource_store()?;
         Ok(testbed)
     }
 
-    /// The part that a load host needs: links to the servers of `backends`, clocks, and drivers that log to its folder `logs`.
-    /// It has no backend of its own.
+    /// Starts a testbed without backends, for a load host. It has only links to the servers in
+    /// `backends`, adjustable clocks, and drivers, which log to `logs` in the supervisor's
+    /// directory.
     pub(crate) async fn for_clients(
         program: &Path,
         plan: &LinkPlan,
@@ -123,12 +130,13 @@ impl Testbed {
             backends: Vec::new(),
             clocks: BTreeMap::new(),
             pids: BTreeMap::new(),
-            still: Vec::new(),
+            paused: Vec::new(),
         })
     }
 
-    /// Rejects a resource store that is also under test. This requires asking the servers, because their addresses may differ.
-    fn check_witness(&self) -> Result<(), Failure> {
+    /// Rejects a resource store that is also under test. This requires asking the servers, because
+    /// their addresses may differ.
+    fn check_resource_store(&self) -> Result<(), Failure> {
         let (witness, infos) = (self.witness(), self.server_infos());
         let mut nodes = self.backends().flat_map(Backend::nodes);
         match nodes.find(|(name, _)| {
@@ -167,7 +175,8 @@ impl Testbed {
         self.server(BackendKind::Witness).expect("every plan has a witness")
     }
 
-    /// The endpoints that an agent's clients use for the resource store and for the servers of a lock with these `needs`.
+    /// The endpoints that an agent's clients use for the resource store and for the servers of a
+    /// lock with these `needs`.
     pub fn endpoints(&self, needs: &[BackendKind], reach: Reach) -> Endpoints {
         let links = match reach {
             Reach::Direct => None,
@@ -240,8 +249,8 @@ impl Testbed {
         self.backends_mut().flat_map(Backend::take_failovers).collect()
     }
 
-    /// Empties the managed servers, resets their clocks and applies `network` to their links, so that a trial inherits no
-    /// state from the previous one.
+    /// Empties the managed servers, resets their clocks and applies `network` to their links, so
+    /// that a trial inherits no state from the previous one.
     pub async fn refresh(&mut self, network: Option<Network>) -> Result<(), Failure> {
         self.links.set(&mut self.link, network).await.map_err(Failure::environment)?;
         for clock in self.clocks.values_mut() {
@@ -255,7 +264,8 @@ impl Testbed {
 
     /// Verifies that the names of a trial are unused on the lock server.
     ///
-    /// `again`: an earlier attempt at the same trial used the same names, so they are safe to delete.
+    /// `again`: an earlier attempt at the same trial used the same names, so they are safe to
+    /// delete.
     pub async fn claim(
         &mut self,
         needs: &[BackendKind],
@@ -277,9 +287,10 @@ impl Testbed {
         )))
     }
 
-    /// Reads the counters of all servers. While a server is paused, only the resource store is queried, to avoid blocking.
+    /// Reads the counters of all servers. While a server is paused, only the resource store is
+    /// queried, to avoid blocking.
     pub async fn snapshot(&mut self) -> Snapshot {
-        let all = self.still.is_empty();
+        let all = self.paused.is_empty();
         let asked = self.backends_mut().filter(|it| all || it.kind() == BackendKind::Witness);
         let mut snapshot = several::counters(asked).await;
         snapshot.extend(self.drivers.cpu_us().map(|us| {
@@ -288,8 +299,8 @@ impl Testbed {
         snapshot
     }
 
-    /// Server activity between two snapshots, by name. Covers the resource store and the servers that a lock with these `needs`
-    /// uses, or all servers if `needs` is empty.
+    /// Server activity between two snapshots, by name. Covers the resource store and the servers
+    /// that a lock with these `needs` uses, or all servers if `needs` is empty.
     pub async fn facts(
         &mut self,
         needs: &[BackendKind],
@@ -304,7 +315,8 @@ impl Testbed {
         facts
     }
 
-    /// The objects that a lock left after the trial, allowing time for them to expire. `None` if its server cannot be queried.
+    /// The objects that a lock left after the trial, allowing time for them to expire. `None` if
+    /// its server cannot be queried.
     pub async fn leftovers(
         &mut self,
         needs: &[BackendKind],
@@ -331,7 +343,8 @@ impl Testbed {
         several::silent(self.backends_mut()).await
     }
 
-    /// The shim that gives the agents of a trial their own clocks, in a new directory. `None` if there is no clock fault.
+    /// The shim that gives the agents of a trial their own clocks, in a new directory. `None` if
+    /// there is no clock fault.
     pub fn clocks_of_agents(&self, name: &str) -> Result<Option<Shim>, Failure> {
         if self.shim.is_none() {
             return Ok(None);
@@ -339,7 +352,8 @@ impl Testbed {
         Ok(Some(Shim::unpack(&self.folder(name)?)?))
     }
 
-    /// The Redis under test, for faults that damage its data. The plan has already verified that this is allowed.
+    /// The Redis under test, for faults that damage its data. The plan has already verified that
+    /// this is allowed.
     pub fn victim(&mut self) -> anyhow::Result<&mut RedisServer> {
         Ok(self.concrete(BackendKind::Redis)?.0)
     }

@@ -44,13 +44,13 @@ impl Testbed {
         // Tell the supervisor first, so that it resumes the process even if the controller dies.
         self.link.note_stopped(pid).await?;
         process.signal(Signal::SIGSTOP)?;
-        self.still.push(process);
+        self.paused.push(process);
         Ok(process)
     }
 
     /// Resumes a paused process.
     pub async fn let_go_on(&mut self, process: Process) -> anyhow::Result<()> {
-        self.still.retain(|still| *still != process);
+        self.paused.retain(|paused| *paused != process);
         process.signal(Signal::SIGCONT)?;
         self.link.note_going_on(process.pid().unsigned_abs()).await
     }
@@ -82,7 +82,8 @@ impl Testbed {
         found.with_context(|| format!("the run has no server {name}"))
     }
 
-    /// Makes the client links to the server `name` refuse connections while it is down, as its own port does.
+    /// Makes the client links to the server `name` refuse connections while it is down, as its own
+    /// port does.
     pub(crate) async fn set_down(&mut self, name: &str, down: bool) -> anyhow::Result<()> {
         for link in self.links.to(name) {
             self.link.refuse(link.name(), down).await?;
