@@ -1,4 +1,5 @@
-//! Builds an embedded driver against one version of its library, once. No step is run through a shell.
+//! Builds a driver, the program that runs a real client library, from its embedded sources. The
+//! build is cached for each library version. No step is run through a shell.
 
 use std::fs::{self, File, TryLockError};
 use std::path::{Path, PathBuf};
@@ -24,7 +25,8 @@ const BUILT: &str = "built";
 /// The `TMPDIR` of the tools. What a killed build leaves there is removed by the next.
 const TEMPORARY: &str = "tmp";
 
-/// The command that starts `program`. A build reports its `progress` every second.
+/// Returns the command that starts `program`, building the driver first if necessary. A build calls
+/// `progress` every second.
 pub(crate) async fn command(
     program: &Program,
     mut progress: impl FnMut(String),
@@ -38,7 +40,7 @@ pub(crate) async fn command(
         .fold(0, |sum, (_, text)| crc32c::crc32c_append(sum, text.as_bytes()));
     let folder = format!("drivers/{}-{version}-{checksum:08x}", name(library));
     let usual = cache::directory().map(|it| it.join(&folder));
-    // A read-only cache serves the drivers that it already has.
+    // Check this first, so that drivers in a read-only cache are still used.
     if let Some(command) = usual.as_ref().and_then(|it| built(library, it)) {
         return Ok(command);
     }
@@ -132,14 +134,14 @@ async fn cached(library: Library, version: &str, directory: &Path) -> Result<Vec
         }
     }
     fs::write(directory.join(BUILT), "")?;
-    launch(library, directory).context("the build left nothing that can be started")
+    launch_command(library, directory).context("the build left nothing that can be started")
 }
 
 async fn maven(library: Library, version: &str, directory: &Path) -> Result<()> {
     let (profile, version) =
         (format!("-P{}", name(library)), format!("-Dlibrary.version={version}"));
     let mut words = vec!["mvn", "--batch-mode", "--update-snapshots", &profile, &version];
-    // Java takes the home directory from the user database.
+    // Java takes the home directory from the user database, not from `HOME`.
     let home = User::from_uid(geteuid()).ok().flatten().map(|it| it.dir);
     let own = format!("-Dmaven.repo.local={}", directory.with_file_name("maven").display());
     words.extend(is_read_only(home, ".m2/repository").then_some(own.as_str()));
@@ -148,7 +150,7 @@ async fn maven(library: Library, version: &str, directory: &Path) -> Result<()> 
 }
 
 fn built(library: Library, directory: &Path) -> Option<Vec<String>> {
-    directory.join(BUILT).exists().then(|| launch(library, directory)).flatten()
+    directory.join(BUILT).exists().then(|| launch_command(library, directory)).flatten()
 }
 
 /// Whether a build tool cannot write to its usual `place` in `home`.
@@ -156,7 +158,8 @@ fn is_read_only(home: Option<PathBuf>, place: &str) -> bool {
     home.is_none_or(|it| !cache::is_writable(&it.join(place)))
 }
 
-/// Moves the caches of Go and pip beside the build `directory` where their usual places are read-only.
+/// Redirects the caches of Go and pip to folders beside the build `directory` if their default
+/// locations are read-only.
 fn move_caches(command: &mut Command, directory: &Path) {
     if cache::variable("GOPATH").is_none() && is_read_only(cache::variable("HOME"), "go") {
         command.env("GOPATH", directory.with_file_name("go"));
@@ -166,8 +169,9 @@ fn move_caches(command: &mut Command, directory: &Path) {
     }
 }
 
-/// `None` if a part is missing, such as a jar that was removed from Maven's repository.
-fn launch(library: Library, directory: &Path) -> Option<Vec<String>> {
+/// The command that starts the driver built in `directory`. `None` if a file is missing, such as a
+/// jar that was removed from Maven's repository.
+fn launch_command(library: Library, directory: &Path) -> Option<Vec<String>> {
     let file = |name: &str| {
         Some(directory.join(name)).filter(|path| path.exists())?.into_os_string().into_string().ok()
     };
@@ -227,7 +231,7 @@ async fn step(directory: &Path, toolchain: &str, words: &[&str]) -> Result<()> {
     let mut child = command
         .spawn()
         .with_context(|| format!("could not run `{program}`; install {toolchain}"))?;
-    // The tools start compilers and downloaders of their own.
+    // Build tools start child processes, so kill the whole process group on drop.
     let _group = child.id().map(GroupGuard::new);
     if child.wait().await?.success() {
         return Ok(());

@@ -1,4 +1,5 @@
-//! The checks of `lockbench driver check`. Each opens two new clients in the same driver.
+//! The conformance checks of `lockbench driver check`, which test a driver: a process that runs a
+//! real lock client library. Each check opens two new clients in the same driver.
 
 use std::rc::Rc;
 use std::time::Duration;

@@ -1,22 +1,24 @@
-//! What the drivers of a run take from the controller's environment and files. A plan only refers to it.
+//! The environment variables and configuration files that drivers get from the controller. A plan
+//! holds only references to them, not their values.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// It holds secrets, so it is never saved and has no `Debug`.
+/// Holds secrets, so it is never saved and does not implement `Debug`.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct DriverInputs {
-    /// Each value of an `env` as it is written, and with its variables expanded.
+    /// Maps each value in a driver's `env` option, as written in the scenario, to that value with
+    /// its variables expanded.
     pub(crate) values: BTreeMap<String, String>,
     /// The text of each `config`, by its path on the controller.
     pub(crate) configs: BTreeMap<String, String>,
-    /// The secrets in both.
+    /// The secrets that occur in `values` and `configs`.
     pub(crate) secrets: Vec<String>,
 }
 
 impl DriverInputs {
-    /// The variables of a driver with this `env`.
+    /// The expanded environment variables for a driver with this `env` option.
     pub(super) fn environment<'a>(
         &'a self,
         env: &'a BTreeMap<String, String>,

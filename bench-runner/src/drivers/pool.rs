@@ -1,4 +1,5 @@
-//! The drivers of a run. Each serves one agent at a time, and stays warm between trials.
+//! The pool of drivers, the processes that run real client libraries. Each serves one agent (a load
+//! process) at a time, and is kept between trials so that it stays warm.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -23,10 +24,10 @@ pub(crate) struct Drivers {
     secrets: Vec<String>,
     pub(crate) inputs: DriverInputs,
     started: usize,
-    /// The keys of the drivers that were warmed on remote hosts.
-    pub(crate) rehearsed: BTreeSet<String>,
+    /// The pool keys (see `key`) of the drivers that were warmed up on remote hosts.
+    pub(crate) warmed_remotely: BTreeSet<String>,
     idle: BTreeMap<String, Vec<DriverProcess>>,
-    /// Those of the current trial, by agent.
+    /// The drivers of the current trial, indexed by agent.
     pub(crate) active: Vec<DriverProcess>,
 }
 
@@ -36,16 +37,23 @@ impl std::fmt::Debug for Drivers {
     }
 }
 
-/// Whether `cell` kills drivers. Warming a new JVM for each of its trials would take longer than the trials.
-pub(crate) fn is_lethal(cell: &ResolvedCell) -> bool {
+/// Whether a fault of `cell` kills drivers. Such drivers are not warmed up, because warming a new
+/// JVM for each trial would take longer than the trial.
+pub(crate) fn kills_drivers(cell: &ResolvedCell) -> bool {
     cell.faults.iter().any(|fault| fault.name == "kill-client")
 }
 
-/// Cells with the same key run the same code.
+/// The pool key of `cell`. Cells with the same key run the same driver code, so they can reuse each
+/// other's drivers.
 pub(crate) fn key(cell: &ResolvedCell) -> String {
     format!(
         "{:?}",
-        (cell.strategy.driver(), &cell.strategy.options()["kind"], &cell.needs, is_lethal(cell))
+        (
+            cell.strategy.driver(),
+            &cell.strategy.options()["kind"],
+            &cell.needs,
+            kills_drivers(cell)
+        )
     )
 }
 
@@ -57,7 +65,7 @@ impl Drivers {
             secrets,
             inputs: DriverInputs::default(),
             started: 0,
-            rehearsed: BTreeSet::new(),
+            warmed_remotely: BTreeSet::new(),
             idle: BTreeMap::new(),
             active: Vec::new(),
         }
@@ -103,7 +111,8 @@ impl Drivers {
         self.active.first().and(self.active.iter().map(DriverProcess::cpu_us).sum())
     }
 
-    /// Collects facts about the active drivers after their `agents` exit. Stops drivers that may still hold or renew a lock.
+    /// Collects facts about the active drivers after their `agents` exit. Stops drivers that may
+    /// still hold or renew a lock.
     pub(crate) fn inspect(
         &mut self,
         cell: &ResolvedCell,

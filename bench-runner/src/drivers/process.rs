@@ -27,7 +27,7 @@ use crate::os::process::cpu_us;
 
 const LOG_MAX: u64 = 16 << 20;
 
-/// Dropping it kills the group.
+/// A driver process. Dropping it kills its process group.
 #[derive(Debug)]
 pub(crate) struct DriverProcess {
     /// Not reaped until the drop, so that the id of the group cannot be reused.
@@ -42,7 +42,8 @@ pub(crate) struct DriverProcess {
 }
 
 impl DriverProcess {
-    /// Starts `command` with its socket in `directory`. Its output goes to `log`, without `secrets`.
+    /// Starts `command` with its socket in `directory`. Its output goes to `log`, without
+    /// `secrets`.
     pub(crate) fn spawn(
         command: &[String],
         env: Vec<(&String, &String)>,
@@ -76,7 +77,8 @@ impl DriverProcess {
         })
     }
 
-    /// Waits until it listens, and asks what it has loaded.
+    /// Waits until the driver listens on its socket, then records its library, version and median
+    /// call latency.
     pub(crate) async fn greet(&mut self, within: Duration) -> Result<()> {
         let greeted = self.handshake(Moment::now() + within).await;
         greeted.map_err(|error| anyhow!("{error:#}; see {}", self.log.display()))
@@ -88,7 +90,7 @@ impl DriverProcess {
                 break channel;
             }
             let ended = self.ended();
-            // The log catches up meanwhile.
+            // The sleep also lets the last output of a driver that has exited reach the log.
             sleep(Duration::from_millis(20)).await;
             if let Some(how) = ended {
                 bail!("the driver {how} before it listened on $LOCKBENCH_SOCKET");
@@ -128,7 +130,7 @@ impl DriverProcess {
         self.child.stdin = None;
     }
 
-    /// How it ended, if it has.
+    /// Describes how the driver exited; `None` while it is running.
     pub(crate) fn ended(&self) -> Option<String> {
         match waitid(
             Id::Pid(Pid::from_raw(self.group())),
@@ -160,7 +162,8 @@ fn short_path(file: &File) -> PathBuf {
     format!("/proc/{}/fd/{}", std::process::id(), file.as_raw_fd()).into()
 }
 
-/// Lists `secrets` for the agents, which mask them in the driver's replies. `directory` gets only a link to memory.
+/// Makes `secrets` available to the agents, which mask them in the driver's replies. They are
+/// written to an in-memory file; `directory` gets only a symlink to it.
 fn list_secrets(secrets: &[String], directory: &Path) -> Result<File> {
     let file = File::from(memfd_create(SECRETS, MFdFlags::MFD_CLOEXEC)?);
     serde_json::to_writer(&file, secrets)?;

@@ -11,7 +11,8 @@ use strategies::program::Library;
 /// Paths in a project, with their contents.
 pub(crate) type Files = &'static [(&'static str, &'static str)];
 
-/// Files of one language, each under its own path or under the one after `as`.
+/// Embeds files from `drivers/<language>/`. Each keeps its relative path, unless `as` gives
+/// another.
 macro_rules! files {
     ($language:literal: $($source:literal $(as $target:literal)?),+) => {
         const { &[$(([$($target,)? $source][0], include_str!(concat!("../../../drivers/", $language, "/", $source)))),+] }
