@@ -1,7 +1,7 @@
 //! Deletes the keys that an aborted run may have left on external servers, and no others.
 //!
-//! Every phase that writes keys keeps a marker file in the run directory until they are deleted. Key names are derived from the
-//! plan and the histories; the servers are never scanned.
+//! Every phase that writes keys keeps a marker file in the run directory until they are deleted.
+//! Key names are derived from the plan and the histories; the servers are never scanned.
 
 use std::fmt::Display;
 use std::fs;
@@ -34,7 +34,7 @@ use crate::trial::schedule::Job;
 pub(super) const PREFLIGHT: &str = "uncleaned-preflight";
 /// The prefix of warm-up marker files.
 const WARMUP: &str = "uncleaned-warmup-";
-/// The keys that a driver is warmed with.
+/// The lock keys used to warm up a driver.
 pub(super) const WARMUP_KEYS: [u32; 8] = [0, 1, 2, 3, 4, 5, 6, 7];
 
 /// The marker file and the lock prefix for the driver warm-up of the cell with this `tag`.
@@ -56,20 +56,21 @@ pub struct Cleaned {
 pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
     let plan = &ceilings::metered(plan)?;
     let (mut cleaned, mut failed) = (Cleaned::default(), Ok(()));
-    // A probe that has saved nothing yet may have more keys than its cell.
+    // An aborted probe (a trial of a capacity search) may have used more keys than its planned
+    // cell, and may have saved nothing yet. So work out which probe was running.
     let probe = Settings::of(&plan.effective).map(|it| probes::next(plan, &it, directory.path()));
     let probe = probe.transpose().map_err(|failure| failure.error)?.flatten();
     let cells = plan.cells.iter().enumerate().map(|(number, cell)| (number.to_string(), cell));
     let controls = plan.controls.iter().enumerate().map(|(n, it)| (format!("c{n}"), &it.cell));
     // A server that is down must not keep the others from being cleaned.
     for (tag, cell) in cells.chain(controls) {
-        let (mark, prefix) = warmup_names(directory, &tag);
-        if mark.exists() {
+        let (marker, prefix) = warmup_names(directory, &tag);
+        if marker.exists() {
             let resolved = cell.resolve().map_err(|failure| failure.error)?;
             let locks = Locks::new(&*resolved.strategy, &prefix, &WARMUP_KEYS);
             let deleted = delete(plan.backends_of(cell), &cell.needs, locks.objects()).await;
             cleaned.locks += deleted.as_ref().unwrap_or(&0);
-            let done = deleted.and_then(|_| footprint::unmark(&mark));
+            let done = deleted.and_then(|_| footprint::unmark(&marker));
             failed = failed.and(done.with_context(|| format!("{}, warm-up", cell.head.id)));
         }
         for trial in uncleaned_trials(&directory.path().join("cells").join(&cell.head.id)) {
@@ -114,21 +115,25 @@ async fn clean_trial(directory: &RunDirectory, job: &Job<'_>, backends: &Backend
     deleted.and_then(|locks| footprint::end(&folder).map(|()| locks))
 }
 
-/// Deletes the key of a preflight that the user interrupted. Under a ceiling, its own deletion may not have been sent.
+/// Deletes the test key of a preflight that the user interrupted. On a rate-limited server, the
+/// preflight's own `DEL` may not have been sent yet.
 pub(super) async fn after_interrupt(directory: &RunDirectory, plan: &Plan, signals: &Signals) {
     if signals.exit().is_some() {
-        // The user may have interrupted because a server is unresponsive. The marker then remains for `clean`.
+        // The user may have interrupted because a server is unresponsive. The marker then remains
+        // for `clean`.
         signals.spare_for(Duration::from_secs(2), Box::pin(clean_preflight(directory, plan))).await;
     }
 }
 
-/// Deletes the key on which the preflight tries Redis commands. It writes nothing lasting to other servers.
+/// Deletes the key on which the preflight tries Redis commands. The preflight leaves nothing
+/// permanent on other kinds of server.
 async fn clean_preflight(directory: &RunDirectory, plan: &Plan) -> Result<()> {
-    let (mark, prefix) = (directory.path().join(PREFLIGHT), &directory.journal().prefix);
-    if !mark.exists() {
+    let (marker, prefix) = (directory.path().join(PREFLIGHT), &directory.journal().prefix);
+    if !marker.exists() {
         return Ok(());
     }
-    // On a Sentinel deployment or a Cluster, it has the first suffix that falls into a slot of the master.
+    // On a Sentinel deployment or a Cluster, the key has a numeric suffix: the first that hashes to
+    // a slot of the master being checked. So delete a whole batch of candidates.
     let suffixes = std::iter::once(String::new()).chain((0..BATCH - 1).map(|it| format!("-{it}")));
     let names: Vec<String> = suffixes.map(|it| format!("{prefix}:preflight{it}")).collect();
     let objects = LockObjects { prefix, keys: 1, of: &|_| names.clone(), kept: &|_| Vec::new() };
@@ -138,10 +143,11 @@ async fn clean_preflight(directory: &RunDirectory, plan: &Plan) -> Result<()> {
             kinds.filter(|it| catalog::provider(*it).is_some_and(|it| it.service().is_none()));
         delete(&part.backends, &redis.collect_vec(), objects).await.context("preflight")?;
     }
-    footprint::unmark(&mark)
+    footprint::unmark(&marker)
 }
 
-/// Deletes `objects` from the external servers of these `kinds`. A managed server is gone, with all its keys.
+/// Deletes `objects` from the external servers of these `kinds`. Managed servers need no clean-up,
+/// because their data is removed when the run ends.
 async fn delete(
     backends: &Backends,
     kinds: &[BackendKind],
@@ -158,14 +164,16 @@ async fn delete(
     deleted.into_iter().sum()
 }
 
-/// The error for an unusable address: the scenario saved with a run has no passwords.
+/// The error message for a server that cannot be accessed. It mentions credentials because the
+/// scenario saved with a run has no passwords.
 fn unusable(address: &impl Display) -> String {
     format!(
         "cannot access {address} with this scenario; if credentials are missing, pass the original file with --scenario"
     )
 }
 
-/// A hint for the user if the latest run in `out` was aborted and may have left keys on external servers.
+/// A hint for the user if the latest run in `out` was aborted and may have left keys on external
+/// servers.
 pub fn hint(out: &Path) -> Option<String> {
     let run: PathBuf = fs::canonicalize(out.join("latest")).ok()?;
     let journal: Journal = read_json(&run.join(JOURNAL_FILE)).ok()?;

@@ -11,7 +11,7 @@ use crate::plan::{Keep, Plan};
 use crate::planning::matrix::cells::{MOST_PER_SECOND, history_bytes_at_full_speed};
 use crate::store::run_directory::DEFAULT_OUT;
 
-/// Exceeds the size of run.json.
+/// The number of bytes to reserve, which is more than `run.json` needs.
 const RESERVED: usize = 4 << 20;
 
 /// The default output directory if it exists, otherwise the current directory.
@@ -35,11 +35,11 @@ pub fn warning(plan: &Plan, folder: &Path) -> Option<String> {
 fn shortage(plan: &Plan, free: u64) -> Option<String> {
     let (needed, remedy) = match plan.keep {
         Keep::All => (
-            plan.history_bytes().saturating_add(running(plan)),
+            plan.history_bytes().saturating_add(uncompressed_peak(plan)),
             "shorten the run, or set `keep: violations`",
         ),
         // Only one trial's histories exist at a time, unless there are violations.
-        Keep::Violations => (running(plan), "measure for a shorter time"),
+        Keep::Violations => (uncompressed_peak(plan), "measure for a shorter time"),
     };
     (needed > free).then(|| {
         format!(
@@ -71,7 +71,8 @@ impl Drop for Reserve {
     }
 }
 
-/// Compresses the histories of a checked trial on another thread. If that fails, as on a full disk, they stay readable.
+/// Compresses the histories of a checked trial on another thread. If that fails, as on a full disk,
+/// they stay readable.
 pub(crate) async fn compress(folder: &Path, facts: &TrialFacts) {
     for name in facts.agents.iter().flat_map(|agent| &agent.histories) {
         let path = folder.join(name);
@@ -81,11 +82,11 @@ pub(crate) async fn compress(folder: &Path, facts: &TrialFacts) {
 }
 
 /// The disk space that the largest trial needs until its histories are compressed.
-fn running(plan: &Plan) -> u64 {
+fn uncompressed_peak(plan: &Plan) -> u64 {
     plan.cells.iter().map(|cell| cell.history_bytes).max().unwrap_or_default().saturating_mul(7)
 }
 
-/// What the estimate of `plan` leaves out.
+/// Notes on the disk usage that the estimate of `plan` does not include.
 pub(crate) fn caveats(plan: &Plan) -> Vec<String> {
     let size = |bytes| ByteSize(bytes).display().iec();
     let cells = plan.cells.iter().filter(|cell| cell.head.applicable);
@@ -98,7 +99,10 @@ pub(crate) fn caveats(plan: &Plan) -> Vec<String> {
     let faster = (most > plan.history_bytes()).then(|| format!("disk: {} if closed-loop operations skip their work (cache hits, rejections), assuming at most {MOST_PER_SECOND}/s", size(most)));
     faster
         .into_iter()
-        .chain([format!("disk: plus about {} until a trial is compressed", size(running(plan)))])
+        .chain([format!(
+            "disk: plus about {} until a trial is compressed",
+            size(uncompressed_peak(plan))
+        )])
         .collect()
 }
 
@@ -108,7 +112,7 @@ mod tests {
     use crate::scenario::Scenario;
 
     #[test]
-    fn a_run_that_may_not_fit_is_foreseen() {
+    fn warns_if_histories_may_not_fit() {
         let plan = |keep: &str| {
             let text = format!(
                 "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only]\ntrials: 9\nkeep: {keep}\n"
@@ -116,15 +120,15 @@ mod tests {
             Plan::from_scenario(&Scenario::parse("s.yaml", &text, &|_| None)).expect("a plan")
         };
         let all = plan("all");
-        let needed = all.history_bytes() + running(&all);
+        let needed = all.history_bytes() + uncompressed_peak(&all);
         assert_eq!(shortage(&all, needed), None);
-        let told = shortage(&all, needed - 1).expect("one byte is missing");
-        assert!(told.contains("keep: violations"), "{told}");
+        let message = shortage(&all, needed - 1).expect("one byte is missing");
+        assert!(message.contains("keep: violations"), "{message}");
         assert_eq!(shortage(&plan("violations"), needed / 2), None, "one trial fits");
     }
 
     #[test]
-    fn what_was_reserved_is_given_back() {
+    fn reserved_space_is_freed_on_drop() {
         let folder = tempfile::tempdir().expect("a folder");
         let reserve = Reserve::new(folder.path());
         let taken = fs::metadata(folder.path().join("reserve")).expect("it is there");

@@ -1,4 +1,7 @@
-//! Turns the plan of a scenario into one for several load hosts.
+//! Adapts the plan of a scenario to run on several load hosts.
+//!
+//! A control is a strategy with a known verdict, which shows that the checkers work. A ceiling is
+//! the limit on load that the scenario sets for an external server.
 
 use std::time::Duration;
 
@@ -12,10 +15,12 @@ use crate::planning::cells::clients_value;
 use crate::planning::loads::load_value;
 use crate::run::limits::allows;
 
-/// The think times that controls try in order to fit a ceiling, in milliseconds.
+/// The think times for controls, in milliseconds. The first that keeps the load within the ceilings
+/// is used.
 const THINK_MS: [u64; 6] = [0, 2, 5, 10, 20, 50];
 
-/// Spreads the clients of `plan` evenly over `hosts`, and adds the controls across them. The total load stays the same.
+/// Spreads the clients of `plan` evenly over `hosts`, without changing the total load. Also adds a
+/// cross-host version of each control that must show violations.
 pub(crate) fn distribute(plan: &mut Plan, hosts: u32) -> Result<(), Misuse> {
     let problems = problems(plan, hosts);
     if !problems.is_empty() {
@@ -24,7 +29,7 @@ pub(crate) fn distribute(plan: &mut Plan, hosts: u32) -> Result<(), Misuse> {
             problems.iter().unique().join("\n  ")
         )));
     }
-    for cell in plan.cells.iter_mut().filter(|cell| is_spread(cell)) {
+    for cell in plan.cells.iter_mut().filter(|cell| is_distributed(cell)) {
         let Clients { agents, instances, .. } = cell.clients;
         cell.clients.agents = agents.next_multiple_of(hosts).min(instances);
         cell.head.options["clients"] = clients_value(cell.clients);
@@ -34,11 +39,12 @@ pub(crate) fn distribute(plan: &mut Plan, hosts: u32) -> Result<(), Misuse> {
         controls
             .iter()
             .filter(|it| it.guilty && hosts > 1)
-            .map(|it| across(it, hosts))
+            .map(|it| across_hosts(it, hosts))
             .collect_vec(),
     );
     for Control { cell, .. } in &mut controls {
-        // If none fits, the check of the ceilings rejects the plan with the reason.
+        // If no think time fits, the later check of the ceilings rejects the plan and gives the
+        // reason.
         for think in THINK_MS.map(Duration::from_millis) {
             cell.load = Load::Closed { think, spread: Spread::None };
             if cell.resolve().is_ok_and(|it| allows(plan, &it)) {
@@ -52,7 +58,7 @@ pub(crate) fn distribute(plan: &mut Plan, hosts: u32) -> Result<(), Misuse> {
     Ok(())
 }
 
-fn is_spread(cell: &Cell) -> bool {
+fn is_distributed(cell: &Cell) -> bool {
     cell.head.applicable && cell.resolve().is_ok_and(|it| !it.entry.one_process)
 }
 
@@ -67,7 +73,7 @@ fn problems(plan: &Plan, hosts: u32) -> Vec<String> {
             )
         }));
     }
-    for cell in plan.cells.iter().filter(|cell| is_spread(cell)) {
+    for cell in plan.cells.iter().filter(|cell| is_distributed(cell)) {
         if cell.strategy.name == "control-flock" {
             problems
                 .push("strategies: control-flock locks a file on one host; remove it".to_owned());
@@ -82,14 +88,16 @@ fn problems(plan: &Plan, hosts: u32) -> Vec<String> {
     problems
 }
 
-/// `control` with one worker on each host, so that only a comparison across hosts can detect its violations.
-fn across(control: &Control, hosts: u32) -> Control {
+/// `control` with one worker on each host, so that only a comparison across hosts can detect its
+/// violations.
+fn across_hosts(control: &Control, hosts: u32) -> Control {
     let mut cell = control.cell.clone();
     cell.head.strategy += "-across-hosts";
     cell.head.id = cell.head.id.replacen(&cell.strategy.name, &cell.head.strategy, 1);
     cell.clients = Clients { agents: hosts, instances: hosts, workers: 1 };
     cell.head.options["clients"] = clients_value(cell.clients);
-    // Two workers must conflict, for longer than any think time and any usable clock bound.
+    // Make the critical sections of two workers overlap for longer than any think time and any
+    // acceptable clock uncertainty between hosts.
     for (option, value) in cell.workload.options.as_object_mut().into_iter().flatten() {
         *value = match &**option {
             "hold" | "work" | "rebuild" => json!("150ms"),

@@ -1,4 +1,5 @@
-//! Gets the drivers of a run ready: built before anything starts, and warm before their first trial.
+//! Prepares the drivers of a run, the processes that run real client libraries. They are built
+//! before any server starts, and JVM drivers are warmed up before their first trial.
 
 use std::time::Duration;
 
@@ -11,7 +12,7 @@ use tokio::time::timeout;
 
 use crate::backends::lock_objects::Locks;
 use crate::drivers::build;
-use crate::drivers::pool::{is_lethal, key};
+use crate::drivers::pool::{key, kills_drivers};
 use crate::drivers::process::DriverProcess;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -41,7 +42,8 @@ pub(super) async fn build(plan: &Plan, display: &mut Display, fleet: Option<&Fle
     Ok(())
 }
 
-/// Makes the drivers of `job` active, and warms those that are new JVMs. However it ends, [`clean_warmup`] must follow.
+/// Makes the drivers of `job` active, and warms those that are new JVMs. However it ends,
+/// [`clean_warmup`] must follow.
 pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, job: &TrialSpec) -> Result<()> {
     let cell = &*job.cell;
     stage.testbed.drivers.check_out(cell).await?;
@@ -55,10 +57,12 @@ pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, job: &TrialSpec)
     {
         (process.facts.warm, cold) = (Some(false), true);
     }
-    let Some(endpoints) = target(stage, plan, cell).filter(|_| cold && !is_lethal(cell)) else {
+    let Some(endpoints) =
+        warmup_endpoints(stage, plan, cell).filter(|_| cold && !kills_drivers(cell))
+    else {
         return Ok(());
     };
-    let (mark, prefix) = warmup_names(stage.directory, &job.tag);
+    let (marker, prefix) = warmup_names(stage.directory, &job.tag);
     let (began, mut idle) = (Moment::now(), 0);
     while idle < IDLE_ROUNDS && Moment::now().since(began) < plan.server_warmup {
         stage.display.status(format!(
@@ -67,7 +71,7 @@ pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, job: &TrialSpec)
             Moment::now().since(began).as_secs(),
             plan.server_warmup.as_secs()
         ));
-        footprint::mark(&mark)?;
+        footprint::mark(&marker)?;
         let rounds = stage
             .testbed
             .drivers
@@ -87,31 +91,32 @@ pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, job: &TrialSpec)
 /// Deletes the keys of the warm-up for `job`, also those of an earlier attempt at the run.
 pub(super) async fn clean_warmup(stage: &mut Stage<'_>, job: &TrialSpec, finished: bool) {
     if !finished {
-        // A call that is still under way would write its key again.
+        // Kill the drivers first, because a call still in progress could recreate its key.
         stage.testbed.drivers.active.clear();
     }
-    let (mark, prefix) = warmup_names(stage.directory, &job.tag);
-    if !mark.exists() {
+    let (marker, prefix) = warmup_names(stage.directory, &job.tag);
+    if !marker.exists() {
         return;
     }
     let locks = Locks::new(&*job.cell.strategy, &prefix, &WARMUP_KEYS);
     let deleted =
         stage.testbed.delete_locks(&job.cell.needs, locks.objects(), &stage.signals).await;
-    if let Err(error) = deleted.and_then(|()| footprint::unmark(&mark)) {
+    if let Err(error) = deleted.and_then(|()| footprint::unmark(&marker)) {
         stage.warn_of_keys(&format!("the warm-up of {}", job.cell.head.strategy), &error);
     }
 }
 
-/// Warms the JVMs on remote hosts before their first trial. They repeat the load of `job`, which fits the ceilings, without faults.
-pub(super) async fn rehearse(
+/// Warms up the driver JVMs on remote hosts before their first trial. Repeats the load of `job`
+/// without its faults, because that load is known to stay within the servers' ceilings.
+pub(super) async fn warm_remote(
     stage: &mut Stage<'_>,
     plan: &Plan,
     job: &TrialSpec,
     fleet: &Fleet,
 ) -> Result<(), Failure> {
     if job.cell.strategy.driver().is_none()
-        || is_lethal(&job.cell)
-        || !stage.testbed.drivers.rehearsed.insert(key(&job.cell))
+        || kills_drivers(&job.cell)
+        || !stage.testbed.drivers.warmed_remotely.insert(key(&job.cell))
     {
         return Ok(());
     }
@@ -145,8 +150,10 @@ pub(super) async fn rehearse(
     Ok(())
 }
 
-/// The servers for the warm-up. Its load is unlimited, so a managed resource store replaces a Redis that has a ceiling.
-fn target(stage: &Stage<'_>, plan: &Plan, cell: &ResolvedCell) -> Option<Endpoints> {
+/// The endpoints for the warm-up, whose load is unthrottled and must not reach a server with a
+/// ceiling. The managed resource store stands in for a standalone Redis that has one. `None` if
+/// there is no suitable server.
+fn warmup_endpoints(stage: &Stage<'_>, plan: &Plan, cell: &ResolvedCell) -> Option<Endpoints> {
     let mut specs = cell.needs.iter().filter_map(|kind| plan.backends_of(cell).spec(*kind));
     if specs.all(|spec| spec.external().iter().all(|it| it.ceiling.is_none())) {
         return Some(stage.testbed.endpoints(&cell.needs, Reach::Direct));
@@ -156,7 +163,8 @@ fn target(stage: &Stage<'_>, plan: &Plan, cell: &ResolvedCell) -> Option<Endpoin
     Some(Endpoints { redis: Some(witness.address.clone()), ..Endpoints::default() })
 }
 
-/// Loads one JVM for a round, and returns whether it is still compiling.
+/// Runs one round of warm-up load through a driver, and returns whether its JIT compiler is still
+/// busy.
 async fn round(
     process: &DriverProcess,
     cell: &ResolvedCell,

@@ -27,8 +27,9 @@ pub use crate::run::warmup::Warmup;
 /// Rounds of the clock check between two cores.
 const ROUNDS: u32 = 2_000;
 
-/// The time limit of the clock check. If both cores are busy, the two threads mostly wait for each other.
-const PLAYED_WITHIN: Duration = Duration::from_millis(500);
+/// The time limit of the clock check, which is slow on busy cores because its two threads mostly
+/// wait for each other.
+const CLOCK_CHECK_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The environment of a run. A field is `None` if it cannot be read.
 #[derive(Debug, Clone, Serialize)]
@@ -49,15 +50,17 @@ pub struct Environment {
     pub boot_id: Option<String>,
     /// Soft and hard limit of open files.
     pub open_files: Option<(u64, u64)>,
-    /// The largest backward step of the monotonic clock between cores, in nanoseconds. Shorter overlaps are inconclusive.
+    /// The largest backward step of the monotonic clock between cores, in nanoseconds. Shorter
+    /// overlaps are inconclusive.
     pub clock_step_back_ns: Option<u64>,
-    /// Whether generator and servers share the cores of one machine.
+    /// Whether the load generator and a server share the cores of one machine.
     pub shared_cores: bool,
     /// How the controller and the agents connect to servers.
     pub transport: Transport,
     /// How clients connect to the protected resource.
     pub register: RegisterLink,
-    /// The proxies between clients and servers, one entry per simulated network; empty if clients connect directly.
+    /// The proxies between clients and servers, one entry per simulated network; empty if clients
+    /// connect directly.
     pub networks: Vec<NetworkFacts>,
     /// The machine of each load host, if the run is distributed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -77,11 +80,12 @@ pub struct Environment {
 }
 
 impl Environment {
-    /// Inspects the machine and the servers of `testbed` on another thread, so that signals are still handled.
+    /// Inspects the machine and the servers of `testbed` on another thread, so that signals are
+    /// still handled.
     pub async fn of(testbed: &Testbed) -> Result<Self> {
         let (servers, processes) = (testbed.server_infos(), testbed.pids().clone());
-        let looking = tokio::task::spawn_blocking(|| Self::observe(servers));
-        let environment = looking.await.context("could not inspect this machine")?;
+        let observing = tokio::task::spawn_blocking(|| Self::observe(servers));
+        let environment = observing.await.context("could not inspect this machine")?;
         let (transport, networks) = (Transport::of(testbed), testbed.networks());
         let mut warnings = environment.warnings;
         warnings.extend(networks.iter().flat_map(NetworkFacts::warnings));
@@ -147,44 +151,47 @@ fn cpu_model(cpuinfo: &CpuInfo) -> Option<String> {
     Some(numbers.into_iter().collect::<Option<Vec<_>>>()?.join(", "))
 }
 
-/// Two threads on different cores exchange timestamps; each must read a later time than the one it received.
+/// Measures the largest backward step of the monotonic clock between cores, in nanoseconds. Two
+/// threads on different cores exchange timestamps; each should read a later time than the one it
+/// received.
 ///
 /// `None` with one core, or where threads cannot be pinned.
 pub fn clock_step_back() -> Option<u64> {
     if thread::available_parallelism().ok()?.get() < 2 {
         return None;
     }
-    // Even times are written by the first thread, odd ones by the second.
-    let ball = AtomicU64::new(1);
-    let give_up = Moment::now() + PLAYED_WITHIN;
+    // The lowest bit of the timestamp tells which thread wrote it.
+    let timestamp = AtomicU64::new(1);
+    let deadline = Moment::now() + CLOCK_CHECK_TIMEOUT;
     thread::scope(|scope| {
-        let second = scope.spawn(|| play(&ball, 1, give_up));
-        let first = scope.spawn(|| play(&ball, 0, give_up));
+        let second = scope.spawn(|| exchange_timestamps(&timestamp, 1, deadline));
+        let first = scope.spawn(|| exchange_timestamps(&timestamp, 0, deadline));
         Some(first.join().ok()??.max(second.join().ok()??))
     })
 }
 
-fn play(ball: &AtomicU64, side: u64, give_up: Moment) -> Option<u64> {
+fn exchange_timestamps(timestamp: &AtomicU64, side: u64, deadline: Moment) -> Option<u64> {
     let pinned = pin(usize::try_from(side).ok()?);
     let mut worst = 0;
     for _ in 0..ROUNDS {
-        let mut seen = ball.load(Ordering::Acquire);
+        let mut seen = timestamp.load(Ordering::Acquire);
         while seen & 1 == side {
-            if Moment::now() > give_up {
+            if Moment::now() > deadline {
                 return pinned.then_some(worst);
             }
             std::hint::spin_loop();
             thread::yield_now();
-            seen = ball.load(Ordering::Acquire);
+            seen = timestamp.load(Ordering::Acquire);
         }
         let now = Moment::now().0;
         worst = worst.max((seen & !1).saturating_sub(now));
-        ball.store((now & !1) | side, Ordering::Release);
+        timestamp.store((now & !1) | side, Ordering::Release);
     }
     pinned.then_some(worst)
 }
 
-/// The threads exit after the check, so their affinity need not be restored.
+/// Pins the current thread to `core`. The threads exit after the check, so their affinity need not
+/// be restored.
 fn pin(core: usize) -> bool {
     let mut cores = CpuSet::new();
     cores.set(core).is_ok() && sched_setaffinity(Pid::from_raw(0), &cores).is_ok()
@@ -203,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn a_processor_without_a_name_is_known_by_its_numbers() {
+    fn cpu_model_falls_back_to_numeric_ids() {
         let cpu_model =
             |text: &str| cpu_model(&procfs::FromBufRead::from_buf_read(text.as_bytes()).unwrap());
         let arm = "processor\t: 0\nCPU implementer\t: 0x41\nCPU architecture: 8\nCPU variant\t: 0x3\nCPU part\t: 0xd0c\n";

@@ -1,4 +1,5 @@
-//! The main sequence of a run: create the directory, start servers, run and check trials, report, and exit.
+//! The main sequence of a run: create the directory, start servers, run and check trials, report,
+//! and exit.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -60,7 +61,8 @@ pub async fn execute(order: Order<'_>, signals: Signals) -> Result<Exit, Failure
     execute_with(order, signals, View::default(), None).await
 }
 
-/// Claims the hosts of a distributed plan at `broker`, and releases them however the run ends.
+/// Like `execute`. With a `broker`, first claims the load hosts there, and releases them however
+/// the run ends.
 pub(crate) async fn execute_with(
     order: Order<'_>,
     signals: Signals,
@@ -95,8 +97,8 @@ async fn execute_on(
     display.warn_once(ceilings::warnings(&plan));
     plan.warnings.extend(ceilings::warnings(&plan));
     let order = Order { plan: &plan, ..order };
-    if let Some(words) = disk::warning(order.plan, directory.path()) {
-        terminal::note(&format!("warning: {words}\n"));
+    if let Some(warning) = disk::warning(order.plan, directory.path()) {
+        terminal::note(&format!("warning: {warning}\n"));
     }
     let reserve = Reserve::new(directory.path());
     let starting = async {
@@ -117,7 +119,8 @@ async fn execute_on(
     let mut ledger = Ledger::new(order.plan, directory.journal(), &environment)?;
     ledger.follow_search(directory.path())?;
     let run_file = directory.path().join(RUN_FILE);
-    // Save now, so that a run killed in its first trial can be reported. A resumed run keeps its existing result.
+    // Save now, so that a run killed in its first trial can be reported. A resumed run keeps its
+    // existing result.
     if !run_file.exists() {
         ledger.save(&run_file)?;
     }
@@ -186,7 +189,8 @@ async fn interruptible<T>(
     }
 }
 
-/// Runs the trials of every source, until one fails or the user interrupts.
+/// Runs all trials (planned ones, then re-runs or a capacity search), until one fails or the user
+/// interrupts.
 async fn measure(
     stage: &mut Stage<'_>,
     order: &Order<'_>,
@@ -204,42 +208,43 @@ async fn measure(
                     stage.display.note(&reason);
                 }
             }
-            carry_out(stage, order, &trials, ledger, (others, fleet)).await.map_or(Ok(()), Err)?;
+            run_batch(stage, order, &trials, ledger, (others, fleet)).await.map_or(Ok(()), Err)?;
         }
     }
     Ok(())
 }
 
 /// Runs every trial that has no result yet. Returns the reason for stopping early, if any.
-async fn carry_out(
+async fn run_batch(
     stage: &mut Stage<'_>,
     order: &Order<'_>,
     jobs: &[TrialSpec],
     ledger: &mut Ledger<'_>,
     (others, fleet): (&mut Testbeds, Option<&Fleet>),
 ) -> Option<Failure> {
-    let mut before = Duration::ZERO;
+    let mut previous_duration = Duration::ZERO;
     let mut stopped = None;
     for job in jobs {
         if job.probe.is_some() {
             stage.display.more(1, job.warmup + job.measure);
         }
-        stage.display.begin(job.label(), before);
+        stage.display.begin(job.label(), previous_duration);
         let quiet = if job.control { Duration::ZERO } else { order.plan.quiet() };
-        before = quiet + job.warmup + job.measure + crate::planning::OVERHEAD;
-        before += crate::planning::cleanup_time::of(&job.cell, order.plan.backends_of(&job.cell));
+        previous_duration = quiet + job.warmup + job.measure + crate::planning::OVERHEAD;
+        previous_duration +=
+            crate::planning::cleanup_time::of(&job.cell, order.plan.backends_of(&job.cell));
         if stage.signals.exit().is_some() {
             break;
         }
-        let mut switch = |stage: &mut Stage<'_>, ledger: &mut Ledger<'_>| {
+        let mut swap_testbed = |stage: &mut Stage<'_>, ledger: &mut Ledger<'_>| {
             if let Some(own) = others.of(&job.cell) {
                 std::mem::swap(&mut stage.testbed, &mut own.testbed);
                 std::mem::swap(&mut ledger.processes, &mut own.processes);
             }
         };
-        switch(stage, ledger);
-        stopped = one(stage, order, job, ledger, fleet).await.err();
-        switch(stage, ledger);
+        swap_testbed(stage, ledger);
+        stopped = run_trial(stage, order, job, ledger, fleet).await.err();
+        swap_testbed(stage, ledger);
         if stopped.is_some() {
             break;
         }
@@ -248,7 +253,7 @@ async fn carry_out(
     stopped.or(merged.err().map(Failure::from))
 }
 
-async fn one(
+async fn run_trial(
     stage: &mut Stage<'_>,
     order: &Order<'_>,
     job: &TrialSpec,
@@ -265,7 +270,7 @@ async fn one(
     }
     ledger.warn(stage.testbed.company().await);
     if let Some(fleet) = fleet {
-        Box::pin(drivers::rehearse(stage, order.plan, job, fleet)).await?;
+        Box::pin(drivers::warm_remote(stage, order.plan, job, fleet)).await?;
     } else {
         let signals = stage.signals.clone();
         let preparing = async { Ok(drivers::prepare(stage, order.plan, job).await?) };
@@ -286,7 +291,11 @@ async fn one(
             .iter()
             .map(|it| format!("{it}, during or just before {}", job.label())),
     );
-    ledger.warn(Vec::from_iter(warmup::cold_again(&stage.testbed, &ledger.processes, &job.cell)));
+    ledger.warn(Vec::from_iter(warmup::restart_warning(
+        &stage.testbed,
+        &ledger.processes,
+        &job.cell,
+    )));
     let checked = judging::judge_aside(&folder).await?;
     if !job.control && job.cell.entry.role != Role::NoLock {
         stage.display.judged(judging::violations(&checked, &job.cell));
@@ -315,8 +324,8 @@ fn conclude(
     interrupted: Option<Exit>,
     view: View,
 ) -> Result<Exit, Failure> {
-    let whole = stopped.is_none() && interrupted.is_none();
-    let (run, mut exit, written) = ledger.close(&directory.path().join(RUN_FILE), whole);
+    let complete = stopped.is_none() && interrupted.is_none();
+    let (run, mut exit, written) = ledger.close(&directory.path().join(RUN_FILE), complete);
     output::present(&run, directory.path(), view)?;
     match written {
         // The disk is still full, but the finished trials and the previous run.json are intact.
@@ -326,8 +335,8 @@ fn conclude(
     if let Some(failure) = stopped {
         terminal::error(&failure.error);
         // Earlier measurements are still useful, so the run counts as partial.
-        let cut = failure.exit == Exit::Environment && ledger.measured();
-        exit = exit.or(if cut { Exit::Partial } else { failure.exit });
+        let is_partial = failure.exit == Exit::Environment && ledger.measured();
+        exit = exit.or(if is_partial { Exit::Partial } else { failure.exit });
     }
-    Ok(interrupted.map_or(exit, |wish| exit.or(wish)))
+    Ok(interrupted.map_or(exit, |signal_exit| exit.or(signal_exit)))
 }

@@ -12,7 +12,8 @@ pub(crate) fn of(directory: &Path) -> Option<String> {
     mounted(&mounts, &fs::canonicalize(directory).ok()?).map(str::to_owned)
 }
 
-/// Of several mounts on one path, the last is visible.
+/// The file system type of the deepest mount that contains `directory`. If several mounts have the
+/// same path, the last one hides the others.
 fn mounted<'a>(mounts: &'a str, directory: &Path) -> Option<&'a str> {
     let above = mounts.lines().filter_map(|line| {
         let mut fields = line.split(' ').skip(1);

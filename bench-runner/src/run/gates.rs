@@ -1,4 +1,5 @@
-//! The gates of a run, and the baseline runs that they compare it with.
+//! The gates of a run (pass/fail rules on its metrics), and the baseline runs that they compare it
+//! with.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -13,7 +14,7 @@ use crate::failure::Misuse;
 use crate::store::saved_run::SavedRun;
 
 /// The default rules for a baseline that is named only on the command line.
-const AGAINST_ANY: [&str; 3] = [
+const DEFAULT_BASELINE_RULES: [&str; 3] = [
     "violations versus baseline RUN",
     "throughput -5% versus baseline RUN",
     "response.p99 +10% versus baseline RUN",
@@ -27,18 +28,20 @@ pub struct Gates {
 }
 
 impl Gates {
-    /// Parses `rules` and loads their baselines. The rules of an unreadable baseline evaluate to no data.
+    /// Parses `rules` and loads their baselines. The rules of an unreadable baseline evaluate to no
+    /// data.
     pub fn read<'a>(rules: impl IntoIterator<Item = &'a str>) -> anyhow::Result<Self> {
         let read = |rule: &str| Gate::parse(rule).with_context(|| format!("gate `{rule}`"));
         Ok(Self::of(rules.into_iter().map(read).collect::<anyhow::Result<_>>()?))
     }
 
-    /// Loads the rules of a saved run. Returns [`Misuse`] if its plan does not record them, because any run would then pass.
+    /// Loads the rules of a saved run. Returns [`Misuse`] if its plan does not record them, because
+    /// any run would then pass.
     pub fn of_run(run: &SavedRun) -> anyhow::Result<Self> {
-        let unfit = |why: &str| Misuse(format!("{}/plan.json: {why}", run.path().display()));
+        let invalid = |why: &str| Misuse(format!("{}/plan.json: {why}", run.path().display()));
         let rules: Option<Vec<&str>> = run.planned("gates")?.iter().map(Value::as_str).collect();
-        let rules = rules.ok_or_else(|| unfit("invalid gate rule"))?;
-        let gates = Self::read(rules).map_err(|error| unfit(&format!("{error:#}")))?;
+        let rules = rules.ok_or_else(|| invalid("invalid gate rule"))?;
+        let gates = Self::read(rules).map_err(|error| invalid(&format!("{error:#}")))?;
         Ok(gates.implicit_if(run.plan()["default_gates"] == true))
     }
 
@@ -60,16 +63,18 @@ impl Gates {
         Self { rules, baselines }
     }
 
-    /// Replaces the baseline of every rule with `baseline`. Adds the default rules if no rule names a baseline.
+    /// Replaces the baseline of every rule with `baseline`. Adds the default rules if no rule names
+    /// a baseline.
     pub fn against(self, baseline: &str) -> anyhow::Result<Self> {
         let saved = |gate: &Gate| matches!(gate.base(), Some(Base::Baseline(_)));
         let mut rules = self.rules;
         if !rules.iter().any(saved) {
-            // Runs of 0.1.0 did not measure it.
+            // Add the `served` rule only if the baseline has that metric; version 0.1.0 did not
+            // measure it.
             let served = self::baseline(baseline)
                 .is_ok_and(|run| run.cells.iter().any(|cell| cell.served().is_some()))
                 .then_some("served -5% versus baseline RUN");
-            let usual = AGAINST_ANY.into_iter().chain(served);
+            let usual = DEFAULT_BASELINE_RULES.into_iter().chain(served);
             rules.extend(usual.map(Gate::parse).collect::<Result<Vec<_>, _>>()?);
         }
         let moved = |gate: Gate| gate.against(baseline).unwrap_or(gate);
@@ -81,7 +86,8 @@ impl Gates {
         self.rules.is_empty()
     }
 
-    /// Returns a [`Misuse`] that names an unreadable baseline, if any, so that the run fails before measuring starts.
+    /// Returns a [`Misuse`] that names an unreadable baseline, if any, so that the run fails before
+    /// measuring starts.
     pub fn must_have_baselines(&self) -> Result<(), Misuse> {
         match self.baselines.values().find_map(|run| run.as_ref().err()) {
             Some(why) => Err(Misuse(why.clone())),

@@ -1,4 +1,4 @@
-//! The work of a JVM's just-in-time compiler.
+//! Measures the CPU time of a JVM's just-in-time compiler.
 
 use std::time::Duration;
 

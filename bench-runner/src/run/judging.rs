@@ -32,11 +32,13 @@ use crate::store::run_directory::Journal;
 /// Up to this many trials, run.json is saved after each.
 const ALWAYS_SAVED: usize = 12;
 
-/// After that, the time between checkpoints is this multiple of their cost.
+/// With more trials, the interval between checkpoints is the duration of the last one times this
+/// factor.
 const CHECKPOINT_SPACING: u32 = 100;
 
-/// The saved result of a trial that need not be repeated: it either completed or found a violation in `cell`, which a retry
-/// cannot undo. `cell` is `None` for a control, which is not part of the matrix.
+/// The saved result of a trial that need not be repeated: it either completed or found a violation
+/// in `cell`, which a retry cannot undo. `cell` is `None` for a control, which is not part of the
+/// matrix.
 pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<CheckedTrial>> {
     if !folder.join(RESULT_FILE).exists() {
         return Ok(None);
@@ -66,8 +68,8 @@ pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<CheckedTria
         }
         loaded => loaded?,
     };
-    let proves = cell.is_some_and(|cell| violations(&checked, cell) > 0);
-    Ok((proves || checked.result.partial.is_none()).then_some(checked))
+    let has_violation = cell.is_some_and(|cell| violations(&checked, cell) > 0);
+    Ok((has_violation || checked.result.partial.is_none()).then_some(checked))
 }
 
 /// Checks the trial saved in `folder`, and writes the result there.
@@ -125,7 +127,7 @@ pub struct Ledger<'a> {
     stale: BTreeMap<String, Cell>,
     next_checkpoint: Moment,
     cells: BTreeMap<String, CellResult>,
-    troubles: Vec<String>,
+    partial_reasons: Vec<String>,
     imbalance: Option<String>,
     gates: Gates,
     /// The run directory, if this is a capacity search.
@@ -146,7 +148,7 @@ impl<'a> Ledger<'a> {
             stale: BTreeMap::new(),
             next_checkpoint: Moment::now(),
             cells: BTreeMap::new(),
-            troubles: Vec::new(),
+            partial_reasons: Vec::new(),
             imbalance: None,
             search: None,
             gates: Gates::read(plan.gates.iter().map(String::as_str))?
@@ -163,7 +165,7 @@ impl<'a> Ledger<'a> {
         }
     }
 
-    /// Warnings that precede the others, because a summary shows only the first few.
+    /// Adds warnings in front of the others, because a summary shows only the first few.
     pub(crate) fn warn_first(&mut self, warnings: impl Iterator<Item = String>) {
         self.warnings.splice(..0, warnings);
     }
@@ -178,7 +180,7 @@ impl<'a> Ledger<'a> {
     /// Like [`Ledger::add`], but leaves the merge to a later checkpoint.
     pub(crate) fn record(&mut self, cell: &Cell, folder: &Path, result: &TrialResult) {
         let name = format!("{}, trial {}", result.cell, result.trial);
-        self.troubles.extend(result.partial.iter().map(|why| format!("{name}: {why}")));
+        self.partial_reasons.extend(result.partial.iter().map(|why| format!("{name}: {why}")));
         if self.imbalance.is_none() {
             self.imbalance = result.imbalance.as_ref().map(|what| format!("{name}: {what}"));
         }
@@ -187,7 +189,8 @@ impl<'a> Ledger<'a> {
         self.stale.insert(id.clone(), cell.clone());
     }
 
-    /// If the run in `directory` is a capacity search, takes over its finished probes and adds its answers to every result.
+    /// If the run in `directory` is a capacity search, loads the trials that it has already
+    /// finished, and includes the search results in every later run result.
     pub(crate) fn follow_search(&mut self, directory: &Path) -> Result<()> {
         if Settings::of(&self.plan.effective).is_none() {
             return Ok(());
@@ -215,8 +218,8 @@ impl<'a> Ledger<'a> {
         Ok(())
     }
 
-    /// Merges and saves the results so far, if that is due. The cost of a checkpoint grows with the number of trials, so
-    /// checkpoints are spaced to take a fixed share of the run.
+    /// Merges and saves the results so far, if that is due. The cost of a checkpoint grows with the
+    /// number of trials, so checkpoints are spaced to take a fixed share of the run.
     pub(crate) fn checkpoint(&mut self, path: &Path) -> Result<Option<RunResult>, Failure> {
         let began = Moment::now();
         let trials: usize = self.trials.values().map(BTreeMap::len).sum();
@@ -229,9 +232,10 @@ impl<'a> Ledger<'a> {
         Ok(Some(run))
     }
 
-    /// The cells with a suspected regression, and their bases. A gate fails only if a re-run confirms the regression.
+    /// The ids of the cells with a suspected regression, and of the cells they are compared with. A
+    /// gate fails only if a re-run confirms the regression.
     pub fn suspects(&self) -> BTreeSet<String> {
-        self.gates.suspects(&self.run_result(!self.troubles.is_empty()))
+        self.gates.suspects(&self.run_result(!self.partial_reasons.is_empty()))
     }
 
     /// Whether any cell of the matrix has a result.
@@ -246,9 +250,10 @@ impl<'a> Ledger<'a> {
         Ok(run)
     }
 
-    /// Returns the final result, the exit status and the outcome of writing run.json. `whole` means that every trial ran.
+    /// Returns the final result, the exit status and the outcome of writing run.json. `whole` means
+    /// that every trial ran.
     pub fn close(&self, path: &Path, whole: bool) -> (RunResult, Exit, Result<(), Failure>) {
-        let run = self.run_result(!whole || !self.troubles.is_empty());
+        let run = self.run_result(!whole || !self.partial_reasons.is_empty());
         let written = write(path, &run);
         let bug = if self.imbalance.is_some() { Exit::Internal } else { Exit::Pass };
         let exit = exit(&run).or(bug);
@@ -260,7 +265,7 @@ impl<'a> Ledger<'a> {
         let controls: Vec<ControlResult> =
             self.plan.controls.iter().map(|control| self.control(control)).collect();
         let mut warnings = self.warnings.clone();
-        warnings.extend(self.troubles.iter().cloned());
+        warnings.extend(self.partial_reasons.iter().cloned());
         warnings.extend(self.imbalance.iter().map(|what| format!("internal error: {what}")));
         let mut run = RunResult {
             format: FORMAT,
@@ -301,7 +306,8 @@ impl<'a> Ledger<'a> {
     }
 }
 
-/// The speed of the strategies of `plan` relative to their upstream client libraries, where measured.
+/// The speed of the strategies of `plan` relative to their upstream client libraries, where
+/// measured.
 fn calibrations(plan: &Plan) -> BTreeMap<String, String> {
     let entries =
         plan.cells.iter().filter_map(|cell| strategies::catalog::find(&cell.head.strategy));
@@ -314,7 +320,8 @@ fn write(path: &Path, run: &RunResult) -> Result<(), Failure> {
     saved.map_err(Failure::from)
 }
 
-/// The verdict on a control, based on its measured result.
+/// The outcome of a control, which is a strategy with a known verdict. `guilty` means that it must
+/// show violations. `found` is its measured result, if any.
 pub fn control_result(head: &CellHead, guilty: bool, found: Option<&CellResult>) -> ControlResult {
     let verdict = found.and_then(|cell| cell.verdict);
     let expected = if guilty { Verdict::Violated } else { Verdict::Valid };
@@ -335,9 +342,9 @@ pub fn exit(run: &RunResult) -> Exit {
         exit = exit.or(Exit::Partial);
     }
     // Missing data is expected in a partial run.
-    let green =
+    let passes =
         |outcome| outcome == GateOutcome::Pass || (run.partial && outcome == GateOutcome::NoData);
-    if !run.gates.iter().all(|gate| green(gate.outcome)) {
+    if !run.gates.iter().all(|gate| passes(gate.outcome)) {
         exit = exit.or(Exit::Gate);
     }
     // A complete run can also be untrusted for other reasons.
@@ -347,7 +354,8 @@ pub fn exit(run: &RunResult) -> Exit {
     exit
 }
 
-/// Explains an unexpected control verdict by the findings of the first violation kind that caused it.
+/// Explains an unexpected control verdict by the findings of the first violation kind that caused
+/// it.
 fn reason(cell: &CellResult) -> Option<String> {
     let verdict = cell.verdict?;
     let findings = cell.counted.iter().filter_map(|kind| Some((kind, cell.finding(*kind)?)));

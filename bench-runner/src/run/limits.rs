@@ -1,4 +1,7 @@
 //! How many files and connections a run needs, and whether this machine and the servers allow them.
+//!
+//! A ceiling is the limit on connections and operations per second that the scenario sets for an
+//! external server.
 
 use std::iter::repeat;
 
@@ -20,11 +23,12 @@ use crate::scenario::backends::addresses::place_of_terms;
 use crate::scenario::syntax::diagnostic::{Source, ValidationError};
 
 /// Files that a process opens besides its connections: libraries, pipes, logs, timers.
-const FILES_ASIDE: u64 = 64;
+const EXTRA_FILES: u64 = 64;
 
 const CONNECTIONS_ASIDE: u64 = ceilings::CONNECTIONS_ASIDE as u64;
 
-/// The masters that the estimate assumes in a Cluster: the fewest that can fail over.
+/// The number of Cluster masters that the estimate assumes, which is the minimum for automatic
+/// failover.
 const MASTERS: u64 = 3;
 
 /// Connections over all agents that a cell opens to the Redis under test.
@@ -32,7 +36,8 @@ pub fn connections(cell: &Cell) -> u64 {
     cell.resolve().map_or(cell.clients.total().into(), |cell| cell.connections())
 }
 
-/// The most connections that any cell opens to one server, including the resource store (at most one per worker).
+/// The most connections that any cell opens to one server, including the resource store (at most
+/// one per worker).
 pub fn most_connections(plan: &Plan) -> u64 {
     plan.resolved()
         .map(|cell| cell.connections().max(u64::from(cell.clients.total())))
@@ -54,7 +59,8 @@ pub fn raise_open_files(plan: &Plan) -> Result<(), Failure> {
         })
         .max()
         .unwrap_or_default();
-    // With proxies, the supervisor holds both ends of every connection to each node and to the resource store.
+    // With proxies, the supervisor holds both ends of every connection to each node and to the
+    // resource store.
     let nodes = plan
         .cells
         .iter()
@@ -63,7 +69,7 @@ pub fn raise_open_files(plan: &Plan) -> Result<(), Failure> {
         .map(|backends| backends.redis_quorum.len() as u64)
         .fold(1, u64::max);
     let both_ends = if plan.networks().is_empty() { 1 } else { 2 * (nodes + 1) };
-    raise(busiest_agent.max(both_ends * most_connections(plan)) + FILES_ASIDE)
+    raise(busiest_agent.max(both_ends * most_connections(plan)) + EXTRA_FILES)
 }
 
 fn raise(needed: u64) -> Result<(), Failure> {
@@ -74,7 +80,8 @@ fn raise(needed: u64) -> Result<(), Failure> {
             "this run needs {needed} open files per process, but the hard limit is {hard}; raise it (`ulimit -Hn {needed}` as root, or LimitNOFILE=), or use fewer workers or shared connections"
         )));
     }
-    // Clients may connect to every node of a topology, whose size is not always known yet.
+    // Leave ample headroom, because clients may connect to every node of a deployment whose size is
+    // not known yet.
     setrlimit(Resource::RLIMIT_NOFILE, soft.max(needed.saturating_mul(32)).min(hard), hard).map_err(
         |error| {
             Failure::environment(anyhow!(
@@ -91,9 +98,10 @@ pub fn open_files() -> Result<(u64, u64), Failure> {
     })
 }
 
-/// Rejects a plan that exceeds the ceiling of an external server, and points to the location in `source`.
+/// Rejects a plan that exceeds the ceiling of an external server, and points to the location in
+/// `source`.
 pub fn respect_ceilings(plan: &Plan, source: &Source) -> Result<(), Misuse> {
-    let Some((kind, error)) = plan.parts().iter().find_map(|(_, part)| excess(part)) else {
+    let Some((kind, error)) = plan.parts().iter().find_map(|(_, part)| first_excess(part)) else {
         return Ok(());
     };
     let place = place_of_terms(&source.text, kind.name());
@@ -102,20 +110,20 @@ pub fn respect_ceilings(plan: &Plan, source: &Source) -> Result<(), Misuse> {
 }
 
 /// The first exceeded ceiling, and the kind of server it applies to.
-fn excess(plan: &Plan) -> Option<(BackendKind, ValidationError)> {
+fn first_excess(plan: &Plan) -> Option<(BackendKind, ValidationError)> {
     let external = |(kind, spec): (_, BackendSpec)| repeat(kind).zip(spec.external().to_vec());
     plan.backends.specs().flat_map(external).find_map(|(kind, server)| {
         let ceiling = server.ceiling?;
         let mut cells = plan.resolved().filter(|cell| uses(cell, kind));
         let ((what, remedy), cell) =
-            cells.find_map(|cell| Some((beyond(plan, &cell, kind, ceiling)?, cell)))?;
+            cells.find_map(|cell| Some((describe_excess(plan, &cell, kind, ceiling)?, cell)))?;
         let what = format!("{} at {}: cell {}: {what}", kind.name(), server.address, cell.head.id);
         Some((kind, ValidationError::of_file(what).remedy(remedy)))
     })
 }
 
 /// Describes how `cell` exceeds `ceiling`, and suggests a fix.
-fn beyond(
+fn describe_excess(
     plan: &Plan,
     cell: &ResolvedCell,
     kind: BackendKind,
@@ -144,8 +152,8 @@ fn beyond(
         let remedy = "use closed: { think: 10ms }, or an open-loop load such as `constant`; for the controls use another witness or `controls: false`";
         return Some((what.to_owned(), remedy));
     };
-    let visited = cell.needs.contains(&kind) && supports(kind, Capability::Neighbour);
-    let probes = plan.neighbour.filter(|_| visited).map(|it| it.rate);
+    let has_neighbour = cell.needs.contains(&kind) && supports(kind, Capability::Neighbour);
+    let probes = plan.neighbour.filter(|_| has_neighbour).map(|it| it.rate);
     (demand.total() + probes.unwrap_or(0.0) > ceiling.operations).then(|| {
         let probes = probes.map(|it| format!(" and {it}/s of the neighbour")).unwrap_or_default();
         let what = format!("{demand}{probes} exceed its ceiling of {}/s", ceiling.operations);
@@ -154,14 +162,17 @@ fn beyond(
     })
 }
 
-/// The connections of `cell` to each node of a deployment, and the nodes that it is known to connect to.
+/// The number of connections that `cell` opens to each node of a deployment, and the minimum number
+/// of nodes that it connects to.
 fn connections_to(cell: &ResolvedCell, kind: BackendKind) -> (u64, u64) {
     let workers = cell.clients.total();
-    // Only the guard can know the pools of a library with the user's own configuration.
+    // The pool sizes of a library with a user-supplied `config` are unknown, so assume one
+    // connection per worker. The ceiling is still enforced at run time.
     if kind == BackendKind::Witness || !cell.saved.strategy.options["config"].is_null() {
         return (workers.into(), 1);
     }
-    // Such a library fills its pools to masters and replicas alike. Other clients connect to a master when they use its keys.
+    // A library with connection pools fills them for masters and replicas alike. Other clients
+    // connect to a master only when they use its keys.
     let pools = cell.strategy.driver().is_some() && cell.strategy.connections_aside() > 0;
     let nodes = match kind {
         BackendKind::RedisCluster if pools => MASTERS,
@@ -184,6 +195,6 @@ pub(crate) fn allows(plan: &Plan, cell: &ResolvedCell) -> bool {
         spec.external()
             .iter()
             .filter_map(|it| it.ceiling)
-            .all(|it| beyond(plan, cell, kind, it).is_none())
+            .all(|it| describe_excess(plan, cell, kind, it).is_none())
     })
 }

@@ -28,7 +28,8 @@ pub struct MetricsServer {
 }
 
 impl MetricsServer {
-    /// Serves `/metrics` at `address`; port 0 selects a free port. A bind error is an environment failure.
+    /// Serves `/metrics` at `address`; port 0 selects a free port. A bind error is an environment
+    /// failure.
     pub async fn start(address: SocketAddr, outlook: Outlook) -> Result<Self, Failure> {
         let listener = TcpListener::bind(address).await.map_err(|error| {
             Failure::environment(anyhow!(

@@ -30,7 +30,8 @@ pub(crate) fn present(run: &RunResult, folder: &Path, view: View) -> Result<()> 
         |en, zh, what: String| steps.push(format!("{}{}\n", view.lang.pick(en, zh), plain(&what)));
     match write_page(&mut report, folder, &page) {
         Ok(()) => step("Report:  ", "报告：", shell(page.display())),
-        // The report can be regenerated from the saved results, so this error does not change the exit code.
+        // The report can be regenerated from the saved results, so this error does not change the
+        // exit code.
         Err(error) => {
             terminal::note(&format!("warning: could not write {}: {error:#}\n", page.display()));
         }

@@ -19,15 +19,15 @@ use crate::store::saved_run::{SavedRun, SavedTrial};
 
 /// Which trials to check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Which {
+enum Scope {
     /// All trials; their results are saved.
     All,
     /// Only trials without a result; nothing is saved.
     Missing,
 }
 
-/// The result of `saved` as it was written, together with the trials since its last checkpoint, including one that was
-/// cut off. Writes nothing.
+/// The result of `saved` as it was written, together with the trials since its last checkpoint,
+/// including one that was cut off. Writes nothing.
 pub fn completed(saved: &SavedRun) -> Result<RunResult> {
     let run = saved.result()?;
     if !run.partial {
@@ -37,28 +37,36 @@ pub fn completed(saved: &SavedRun) -> Result<RunResult> {
         let trials = saved.trials_of(cell)?;
         let behind = |it: &CellResult| it.head.id == cell && (it.trials as usize) < trials.len();
         if run.cells.iter().any(behind) || trials.iter().any(|trial| !trial.is_judged()) {
-            return made_anew(saved, run, Which::Missing);
+            return recompute(saved, run, Scope::Missing);
         }
     }
     Ok(run)
 }
 
-/// Recomputes the result of `saved` from its histories. Replaces the trial results and the run's metrics, controls and gates;
-/// keeps the environment, scenario and warnings of `before`.
+/// Recomputes the result of `saved` from its histories. Replaces the trial results and the run's
+/// metrics, controls and gates; keeps the environment, scenario and warnings of `before`.
 ///
-/// A trial whose histories were deleted after the first check (`keep: violations`) keeps its original result.
+/// A trial whose histories were deleted after the first check (`keep: violations`) keeps its
+/// original result.
 pub fn rejudge(saved: &SavedRun, before: RunResult) -> Result<RunResult> {
-    made_anew(saved, before, Which::All)
+    recompute(saved, before, Scope::All)
 }
 
-fn made_anew(saved: &SavedRun, before: RunResult, which: Which) -> Result<RunResult> {
+fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunResult> {
     let cores = before.environment.get("cpu_count").and_then(Value::as_f64);
     let trials = saved.plan().get("trials").and_then(Value::as_u64);
     let trials = trials.context("plan.json has no trial count")?;
     let repeat = saved.plan().get("repeat").and_then(Value::as_u64);
-    let drops = saved.plan().get("keep").and_then(Value::as_str) == Some("violations");
-    let mut rejudging =
-        Rejudging { saved, which, cores, repeat, drops, partial: false, balanced: true };
+    let drops_histories = saved.plan().get("keep").and_then(Value::as_str) == Some("violations");
+    let mut rejudging = Rejudging {
+        saved,
+        scope,
+        cores,
+        repeat,
+        drops_histories,
+        partial: false,
+        counts_match: true,
+    };
     let mut run = before;
     run.cells = rejudging.cells("cells", "", trials)?;
     let controls = rejudging.cells("controls", "/cell", Control::TRIALS.into())?;
@@ -70,7 +78,7 @@ fn made_anew(saved: &SavedRun, before: RunResult, which: Which) -> Result<RunRes
         .map(|(cell, guilty)| control_result(&cell.head, guilty, Some(cell)))
         .collect();
     run.partial = rejudging.partial;
-    run.trusted = rejudging.balanced && run.controls.iter().all(ControlResult::right);
+    run.trusted = rejudging.counts_match && run.controls.iter().all(ControlResult::right);
     results::capacity::attach(&mut run, saved.path())?;
     run.gates = Gates::of_run(saved)?.evaluate(&run);
     decision::attach(&mut run);
@@ -80,21 +88,21 @@ fn made_anew(saved: &SavedRun, before: RunResult, which: Which) -> Result<RunRes
 /// Run-level state accumulated while the trials are re-checked.
 struct Rejudging<'a> {
     saved: &'a SavedRun,
-    which: Which,
+    scope: Scope,
     cores: Option<f64>,
     /// The number of trials of each cell with a fault, if it differs from that of other cells.
     repeat: Option<u64>,
     /// Whether histories of trials without a violation were not kept.
-    drops: bool,
+    drops_histories: bool,
     /// Whether any planned data is missing, because it was never measured or was corrupted later.
     partial: bool,
     /// Whether every history matches the counts reported by its agents.
-    balanced: bool,
+    counts_match: bool,
 }
 
 impl Rejudging<'_> {
-    /// The results of the cells in one list of the plan, in order, each with `planned` expected trials. A cell without trials has
-    /// an empty result.
+    /// The results of the cells in one list of the plan, in order, each with `planned` expected
+    /// trials. A cell without trials has an empty result.
     fn cells(&mut self, list: &str, at: &str, planned: u64) -> Result<Vec<CellResult>> {
         let saved = self.saved;
         saved.planned(list)?.iter().map(|entry| self.cell(entry, at, planned)).collect()
@@ -111,9 +119,9 @@ impl Rejudging<'_> {
         self.partial |= head.applicable && (trials.len() as u64) < planned;
         let mut summary = CellSummary::new(&head, &counted, self.cores);
         for trial in &trials {
-            let checked = again(trial, self.which, self.drops)?;
+            let checked = trial_result(trial, self.scope, self.drops_histories)?;
             self.partial |= checked.result.partial.is_some();
-            self.balanced &= checked.result.imbalance.is_none();
+            self.counts_match &= checked.result.imbalance.is_none();
             summary.add(checked);
         }
         if trials.is_empty() {
@@ -123,20 +131,20 @@ impl Rejudging<'_> {
     }
 }
 
-fn again(trial: &SavedTrial, which: Which, drops: bool) -> Result<CheckedTrial> {
+fn trial_result(trial: &SavedTrial, scope: Scope, drops_histories: bool) -> Result<CheckedTrial> {
     let folder = &trial.folder;
     if !trial.is_judged() {
-        if which == Which::Missing {
+        if scope == Scope::Missing {
             return checked_trial::check_trial(folder)
                 .with_context(|| format!("could not check {}", folder.display()));
         }
-        let mark = folder.join(CUT_OFF);
-        fs::write(&mark, "").with_context(|| format!("could not write {}", mark.display()))?;
+        let marker = folder.join(CUT_OFF);
+        fs::write(&marker, "").with_context(|| format!("could not write {}", marker.display()))?;
         return judge(folder);
     }
     let mut histories = trial.facts.agents.iter().flat_map(|agent| &agent.histories);
-    let dropped = drops && !histories.all(|name| folder.join(name).exists());
-    if dropped || which == Which::Missing {
+    let dropped = drops_histories && !histories.all(|name| folder.join(name).exists());
+    if dropped || scope == Scope::Missing {
         return checked_trial::load(folder)
             .with_context(|| format!("could not read {}", folder.display()));
     }

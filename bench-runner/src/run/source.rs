@@ -18,16 +18,18 @@ use crate::trial::spec::TrialSpec;
 
 /// Chooses the next trials from the results so far.
 ///
-/// The choice must depend on nothing else: `--resume` asks again and reuses the trials that it finds saved.
+/// The choice must depend only on those results, because `--resume` repeats the choices and reuses
+/// the trials that are already saved.
 pub(crate) trait TrialSource {
-    /// Called again when the batch has run, until it returns `None`.
+    /// Returns the next batch. It is called again after each batch has run, until it returns
+    /// `None`.
     fn next(&mut self, done: &Ledger<'_>) -> Result<Option<Batch>, Failure>;
 }
 
 /// One or more trials whose choice does not depend on each other's results.
 pub(crate) struct Batch {
     pub(crate) trials: Vec<TrialSpec>,
-    /// Why they run, if the plan did not foresee them.
+    /// The reason to show the user, if these trials are additional to the plan.
     pub(crate) reason: Option<String>,
 }
 
@@ -61,7 +63,7 @@ pub(crate) fn planned(plan: &Plan) -> Vec<Job<'_>> {
     schedule(plan).into_iter().filter(|job| job.control || !searching).collect()
 }
 
-/// The probes of a capacity search, one at a time.
+/// The trials of a capacity search, one at a time, because each result decides the next load.
 struct Search<'a> {
     plan: &'a Plan,
     settings: Settings,
@@ -85,7 +87,7 @@ impl TrialSource for Search<'_> {
     }
 }
 
-/// The controls and the planned trials of every cell.
+/// The planned trials of every cell and of the controls (strategies with a known verdict).
 struct Scheduled<'a>(Option<&'a Plan>);
 
 impl TrialSource for Scheduled<'_> {
@@ -94,7 +96,8 @@ impl TrialSource for Scheduled<'_> {
     }
 }
 
-/// A second set of trials for cells that look worse than their base, to tell a regression from noise.
+/// A second set of trials for cells that look worse than their baseline, to distinguish a
+/// regression from noise.
 struct Confirmation<'a>(Option<&'a Plan>);
 
 impl TrialSource for Confirmation<'_> {

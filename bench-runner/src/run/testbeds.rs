@@ -1,4 +1,5 @@
-//! One testbed for each set of servers that the variants of a run use. All stay up, so that trials can interleave.
+//! The testbeds (sets of running servers) of a run: one for each distinct `backends` setting among
+//! its variants. All stay up for the whole run, so that their trials can interleave.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -29,7 +30,7 @@ pub(super) struct Extra {
 }
 
 impl Testbeds {
-    /// Starts all of them, and returns the first separately.
+    /// Starts all testbeds, and returns the first separately.
     pub(super) async fn start(
         whole: &Plan,
         program: &Path,
@@ -37,8 +38,8 @@ impl Testbeds {
     ) -> Result<(Testbed, Self), Failure> {
         let (mut all, connections) = (Vec::new(), limits::most_connections(&widest(whole)));
         let inputs = inputs(whole, &|name| std::env::var(name).ok())?;
-        let mark = directory.path().join(cleanup::PREFLIGHT);
-        footprint::mark(&mark)?;
+        let marker = directory.path().join(cleanup::PREFLIGHT);
+        footprint::mark(&marker)?;
         for (prefix, plan) in whole.parts() {
             let logs = directory.path().join("logs").join(&prefix);
             std::fs::create_dir_all(&logs)
@@ -54,11 +55,12 @@ impl Testbeds {
             testbed.drivers.inputs = inputs.clone();
             all.push(Extra { prefix, plan, processes: testbed.pids().clone(), testbed });
         }
-        footprint::unmark(&mark)?;
+        footprint::unmark(&marker)?;
         Ok((all.remove(0).testbed, Self(all)))
     }
 
-    /// Warms the servers of the `first` and of the others, and adds the others to `environment`.
+    /// Warms up the servers of all testbeds, and records the outcome in `environment`. Also adds
+    /// the servers of the additional testbeds to it.
     pub(super) async fn warm(
         &mut self,
         first: &mut Testbed,
@@ -84,7 +86,7 @@ impl Testbeds {
         }
     }
 
-    /// The testbed of `cell`, unless that is the first.
+    /// The testbed of `cell`; `None` if it uses the first testbed.
     pub(super) fn of(&mut self, cell: &Cell) -> Option<&mut Extra> {
         self.0.iter_mut().find(|it| Some(&it.plan.backends) == cell.backends.as_ref())
     }

@@ -12,9 +12,11 @@ use crate::testbed::Testbed;
 /// Options of all connections to servers that the strategies do not set themselves.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Transport {
-    /// `tcp`, `tls`, or which servers are behind TLS where some are not.
+    /// `tcp` or `tls`. If only some backends use TLS, a description such as
+    /// `tls to redis, tcp to the others`.
     pub protocol: String,
-    /// Strategies store their own (`nodelay`, `connections`) under the options of each cell.
+    /// A fixed note that options such as `nodelay` and `connections` are recorded with the strategy
+    /// options of each cell.
     pub options: &'static str,
 }
 
@@ -27,13 +29,14 @@ impl Transport {
 
     /// The transport to the servers of `testbed`.
     pub fn of(testbed: &Testbed) -> Self {
-        let (secret, open): (Vec<_>, Vec<_>) =
+        let (encrypted, unencrypted): (Vec<_>, Vec<_>) =
             testbed.backends().partition(|backend| is_behind_tls(*backend));
-        let protocol = match (secret.as_slice(), open.as_slice()) {
+        let protocol = match (encrypted.as_slice(), unencrypted.as_slice()) {
             ([], _) => return Self::plain(),
             (_, []) => "tls".to_owned(),
-            (secret, _) => {
-                let names: Vec<&str> = secret.iter().map(|backend| backend.kind().name()).collect();
+            (encrypted, _) => {
+                let names: Vec<&str> =
+                    encrypted.iter().map(|backend| backend.kind().name()).collect();
                 format!("tls to {}, tcp to the others", names.join(", "))
             }
         };
@@ -41,7 +44,8 @@ impl Transport {
     }
 }
 
-/// The settings of an instance's connection to the protected resource. Scenarios cannot change them.
+/// The settings of an instance's connection to the protected resource. Scenarios cannot change
+/// them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct RegisterLink {
     /// `TCP_NODELAY`.
@@ -81,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_tells_whether_its_server_is_behind_tls() {
+    fn tls_is_detected_from_the_url() {
         for (url, behind) in [
             ("redis://h:1", false),
             ("rediss://:pw@h:1/#insecure", true),

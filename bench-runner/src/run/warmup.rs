@@ -1,7 +1,8 @@
-//! Warms managed servers before the first trial.
+//! Warms up managed servers before the first trial, with rounds (short periods) of lock traffic.
 //!
-//! A native server needs one short round per strategy. A JVM is warm when its compiler has become idle under load.
-//! Throughput alone does not show that: it has plateaus while the compiler is still at work.
+//! A server that does not run on a JVM needs one round per strategy. A JVM is warm when its JIT
+//! compiler has become idle under load. Throughput alone does not show that, because it plateaus
+//! while the compiler is still working.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -29,13 +30,14 @@ pub(super) const JVM_ROUND: Duration = Duration::from_secs(2);
 /// How long a round may take beyond its load, to connect and to close.
 const GRACE: Duration = Duration::from_secs(10);
 
-/// The compilers are idle when each JVM spends less than this share of a core on them, on average.
+/// JIT compilation counts as idle when it uses less than this share of a core, averaged over the
+/// JVMs.
 pub(crate) const COMPILER_IDLE: f64 = 0.03;
 
-/// Consecutive rounds in which they must be idle.
+/// The number of consecutive rounds in which JIT compilation must be idle.
 pub(super) const IDLE_ROUNDS: usize = 3;
 
-/// The most clients of a round.
+/// The maximum numbers of clients in a round.
 const CLIENTS: Clients = Clients { agents: 1, instances: 4, workers: 8 };
 
 /// How one backend was warmed.
@@ -44,13 +46,13 @@ pub struct Warmup {
     seconds: f64,
     /// Acquisitions per second in each round.
     rounds: Vec<f64>,
-    /// Whether it finished within the limit.
+    /// Whether the warm-up finished within its time limit.
     warm: bool,
     error: Option<String>,
 }
 
 impl Warmup {
-    /// A warning if the backend is measured cold.
+    /// A warning if the backend is measured without being fully warmed up.
     pub(crate) fn warning(&self, kind: BackendKind) -> Option<String> {
         let why = match &self.error {
             Some(error) => format!("its warm-up failed: {error}"),
@@ -64,7 +66,7 @@ impl Warmup {
     }
 }
 
-/// Whether servers of this kind are much slower after a start.
+/// Whether servers of this kind run on a JVM, and so are much slower just after they start.
 pub(crate) fn runs_on_jvm(kind: BackendKind) -> bool {
     supports(kind, Capability::Jvm)
 }
@@ -109,20 +111,20 @@ async fn rounds(
         if left.is_zero() || warmup.warm {
             break;
         }
-        let (length, clients) = shape(kind, cell);
+        let (length, clients) = round_settings(kind, cell);
         let (length, compiled) = (length.min(left), compile_seconds(testbed, kind));
         let endpoints = testbed.endpoints(&[kind], Reach::Direct);
-        let strategy = native(cell, kind)?;
+        let strategy = builtin_strategy(cell, kind)?;
         let round = warmup_load::round(&*strategy, "warmup", endpoints, clients, length);
         let acquisitions = timeout(length + GRACE, round).await.context("timed out")??;
-        // What the controller does between trials must be compiled too.
+        // Also warm up the server code for the requests that the controller sends between trials.
         testbed.snapshot().await;
         testbed.refresh(cell.network).await.map_err(|failure| failure.error)?;
 
         let compiling = compile_seconds(testbed, kind)
             .zip(compiled)
             .map(|(now, before)| (now - before) / length.as_secs_f64());
-        // The total falls when a compiler thread exits.
+        // The total falls when a compiler thread exits, so a negative share does not count as idle.
         idle = if compiling.is_some_and(|share| (0.0..COMPILER_IDLE).contains(&share)) {
             idle + 1
         } else {
@@ -145,8 +147,9 @@ async fn rounds(
     Ok(())
 }
 
-/// The strategy of `cell` with its default options, or a native one on the same backend in place of a driver.
-fn native(cell: &Cell, kind: BackendKind) -> Result<Box<dyn Strategy>> {
+/// The strategy of `cell` with its default options. If `cell` uses a driver, a built-in strategy
+/// for the same backend instead.
+fn builtin_strategy(cell: &Cell, kind: BackendKind) -> Result<Box<dyn Strategy>> {
     let find = |fits: &dyn Fn(&Entry) -> bool| STRATEGIES.iter().find(|entry| fits(entry));
     let entry = find(&|it| it.name == cell.strategy.name)
         .or_else(|| find(&|it| it.needs == [kind]))
@@ -154,8 +157,9 @@ fn native(cell: &Cell, kind: BackendKind) -> Result<Box<dyn Strategy>> {
     Ok((entry.build)(&serde_json::Value::Null)?)
 }
 
-/// The length and the clients of a round. Native servers accept only as many connections as the plan needs.
-fn shape(kind: BackendKind, cell: &Cell) -> (Duration, Clients) {
+/// The duration and the clients of a round. Servers without a JVM accept only as many connections
+/// as the plan needs, so their rounds use no more clients than `cell`.
+fn round_settings(kind: BackendKind, cell: &Cell) -> (Duration, Clients) {
     if runs_on_jvm(kind) {
         return (JVM_ROUND, CLIENTS);
     }
@@ -173,8 +177,9 @@ fn compile_seconds(testbed: &Testbed, kind: BackendKind) -> Option<f64> {
     (!times.is_empty()).then(|| times.iter().sum::<Duration>().as_secs_f64() / times.len() as f64)
 }
 
-/// A warning if a server of `cell` runs on another JVM than the one in `warmed`.
-pub(crate) fn cold_again(
+/// A warning if a JVM server of `cell` has restarted since its warm-up. `warmed` has the process
+/// ids from that time.
+pub(crate) fn restart_warning(
     testbed: &Testbed,
     warmed: &BTreeMap<String, u32>,
     cell: &Cell,

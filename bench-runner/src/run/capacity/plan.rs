@@ -1,4 +1,4 @@
-//! Turns the plan of a scenario into that of a capacity search.
+//! Converts the plan of a scenario into the plan of a capacity search.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +17,8 @@ use crate::plan::{Arrivals, Cell, Load, Plan};
 use crate::run::limits::allows;
 use crate::scenario::syntax::values::MOST_PER_SECOND;
 
-/// Keeps one open-loop cell for each fault-free configuration, and saves `settings` with their shapes in the plan.
+/// Keeps one open-loop cell for each fault-free configuration. Stores `settings` in the plan, with
+/// the search parameters (`Shape`) of each cell.
 pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
     let constant = plan.cells.iter().find(|cell| matches!(cell.load, Load::Constant { .. }));
     let arrivals = constant.and_then(|cell| cell.load.arrivals()).unwrap_or(Arrivals::Poisson);
@@ -68,7 +69,8 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
     Ok(())
 }
 
-/// `cell` without its own load, in its name too.
+/// Replaces the load in the id and options of `cell` with a constant rate, so that cells which
+/// differ only in their load get the same id.
 fn open_loop(mut cell: Cell, arrivals: Arrivals) -> Cell {
     let head = &mut cell.head;
     let mut parts: Vec<&str> = head.id.split('.').collect();
@@ -98,14 +100,16 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
     let mut rates =
         std::iter::successors(Some(MOST_PER_SECOND), |rate| Some((rate * 0.99).floor()))
             .take_while(|rate| *rate >= 1.0);
-    // If no rate is allowed, the check of the ceilings rejects the plan with the reason.
+    // If no rate is allowed, the later check of the servers' ceilings rejects the plan and gives
+    // the reason.
     let max_rate = rates.find(|rate| allowed(at(*rate), clients.workers)).unwrap_or(1.0);
     let target_workers_max = target.and_then(|rate| {
         (1..=WORKERS_MAX).rev().find(|all| allowed(at(rate), all.div_ceil(clients.instances)))
     });
     let unlimited = allowed(CLOSED, clients.workers);
     let (keys, workers) = (cell.workload.keys(clients.total()), clients.total());
-    // A third of what the keys could serve with a millisecond of overhead.
+    // Start at a third of the throughput that the keys would allow if each operation took its work
+    // plus one millisecond.
     let guess = f64::from(keys.min(workers)) / (cell.workload.work().as_secs_f64() + 1e-3) / 3.0;
     let lease = match (cell.strategy.session_option(), cell.strategy.lapses(), cell.lock.renewed) {
         (Some(_), ..) | (_, true, true) => Some(Lease::Renewed),
@@ -133,7 +137,8 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
 pub(super) const CLOSED: Load =
     Load::Closed { think: std::time::Duration::ZERO, spread: Spread::None };
 
-/// `plan` with as many workers as the verification of a target may use, to size servers and file limits.
+/// Returns `plan` with the most workers that a capacity search may use to verify its target rate.
+/// Connection and open-file limits are sized from this.
 pub(crate) fn widest(plan: &Plan) -> Plan {
     let mut widest = plan.clone();
     let shapes = Settings::of(&plan.effective).map(|it| it.cells).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The trials of a capacity search.
+//! Chooses the probes of a capacity search. A probe is one trial at one load level.
 
 use std::path::Path;
 use std::rc::Rc;
@@ -17,8 +17,8 @@ use crate::run::limits::allows;
 use crate::trial::schedule::seed_of;
 use crate::trial::spec::TrialSpec;
 
-/// The later stages have windows this many times as long.
-const LONGER: f64 = 4.0;
+/// The stages after the initial search measure this many times as long.
+const WINDOW_FACTOR: f64 = 4.0;
 
 /// The next probe of the first unfinished search in the run `directory`.
 pub(crate) fn next(
@@ -32,7 +32,8 @@ pub(crate) fn next(
         else {
             continue;
         };
-        // From the work of the scenario, so that a shorter hold does not shorten its probe.
+        // Base the duration on the scenario's work time, so that a probe that shortens the work is
+        // not measured for a shorter time.
         let work = cell.resolve()?.workload.work();
         let cell = with_load(cell, probe, option)?;
         if !allows(plan, &cell) {
@@ -42,12 +43,14 @@ pub(crate) fn next(
             )));
         }
         let unit = (settings.probe_us / 1e6).max(10.0 * work.as_secs_f64());
-        // A low rate gets up to four times as long, to reach the samples that the percentile needs.
+        // At a low rate, measure up to four times as long, to collect the samples that the
+        // percentile needs.
         let samples = settings.percentile().samples_needed() as f64;
         let seconds = match probe.stage {
-            Stage::Search => (samples / 5.0 / probe.rate).clamp(unit, LONGER * unit),
-            Stage::ClosedLoop => LONGER * unit,
-            _ => (samples / probe.rate).clamp(LONGER * unit, LONGER * LONGER * unit),
+            Stage::Search => (samples / 5.0 / probe.rate).clamp(unit, WINDOW_FACTOR * unit),
+            Stage::ClosedLoop => WINDOW_FACTOR * unit,
+            _ => (samples / probe.rate)
+                .clamp(WINDOW_FACTOR * unit, WINDOW_FACTOR * WINDOW_FACTOR * unit),
         };
         return Ok(Some(TrialSpec {
             cell: Rc::new(cell),
