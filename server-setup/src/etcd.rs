@@ -1,4 +1,4 @@
-//! etcd.
+//! Finds the etcd server and builds the command lines of a cluster.
 
 use std::io;
 use std::path::PathBuf;
@@ -49,8 +49,9 @@ pub struct Member {
     pub arguments: Vec<String>,
 }
 
-/// The members of a new cluster. If `proxied`, each dials a peer at the Unix socket `127.0.0.1:PEER_PORT` in its own working
-/// directory, so that one advertised URL can lead to a different proxy for each member.
+/// The members of a new cluster. If `proxied`, each dials a peer at the Unix socket
+/// `127.0.0.1:PEER_PORT` in its own working directory, so that one advertised URL can lead to a
+/// different proxy for each member.
 pub fn members(size: usize, proxied: bool) -> io::Result<Vec<Member>> {
     let advertised =
         |port: u16| format!("{}://127.0.0.1:{port}", if proxied { "unix" } else { "http" });

@@ -1,6 +1,7 @@
 //! Finds and configures the servers that lockbench and its tests start.
 //!
-//! Servers listen on loopback and keep their data in their working directory. An error says what to install.
+//! Servers listen on loopback and keep their data in their working directory. An error says what to
+//! install.
 
 pub mod etcd;
 pub mod port;

@@ -6,8 +6,8 @@ use std::net::{TcpListener, UdpSocket};
 use std::ops::Range;
 use std::sync::{Mutex, PoisonError};
 
-/// Below the ephemeral range, so that an outgoing connection cannot take a port between its check
-/// and the server's start.
+/// The ports to use. They are below the ephemeral range, so that an outgoing connection cannot take
+/// a port between the check that it is free and the server's start.
 pub(crate) const PORTS: Range<u16> = 12_000..32_000;
 
 /// Spreads consecutive process ids over the blocks (Fibonacci hashing), so that concurrent
@@ -20,9 +20,11 @@ const BLOCK: u16 = 50;
 /// A process that holds this many blocks reuses the oldest.
 const BLOCKS_MAX: usize = 20;
 
-/// TCP ports that no other lockbench process allocates, even while their server is starting or restarting.
+/// TCP ports that no other lockbench process allocates, even while their server is starting or
+/// restarting.
 ///
-/// A UDP socket bound to the first port of a block reserves it. The kernel releases it when the process ends.
+/// A UDP socket bound to the first port of a block reserves it. The kernel releases it when the
+/// process ends.
 struct Reservations {
     blocks: VecDeque<(u16, UdpSocket)>,
     unused: Range<u16>,
@@ -88,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn a_taken_port_is_passed_over() {
+    fn port_in_use_is_skipped() {
         let first = free_port().unwrap();
         let _taken = TcpListener::bind(("127.0.0.1", first + 1));
         assert_ne!(free_port().unwrap(), first + 1);

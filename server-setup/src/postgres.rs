@@ -1,4 +1,4 @@
-//! PostgreSQL.
+//! Finds the PostgreSQL server, and chooses its user account and arguments.
 
 use std::io;
 use std::path::PathBuf;
@@ -48,7 +48,7 @@ fn newest() -> Option<PathBuf> {
     versions.max().map(|(_, program)| program)
 }
 
-/// The user and group id to run it with, if this process is root.
+/// The user and group ids under which to run PostgreSQL; `None` unless this process is root.
 pub fn account() -> io::Result<Option<(u32, u32)>> {
     if !geteuid().is_root() {
         return Ok(None);

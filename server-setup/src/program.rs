@@ -12,7 +12,7 @@ pub(crate) fn missing(problem: &str, remedy: &str) -> io::Error {
     io::Error::other(format!("{problem}; {remedy}"))
 }
 
-/// Options with their values as one list of arguments.
+/// Flattens pairs of option and value into one list of arguments.
 pub(crate) fn flatten<'a>(options: impl IntoIterator<Item = (&'a str, &'a str)>) -> Vec<String> {
     options.into_iter().flat_map(|(name, value)| [name.to_owned(), value.to_owned()]).collect()
 }

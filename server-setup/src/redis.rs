@@ -1,11 +1,11 @@
-//! Redis and Valkey.
+//! Finds a Redis or Valkey server and builds its command line.
 
 use std::io;
 use std::path::PathBuf;
 
 use crate::program::{self, flatten, missing};
 
-/// Programs that are a Redis server, in order of preference.
+/// The names of Redis server executables, in order of preference.
 pub const PROGRAMS: [&str; 2] = ["redis-server", "valkey-server"];
 
 /// How to install a Redis server.

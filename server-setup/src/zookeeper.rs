@@ -1,4 +1,4 @@
-//! ZooKeeper.
+//! Finds Java and the ZooKeeper jars, and writes the configuration of an ensemble.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -36,7 +36,8 @@ pub const JVM: [&str; 5] = [
     "-Djava.net.preferIPv4Stack=true",
 ];
 
-/// Without a configuration, logback logs every request at DEBUG, which halves throughput.
+/// The logging configuration. Without one, logback logs every request at DEBUG, which halves
+/// throughput.
 const LOGBACK: &str = r#"<configuration>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <encoder><pattern>%d %level %logger{0} %msg%n</pattern></encoder>
@@ -55,7 +56,7 @@ pub fn java() -> io::Result<PathBuf> {
 /// The jars of the server.
 pub fn class_path() -> io::Result<String> {
     if let Some(home) = std::env::var_os("ZOOKEEPER_HOME") {
-        // Servers run in directories of their own.
+        // Make the path absolute, because each server runs in its own working directory.
         let archives = std::path::absolute(Path::new(&home).join("lib"))?;
         if archives.is_dir() {
             return Ok(format!("{}/*", archives.display()));
@@ -98,7 +99,8 @@ pub struct Config {
 }
 
 impl Config {
-    /// Writes the files of an ensemble with one server in each of `folders`, and returns their client ports.
+    /// Writes the files of an ensemble with one server in each of `folders`, and returns their
+    /// client ports.
     pub fn write(&self, folders: &[impl AsRef<Path>]) -> io::Result<Vec<u16>> {
         self.write_routed(folders, &vec![peer_ports(folders.len())?; folders.len()])
     }
