@@ -62,7 +62,8 @@ static AT_START: extern "C" fn() = map;
 
 /// Maps the file named by `LOCKBENCH_CLOCK`.
 extern "C" fn map() {
-    // SAFETY: the names are C strings; the file is at least eight bytes long, and stays mapped as long as the process lives.
+    // SAFETY: the names are C strings; the file is at least eight bytes long, and stays mapped as
+    // long as the process lives.
     unsafe {
         let path = getenv(c"LOCKBENCH_CLOCK".as_ptr());
         if path.is_null() {

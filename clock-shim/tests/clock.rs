@@ -53,7 +53,7 @@ impl Drop for TimeReporter {
 }
 
 #[test]
-fn a_running_process_sees_its_clock_jump_and_no_other_does() {
+fn clock_shift_affects_only_its_own_process() {
     let folder = tempfile::tempdir().unwrap();
     let shim = Shim::unpack(folder.path()).unwrap();
     let (clock, other) = (shim.clock("one").unwrap(), shim.clock("other").unwrap());
@@ -72,20 +72,20 @@ fn monotonic_clock_is_unaffected() {
     let clock = Shim::unpack(folder.path()).unwrap().clock("one").unwrap();
     clock.set(DAY * SECOND).unwrap();
     let read = "import time; print(time.clock_gettime(time.CLOCK_MONOTONIC), time.clock_gettime(time.CLOCK_REALTIME), time.time())";
-    let told = Command::new("python3").args(["-c", read]).envs(clock.environment()).output();
-    let told = String::from_utf8(told.unwrap().stdout).unwrap();
-    let told: Vec<f64> = told.split_whitespace().map(|word| word.parse().unwrap()).collect();
+    let times = Command::new("python3").args(["-c", read]).envs(clock.environment()).output();
+    let times = String::from_utf8(times.unwrap().stdout).unwrap();
+    let times: Vec<f64> = times.split_whitespace().map(|word| word.parse().unwrap()).collect();
     let uptime = std::fs::read_to_string("/proc/uptime").unwrap();
     let uptime: f64 = uptime.split(' ').next().unwrap().parse().unwrap();
     // `uptime` includes suspend, so it may be larger.
-    assert!(told[0] <= uptime + 1.0 && told[0] > 0.0, "{told:?}, uptime {uptime}");
-    for wall in &told[1..] {
-        assert!((wall - (now() + DAY) as f64).abs() < 5.0, "{told:?}");
+    assert!(times[0] <= uptime + 1.0 && times[0] > 0.0, "{times:?}, uptime {uptime}");
+    for wall in &times[1..] {
+        assert!((wall - (now() + DAY) as f64).abs() < 5.0, "{times:?}");
     }
 }
 
 #[test]
-fn a_clock_of_the_same_name_is_refused() {
+fn duplicate_clock_name_is_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let shim = Shim::unpack(folder.path()).unwrap();
     let _first = shim.clock("one").unwrap();
