@@ -1,9 +1,10 @@
-//! A replacement for `async-net`, from which `zookeeper-client` gets its sockets: tokio connections that run in the caller's
-//! runtime and send without delay.
+//! A replacement for `async-net`, from which `zookeeper-client` gets its sockets: tokio connections
+//! that run in the caller's runtime and send without delay.
 //!
-//! The crates.io version does its I/O on a separate thread, so each reply wakes that thread before the waiting one. It also
-//! delays requests until earlier ones are acknowledged. The workspace substitutes this crate (`[patch.crates-io]`), which
-//! implements what `zookeeper-client` uses and adds a reply limit, host aliases and throttles.
+//! The crates.io version does its I/O on a separate thread, so each reply wakes that thread before
+//! the waiting one. It also delays requests until earlier ones are acknowledged. The workspace
+//! substitutes this crate (`[patch.crates-io]`), which implements what `zookeeper-client` uses and
+//! adds a reply limit, host aliases and throttles.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -29,10 +30,12 @@ pub fn check_reply_size(bytes: usize) -> Result<()> {
     Ok(())
 }
 
-/// Names with their real hosts and ports. Their own ports count down from 65535.
+/// The name, real host and real port of each alias. The alias at index `i` has the port
+/// `65535 - i`.
 static ALIASES: Mutex<Vec<(String, String, u16)>> = Mutex::new(Vec::new());
 
-/// An address with the host `name` that leads to `host` and `port`. The client verifies certificates only against the host it dials.
+/// Returns an address with the host name `name` that connects to `host` and `port` instead. This is
+/// needed because the client verifies a certificate only against the host name that it dials.
 pub fn alias(name: &str, host: &str, port: u16) -> String {
     let (mut all, new) = (
         ALIASES.lock().unwrap_or_else(PoisonError::into_inner),
@@ -47,10 +50,10 @@ pub fn alias(name: &str, host: &str, port: u16) -> String {
 
 /// Decides when the bytes of one connection may be written.
 pub trait Throttle: Debug + Send + Sync {
-    /// How many of `bytes`, which start at the first unwritten one, may be written now.
+    /// Returns how many of `bytes` may be written now. `bytes` starts at the first unwritten byte.
     fn poll_admit(&mut self, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<usize>;
 
-    /// Notes that this many of the admitted bytes were written.
+    /// Records how many of the admitted bytes were actually written.
     fn written(&mut self, bytes: usize);
 }
 
@@ -73,8 +76,8 @@ pub struct TcpStream(
 );
 
 impl TcpStream {
-    /// Connects to a host and port, or to an [`alias`]. Must be called within a tokio runtime. If every address fails, returns
-    /// the last error.
+    /// Connects to a host and port, or to an [`alias`]. Must be called within a tokio runtime. If
+    /// every address fails, returns the last error.
     pub async fn connect((host, port): (&str, u16)) -> Result<Self> {
         let aliased = ALIASES
             .lock()
