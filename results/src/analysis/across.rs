@@ -1,4 +1,7 @@
 //! Proves overlaps and contention between holds on different hosts.
+//!
+//! Two kinds of proof are used: the sequence numbers that the resource store gives to each access
+//! to the protected resource, and timestamps that differ by more than the clock error bounds.
 
 use itertools::Itertools;
 
@@ -19,9 +22,9 @@ fn in_sequence<'a>(
     holds: &'a [Hold],
     mut visit: impl FnMut(&'a Hold, &[(u32, &'a Hold)]),
 ) {
-    let ranges = holds.iter().filter_map(|hold| Some((clocks.steps(hold)?, hold)));
+    let ranges = holds.iter().filter_map(|hold| Some((clocks.sequence_range(hold)?, hold)));
     let mut inside = Vec::new();
-    for ((first, last), hold) in ranges.sorted_by_key(|(steps, _)| *steps) {
+    for ((first, last), hold) in ranges.sorted_by_key(|(sequence_range, _)| *sequence_range) {
         inside.retain(|(until, _)| *until > first);
         visit(hold, &inside);
         inside.push((last, hold));
@@ -38,7 +41,8 @@ fn may_overlap(history: &History, one: &Hold, other: &Hold) -> bool {
     reaches(one, other) && reaches(other, one)
 }
 
-/// Visits each hold of a key with the others that sequence numbers prove to have held it at its first access.
+/// Calls `visit` with each hold of a key and the other holds that, by sequence numbers, were active
+/// at its first resource access. Does nothing unless the trial has several hosts.
 pub(crate) fn concurrent<'a>(
     history: &History,
     holds: &'a [Hold],
@@ -54,7 +58,7 @@ pub(crate) fn concurrent<'a>(
 
 /// Returns a reason if the clocks of a distributed trial are unreliable, so that no finding can be
 /// `valid`.
-pub(crate) fn doubt(history: &History) -> Option<String> {
+pub(crate) fn unreliable_clocks_reason(history: &History) -> Option<String> {
     if let Some(host) = history.clocks.errors.iter().position(|error| *error == UNBOUNDED) {
         let name = &history.host.remote[host].name;
         return Some(format!(
@@ -88,15 +92,17 @@ pub(crate) fn confirm_contention(history: &mut History) {
             contention::mark(&mut local, own_waits.get(&host).map_or(&[], Vec::as_slice));
             for (hold, local) in own.into_iter().zip(local) {
                 let competitors = &competitors[usize::from(hold.has(flags::SHARED))];
-                hold.contended &= local.contended || competitors.met(hold, clocks.error(hold.op));
+                hold.contended &=
+                    local.contended || competitors.contend_with(hold, clocks.error(hold.op));
             }
         }
     });
     history.clocks.hides_contention = !history.is_contended();
 }
 
-/// The operations on a key, sorted by latest possible start. Each entry has the two latest certain
-/// ends up to that operation.
+/// The operations on a key, sorted by latest possible start. Each entry has that start, and the two
+/// latest times until which any operations up to it certainly wanted the key. Two are kept because
+/// one may belong to the hold being tested.
 struct Competitors(Vec<(Nanos, [(Nanos, OpId); 2])>);
 
 impl Competitors {
@@ -115,7 +121,9 @@ impl Competitors {
         Self(running.collect())
     }
 
-    fn met(&self, hold: &Hold, error: Nanos) -> bool {
+    /// Whether another operation certainly wanted or held the key during `hold`, whose clock is off
+    /// by up to `error`.
+    fn contend_with(&self, hold: &Hold, error: Nanos) -> bool {
         let begun =
             self.0.partition_point(|(from, _)| from.saturating_add(error) < hold.last_seen());
         let mut ends = self.0[..begun].last().into_iter().flat_map(|(_, ends)| ends);

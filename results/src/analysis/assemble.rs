@@ -5,7 +5,7 @@ mod part;
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
-use self::part::{Part, Workers, verify_finished_counts, verify_kills};
+use self::part::{HistoryFile, Workers, verify_finished_counts, verify_kills};
 use crate::analysis::across;
 use crate::analysis::checker::{History, Queued, Wait};
 use crate::analysis::clocks::Clocks;
@@ -74,8 +74,8 @@ pub(crate) fn assemble_by_host(
     let cut = !assembly.problems.is_empty() || !assembly.unfinished.is_empty();
     verify_finished_counts(&mut assembly.problems, &facts.agents, &files);
     verify_kills(&assembly.injections, &mut assembly.problems, &facts.agents, &files);
-    let told = files.iter().map(|file| file.reader.header().epsilon_ns);
-    let step = told.fold(facts.host.clock_step_back_ns, Nanos::max);
+    let reported = files.iter().map(|file| file.reader.header().epsilon_ns);
+    let step = reported.fold(facts.host.clock_step_back_ns, Nanos::max);
     assembly.host.clock_step_back_ns = step;
     assembly.clocks.bound(&facts.host.remote, assembly.span);
     let mut history = History { cut, ..assembly.history(facts.workers) };
@@ -86,7 +86,8 @@ pub(crate) fn assemble_by_host(
 struct Assembly<'a> {
     each: Each<'a>,
     aftermath: Aftermath,
-    /// For each key, the index of the pool that collects its acknowledged decrements.
+    /// For each key of a flash sale, the index of the stock pool that collects its acknowledged
+    /// stock decrements.
     first_pool: HashMap<u32, usize>,
     holds: Sorter,
     waits: Vec<Wait>,
@@ -122,9 +123,9 @@ struct Assembly<'a> {
 impl<'a> Assembly<'a> {
     fn new(facts: &TrialFacts, mut aftermath: Aftermath, each: Each<'a>) -> Self {
         let mut first_pool = HashMap::new();
-        for (place, pool) in aftermath.pools.iter_mut().flatten().enumerate() {
+        for (index, pool) in aftermath.pools.iter_mut().flatten().enumerate() {
             pool.acknowledged.clear();
-            first_pool.entry(pool.key).or_insert(place);
+            first_pool.entry(pool.key).or_insert(index);
         }
         Self {
             each,
@@ -154,7 +155,7 @@ impl<'a> Assembly<'a> {
         &mut self,
         directory: &Path,
         facts: &'f TrialFacts,
-    ) -> Result<Vec<Part<'f>>, HistoryError> {
+    ) -> Result<Vec<HistoryFile<'f>>, HistoryError> {
         let mut clock = Clock::default();
         let mut parts = Vec::new();
         for agent in &facts.agents {
@@ -175,7 +176,7 @@ impl<'a> Assembly<'a> {
             }
             for name in &agent.histories {
                 match open(directory, name, (facts, agent), &mut clock)? {
-                    Some(reader) => parts.push(Part::new(agent.agent, name, reader)),
+                    Some(reader) => parts.push(HistoryFile::new(agent.agent, name, reader)),
                     None => self.problems.push(format!("{name} is missing")),
                 }
             }
@@ -184,7 +185,7 @@ impl<'a> Assembly<'a> {
     }
 
     /// Processes the next block of `part`.
-    fn batch(&mut self, part: &mut Part<'_>) {
+    fn batch(&mut self, part: &mut HistoryFile<'_>) {
         let Some(events) = part.reader.batch() else {
             part.ended = true;
             return;
@@ -207,14 +208,14 @@ impl<'a> Assembly<'a> {
         }
         let together = |one: &Event, next: &Event| one.op == next.op && !next.kind.is_news();
         for steps in events.chunk_by(together) {
-            part.finished += u64::from(self.steps(&mut part.workers, steps));
+            part.finished += u64::from(self.process_events(&mut part.workers, steps));
         }
         part.at = timed.last().map_or(part.at, |event| event.at);
     }
 
     /// Closes the operations still open at the end of a file, and records why the file is
     /// incomplete, if it is.
-    fn end(&mut self, part: &mut Part<'_>) {
+    fn end(&mut self, part: &mut HistoryFile<'_>) {
         self.current = self.host.of_agent(part.agent);
         for open in &mut part.workers.open {
             self.close(open);
@@ -230,13 +231,13 @@ impl<'a> Assembly<'a> {
 
     /// Processes consecutive events of one operation, which may be preceded by a fault or death
     /// event. Returns whether the operation finished.
-    fn steps(&mut self, workers: &mut Workers, steps: &[Event]) -> bool {
+    fn process_events(&mut self, workers: &mut Workers, steps: &[Event]) -> bool {
         let Some((first, rest)) = steps.split_first() else { return false };
         if first.kind.is_news() {
             if first.kind == EventKind::Obituary {
                 self.dead_agents.insert(first.arg);
             }
-            return self.steps(workers, rest);
+            return self.process_events(workers, rest);
         }
         let open = workers.of(first);
         if first.op != open.op() {
@@ -268,7 +269,8 @@ impl<'a> Assembly<'a> {
         let several = open.several();
         let whole = several.as_ref().unwrap_or(open.own());
         if let Some(host) = self.current {
-            // Metrics get a constant offset, which keeps latencies and the window exactly as the host saw them.
+            // For metrics, shift all times by one constant offset instead of correcting for drift.
+            // This keeps latencies and the measurement window exactly as the host saw them.
             let (map, offset) = (&self.maps[host], self.host.remote[host].offset_ns);
             let shifted = whole.converted(|at| ClockMap::shift(at, offset));
             (self.each)(
@@ -277,19 +279,19 @@ impl<'a> Assembly<'a> {
             );
             open.convert(map);
             let steps =
-                open.parts().filter_map(|it| Some(((it.own().key, it.op()), it.last_step()?)));
-            self.clocks.last_steps.extend(steps);
+                open.parts().filter_map(|it| Some(((it.own().key, it.op()), it.last_sequence()?)));
+            self.clocks.last_sequences.extend(steps);
         } else {
             (self.each)(whole, None);
         }
         let outcome = open.own().outcome;
         for part in open.parts() {
-            self.part(part, outcome);
+            self.record_lock(part, outcome);
         }
     }
 
     /// Records the hold or wait on one lock of an operation that ended with `outcome`.
-    fn part(&mut self, part: &OpenOperation, outcome: Outcome) {
+    fn record_lock(&mut self, part: &OpenOperation, outcome: Outcome) {
         let own = part.own();
         match part.hold() {
             Some(hold) => {
@@ -332,8 +334,8 @@ impl<'a> Assembly<'a> {
 
     fn acknowledge(&mut self, key: u32, op: OpId) {
         let pools = self.aftermath.pools.as_mut();
-        if let (Some(&place), Some(pools)) = (self.first_pool.get(&key), pools) {
-            pools[place].acknowledged.push(op);
+        if let (Some(&index), Some(pools)) = (self.first_pool.get(&key), pools) {
+            pools[index].acknowledged.push(op);
         }
     }
 
@@ -342,9 +344,9 @@ impl<'a> Assembly<'a> {
         self.called_off.sort_unstable();
         self.queued.sort_unstable_by_key(|queued| (queued.key, queued.request_sent));
         let dead = self.dead_agents;
-        let unexcused =
+        let unexplained =
             self.unfinished.into_iter().filter(|(agent, _)| !dead.contains(&u64::from(*agent)));
-        self.problems.extend(unexcused.map(|(_, what)| what));
+        self.problems.extend(unexplained.map(|(_, what)| what));
         let more = self.problems.len().saturating_sub(1);
         let truncated = self.problems.into_iter().next().map(|first| match more {
             0 => first,

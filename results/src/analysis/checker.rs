@@ -31,7 +31,8 @@ pub struct History {
     pub called_off: Vec<OpId>,
     /// All fencing tokens, unordered; empty for a lock without tokens.
     pub tokens: Vec<TokenGrant>,
-    /// Acquisitions that waited in an acknowledged queue position, sorted by key, then by winning request.
+    /// Acquisitions that waited in an acknowledged queue position, sorted by key, then by the time
+    /// of the successful request.
     pub queued: Vec<Queued>,
     /// The fault injections.
     pub injections: Vec<Injection>,
@@ -45,8 +46,8 @@ pub struct History {
     pub aftermath: Aftermath,
     /// Why the history is incomplete, if it is. No verdict can then be `valid`.
     pub truncated: Option<String>,
-    /// Whether the trial is partial or a file is missing or truncated, which is enough to explain
-    /// missing operations.
+    /// Whether the trial is partial, or a file is missing or truncated. Missing operations are then
+    /// expected, and do not indicate a bug in lockbench.
     pub cut: bool,
     /// Number of workers that could compete for a key.
     pub workers: u32,
@@ -91,9 +92,10 @@ impl History {
         self.host.clock_step_back_ns.saturating_add(self.clocks.margin(one, other))
     }
 
-    /// Whether `hold` was contended, and can be ordered against the holds of other hosts.
+    /// Whether `hold` was an opportunity for a violation: it was contended, and it can be ordered
+    /// against the holds of other hosts.
     #[inline]
-    pub(crate) fn is_exposed(&self, hold: &Hold) -> bool {
+    pub(crate) fn is_opportunity(&self, hold: &Hold) -> bool {
         hold.contended && (self.clocks.widest == 0 || self.clocks.resolves(hold, 0))
     }
 

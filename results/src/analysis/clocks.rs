@@ -1,7 +1,8 @@
 //! Error bounds for comparing the times of two operations.
 //!
-//! In a distributed trial, checkers see estimates on the controller's clock. Times of one host keep their order. Times of two
-//! hosts are ordered only if they are further apart than both errors. Without load hosts, every margin is 0.
+//! In a distributed trial, checkers see each time as an estimate on the controller's clock. Times
+//! of one host keep their order. Times of two hosts are ordered only if they are further apart than
+//! the sum of both hosts' errors, called the margin. In a local trial, every margin is 0.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -19,8 +20,9 @@ pub struct Clocks {
     pub(crate) errors: Vec<Nanos>,
     /// The largest margin between two hosts.
     pub(crate) widest: Nanos,
-    /// By key and operation, the sequence number of the last access within the definite hold.
-    pub(crate) last_steps: HashMap<(u32, OpId), u32>,
+    /// By key and operation, the sequence number of the last resource access made while the lock
+    /// was certainly held.
+    pub(crate) last_sequences: HashMap<(u32, OpId), u32>,
     /// Whether the estimated times show contention that the error bounds cannot prove.
     pub(crate) hides_contention: bool,
 }
@@ -60,22 +62,23 @@ impl Clocks {
         }
     }
 
-    /// The proof that a comparison of their times provides.
+    /// The kind of proof that results from comparing the times of these two operations.
     pub(crate) fn proof(&self, one: OpId, other: OpId) -> Proof {
         if self.margin(one, other) == 0 { Proof::SameClock } else { Proof::ClockBounds }
     }
 
     /// The first and last sequence number at which `hold` certainly held its lock.
-    pub(crate) fn steps(&self, hold: &Hold) -> Option<(u32, u32)> {
-        let last = *self.last_steps.get(&(hold.key, hold.op))?;
+    pub(crate) fn sequence_range(&self, hold: &Hold) -> Option<(u32, u32)> {
+        let last = *self.last_sequences.get(&(hold.key, hold.op))?;
         (1..=last).contains(&hold.entered).then_some((hold.entered, last))
     }
 
-    /// Whether an overlap of `hold` with one on any other host could be proved.
+    /// Whether an overlap of `hold` with a hold on another host could be proved: it is longer than
+    /// the clock error, or it spans several sequence numbers.
     #[inline]
     pub(crate) fn resolves(&self, hold: &Hold, epsilon: Nanos) -> bool {
         hold.end() - hold.start > epsilon.saturating_add(self.widest)
-            || self.steps(hold).is_some_and(|(first, last)| first < last)
+            || self.sequence_range(hold).is_some_and(|(first, last)| first < last)
     }
 
     /// The reason to report when the clock bounds leave no provable opportunity for a violation.

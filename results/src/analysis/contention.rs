@@ -5,9 +5,9 @@ use crate::analysis::wait::{Wait, latest_ends, of_key};
 use crate::history::event::{Nanos, flags};
 use crate::history::hold::{Hold, UNIT};
 
-/// Holds store these times with an error of up to one [`UNIT`] each, so two operations must overlap
-/// by more than twice that. Otherwise a worker's back-to-back operations would appear to compete
-/// with each other.
+/// A hold stores its request and release times with an error of up to one [`UNIT`] each, so two
+/// operations must overlap by more than twice that. Otherwise a worker's back-to-back operations
+/// would appear to compete with each other.
 pub(super) const ROUNDING_MARGIN: Nanos = 2 * UNIT;
 
 /// Marks each hold during which another operation certainly requested or held the lock. The

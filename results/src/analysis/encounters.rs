@@ -1,5 +1,6 @@
-//! Cross-checks the two oracles: clients that the resource store saw together in the critical
-//! section must also overlap in the histories.
+//! Cross-checks the clients' histories against the protected resource. If the resource store saw
+//! two clients in the critical section together (an *encounter*), their holds must also overlap in
+//! the histories.
 //!
 //! The converse does not hold. Two clients can hold the same lock and never meet at the resource.
 
@@ -8,14 +9,14 @@ use std::collections::HashSet;
 use crate::history::event::{Nanos, OpId};
 use crate::history::hold::Hold;
 
-/// The maximum number of encounters kept. A harness bug already shows in the first ones.
+/// The maximum number of encounters kept. A bug in lockbench would already show in the first ones.
 const ENCOUNTERS_MAX: usize = 100_000;
 
 /// The operations that found other clients in the critical section, according to the resource
 /// store.
 #[derive(Debug, Clone, Default)]
 pub struct Encounters {
-    /// Keys and operations.
+    /// The key and operation of each encounter.
     met: HashSet<(u32, OpId)>,
     /// The earliest acquisition by a client that may never have left the critical section.
     may_remain_from: Option<Nanos>,
@@ -48,9 +49,9 @@ impl Encounters {
         let mut found: Option<(u64, OpId)> = None;
         for holds in holds.chunk_by(|one, other| one.key == other.key) {
             let mut others_until = 0;
-            for (place, hold) in holds.iter().enumerate() {
+            for (index, hold) in holds.iter().enumerate() {
                 let over = hold.release_call().unwrap_or(Nanos::MAX).saturating_add(epsilon);
-                let next = holds.get(place + 1).map(|next| next.start);
+                let next = holds.get(index + 1).map(|next| next.start);
                 let before =
                     next.into_iter().chain(self.may_remain_from).all(|others| over < others);
                 if before && others_until < hold.start && self.met.contains(&(hold.key, hold.op)) {

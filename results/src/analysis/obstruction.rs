@@ -6,7 +6,8 @@ use crate::history::event::{Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::Injection;
 
-/// Whether a fault kept the caller of `op` from reaching a working lock service at any time in `from..to`.
+/// Whether a fault kept the caller of `op` from reaching a working lock service at any time in
+/// `from..to`.
 pub(crate) fn is_obstructed(injections: &[Injection], op: OpId, from: Nanos, to: Nanos) -> bool {
     injections.iter().any(|injection| obstructs(injection, op, from, to))
 }

@@ -1,4 +1,8 @@
-//! Builds an operation from its events, and defines where its hold ends.
+//! Builds an operation from its events, and defines where its *definite hold* ends: the interval in
+//! which the client certainly acted as the lock holder.
+//!
+//! Sequence numbers come from the resource store, which numbers each access to the protected
+//! resource.
 
 use crate::analysis::checker::Queued;
 use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome, flags};
@@ -19,9 +23,9 @@ pub(crate) struct OpenOperation {
     /// Sequence number of the last acknowledged write; 0 if none.
     wrote: u64,
     /// Sequence number of the last answered access.
-    step: u64,
-    /// The value of `step` at the last successful lease check.
-    checked_step: u64,
+    sequence: u64,
+    /// The value of `sequence` at the last successful lease check.
+    checked_sequence: u64,
     /// The length of the lease at acquisition.
     ttl: Nanos,
     /// When the last renewal was sent; 0 if unknown.
@@ -78,8 +82,8 @@ impl OpenOperation {
             last_valid_check: 0,
             entered: 0,
             wrote: 0,
-            step: 0,
-            checked_step: 0,
+            sequence: 0,
+            checked_sequence: 0,
             ttl: 0,
             renewal_sent: 0,
             expires_at: 0,
@@ -166,9 +170,11 @@ impl OpenOperation {
                 self.wrote = event.seq;
                 self.record_access(event);
             }
-            EventKind::Exit if answered => (self.section.inside, self.step) = (false, event.seq),
+            EventKind::Exit if answered => {
+                (self.section.inside, self.sequence) = (false, event.seq)
+            }
             EventKind::Check if answered => {
-                (self.last_valid_check, self.checked_step) = (event.at, self.step);
+                (self.last_valid_check, self.checked_sequence) = (event.at, self.sequence);
             }
             EventKind::Check => operation.gave_up = true,
             EventKind::LostSignal if operation.told_of_loss == 0 => {
@@ -221,7 +227,7 @@ impl OpenOperation {
 
     /// Records the sequence number of an answered access to the resource.
     const fn record_access(&mut self, event: &Event) {
-        self.step = event.seq;
+        self.sequence = event.seq;
         if self.entered == 0 {
             self.entered = event.seq;
         }
@@ -278,19 +284,20 @@ impl OpenOperation {
     }
 
     /// The sequence number of its last access within the definite hold, once it is closed.
-    pub(crate) fn last_step(&self) -> Option<u32> {
+    pub(crate) fn last_sequence(&self) -> Option<u32> {
         let Operation { flags, definite_end, again, .. } = self.operation;
-        let step = match flags & flags::CHECKING_CALLER {
-            // These holds can end before their accesses do.
+        let sequence = match flags & flags::CHECKING_CALLER {
+            // A hold that is left to expire, or has a re-entry, can end before its last access, so
+            // its sequence numbers prove nothing.
             _ if self.expires_at != 0 || again.is_some() => 0,
-            0 => self.step,
+            0 => self.sequence,
             _ if definite_end < self.last_valid_check => self.wrote,
-            _ => self.wrote.max(self.checked_step),
+            _ => self.wrote.max(self.checked_sequence),
         };
-        u32::try_from(step).ok().filter(|step| *step != 0)
+        u32::try_from(sequence).ok().filter(|sequence| *sequence != 0)
     }
 
-    /// Moves it to the controller's clock, once it is closed.
+    /// Converts its times to the controller's clock. Call it after `close`.
     pub(crate) fn convert(&mut self, clock: &ClockMap) {
         self.operation = self.operation.converted(|at| clock.convert(at));
         for time in [&mut self.last, &mut self.last_valid_check, &mut self.enqueued] {
@@ -301,7 +308,7 @@ impl OpenOperation {
         }
     }
 
-    /// Its wait in the queue, if it was acknowledged.
+    /// Its wait in the lock's queue, if the server acknowledged its position.
     #[inline]
     pub(crate) fn queued(&self) -> Option<Queued> {
         let Operation { op, key, request_sent, flags, .. } = self.operation;

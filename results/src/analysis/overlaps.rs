@@ -1,4 +1,7 @@
 //! Finds overlapping holds of one key, at least one of which is exclusive.
+//!
+//! Only *definite holds* are compared: the intervals in which a client certainly acted as the
+//! holder.
 
 use std::collections::HashSet;
 
@@ -21,8 +24,8 @@ use crate::history::verdict::{Finding, Proof, ViolationKind};
 /// write: if the resource store applied that write after serving a later holder, the two overlap as
 /// well.
 ///
-/// Opportunities are definite holds longer than the clock tolerance that a conflicting operation
-/// contended for. `uncontended_reason` is reported if there were none.
+/// The opportunities for a violation are definite holds longer than the clock tolerance that a
+/// conflicting operation contended for. `uncontended_reason` is reported if there were none.
 pub(crate) fn check(kind: ViolationKind, history: &History, uncontended_reason: &str) -> Finding {
     let mut tally = Tally::new(kind);
     let exposures = each(history, &mut |Overlap { earlier, later, at, until, proof }| {
@@ -44,9 +47,10 @@ pub(crate) fn check(kind: ViolationKind, history: &History, uncontended_reason: 
     }
 }
 
-/// Whether the clock bounds are too wide to check the contended holds. Without a resource or a
-/// fault, most of them must be opportunities (`exposures`), because the few that a busy machine
-/// lengthens say little about the rest.
+/// Whether the clock bounds are too wide to check the contended holds. If the trial has neither
+/// resource accesses nor faults, at least half of those holds must be opportunities for a violation
+/// (`exposures`), because the few that a busy machine lengthens say little about the rest.
+/// Otherwise one is enough.
 fn is_unresolved(history: &History, exposures: u64) -> bool {
     if history.clocks.widest == 0 {
         return false;
@@ -57,7 +61,7 @@ fn is_unresolved(history: &History, exposures: u64) -> bool {
             hold.end() - hold.start > epsilon(history) || !hold.has(flags::CHECKING_CALLER)
         })
         .count() as u64;
-    let only_clocks = history.clocks.last_steps.is_empty() && history.injections.is_empty();
+    let only_clocks = history.clocks.last_sequences.is_empty() && history.injections.is_empty();
     exposures < if only_clocks { wanted.div_ceil(2) } else { wanted.min(1) }
 }
 
@@ -67,7 +71,7 @@ pub(crate) struct Overlap<'a> {
     pub(crate) earlier: &'a Hold,
     pub(crate) later: &'a Hold,
     pub(crate) at: Nanos,
-    /// `None` if only the order of writes shows it.
+    /// The end of the overlap; `None` if only the order of resource accesses shows it.
     until: Option<Nanos>,
     proof: Proof,
 }
@@ -80,7 +84,7 @@ pub(crate) fn each(history: &History, visit: &mut impl FnMut(Overlap<'_>)) -> u6
         if holds.iter().all(|hold| hold.has(flags::SHARED | flags::PERMIT)) {
             continue;
         }
-        // Sequence numbers come first, because they assume nothing about drift.
+        // Sequence numbers come first, because they assume nothing about clock drift.
         let mut proved = HashSet::new();
         across::concurrent(history, holds, |hold, others| {
             for other in others
@@ -106,10 +110,10 @@ pub(crate) fn each(history: &History, visit: &mut impl FnMut(Overlap<'_>)) -> u6
             }
         };
         let mut active = Vec::new();
-        for (place, hold) in holds.iter().enumerate().filter(|(_, hold)| !hold.has(flags::PERMIT)) {
+        for (index, hold) in holds.iter().enumerate().filter(|(_, hold)| !hold.has(flags::PERMIT)) {
             exposures += u64::from(hold.contended && history.clocks.resolves(hold, epsilon));
             visit_active(history, hold, &mut active, visit);
-            late_writes(history, hold, &holds[place + 1..], visit);
+            late_writes(history, hold, &holds[index + 1..], visit);
         }
     }
     exposures
@@ -244,7 +248,7 @@ fn late_writes(
 
 fn describe_by_sequence(history: &History, earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
     let [one, other] = [earlier, later].map(|hold| {
-        let (first, last) = history.clocks.steps(hold).unwrap_or_default();
+        let (first, last) = history.clocks.sequence_range(hold).unwrap_or_default();
         format!("{}{} in steps {first} to {last}", Named(hold.op), role(hold))
     });
     (

@@ -1,4 +1,5 @@
-//! What the two sides of a partition did, and when a key was owned on both.
+//! Analyses network partitions (cuts): what the clients on each side did, whether the lock rejected
+//! all requests, and whether a key was owned on both sides at once.
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{History, Wait};
@@ -8,7 +9,7 @@ use crate::history::event::{Nanos, Released, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::{Cut, Injection};
 
-/// A proved partition with two sides.
+/// A confirmed partition with servers and clients on both sides.
 #[derive(Clone, Copy)]
 pub(crate) struct Partition<'a> {
     pub(crate) cut: &'a Cut,
@@ -23,8 +24,8 @@ impl<'a> Partition<'a> {
         Some(Self { cut: injection.cut.as_ref()?, from, elected: injection.back.unwrap_or(from) })
     }
 
-    /// Whether `hold` was granted during the cut. A client that was already queued may read, just after the cut, a handoff
-    /// that was committed before it; that is no new acquisition.
+    /// Whether `hold` was granted during the cut. A client that was already queued may read, just
+    /// after the cut, a handoff that was committed before it; that is no new acquisition.
     pub(crate) fn is_new(self, hold: &Hold) -> bool {
         hold.start < self.cut.healed
             && (hold.wait_start() >= self.from || hold.request_sent() >= self.elected)
@@ -36,7 +37,8 @@ impl<'a> Partition<'a> {
         holds.iter().any(|hold| self.is_new(hold) && self.cut.isolates(hold.op) == minority)
     }
 
-    /// Whether a client of one side called acquire for the key of `holds` and `waits`, from `since` until the cut healed.
+    /// Whether a client on the given side called acquire for the key of `holds` and `waits`, from
+    /// `since` until the cut healed.
     fn asked(self, (holds, waits): (&[Hold], &[Wait]), minority: bool, since: Nanos) -> bool {
         let granted = holds.iter().map(|hold| (hold.op, hold.wait_start()));
         let mut calls = granted.chain(waits.iter().map(|wait| (wait.op, wait.from)));
@@ -45,7 +47,7 @@ impl<'a> Partition<'a> {
         })
     }
 
-    /// Whether a client of one side had one of `holds` after the election.
+    /// Whether a client on the given side held one of `holds` after the election.
     fn held(self, holds: &[Hold], minority: bool) -> bool {
         holds.iter().any(|hold| {
             self.cut.isolates(hold.op) == minority
@@ -54,7 +56,8 @@ impl<'a> Partition<'a> {
         })
     }
 
-    /// Whether the majority side acquired a key that the minority side held, or asked for during the cut.
+    /// Whether the majority side acquired a key that the minority side held, or asked for during
+    /// the cut.
     pub(crate) fn is_contested(self, history: &History) -> bool {
         by_key(&history.holds, &history.waits).any(|(holds, waits)| {
             self.granted(holds, false)
@@ -62,7 +65,8 @@ impl<'a> Partition<'a> {
         })
     }
 
-    /// Whether both sides sent acquires and none succeeded, although no client of the majority side was using a lock.
+    /// Whether both sides sent acquires and none succeeded, although no client of the majority side
+    /// was using a lock.
     fn is_refused(self, history: &History) -> bool {
         let all = (&history.holds[..], &history.waits[..]);
         !self.granted(all.0, true)
@@ -123,7 +127,8 @@ fn withheld(holds: &[Hold], waits: &[Wait], from: Nanos, to: Nanos) -> bool {
         .iter()
         .map(|wait| (wait.from, wait.to))
         .chain(after.iter().map(|hold| (hold.wait_start(), hold.start)));
-    // A release that is unconfirmed until the crash shows that the lock waits for replication. Earlier acquires are then blocked too.
+    // If the release got no reply until the interval ended, the lock is waiting for replication.
+    // Acquires that were called before the release are then blocked too, and also count.
     let blocked = free + SLACK < to && last.release_return().is_none_or(|at| at >= to);
     let since = if blocked { from } else { free.max(from) };
     !orphaned

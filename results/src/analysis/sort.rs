@@ -11,8 +11,9 @@ use crate::history::hold::Hold;
 /// this many.
 const WINDOW: usize = 1024;
 
-/// The minimum average number of holds per key for grouping by key first. With fewer, each key
-/// would touch a page of the destination long before as much of the source is freed.
+/// The minimum average number of holds per key for grouping by key first. With fewer, peak memory
+/// would grow, because each key would touch a page of the destination long before as much of the
+/// source is freed.
 const HOLDS_PER_KEY: usize = 1024;
 
 /// Memory is allocated and freed in batches of this many holds.

@@ -54,8 +54,8 @@ pub(crate) fn recorded_after_death(injections: &[Injection], workers: &[u32], la
     let hit = |injection: &&Injection| {
         injection.workers.is_some() && workers.iter().any(|worker| injection.concerns(*worker))
     };
-    let struck: Option<Vec<Nanos>> = injections.iter().filter(hit).map(Injection::struck).collect();
-    let died = struck.and_then(|struck| struck.into_iter().max());
+    let times: Option<Vec<Nanos>> = injections.iter().filter(hit).map(Injection::struck).collect();
+    let died = times.and_then(|times| times.into_iter().max());
     died.is_some_and(|died| last > died.saturating_add(SLACK))
 }
 

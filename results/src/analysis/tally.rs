@@ -1,4 +1,5 @@
-//! Counts violations and opportunities, and derives the verdict.
+//! Counts violations and the opportunities for them, and derives the verdict. Without an
+//! opportunity, the absence of violations proves nothing, so the verdict is `unknown`.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,7 +19,8 @@ pub(crate) fn epsilon(history: &History) -> Nanos {
     history.host.clock_step_back_ns.max(EPSILON)
 }
 
-/// Ends the reason of a finding that is `unknown` for lack of contention. Saved reasons are never matched against it.
+/// The suffix of the reason of a finding that is `unknown` for lack of contention. It is matched
+/// only while a trial is checked, never in saved results, so its wording can change.
 pub(crate) const UNCONTENDED: &str = " (too little contention)";
 
 /// A finding under construction, and the proof to attach to its next violation.
@@ -134,18 +136,18 @@ impl Tally {
     /// Returns the finding. Without an opportunity it is `unknown`, with `vacuous` as the reason.
     pub(crate) fn conclude(self, history: &History, vacuous: &str) -> Finding {
         if self.0.exposures == 0 {
-            let unordered =
-                history.is_contended() && !history.holds.iter().any(|it| history.is_exposed(it));
+            let unordered = history.is_contended()
+                && !history.holds.iter().any(|it| history.is_opportunity(it));
             if unordered || history.clocks.hides_contention {
                 return self.undecided(history, &history.clocks.unresolved());
             }
-            let needs_rivals = self.0.kind.is_overlap()
+            let needs_contention = self.0.kind.is_overlap()
                 || matches!(
                     self.0.kind,
                     ViolationKind::DuplicateRebuild | ViolationKind::OverAdmission
                 );
             let uncontended =
-                !history.holds.is_empty() && (needs_rivals || !history.is_contended());
+                !history.holds.is_empty() && (needs_contention || !history.is_contended());
             let cause = if uncontended { UNCONTENDED } else { "" };
             return self.undecided(history, &format!("{vacuous}{cause}"));
         }
@@ -209,8 +211,8 @@ pub(crate) fn granted(hold: &Hold) -> Event {
     event(hold, hold.start, EventKind::AcquireReturn).with(hold.request_sent(), valid_until)
 }
 
-/// The event that ended the definite hold: the release call, the last successful check, or the last
-/// recorded event.
+/// The event until which `hold` certainly held the lock: the release call, the last successful
+/// check, or the last recorded event.
 pub(crate) fn ended(hold: &Hold) -> Event {
     let kind = match hold.release_call() {
         _ if hold.has(flags::CHECKING_CALLER) => EventKind::Check,

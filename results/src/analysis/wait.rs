@@ -9,9 +9,9 @@ pub struct Wait {
     pub op: OpId,
     /// Index of the lock key.
     pub key: u32,
-    /// Acquire called.
+    /// When acquire was called.
     pub from: Nanos,
-    /// Acquire returned, or the last moment the worker is known to have waited.
+    /// When acquire returned, or the last moment the worker is known to have waited.
     pub to: Nanos,
     /// Bits of [`flags`](crate::history::event::flags).
     pub flags: u16,

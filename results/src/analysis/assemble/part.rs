@@ -11,7 +11,7 @@ use crate::history::trial::AgentFacts;
 #[derive(Default)]
 pub(super) struct Workers {
     /// For each worker, its index in `open` plus one; 0 if it has none.
-    place: Vec<u32>,
+    indices: Vec<u32>,
     pub(super) open: Vec<OpenOperation>,
 }
 
@@ -25,19 +25,19 @@ impl Workers {
     #[inline]
     pub(super) fn of(&mut self, event: &Event) -> &mut OpenOperation {
         let worker = event.op.worker() as usize;
-        if worker >= self.place.len() {
-            self.place.resize(worker + 1, 0);
+        if worker >= self.indices.len() {
+            self.indices.resize(worker + 1, 0);
         }
-        if self.place[worker] == 0 {
+        if self.indices[worker] == 0 {
             self.open.push(OpenOperation::new(event));
-            self.place[worker] = u32::try_from(self.open.len()).expect("workers have 24 bits");
+            self.indices[worker] = u32::try_from(self.open.len()).expect("workers have 24 bits");
         }
-        &mut self.open[self.place[worker] as usize - 1]
+        &mut self.open[self.indices[worker] as usize - 1]
     }
 }
 
 /// A file that is being read.
-pub(super) struct Part<'a> {
+pub(super) struct HistoryFile<'a> {
     pub(super) agent: u32,
     pub(super) name: &'a str,
     pub(super) reader: HistoryReader,
@@ -49,7 +49,7 @@ pub(super) struct Part<'a> {
     pub(super) ended: bool,
 }
 
-impl<'a> Part<'a> {
+impl<'a> HistoryFile<'a> {
     pub(super) fn new(agent: u32, name: &'a str, reader: HistoryReader) -> Self {
         let workers = Workers::default();
         Self { agent, name, reader, workers, at: 0, finished: 0, ended: false }
@@ -61,7 +61,7 @@ impl<'a> Part<'a> {
 pub(super) fn verify_finished_counts(
     problems: &mut Vec<String>,
     agents: &[AgentFacts],
-    parts: &[Part<'_>],
+    parts: &[HistoryFile<'_>],
 ) {
     for agent in agents {
         let read = parts.iter().filter(|part| part.agent == agent.agent);
@@ -82,12 +82,12 @@ pub(super) fn verify_kills(
     injections: &[Injection],
     problems: &mut Vec<String>,
     agents: &[AgentFacts],
-    parts: &[Part<'_>],
+    parts: &[HistoryFile<'_>],
 ) {
     for agent in agents.iter().filter(|agent| agent.obituary.is_some()) {
         let own = || parts.iter().filter(|part| part.agent == agent.agent);
         let ended = own().count() > 0 && own().all(|part| part.reader.truncated().is_none());
-        let has_later_events = |part: &Part<'_>| {
+        let has_later_events = |part: &HistoryFile<'_>| {
             stopped::recorded_after_death(injections, &part.workers.numbers(), part.at)
         };
         if ended || own().any(has_later_events) {

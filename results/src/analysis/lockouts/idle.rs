@@ -1,4 +1,4 @@
-//! A key that no client holds and no client can acquire.
+//! Finds periods in which no client holds a key, yet no client can acquire it.
 
 use super::lockout::{Lockout, SLACK, was_blocked};
 use crate::analysis::checker::History;
@@ -8,7 +8,8 @@ use crate::history::event::{Nanos, OpId, Released, flags};
 use crate::history::hold::Hold;
 use crate::history::trial::Handoff;
 
-/// The periods of all keys in which acquires failed after every known hold had been released or had expired.
+/// The periods of all keys in which acquires failed after every known hold had been released or had
+/// expired.
 pub(crate) fn find(history: &History, handoff: Handoff) -> Vec<Lockout<'_>> {
     let mut found = Vec::new();
     for waits in history.waits.chunk_by(|one, next| one.key == next.key) {
@@ -68,7 +69,8 @@ impl<'a> Key<'a> {
         failed.chain(faults).max().map_or(0, |last| last.saturating_add(self.handoff.expiry_ns))
     }
 
-    /// The acquires that were called and rejected within `from..until`, as one period, if it is longer than the slack.
+    /// The period from the first to the last acquire that was called and rejected within
+    /// `from..until`; `None` unless there are several and it is longer than `SLACK`.
     fn rejected(&self, from: Nanos, until: Nanos) -> Option<(Nanos, Nanos)> {
         let later = self.waits[self.waits.partition_point(|wait| wait.from < from)..].iter();
         let mut rejected = later
@@ -80,10 +82,11 @@ impl<'a> Key<'a> {
             .then_some((first.from, to))
     }
 
-    /// Repeated rejections while the key was free, before the hold at `index`.
+    /// Finds a lockout before the hold at `index`: repeated rejections after `free_from`, when the
+    /// key should have been free.
     fn rejections(&self, index: usize, free_from: Nanos) -> Option<Lockout<'a>> {
         let later = &self.holds[index..];
-        // Rules out nearly every gap before anything is scanned.
+        // This cheap test rules out nearly every gap before the scans below.
         self.rejected(free_from, later.first().map_or(Nanos::MAX, |next| next.start))?;
         let until = later.iter().map(Hold::request_sent).min().unwrap_or(Nanos::MAX);
         let margin = self.history.clocks.widest;
@@ -93,7 +96,8 @@ impl<'a> Key<'a> {
         Some(self.lockout(index, from, to, true))
     }
 
-    /// Clients that waited until the end of the trial, for longer than any hold can last.
+    /// Finds an unproved lockout after the last hold: clients kept waiting for longer than an
+    /// abandoned hold can block the key.
     fn stall(&self, free_from: Nanos) -> Option<Lockout<'a>> {
         let free_from = free_from.max(self.settled(Nanos::MAX));
         let waits = self.waits.iter().filter(|wait| wait.to > free_from);

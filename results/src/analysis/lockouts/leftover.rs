@@ -1,4 +1,5 @@
-//! A worker that keeps re-entering a hold which an earlier operation left on the server.
+//! Finds workers that keep re-entering a leftover hold: one that an earlier operation left on the
+//! server. The lock is reentrant, so only that worker can still acquire it.
 
 use std::ops::Range;
 
@@ -6,8 +7,8 @@ use super::lockout::Lockout;
 use crate::history::event::flags;
 use crate::history::hold::Hold;
 
-/// Whether `hold` re-entered a leftover hold. It also counts if it follows one and its own release
-/// failed, which leaves the question open.
+/// Whether `hold` re-entered a leftover hold. A hold whose release failed has no reply that shows
+/// this, so it counts if the same worker's previous hold may have been left on the server too.
 fn reenters(previous: Option<&Hold>, hold: &Hold) -> bool {
     hold.has(flags::STILL_HELD)
         || hold.has(flags::RELEASE_FAILED)
@@ -27,7 +28,8 @@ pub(crate) fn next_run(holds: &[Hold], from: usize) -> Option<Range<usize>> {
     Some(start..(start..holds.len()).find(over).unwrap_or(holds.len()))
 }
 
-/// Every run that the server confirmed, and an unconfirmed one that lasts to the end.
+/// Returns a lockout for each run of re-entries that the server confirmed, and for an unconfirmed
+/// run that includes the key's last hold.
 pub(crate) fn find(holds: &[Hold]) -> impl Iterator<Item = Lockout<'_>> {
     let runs = std::iter::successors(next_run(holds, 0), |run| next_run(holds, run.end));
     runs.filter_map(|run| {

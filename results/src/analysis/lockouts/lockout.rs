@@ -21,7 +21,7 @@ pub(crate) struct Lockout<'a> {
     pub(crate) after: Option<&'a Hold>,
     /// The only worker that still acquired the key.
     pub(crate) owner: Option<u32>,
-    /// Whether only a hold on the server explains it.
+    /// Whether the only possible explanation is a hold that remained on the server.
     pub(crate) proved: bool,
     /// What was observed.
     pub(crate) cause: String,

@@ -1,4 +1,5 @@
-//! A FIFO lock that returns to the same worker again and again while the clients ahead of it time out.
+//! Finds periods in which a FIFO lock goes to the same worker again and again while the clients
+//! ahead of it time out.
 
 use super::lockout::{Lockout, SLACK, was_blocked};
 use crate::analysis::checker::History;
@@ -7,7 +8,8 @@ use crate::analysis::wait::Wait;
 use crate::history::event::{Nanos, flags};
 use crate::history::hold::Hold;
 
-/// Fewer skipped handoffs in a row may be requests that were delayed in transit.
+/// The minimum number of times that a worker must skip the queue. Fewer can be explained by
+/// waiters' requests that were delayed in transit.
 const SKIPPED_MIN: usize = 5;
 
 /// Finds the runs in which one worker monopolised a key. `timeout` is the clients' acquire timeout.
@@ -22,7 +24,8 @@ pub(crate) fn find<'a>(
     }
     let same_worker = |one: &Hold, next: &Hold| one.op.worker() == next.op.worker();
     let runs = holds.chunk_by(same_worker).filter(|run| run.len() > SKIPPED_MIN);
-    // Where the server confirmed a leftover hold, the run is already reported.
+    // Skip runs in which the server confirmed a leftover hold, because `leftover::find` reports
+    // them.
     let runs = runs
         .filter(|run| run.iter().all(|hold| hold.is_exclusive() && !hold.has(flags::STILL_HELD)));
     runs.filter_map(|run| {
@@ -38,8 +41,9 @@ pub(crate) fn find<'a>(
     }).collect()
 }
 
-/// Whether `next` acquired the key at once although a waiter should have received it from `hold`: one that asked well
-/// before `next` did, and whose timeout ended well after the release.
+/// Whether `next` acquired the key at once although a waiter should have received it after `hold`.
+/// That waiter must have called acquire well before `next` did, and its timeout must have ended
+/// well after the release.
 fn skips_queue(
     history: &History,
     hold: &Hold,
