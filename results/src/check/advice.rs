@@ -6,7 +6,8 @@ use itertools::Itertools as _;
 use crate::history::event::Nanos;
 use crate::history::injection::Injection;
 
-/// The faults that accept `point`.
+/// The faults that accept the scenario option `point`, which injects them when a client reaches a
+/// given step of its operation.
 const WITH_POINT: [&str; 9] = [
     "pause-client",
     "kill-client",
@@ -27,13 +28,13 @@ const LONGER_WORK: &str = "make the work last longer, or use more clients per ke
 /// those that name an option.
 pub fn remedies(fault: &str) -> Vec<&'static str> {
     let cut = (fault == "isolate-leader").then_some(LONGER_CUT);
-    [LONGER_LOAD, aim(fault)].into_iter().chain(cut).collect()
+    [LONGER_LOAD, timing_advice(fault)].into_iter().chain(cut).collect()
 }
 
 /// Suggests how to inject `fault` while a lock is held.
-fn aim(fault: &str) -> &'static str {
+fn timing_advice(fault: &str) -> &'static str {
     match fault {
-        // Each repetition would need another agent.
+        // `every` is not suggested, because each repetition would kill another load process.
         "kill-client" => "`point: after-grant` injects right after an acquisition",
         "kill-server" => "a short `for` with `every` injects more often",
         _ if WITH_POINT.contains(&fault) => {
@@ -49,7 +50,7 @@ pub(super) fn untested(injections: &[Injection], locks: u64, load_end: Nanos) ->
     if injections.iter().any(|it| it.cut.is_some()) {
         return format!("the two sides did not compete for a key during the cut; {LONGER_CUT}");
     }
-    let outage = |it: &Injection| Some(it.lets_in()?.saturating_sub(it.struck()?));
+    let outage = |it: &Injection| Some(it.rival_can_acquire_from()?.saturating_sub(it.struck()?));
     if let Some(outage) = injections.iter().filter(|it| it.away).filter_map(outage).min() {
         let outage = outage.div_ceil(1_000_000);
         return format!(
@@ -68,8 +69,9 @@ pub(super) fn untested(injections: &[Injection], locks: u64, load_end: Nanos) ->
     }
     let missed = injections.iter().find_map(|injection| injection.missed.as_deref());
     let why = missed.map(|missed| format!(": {missed}")).unwrap_or_default();
-    // Concurrent faults cannot all wait for a point.
-    let remedy = injections.iter().map(|it| &*it.fault).all_equal_value().map_or(LONGER_WORK, aim);
+    // Only one fault of a trial can use `point`, so a mix of faults gets general advice.
+    let remedy =
+        injections.iter().map(|it| &*it.fault).all_equal_value().map_or(LONGER_WORK, timing_advice);
     format!("no fault was injected while a lock was held{why}; {remedy}")
 }
 

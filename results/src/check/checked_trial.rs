@@ -39,7 +39,8 @@ pub use self::check_trial as judge;
 pub const TRIAL_FILE: &str = "trial.json";
 /// The final state of the protected resource and the lock service, after quiescence.
 pub const AFTERMATH_FILE: &str = "aftermath.json";
-/// The latencies of the neighbour probe; present only if the scenario enables it.
+/// The latencies of the neighbour probe, an unrelated client of the lock server; present only if
+/// the scenario enables it.
 pub const NEIGHBOUR_FILE: &str = "neighbour.json";
 /// The result of a trial.
 pub const RESULT_FILE: &str = "result.json";
@@ -150,11 +151,13 @@ pub fn check_trial(directory: &Path) -> Result<CheckedTrial, CheckError> {
     })?;
     let by_host = by_host.finish(&history);
     if let Some(failure) = facts.driver.as_ref().and_then(|it| it.failure.clone()) {
-        // Workers outlive a failed driver, so neither their holds nor their writes prove anything.
+        // Workers keep running after their driver (the process that holds their locks) has failed,
+        // so neither their holds nor their writes prove anything.
         history = History { truncated: Some(failure), cut: true, ..History::default() };
     }
     let mut findings = hosts::findings(&facts, &mut history);
-    // Counted kinds come first, so their violations get the lowest numbers.
+    // Kinds that count towards the verdict come first, so that their violations get the lowest
+    // numbers.
     findings.sort_by_key(|finding| !facts.counted.contains(&finding.kind));
     let imbalance = imbalance(&facts, &history, figures.finished() + contenders)
         .or_else(|| false_grants(contradictions))
@@ -171,7 +174,7 @@ pub fn check_trial(directory: &Path) -> Result<CheckedTrial, CheckError> {
     add_usage(&mut figures, &facts, &history);
     faulted::apply(&facts, &history, &mut figures, &mut findings);
     figures.hosts = by_host;
-    let anomaly = facts.host.anomaly.clone().or_else(|| across::doubt(&history));
+    let anomaly = facts.host.anomaly.clone().or_else(|| across::unreliable_clocks_reason(&history));
     if let Some(anomaly) = &anomaly {
         for finding in &mut findings {
             finding.cast_doubt(anomaly);
@@ -216,7 +219,8 @@ fn read_facts(directory: &Path) -> Result<TrialFacts, CheckError> {
     Ok(facts)
 }
 
-/// Measures `history` without the acquires that contenders lost, which are not part of the load.
+/// Calls `measure` on `history` without the unsuccessful acquires of contenders. These are extra
+/// clients that try a lock when a fault may have freed it, and are not part of the load.
 fn without_contenders<T>(history: &mut History, measure: impl FnOnce(&History) -> T) -> T {
     if history.injections.is_empty() {
         return measure(history);
@@ -229,7 +233,8 @@ fn without_contenders<T>(history: &mut History, measure: impl FnOnce(&History) -
     measured
 }
 
-/// Whether some counted findings are not `valid`, and lack of contention is the only reason.
+/// Whether some findings that count towards the verdict are not `valid`, and lack of contention is
+/// the only reason.
 fn only_uncontended(facts: &TrialFacts, findings: &[Finding]) -> bool {
     let mut open = findings
         .iter()

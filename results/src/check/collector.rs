@@ -4,15 +4,15 @@ use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::wait::Wait;
 use crate::analysis::window::{SECOND, Window};
-use crate::check::fairness::{Shares, overtakes};
-use crate::check::handoff::{KeyFlow, flow};
+use crate::check::fairness::{WorkerShares, overtakes};
+use crate::check::handoff::{KeyHandoffs, flow};
 use crate::check::neighbour::NeighbourFacts;
 use crate::check::recovery::measure_recovery;
 use crate::check::series::Series;
 use crate::check::trial_result::TrialMetrics;
 use crate::history::aftermath::Aftermath;
 use crate::history::event::{Nanos, Outcome, StepOutcome, flags};
-use crate::history::injection::{Injections, notice, untold};
+use crate::history::injection::{Injections, is_unnoticed_loss, loss_notice_delay};
 use crate::history::operation::Operation;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::Finding;
@@ -25,7 +25,7 @@ use crate::workload::business::Business;
 use crate::workload::cache::{Cache, Reads, cache};
 use crate::workload::reading::reading;
 use crate::workload::reentry::Reentry;
-use crate::workload::sale::{Crowd, Sale, sale};
+use crate::workload::sale::{BuyerCounts, Sale, sale};
 
 #[doc(hidden)]
 pub use self::MetricsCollector as Figures;
@@ -54,25 +54,31 @@ pub struct MetricsCollector<'a> {
     facts: &'a TrialFacts,
     window: Window,
     /// The interval between the two samples of the server counters.
-    seen: Window,
+    sampled: Window,
     outcomes: PerOutcome<u64>,
-    outside: u64,
+    /// Operations scheduled before or after the window.
+    outside_window: u64,
+    /// Acquisitions within the window, excluding requests that the workload then rejected.
     grants: u64,
-    carried_out: u64,
+    /// Those of `grants` whose work was completed.
+    completed: u64,
+    /// All acquisitions within the window.
     locks: u64,
-    locks_seen: u64,
-    good: u64,
+    /// All acquisitions within `sampled`.
+    locks_between_samples: u64,
+    within_slo: u64,
     finished: u64,
-    turned_away: u64,
-    untold: u64,
+    fenced_out: u64,
+    /// Holders that learned only from their release that a fault had cost them the lock.
+    unnoticed_losses: u64,
     failed_releases: u64,
     longest_wait: Option<Nanos>,
-    shares: Shares,
+    shares: WorkerShares,
     reads: Reads,
     latencies: LatencySet,
     neighbour: Option<&'a NeighbourFacts>,
     pub(super) series: Series,
-    crowd: Crowd,
+    buyers: BuyerCounts,
     phases: Option<Phases>,
     reentry: Option<Reentry>,
 }
@@ -84,29 +90,29 @@ impl<'a> MetricsCollector<'a> {
         if window.length() == 0 || window.length() / SECOND > WINDOW_MAX {
             return Err(MetricsError::Window { start: window.start, end: window.end });
         }
-        let seen = facts.servers_seen.map_or(window, |(start, end)| Window { start, end });
+        let sampled = facts.servers_seen.map_or(window, |(start, end)| Window { start, end });
         Ok(Self {
             facts,
             window,
-            seen,
+            sampled,
             outcomes: PerOutcome::default(),
-            outside: 0,
+            outside_window: 0,
             grants: 0,
-            carried_out: 0,
+            completed: 0,
             locks: 0,
-            locks_seen: 0,
-            good: 0,
+            locks_between_samples: 0,
+            within_slo: 0,
             finished: 0,
-            turned_away: 0,
-            untold: 0,
+            fenced_out: 0,
+            unnoticed_losses: 0,
             failed_releases: 0,
             longest_wait: None,
-            shares: Shares::default(),
+            shares: WorkerShares::default(),
             reads: Reads::default(),
             latencies: LatencySet::default(),
             neighbour: None,
             series: Series::new(window, facts),
-            crowd: Crowd::default(),
+            buyers: BuyerCounts::default(),
             phases: Phases::of(&facts.injections, window),
             reentry: None,
         })
@@ -119,27 +125,27 @@ impl<'a> MetricsCollector<'a> {
     /// in it.
     pub fn operation(&mut self, operation: &Operation) {
         self.finished += u64::from(operation.finished != 0);
-        self.turned_away += u64::from(operation.flags & flags::STALE != 0);
+        self.fenced_out += u64::from(operation.flags & flags::STALE != 0);
         self.series.count(operation);
-        self.untold += u64::from(untold(&self.facts.injections, operation));
+        self.unnoticed_losses += u64::from(is_unnoticed_loss(&self.facts.injections, operation));
         if operation.told_of_loss != 0 {
-            let notice = notice(&self.facts.injections, operation);
+            let notice = loss_notice_delay(&self.facts.injections, operation);
             self.add(Tag::whole(LatencyKind::LossNotice), notice);
         }
         if operation.acquired == StepOutcome::Ok {
             self.locks += u64::from(self.window.holds(operation.acquire_return));
-            self.locks_seen += u64::from(self.seen.holds(operation.acquire_return));
+            self.locks_between_samples += u64::from(self.sampled.holds(operation.acquire_return));
         }
         if granted(operation) && self.window.holds(operation.acquire_return) {
             self.grants += 1;
-            self.carried_out += u64::from(operation.was_carried_out());
+            self.completed += u64::from(operation.completed_work());
             self.shares.count(operation.op.worker());
             if let Some(phases) = &mut self.phases {
                 phases.count(operation.acquire_return);
             }
         }
         if !self.window.holds(operation.intended) {
-            self.outside += 1;
+            self.outside_window += 1;
             return;
         }
         *self.outcomes.get_mut(operation.outcome) += 1;
@@ -147,7 +153,7 @@ impl<'a> MetricsCollector<'a> {
         if self.facts.open_load && operation.acquire_call != 0 {
             self.shares.asked(operation.op.worker());
         }
-        self.crowd.count(operation);
+        self.buyers.count(operation);
         self.reads.count(operation);
         self.wait(operation);
         let again = Reentry::count(&mut self.reentry, operation);
@@ -199,9 +205,9 @@ impl<'a> MetricsCollector<'a> {
         let response = between(operation.intended, end);
         self.add(of(LatencyKind::Response, false), response);
         let in_time = self.facts.slo_response_ns.zip(response).is_some_and(|(slo, at)| at <= slo);
-        let done = operation.was_carried_out();
+        let done = operation.completed_work();
         // Cache hits count too, although they never take the lock.
-        self.good += u64::from(in_time && done && operation.outcome == Outcome::Granted);
+        self.within_slo += u64::from(in_time && done && operation.outcome == Outcome::Granted);
     }
 
     fn add(&mut self, tag: Tag, latency: Option<Nanos>) {
@@ -223,7 +229,7 @@ impl<'a> MetricsCollector<'a> {
         }
     }
 
-    /// Adds the violations of the counted kinds to the time series.
+    /// Adds the violations that count towards the verdict to the time series.
     pub fn findings(&mut self, findings: &[Finding]) {
         let counted = |finding: &&Finding| self.facts.counted.contains(&finding.kind);
         findings.iter().filter(counted).for_each(|finding| self.series.violations(finding));
@@ -244,18 +250,18 @@ impl<'a> MetricsCollector<'a> {
         for recovery in recoveries {
             self.latencies.record(Tag::whole(LatencyKind::Recovery), recovery);
         }
-        let mut figures = TrialMetrics {
+        let mut metrics = TrialMetrics {
             window_start_ns: self.window.start,
             window_ns: self.window.length(),
-            outside: self.outside,
+            outside: self.outside_window,
             outcomes: self.outcomes,
             grants: self.grants,
             failed_releases: Some(self.failed_releases),
             locks: Some(self.locks),
-            locks_seen: Some(self.locks_seen),
+            locks_seen: Some(self.locks_between_samples),
             throughput: self.grants as f64 / self.window.seconds(),
             offered: self.facts.scheduled.unwrap_or(begun).max(begun),
-            good: self.facts.slo_response_ns.map(|_| self.good),
+            good: self.facts.slo_response_ns.map(|_| self.within_slo),
             open_load: self.facts.open_load,
             jain: self.jain(history),
             host_cpu_percent: self.facts.host.cpu_percent,
@@ -264,51 +270,49 @@ impl<'a> MetricsCollector<'a> {
             time_split: busiest.as_ref().map(|flow| flow.time_split(self.window)),
             ceiling: busiest.as_ref().and_then(|flow| flow.ceiling(self.window)),
             sale: sale(&history.aftermath).map(|sale| Sale {
-                orders_per_second: Some(self.carried_out as f64 / self.window.seconds()),
-                retries: Some(self.crowd.retries),
-                doubles: Some(self.crowd.doubles),
-                refused_before_lock: Some(self.crowd.refused_before_lock),
+                orders_per_second: Some(self.completed as f64 / self.window.seconds()),
+                retries: Some(self.buyers.retries),
+                doubles: Some(self.buyers.doubles),
+                refused_before_lock: Some(self.buyers.refused_before_lock),
                 ..sale
             }),
             business: self.business(history),
-            turned_away: self.turned_away,
+            turned_away: self.fenced_out,
             admission: admission(history),
             cache: self.cache(history),
-            injections: injections.map(|known| Injections { untold: self.untold, ..known }),
+            injections: injections
+                .map(|known| Injections { untold: self.unnoticed_losses, ..known }),
             availability: self.phases.as_ref().map(Phases::finish),
             channels_left: channels_left(&history.aftermath),
             neighbour_failed: self.neighbour.map(|neighbour| neighbour.failed),
             ..TrialMetrics::default()
         };
-        figures.overtakes = by_key(&history.holds, &history.waits)
+        metrics.overtakes = by_key(&history.holds, &history.waits)
             .map(|(holds, waits)| overtakes(holds, waits, self.window))
             .sum();
-        figures.add_costs(self.facts);
+        metrics.add_costs(self.facts);
         // Exclude the neighbour probe's commands from the cost of the lock.
         let probes = self.neighbour.map_or(0, |neighbour| neighbour.loaded_ns.len() as u64);
-        let overlap = self
-            .seen
-            .end
-            .min(self.window.end)
-            .saturating_sub(self.seen.start.max(self.window.start));
+        let overlap = self.window.share(self.sampled.start, self.sampled.end);
         let probes =
             (u128::from(probes) * u128::from(overlap)).div_ceil(self.window.length().into());
         let probes = u64::try_from(probes).unwrap_or(u64::MAX);
-        figures.commands = figures.commands.map(|commands| commands.saturating_sub(probes));
+        metrics.commands = metrics.commands.map(|commands| commands.saturating_sub(probes));
         let lag = self.latencies.percentiles(Tag::whole(LatencyKind::PacerLag));
-        figures.generator_saturated =
+        metrics.generator_saturated =
             saturation::generator(self.facts, self.window, begun, lag.as_ref());
-        figures.witness_saturated = saturation::witness(self.facts, self.window);
-        figures.latencies = self
+        metrics.witness_saturated = saturation::witness(self.facts, self.window);
+        metrics.latencies = self
             .latencies
             .iter()
             .map(|(tag, latencies)| (tag.to_string(), latencies.percentiles()))
             .collect();
-        (figures.series, figures.activity) = self.series.finish();
-        (figures, self.latencies)
+        (metrics.series, metrics.activity) = self.series.finish();
+        (metrics, self.latencies)
     }
 
-    /// Fairness among the workers that had work. If no client ever waited, the lock treated all alike.
+    /// Jain's fairness index. Under open-loop load it covers only the workers that called acquire,
+    /// and is 1 if no client ever waited, because any imbalance is then not caused by the lock.
     fn jain(&self, history: &History) -> Option<f64> {
         if !self.facts.open_load {
             return self.shares.jain(self.facts.workers);
@@ -320,9 +324,9 @@ impl<'a> MetricsCollector<'a> {
 
     /// Returns the handoff counts over all keys, and the statistics of the key with the most
     /// acquisitions. Those of other keys are dropped, because there may be a million keys.
-    fn handoffs(&mut self, history: &History) -> (HandOvers, Option<KeyFlow>) {
+    fn handoffs(&mut self, history: &History) -> (HandOvers, Option<KeyHandoffs>) {
         let mut sum = HandOvers::default();
-        let mut busiest: Option<KeyFlow> = None;
+        let mut busiest: Option<KeyHandoffs> = None;
         for (holds, waits) in by_key(&history.holds, &history.waits) {
             let mut flow = flow(holds, waits, self.window, history.clocks.widest);
             sum.to_waiter += flow.counts.to_waiter;

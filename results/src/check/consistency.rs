@@ -9,7 +9,7 @@ use crate::history::trial::{AgentFacts, TrialFacts};
 /// Whether an operation is recorded as granted although its acquire did not succeed.
 pub(super) fn is_contradiction(operation: &Operation) -> bool {
     let asked = operation.acquire_call != 0;
-    let got = operation.acquired == StepOutcome::Ok || operation.did_without();
+    let got = operation.acquired == StepOutcome::Ok || operation.continued_without_lock();
     asked && operation.outcome == Outcome::Granted && !got
 }
 

@@ -1,4 +1,4 @@
-//! Gives failed requests as the reason for `unknown` when they left nothing to check.
+//! Explains an `unknown` verdict when every acquire failed, so that there was nothing to check.
 
 use crate::analysis::checker::History;
 use crate::analysis::tally::UNCONTENDED;
@@ -7,17 +7,17 @@ use crate::history::verdict::{Finding, Verdict};
 use crate::text::quantity::quantity;
 
 /// Replaces reasons such as "too little contention" if no acquire of the trial succeeded.
-pub(super) fn explain(history: &History, figures: &TrialMetrics, findings: &mut [Finding]) {
-    let outcomes = figures.outcomes;
+pub(super) fn explain(history: &History, metrics: &TrialMetrics, findings: &mut [Finding]) {
+    let outcomes = metrics.outcomes;
     let failed = outcomes.error.saturating_add(outcomes.unknown);
-    if figures.locks != Some(0) || history.truncated.is_some() {
+    if metrics.locks != Some(0) || history.truncated.is_some() {
         return;
     }
     let cause = match (failed, outcomes.denied) {
         (0, 0) => return,
         (0, denied) => format!("{} timed out or were denied", quantity(denied, "acquire")),
         _ => {
-            let errors = figures.request_errors.by_request();
+            let errors = metrics.request_errors.by_request();
             let worst = errors.iter().max_by_key(|it| (it.request == "acquire", it.count));
             let reason = worst.map(|it| format!(", most often: {}", it.reason));
             format!("{} failed{}", quantity(failed, "request"), reason.unwrap_or_default())

@@ -10,9 +10,9 @@ use crate::history::hold::Hold;
 
 /// Acquisitions per worker.
 #[derive(Default)]
-pub(crate) struct Shares(HashMap<u32, u64>);
+pub(crate) struct WorkerShares(HashMap<u32, u64>);
 
-impl Shares {
+impl WorkerShares {
     #[inline]
     pub(crate) fn count(&mut self, worker: u32) {
         *self.0.entry(worker).or_default() += 1;

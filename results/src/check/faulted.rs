@@ -1,4 +1,5 @@
-//! The findings of a trial with faults, whose opportunities are injections instead of acquisitions.
+//! Adjusts the findings of a trial with faults. In such a trial, the opportunities for a violation
+//! are fault injections instead of acquisitions.
 
 use itertools::Itertools as _;
 
@@ -7,7 +8,7 @@ use crate::analysis::tally::UNCONTENDED;
 use crate::check::trial_result::TrialMetrics;
 use crate::check::{advice, attribution, opportunity};
 use crate::history::event::Nanos;
-use crate::history::injection::doubt;
+use crate::history::injection::unconfirmed_reason;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::{Finding, Promise, Verdict};
 
@@ -16,29 +17,31 @@ use crate::history::verdict::{Finding, Promise, Verdict};
 pub(super) fn apply(
     facts: &TrialFacts,
     history: &History,
-    figures: &mut TrialMetrics,
+    metrics: &mut TrialMetrics,
     findings: &mut [Finding],
 ) {
-    let Some(injections) = &mut figures.injections else { return };
+    let Some(injections) = &mut metrics.injections else { return };
     let counted = |finding: &&Finding| facts.counted.contains(&finding.kind);
-    figures.violated_injections =
+    metrics.violated_injections =
         attribution::violated(&history.injections, &findings.iter().filter(counted).collect_vec());
-    // An overlap tests a guard even where it does not decide the verdict.
+    // Overlaps are included even if they do not count towards the verdict, because they test the
+    // resource-side protection, such as fencing.
     let relevant = findings
         .iter()
         .filter(|it| it.kind.is_overlap() || counted(it) && it.kind.promise() == Promise::Safety);
     let violations = relevant.flat_map(|it| &it.instants).copied().sorted().collect_vec();
     injections.hit = opportunity::count(history, unrecorded_lease(facts), &violations);
 
-    let doubt = doubt(&history.injections).or_else(|| {
+    let doubt = unconfirmed_reason(&history.injections).or_else(|| {
         (injections.hit == 0)
             .then(|| advice::untested(&history.injections, injections.locks, facts.window_end))
     });
-    let rejected = figures.impact.is_some_and(|it| it.refused > 0);
+    let rejected = metrics.impact.is_some_and(|it| it.refused > 0);
     for finding in findings {
         if finding.kind.promise() == Promise::Safety {
             finding.exposures = injections.hit.max(u64::from(finding.count > 0));
-            // Rejected requests are opportunities even if no two clients ever met at a held lock.
+            // A lock that rejected all requests during a fault was tested, even if no hold was
+            // contended.
             if rejected && finding.reason.take_if(|it| it.ends_with(UNCONTENDED)).is_some() {
                 finding.verdict = Verdict::Valid;
             }

@@ -10,7 +10,7 @@ use crate::run::{HandOvers, TimeSplit};
 
 /// Handoff statistics of one key.
 #[derive(Debug, Default)]
-pub(crate) struct KeyFlow {
+pub(crate) struct KeyHandoffs {
     /// Acquisitions within the window.
     pub(crate) grants: u64,
     /// Handoffs by type.
@@ -34,29 +34,29 @@ pub(crate) struct KeyFlow {
 /// A handoff starts at the last release call before an acquisition. A hold that was never released
 /// starts none. An acquisition before that release counts as an overlap, so latencies are never
 /// negative. Across hosts, an overlap within the clock `margin` is a handoff of length 0.
-pub(crate) fn flow(holds: &[Hold], waits: &[Wait], window: Window, margin: Nanos) -> KeyFlow {
+pub(crate) fn flow(holds: &[Hold], waits: &[Wait], window: Window, margin: Nanos) -> KeyHandoffs {
     if holds.iter().any(|hold| hold.has(flags::SHARED | flags::PERMIT)) {
-        return KeyFlow::default();
+        return KeyHandoffs::default();
     }
     let exclusive: Vec<&Hold> = holds.iter().collect();
     let wanted = wanted_since(&exclusive);
     let ends = latest_ends(waits);
-    let mut flow = KeyFlow::default();
+    let mut flow = KeyHandoffs::default();
     // When the latest hold ended, and whether it ended with a release.
     let mut last_end: Option<(Nanos, bool)> = None;
-    for (place, hold) in exclusive.iter().enumerate() {
+    for (index, hold) in exclusive.iter().enumerate() {
         let over = hold.release_call().unwrap_or(hold.end()).max(hold.end());
         flow.held(hold.start.max(last_end.map_or(0, |(at, _)| at)), over, hold, window);
         if let Some((free_from, released)) = last_end {
             let unproved = margin > 0 && free_from.min(over) <= hold.start.saturating_add(margin);
             let free_from = if unproved { free_from.min(hold.start) } else { free_from };
             let denied = waits.partition_point(|wait| wait.from <= free_from);
-            let others = wanted.get(place + 1).is_some_and(|since| *since <= free_from)
+            let others = wanted.get(index + 1).is_some_and(|since| *since <= free_from)
                 || denied > 0 && ends[denied - 1] > hold.start;
             if released || hold.start < free_from {
                 flow.handed_over(free_from, hold, others, window);
             }
-            flow.wanted += window.share(wanted[place].max(free_from), hold.start);
+            flow.wanted += window.share(wanted[index].max(free_from), hold.start);
         }
         last_end = last_end.max(Some((over, hold.release_call().is_some())));
     }
@@ -78,7 +78,7 @@ fn wanted_since(holds: &[&Hold]) -> Vec<Nanos> {
     wanted
 }
 
-impl KeyFlow {
+impl KeyHandoffs {
     fn held(&mut self, from: Nanos, to: Nanos, hold: &Hold, window: Window) {
         self.work += window.share(from, to);
         if window.holds(hold.start) {

@@ -89,8 +89,8 @@ pub fn write(
 pub fn read(log: &[u8]) -> Result<Vec<(Tag, Histogram<u64>)>, HdrLogError> {
     let mut deserializer = Deserializer::new();
     let mut found = Vec::new();
-    for (place, entry) in IntervalLogIterator::new(log).enumerate() {
-        let line = place + 1;
+    for (index, entry) in IntervalLogIterator::new(log).enumerate() {
+        let line = index + 1;
         let entry = entry.map_err(|_| HdrLogError::Malformed { line })?;
         let LogEntry::Interval(interval) = entry else { continue };
         let name = interval.tag().map_or("", |tag| tag.as_str());

@@ -14,8 +14,9 @@ use crate::hosts::UNBOUNDED;
 use crate::metrics::host_load::HostLoad;
 use crate::metrics::saturation;
 
-/// The findings of a trial. The unseen operations of a lost host could explain an idle lock, a leftover or a torn write, so
-/// only violations that the remaining histories prove by themselves are reported then.
+/// Runs the checks of a trial. If a host was lost, its missing operations could explain an idle
+/// lock, leftover lock state or a half-applied write. Only violations that the remaining histories
+/// prove by themselves are then reported.
 pub(super) fn findings(facts: &TrialFacts, history: &mut History) -> Vec<Finding> {
     if facts.host.remote.iter().all(|host| host.lost.is_none()) {
         return all_findings(&facts.checks, history);
@@ -39,7 +40,7 @@ pub(super) fn findings(facts: &TrialFacts, history: &mut History) -> Vec<Finding
 pub(super) struct HostTally<'a> {
     facts: &'a TrialFacts,
     window: Window,
-    /// Each host, with the operations that its pacers dispatched late.
+    /// The metrics of each host, and the number of operations that it dispatched late.
     hosts: Vec<(HostLoad, u64)>,
 }
 
@@ -73,7 +74,8 @@ impl<'a> HostTally<'a> {
                 workers: host
                     .workers
                     .iter()
-                    // Contenders are numbered after the workers.
+                    // Skip the extra clients that test locks during faults (contenders), which are
+                    // numbered after the workers.
                     .filter(|(first, _)| *first < self.facts.workers)
                     .map(|(first, last)| u64::from(last.abs_diff(*first)) + 1)
                     .sum(),

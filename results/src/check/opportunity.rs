@@ -1,4 +1,5 @@
-//! Which injections tested the lock: another client sent an acquire while the lock could have been granted twice.
+//! Counts the fault injections that tested the lock. An injection is such an opportunity for a
+//! violation if another client sent an acquire while the lock could have been granted twice.
 
 #[cfg(test)]
 mod tests;
@@ -10,7 +11,8 @@ use crate::history::event::{Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::Injection;
 
-/// An acquire that is called later than this before the release may reach the server after it.
+/// The assumed transit time of a request. An unanswered acquire counts only if it was called at
+/// least this long before the release; otherwise it may have reached the server after the release.
 const IN_TRANSIT: Nanos = 1_000_000;
 
 /// How a fault can lead to a violation.
@@ -22,7 +24,7 @@ enum Effect {
     /// It slows or blocks clients or servers while it lasts.
     Disruption,
     /// It changes the conditions of every later operation.
-    Change,
+    Persistent,
     /// It drops release notifications, which affects only waiters.
     LostNotifications,
 }
@@ -31,8 +33,8 @@ impl Effect {
     fn of(injection: &Injection) -> Self {
         match injection.fault.as_str() {
             _ if injection.away => Self::Loss,
-            "clock-jump" if injection.workers.is_some() => Self::Change,
-            "flush-scripts" => Self::Change,
+            "clock-jump" if injection.workers.is_some() => Self::Persistent,
+            "flush-scripts" => Self::Persistent,
             "evict" | "flush-all" | "clock-jump" | "expire-session" | "restart-server" => {
                 Self::Loss
             }
@@ -119,7 +121,7 @@ impl<'a> Acquires<'a> {
             // A delayed reply can arrive after the fault has ended.
             Effect::Disruption if injection.fault == "delay" => hold.request_sent() < ended,
             Effect::Disruption => hold.start < ended,
-            _ => effect == Effect::Change,
+            _ => effect == Effect::Persistent,
         };
         by_key(&self.history.holds, &[]).any(|(holds, _)| {
             let later = &holds[holds.partition_point(|hold| hold.start <= at)..];
@@ -141,28 +143,30 @@ impl<'a> Acquires<'a> {
         hold: &Hold,
         holds: &[Hold],
     ) -> bool {
-        let Some(open) = injection.lets_in() else { return false };
+        let Some(at_risk_from) = injection.rival_can_acquire_from() else { return false };
         let margin = self.history.clocks.widest;
-        let open = open.max(hold.start).saturating_add(margin);
+        let at_risk_from = at_risk_from.max(hold.start).saturating_add(margin);
         let killed = injection.fault == "kill-client" && hold.release_return().is_none();
         let until = if killed { Nanos::MAX } else { hold.release_call().unwrap_or(hold.end()) };
         let until = until.saturating_sub(margin);
         let rival = |op: OpId, shared: bool| {
-            let placed = match &injection.cut {
+            let eligible = match &injection.cut {
                 Some(cut) => cut.isolates(hold.op) && !cut.isolates(op),
-                None if injection.workers.is_none() || effect == Effect::Change => true,
+                None if injection.workers.is_none() || effect == Effect::Persistent => true,
                 None => !injection.concerns(op.worker()),
             };
-            placed && op != hold.op && !(shared && hold.has(flags::SHARED))
+            eligible && op != hold.op && !(shared && hold.has(flags::SHARED))
         };
-        // An acquisition is proof by itself, however long its client had been waiting.
-        let later = holds[holds.partition_point(|other| other.start <= open)..].iter();
+        // If a rival acquired the key during the hold, the lock was tested, no matter when that
+        // rival called acquire.
+        let later = holds[holds.partition_point(|other| other.start <= at_risk_from)..].iter();
         let mut meanwhile = later.take_while(|other| other.start < until);
         if meanwhile.any(|other| rival(other.op, other.has(flags::SHARED))) {
             return true;
         }
 
-        let since = open.max(self.last_change(injection, effect, hold).saturating_add(margin));
+        let since = at_risk_from
+            .max(self.last_possible_loss(injection, effect, hold).saturating_add(margin));
         let until = injection.cut.as_ref().map_or(until, |cut| until.min(cut.healed));
         let first = self.all.partition_point(|it| (it.key, it.called) < (hold.key, since));
         let mut calls =
@@ -174,8 +178,9 @@ impl<'a> Acquires<'a> {
         })
     }
 
-    /// The last moment at which the server may have dropped `hold`. A rejection before then says nothing about afterwards.
-    fn last_change(&self, injection: &Injection, effect: Effect, hold: &Hold) -> Nanos {
+    /// The last moment at which the server may have dropped `hold`. Only later acquires test the
+    /// lock, because an earlier one may have been rejected while the hold still existed.
+    fn last_possible_loss(&self, injection: &Injection, effect: Effect, hold: &Hold) -> Nanos {
         let Some((at, ended)) = injection.at_work() else { return 0 };
         let lost = injection.back.unwrap_or(if effect == Effect::Loss { ended } else { 0 });
         let expiry = match hold.valid_until() {

@@ -55,10 +55,11 @@ impl TrialResult {
         self.figures.served_per_second().is_none()
     }
 
-    /// The violations that have a description, numbered from 1 in the order of the findings
-    /// (counted kinds first).
+    /// The violations that have a description, numbered from 1 in the order of the findings (kinds
+    /// that count towards the verdict come first).
     ///
-    /// Footnotes, `places` in run.json and `lockbench history --violation` use these numbers.
+    /// Report footnotes, `places` in run.json and `lockbench history --violation` use these
+    /// numbers.
     pub fn violations(&self) -> impl Iterator<Item = (u32, &Violation)> {
         (1..).zip(self.findings.iter().flat_map(|finding| &finding.violations))
     }
@@ -85,7 +86,8 @@ pub struct TrialMetrics {
     pub good: Option<u64>,
     /// Whether the load was open-loop.
     pub open_load: bool,
-    /// Whether lack of contention is the only reason why counted findings are `unknown`.
+    /// Whether lack of contention is the only reason why findings that count towards the verdict
+    /// are `unknown`.
     #[serde(default)]
     pub uncontended: bool,
     /// CPU utilisation of the host, percent.
@@ -147,7 +149,8 @@ pub struct TrialMetrics {
     /// Cache results.
     #[serde(default)]
     pub cache: Option<Cache>,
-    /// Neighbour probes that got no reply; `None` if the probe did not run.
+    /// Requests of the neighbour probe, an unrelated client of the lock server, that got no reply;
+    /// `None` if the probe did not run.
     #[serde(default)]
     pub neighbour_failed: Option<u64>,
     /// Injection counts; `None` if no injection was scheduled.
@@ -159,13 +162,14 @@ pub struct TrialMetrics {
     /// The impact of the faults; `None` if no injection was confirmed.
     #[serde(default)]
     pub impact: Option<Impact>,
-    /// The time that all clients spent in acquire while `commands` were counted.
+    /// The time that all clients spent in acquire between the two samples of the server counters,
+    /// in nanoseconds.
     #[serde(default)]
     pub waiting_ns: Option<u64>,
     /// Whether its locks had leases, fixed or renewed.
     #[serde(default)]
     pub leased: Option<bool>,
-    /// The driver, if the lock ran in one.
+    /// The driver (the process of a real client library), if the lock ran in one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub driver: Option<DriverFacts>,
     /// CPU time of the drivers, microseconds.
@@ -189,22 +193,25 @@ pub struct TrialMetrics {
     /// Failed requests with their reasons, including background and per-node requests.
     #[serde(default)]
     pub request_errors: RequestErrors,
-    /// Operations of the window whose release failed, and whose outcome is neither `error`, `unknown` nor `cancelled`.
+    /// Operations of the window whose release failed, and whose outcome is neither `error`,
+    /// `unknown` nor `cancelled`.
     #[serde(default)]
     pub failed_releases: Option<u64>,
     /// Scripts reloaded because a server no longer had them cached.
     pub scripts_reloaded: u64,
-    /// Requests that the clients counted, and acquisitions, in the whole trial; `None` if an agent did not report.
+    /// The number of requests that the clients sent and the number of acquisitions, both over the
+    /// whole trial; `None` if an agent did not report.
     #[serde(default)]
     pub requests: Option<(u64, u64)>,
-    /// Confirmed injections that were followed by a counted violation; `None` if violations cannot
-    /// be attributed.
+    /// Confirmed injections that were followed by a violation that counts towards the verdict;
+    /// `None` if violations cannot be attributed.
     #[serde(default)]
     pub violated_injections: Option<u64>,
-    /// The window in steps for a chart.
+    /// Served requests and faults over the window, in short steps for a chart.
     #[serde(default)]
     pub activity: Option<Activity>,
-    /// The requests served; in results of 0.1.0, only for open-loop trials with an SLO.
+    /// How many requests were served, and how fast. Results of version 0.1.0 have it only for
+    /// open-loop trials with an SLO.
     #[serde(default)]
     pub service: Option<Service>,
     /// What woke waiters before they acquired a lock, over the whole trial; `None` if an agent
@@ -220,7 +227,7 @@ pub struct TrialMetrics {
 }
 
 impl TrialMetrics {
-    /// `None` in results of 0.1.0.
+    /// Requests served per second of the window; `None` in results of version 0.1.0.
     pub(crate) fn served_per_second(&self) -> Option<f64> {
         Some(self.service?.served? as f64 / (self.window_ns as f64 / 1e9))
     }

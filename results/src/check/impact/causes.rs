@@ -37,7 +37,7 @@ pub(super) fn count(
                 .injections
                 .iter()
                 .filter_map(Injection::struck)
-                .filter(|struck| Some(*struck) <= at)
+                .filter(|begun| Some(*begun) <= at)
                 .max(),
         );
     };
@@ -49,8 +49,8 @@ pub(super) fn count(
         add(Cause::Overrun, it.past_lease, None);
         add(Cause::Unknown, it.count - it.within_lease - it.past_lease, None);
     }
-    // A client that checks its lease stops before the server expires the lock, so a double grant
-    // may show no overlap of definite holds.
+    // A client that checks its lease stops before the server expires the lock, so the holds of a
+    // double grant may not overlap. Use the count of the split-grant checker if it is higher.
     if let Some(split) = findings.iter().find(|it| it.kind == ViolationKind::SplitGrant) {
         split.instants.iter().for_each(|at| add(Cause::DoubleGrant, 0, Some(*at)));
         let (sum, _) = &mut found[Cause::DoubleGrant as usize];
@@ -77,8 +77,8 @@ fn cause(
     match within_leases(history, earlier, later) {
         Some(true) => Cause::DoubleGrant,
         Some(false) => Cause::Overrun,
-        // A lease expired within the clock error of the acquisition, and its holder definitely kept
-        // working past the expiry.
+        // A lease expired too close to the later acquisition for the clocks to order them, but its
+        // holder definitely kept working past the expiry.
         None if history.clocks.widest > 0
             && both.iter().all(|it| it.valid_until() != Nanos::MAX)
             && both.iter().any(|it| it.end() > it.valid_until()) =>
@@ -100,7 +100,8 @@ fn cause(
     }
 }
 
-/// Whether, before `at`, a fault ended the session of `hold`, or kept its client from renewing for a whole renewal interval.
+/// Whether, before `at`, a fault ended the session of `hold`, or kept its client from renewing for
+/// a whole renewal interval.
 fn could_not_renew(facts: &TrialFacts, hold: &Hold, learned: Option<&Nanos>, at: Nanos) -> bool {
     let session = facts
         .agents
@@ -113,7 +114,8 @@ fn could_not_renew(facts: &TrialFacts, hold: &Hold, learned: Option<&Nanos>, at:
             return false;
         };
         let affected = match &injection.cut {
-            // An isolated Redis master goes on renewing leases.
+            // Only session-based locks are affected, because an isolated Redis master goes on
+            // renewing leases.
             Some(cut) => cut.isolates(hold.op) && session.is_some(),
             None => injection.workers.is_some() && injection.concerns(hold.op.worker()),
         };

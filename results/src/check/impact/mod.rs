@@ -33,7 +33,7 @@ impl Loss {
     }
 }
 
-/// `None` if no injection was confirmed.
+/// Measures the combined impact of all injections; `None` if none was confirmed.
 pub(super) fn measure(
     facts: &TrialFacts,
     history: &History,

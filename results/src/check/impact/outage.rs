@@ -12,9 +12,9 @@ struct Acquire {
     called: Nanos,
     returned: Nanos,
     granted: bool,
-    /// The earliest time at which this acquire, or one that returned later, was waiting for a key
-    /// that was not in use.
-    demand: Nanos,
+    /// When this acquire began to wait for a key that was not in use; `Nanos::MAX` if it never did.
+    /// After sorting, this becomes the minimum over this acquire and all that returned later.
+    waiting_since: Nanos,
 }
 
 impl Acquires {
@@ -30,19 +30,19 @@ impl Acquires {
             all.extend(granted.chain(others).map(|(called, returned, granted)| {
                 // Waiting for one of these clients to finish its work is not an outage.
                 let holder = holds[..holds.partition_point(|hold| hold.start < returned)].last();
-                let demand = match holder.and_then(|hold| hold.release_call()) {
+                let waiting_since = match holder.and_then(|hold| hold.release_call()) {
                     Some(released) if released <= returned => called.max(released),
                     Some(_) if !granted => Nanos::MAX,
                     _ => called,
                 };
-                Acquire { called, returned, granted, demand }
+                Acquire { called, returned, granted, waiting_since }
             }));
         }
         all.sort_unstable_by_key(|it| it.returned);
-        let mut demand = Nanos::MAX;
+        let mut waiting_since = Nanos::MAX;
         for acquire in all.iter_mut().rev() {
-            demand = demand.min(acquire.demand);
-            acquire.demand = demand;
+            waiting_since = waiting_since.min(acquire.waiting_since);
+            acquire.waiting_since = waiting_since;
         }
         Self(all)
     }
@@ -51,7 +51,8 @@ impl Acquires {
         &self.0[self.0.partition_point(|it| it.returned <= from)..]
     }
 
-    /// How many acquires were pending between `from` and `to`, and how many of them succeeded before `to`.
+    /// How many acquires were pending between `from` and `to`, and how many of them succeeded
+    /// before `to`.
     pub(super) fn served(&self, from: Nanos, to: Nanos) -> (u64, u64) {
         let pending = self.after(from).iter().filter(|it| it.called < to);
         pending.fold((0, 0), |(all, served), it| {
@@ -59,14 +60,18 @@ impl Acquires {
         })
     }
 
-    /// The gaps between acquisitions after `from`: the start of each, and its length from the first request in it.
+    /// The gaps between acquisitions after `from`. Each item has the start of a gap, and its length
+    /// counted from when a client first waited for an unused key.
     pub(super) fn gaps(&self, mut from: Nanos) -> impl Iterator<Item = (Nanos, Span)> {
         self.after(from).split_inclusive(|it| it.granted).filter_map(move |gap| {
-            let last = gap.last().filter(|_| gap[0].demand != Nanos::MAX)?;
+            let last = gap.last().filter(|_| gap[0].waiting_since != Nanos::MAX)?;
             let start = std::mem::replace(&mut from, last.returned);
             Some((
                 start,
-                Span::of(last.returned.saturating_sub(start.max(gap[0].demand)), !last.granted),
+                Span::of(
+                    last.returned.saturating_sub(start.max(gap[0].waiting_since)),
+                    !last.granted,
+                ),
             ))
         })
     }

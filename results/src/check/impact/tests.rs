@@ -84,8 +84,9 @@ fn each_side_has_its_own_metrics() {
 
 /// Holds of 1 ms that start at `holds`, and one acquire from `from` to `to`, in milliseconds.
 fn history(holds: &[u64], from: u64, to: u64, flags: u16) -> History {
-    let holds =
-        holds.iter().map(|at| Hold::begun(OpId::new(0, *at), 0, at * MS).given_back((at + 1) * MS));
+    let holds = holds
+        .iter()
+        .map(|at| Hold::begun(OpId::new(0, *at), 0, at * MS).with_release_call((at + 1) * MS));
     let wait = Wait {
         op: OpId::new(1, 0),
         key: 0,
@@ -107,7 +108,7 @@ fn an_outage_starts_with_a_request_and_may_outlast_the_trial() {
 }
 
 #[test]
-fn only_a_reachable_server_that_grants_nothing_refuses() {
+fn refusal_requires_a_reachable_server_that_grants_nothing() {
     let crash = pause(1000 * MS, None);
     let degraded = Injection { degraded: Some((10 * MS + 1, 1000 * MS)), ..crash.clone() };
     let failed = flags::ACQUIRE_FAILED;
@@ -117,7 +118,7 @@ fn only_a_reachable_server_that_grants_nothing_refuses() {
     assert!(!refused(&degraded, &history(&[5, 500], 20, 30, failed)), "it granted a lock");
     assert!(!refused(&degraded, &history(&[10], 990, 1010, failed)), "the crash failed it");
     let mut blocked = history(&[5], 20, 1500, 0);
-    blocked.holds[0] = Hold::begun(OpId::new(0, 0), 0, 5 * MS).given_back(400 * MS);
+    blocked.holds[0] = Hold::begun(OpId::new(0, 0), 0, 5 * MS).with_release_call(400 * MS);
     assert!(refused(&degraded, &blocked), "the release and an earlier acquire both blocked");
     assert!(!refused(&crash, &history(&[5], 20, 30, failed)));
 }

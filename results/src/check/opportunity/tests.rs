@@ -7,7 +7,7 @@ const MS: Nanos = 1_000_000;
 
 /// A hold of key 1 from `start` until its release is called at `end`, in milliseconds.
 fn hold(worker: u32, start: Nanos, end: Nanos) -> Hold {
-    Hold::begun(OpId::new(worker, start), 1, start * MS).given_back(end * MS)
+    Hold::begun(OpId::new(worker, start), 1, start * MS).with_release_call(end * MS)
 }
 
 /// An acquire of key 1 that is denied.
