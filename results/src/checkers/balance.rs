@@ -1,4 +1,5 @@
-//! A8 for accounts: a balance was overwritten, or a transfer was only half applied.
+//! Violation A8 (see `docs/correctness.md`) for accounts: a balance was overwritten, or a transfer
+//! was only half applied.
 
 use std::collections::HashSet;
 
@@ -15,7 +16,7 @@ use crate::workload::transfers::{Overwritten, Review};
 ///
 /// A half-applied transfer is a violation unless its operation died, was cancelled or got no reply,
 /// because a crash between the two writes tears a transfer even under a correct lock. Anomalies
-/// caused by such operations are excused. Opportunities are balance writes.
+/// caused by such operations are excused. The opportunities for a violation are balance writes.
 pub(crate) struct Balance;
 
 impl Checker for Balance {

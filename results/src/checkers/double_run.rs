@@ -1,4 +1,4 @@
-//! A15: a job ran more than once for one tick.
+//! Violation A15 (see `docs/correctness.md`): a job ran more than once for one tick.
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
@@ -9,8 +9,8 @@ use crate::workload::jobs::Review;
 /// Counts the runs that took effect after the first one for the same job and tick.
 ///
 /// A run that was abandoned or interrupted before it took effect does not count, so another client
-/// may run that tick again. A run whose client died, was cancelled or got no reply is excused.
-/// Opportunities are ticks that ran.
+/// may run that tick again. A run whose client died, was cancelled or got no reply is excused. The
+/// opportunities for a violation are ticks that ran.
 pub(crate) struct DoubleRun;
 
 impl Checker for DoubleRun {

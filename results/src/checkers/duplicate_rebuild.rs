@@ -1,4 +1,4 @@
-//! A9: a cached value was rebuilt more than once.
+//! Violation A9 (see `docs/correctness.md`): a cached value was rebuilt more than once.
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Named, Tally, ended, granted};
@@ -7,15 +7,15 @@ use crate::history::event::{Event, OpId};
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::workload::rebuilds::{Kind, duplicates};
 
-/// Counts the rebuilds of a cached value after the first one for the same epoch, ordered by the
-/// resource store's sequence numbers.
+/// Counts the rebuilds of a cached value after the first one for the same epoch (version of the
+/// value), ordered by the resource store's sequence numbers.
 ///
 /// A duplicate is *concurrent* if it began while another rebuild was in progress, and *serial* if
 /// it began after another had been written. A rebuild is legitimate if all earlier ones ended
 /// without a value or have no known end, because their client gave up, died or was disconnected.
 /// Interrupted operations are excused.
 ///
-/// Opportunities are rebuilds of epochs that more than one reader missed.
+/// The opportunities for a violation are rebuilds of epochs that more than one reader missed.
 pub(crate) struct DuplicateRebuild;
 
 impl Checker for DuplicateRebuild {

@@ -1,4 +1,5 @@
-//! A17: a release reported success and did not free the caller's lock.
+//! Violation A17 (see `docs/correctness.md`): a release reported success and did not free the
+//! caller's lock.
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
@@ -11,7 +12,7 @@ use crate::history::trial::Handoff;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
 
 /// Counts successful releases after which the client still held the lock, or which removed nothing.
-/// Opportunities are releases that returned.
+/// The opportunities for a violation are releases that returned.
 pub(crate) struct FalseRelease(pub(crate) Handoff);
 
 impl Checker for FalseRelease {
@@ -58,7 +59,8 @@ impl Checker for FalseRelease {
         }
         let success = |hold: &Hold| reported(hold, Released::Removed);
         if idle::find(history, self.0).iter().any(|it| it.proved && it.after.is_some_and(success)) {
-            // A rejected acquire that took the key looks the same.
+            // This does not prove a false release, because an acquire that was reported as rejected
+            // but took the key would look the same.
             return tally.undecided(history, "a key stayed locked after a successful release");
         }
         tally.conclude_if_tried(history, "no release returned")
@@ -78,7 +80,8 @@ fn undisturbed_owner<'a>(
     let owner = hold.successor(later, |one, other| history.margin(one, other))?;
     let end = owner.last_seen().saturating_add(margin);
     let unordered = holds[..index].iter().rev().take_while(|it| hold.start - it.start < margin);
-    // A server fault can undo a release, or leave two servers in charge.
+    // After a server fault nothing is proved, because the fault can undo a release or leave two
+    // servers in charge.
     let faulted =
         || history.injections.iter().any(|fault| fault.workers.is_none() && fault.planned < end);
     let survived = reported(owner, Released::Removed)

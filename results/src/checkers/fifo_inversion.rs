@@ -1,4 +1,4 @@
-//! A11: a queued waiter was served after a later arrival.
+//! Violation A11 (see `docs/correctness.md`): a queued waiter was served after a later arrival.
 
 use crate::analysis::checker::{Checker, History, Queued};
 use crate::analysis::lockouts::lockout::SLACK;
@@ -8,8 +8,8 @@ use crate::history::hold::{Hold, UNIT};
 use crate::history::verdict::{Finding, ViolationKind};
 
 /// Counts waiters that were overtaken by an acquire which was called after their queue position had
-/// been acknowledged. Readers do not overtake each other. Opportunities are queued acquisitions
-/// that no fault affected.
+/// been acknowledged. Readers do not overtake each other. The opportunities for a violation are
+/// queued acquisitions that no fault affected.
 pub(crate) struct FifoInversion;
 
 impl Checker for FifoInversion {
@@ -23,7 +23,8 @@ impl Checker for FifoInversion {
         for queue in history.queued.chunk_by(|one, next| one.key == next.key) {
             let holds = history.holds_of(queue[0].key);
             let mut served = holds.iter().peekable();
-            // The latest arrival among those served so far, and among the writers of these.
+            // Of the holds served so far, the one that called acquire last, and the same among
+            // exclusive holds only.
             let (mut latest, mut latest_writer): (Option<&Hold>, Option<&Hold>) = (None, None);
             for waiter in queue.iter().filter(|waiter| !is_faulted(history, waiter)) {
                 while let Some(hold) = served

@@ -1,4 +1,4 @@
-//! A20: the lease had expired before acquire returned.
+//! Violation A20 (see `docs/correctness.md`): the lease had expired before acquire returned.
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Millis, Named, Tally, granted};
@@ -6,8 +6,8 @@ use crate::history::event::Released;
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
 
-/// Compares the time at which acquire returned with the end of the lease. Opportunities are
-/// acquisitions.
+/// Compares the time at which acquire returned with the end of the lease. The opportunities for a
+/// violation are acquisitions.
 pub(crate) struct GrantBornDead;
 
 impl Checker for GrantBornDead {

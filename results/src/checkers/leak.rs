@@ -1,4 +1,5 @@
-//! A6: lock state remained on the server after its clients finished.
+//! Violation A6 (see `docs/correctness.md`): lock state remained on the server after its clients
+//! finished.
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Tally, called, granted, released, reported};
@@ -8,7 +9,8 @@ use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
 
 /// Counts the lock objects that remain after the trial and never expire, except those that only
-/// waiters cancelled at the end of the trial can have left. Opportunities are acquisitions.
+/// waiters cancelled at the end of the trial can have left. The opportunities for a violation are
+/// acquisitions.
 pub(crate) struct Leak;
 
 impl Checker for Leak {

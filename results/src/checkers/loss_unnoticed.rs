@@ -1,4 +1,4 @@
-//! A5: a holder used a lost lock and was never notified.
+//! Violation A5 (see `docs/correctness.md`): a holder used a lost lock and was never notified.
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
@@ -7,8 +7,8 @@ use crate::history::event::{Released, flags};
 use crate::history::verdict::{Finding, ViolationKind};
 
 /// Counts holders that wrote, or released "successfully", after another client had taken over their
-/// lock, and whose client had signalled no loss by the time of the release. Opportunities are
-/// contended exclusive acquisitions.
+/// lock, and whose client had signalled no loss by the time of the release. The opportunities for a
+/// violation are contended exclusive acquisitions.
 pub(crate) struct LossUnnoticed;
 
 impl Checker for LossUnnoticed {
@@ -21,7 +21,9 @@ impl Checker for LossUnnoticed {
         let margin = |one, other| history.margin(one, other);
         for (holds, _) in by_key(&history.holds, &history.waits) {
             for (index, hold) in holds.iter().enumerate() {
-                tally.add_opportunities(u64::from(history.is_exposed(hold) && hold.is_exclusive()));
+                tally.add_opportunities(u64::from(
+                    history.is_opportunity(hold) && hold.is_exclusive(),
+                ));
                 let Some(next) = hold.successor(&holds[index + 1..], margin) else { continue };
                 let action = match next.entered {
                     _ if hold.has(flags::LOSS_SIGNALLED) => continue,

@@ -1,4 +1,4 @@
-//! A8: an acknowledged stock decrement was lost.
+//! Violation A8 (see `docs/correctness.md`): an acknowledged stock decrement was lost.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -17,8 +17,8 @@ const SHOWN: usize = 2;
 /// the counter and the logged decrements, and the acknowledged decrements that are missing from the
 /// log.
 ///
-/// Differences that an interrupted operation could explain are excused. Opportunities are distinct
-/// decrements.
+/// Differences that an interrupted operation could explain are excused. The opportunities for a
+/// violation are distinct decrements.
 pub(crate) struct LostUpdate;
 
 impl Checker for LostUpdate {
@@ -42,7 +42,7 @@ impl Checker for LostUpdate {
     }
 }
 
-/// Checks the pools of one key.
+/// Checks the stock pools of one key.
 fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
     let mut taken: HashSet<OpId> = HashSet::new();
     let mut miscounted = 0;
@@ -53,7 +53,7 @@ fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
         let difference = counted.abs_diff(i64::try_from(distinct.len()).unwrap_or(i64::MAX));
         let difference = match difference {
             0 => 0,
-            difference => difference.saturating_sub(late_write::forgotten(history, pool)),
+            difference => difference.saturating_sub(late_write::max_lost_decrements(history, pool)),
         };
         if difference > 0 {
             messages.push(format!(

@@ -1,4 +1,4 @@
-//! A18: a lock stayed free while a client waited for it.
+//! Violation A18 (see `docs/correctness.md`): a lock stayed free while a client waited for it.
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
@@ -20,9 +20,9 @@ use crate::history::verdict::{Finding, ViolationKind};
 /// gap, the gap is checked only until that acquire was called. Time in which a fault obstructed a
 /// waiter, or the whole host stalled, is excluded.
 ///
-/// Opportunities are checked gaps that began with a client waiting. They include gaps that ended in
-/// an acquisition sooner than any lease could expire: an unanswered acquire cannot have held the
-/// lock there, because only expiry would have freed it.
+/// The opportunities for a violation are checked gaps that began with a client waiting. They
+/// include gaps that ended in an acquisition sooner than any lease could expire: an unanswered
+/// acquire cannot have held the lock there, because only expiry would have freed it.
 pub(crate) struct LostWakeUp {
     /// How long a waiter of a free lock may sleep, in nanoseconds.
     pub(crate) bound_ns: Nanos,
@@ -47,7 +47,7 @@ impl Checker for LostWakeUp {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let margin = history.clocks.widest;
-        // Both ends of a gap, and the leases that end it, are estimates across hosts.
+        // Across hosts both ends of a gap are estimates, so allow for the clock error at each end.
         let bound = self.bound_ns.saturating_add(2 * margin);
         for (holds, waits) in by_key(&history.holds, &history.waits) {
             let mut gaps = self.gaps(holds, waits, margin, &mut tally);

@@ -1,4 +1,4 @@
-//! A1: two definite holds of one key intersect.
+//! Violation A1 (see `docs/correctness.md`): two clients certainly held one key at the same time.
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::overlaps;

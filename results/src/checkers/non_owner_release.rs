@@ -1,4 +1,4 @@
-//! A4: a release removed another client's lock.
+//! Violation A4 (see `docs/correctness.md`): a release removed another client's lock.
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
@@ -16,7 +16,8 @@ use crate::history::verdict::{Finding, ViolationKind};
 /// cannot cause a false violation. Clock skew cannot either, because the times must differ by at
 /// least the clock margin.
 ///
-/// Opportunities are contended exclusive holds whose release reported whether it removed anything.
+/// The opportunities for a violation are contended exclusive holds whose release reported whether
+/// it removed anything.
 pub(crate) struct NonOwnerRelease;
 
 impl Checker for NonOwnerRelease {
@@ -28,13 +29,13 @@ impl Checker for NonOwnerRelease {
         let mut tally = Tally::new(self.kind());
         let margin = |one, other| history.margin(one, other);
         for (holds, _) in by_key(&history.holds, &history.waits) {
-            for (place, hold) in holds.iter().enumerate() {
+            for (index, hold) in holds.iter().enumerate() {
                 let told = reported(hold, Released::Removed) || reported(hold, Released::NotHeld);
                 tally.add_opportunities(u64::from(
-                    history.is_exposed(hold) && hold.is_exclusive() && told,
+                    history.is_opportunity(hold) && hold.is_exclusive() && told,
                 ));
                 if reported(hold, Released::Removed)
-                    && let Some(successor) = hold.successor(&holds[place + 1..], margin)
+                    && let Some(successor) = hold.successor(&holds[index + 1..], margin)
                 {
                     tally
                         .by(history.clocks.proof(hold.op, successor.op))

@@ -1,4 +1,5 @@
-//! A10: a rate limiter admitted more requests than its rule allows.
+//! Violation A10 (see `docs/correctness.md`): a rate limiter admitted more requests than its rule
+//! allows.
 
 use std::collections::HashMap;
 
@@ -9,7 +10,7 @@ use crate::history::event::{Event, OpId};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
 use crate::workload::allowance::{Decision, replay};
-use crate::workload::lapse::{Pair, too_close, wanted};
+use crate::workload::lapse::{Pair, contended_holds, too_close};
 
 /// Checks each user's admissions exactly against the rule: at most the limit in each aligned window
 /// (fixed) or in every half-open interval of one window (sliding log), or at most burst + rate x
@@ -18,9 +19,9 @@ use crate::workload::lapse::{Pair, too_close, wanted};
 /// A violation is an admission for which the earlier admissions left no capacity. If the lock
 /// itself is the limiter, it is an acquisition certainly less than a window away from another.
 ///
-/// Opportunities are decisions with at most one slot left, because no earlier one can exceed the
-/// limit. If the lock is the limiter, they are acquisitions that another client contended for
-/// within their window.
+/// The opportunities for a violation are decisions with at most one slot left, because no earlier
+/// one can exceed the limit. If the lock is the limiter, they are acquisitions that another client
+/// contended for within their window.
 pub(crate) struct OverAdmission;
 
 impl Checker for OverAdmission {
@@ -111,7 +112,7 @@ fn culprit<'a>(
 }
 
 fn check_lock_as_limiter(history: &History, set: &Admissions, tally: &mut Tally) {
-    tally.add_opportunities(wanted(history, set));
+    tally.add_opportunities(contended_holds(history, set));
     for Pair { earlier, later, apart } in too_close(history, set) {
         tally.by(Proof::ClockBounds).violation(1, || {
             let what = format!(

@@ -1,5 +1,5 @@
-//! A10 for a concurrency limit: too many clients were inside a resource at once, according to the
-//! resource store's sequence numbers.
+//! Violation A10 (see `docs/correctness.md`) for a concurrency limit: too many clients were inside
+//! a resource at once, according to the resource store's sequence numbers.
 
 use std::cmp::Reverse;
 
@@ -9,12 +9,13 @@ use crate::analysis::tally::{Named, Tally, ended, granted};
 use crate::history::event::Event;
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
-use crate::workload::permits::{scarce, visit};
+use crate::workload::permits::{over_issue_opportunities, visit};
 
 /// Counts the clients that entered a resource that was already at its limit.
 ///
 /// A visit lasts from the sequence number of its entry to that of its recorded end, so no clock is
-/// involved. Unfinished visits are ignored. Opportunities are counted as for `permit-over-issue`.
+/// involved. Unfinished visits are ignored. Opportunities for a violation are counted as for
+/// `permit-over-issue`.
 pub(crate) struct Overcrowding {
     /// The maximum number of concurrent clients.
     pub(crate) limit: u32,
@@ -37,7 +38,7 @@ impl Checker for Overcrowding {
                 }
             });
         }
-        let Some(exposures) = scarce(history, self.limit) else {
+        let Some(exposures) = over_issue_opportunities(history, self.limit) else {
             return tally.undecided(history, &history.clocks.unresolved());
         };
         tally.add_opportunities(exposures);

@@ -1,4 +1,4 @@
-//! A7: more units were sold than were in stock.
+//! Violation A7 (see `docs/correctness.md`): more units were sold than were in stock.
 
 use std::collections::HashSet;
 
@@ -12,10 +12,12 @@ use crate::workload::late_write;
 /// The maximum number of excess sales shown as evidence.
 const SHOWN: usize = 2;
 
-/// Compares the sales of each pool with its initial stock. Each operation counts once. Stock that
-/// the late write of an interrupted operation restored is excused.
+/// Compares the sales of each pool (the stock of one item in one round of a sale) with its initial
+/// stock. Each operation counts once. Stock that the late write of an interrupted operation
+/// restored is excused.
 ///
-/// Opportunities are the sales of pools that sold out, because no other pool can be oversold.
+/// The opportunities for a violation are the sales of pools that sold out, because no other pool
+/// can be oversold.
 pub(crate) struct Oversell;
 
 impl Checker for Oversell {
@@ -37,7 +39,8 @@ impl Checker for Oversell {
             let Some(excess) = takings.get(initial..).filter(|excess| !excess.is_empty()) else {
                 continue;
             };
-            let count = (excess.len() as u64).saturating_sub(late_write::forgotten(history, pool));
+            let count = (excess.len() as u64)
+                .saturating_sub(late_write::max_lost_decrements(history, pool));
             if count == 0 {
                 continue;
             }

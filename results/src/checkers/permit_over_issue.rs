@@ -1,4 +1,5 @@
-//! A13: there were more holders than permits, or the number of permits changed.
+//! Violation A13 (see `docs/correctness.md`): there were more holders than permits, or the number
+//! of permits changed.
 
 use crate::analysis::across;
 use crate::analysis::by_key::by_key;
@@ -8,14 +9,15 @@ use crate::analysis::tally::{Named, Tally, ended, epsilon, granted};
 use crate::history::event::Event;
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
-use crate::workload::permits::{excused, scarce, sweep};
+use crate::workload::permits::{excused, over_issue_opportunities, sweep};
 
-/// Counts the acquisitions that raised the number of concurrent definite holds of a key above its
+/// Counts the acquisitions that raised the number of clients that certainly held a key above its
 /// permits.
 ///
 /// It also compares the permits available after the trial with the initial number. A surplus is a
 /// violation. So is a deficit, unless an operation that died, was cancelled or got no reply may
-/// still hold the permit. Opportunities are acquisitions made while demand exceeded the permits.
+/// still hold the permit. The opportunities for a violation are acquisitions made while demand
+/// exceeded the permits.
 pub(crate) struct PermitOverIssue {
     /// How many permits each key has.
     pub(crate) limit: u32,
@@ -32,7 +34,7 @@ impl Checker for PermitOverIssue {
             self.excess(history, holds, &mut tally);
         }
         self.check_final_count(history, tally.by(Proof::Server));
-        let Some(exposures) = scarce(history, self.limit) else {
+        let Some(exposures) = over_issue_opportunities(history, self.limit) else {
             return tally.undecided(history, &history.clocks.unresolved());
         };
         tally.add_opportunities(exposures);
@@ -41,8 +43,9 @@ impl Checker for PermitOverIssue {
 }
 
 impl PermitOverIssue {
-    /// Counts the acquisitions of one key beyond the limit. Times and sequence numbers may blame different holders for one
-    /// excess, so only the method that proves more is counted.
+    /// Counts the acquisitions of one key beyond the limit. Timestamps and the resource store's
+    /// sequence numbers may blame different holders for one excess, so only the method that proves
+    /// more violations is used.
     fn excess(&self, history: &History, holds: &[Hold], tally: &mut Tally) {
         let (limit, margin) = (self.limit as usize, history.clocks.widest);
         let epsilon = epsilon(history).saturating_add(margin);

@@ -1,4 +1,4 @@
-//! A16: the server keeps a hold that no client knows of.
+//! Violation A16 (see `docs/correctness.md`): the server keeps a hold that no client knows of.
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
@@ -9,8 +9,8 @@ use crate::history::trial::Handoff;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
 
 /// Counts the periods in which a key was provably held although every client had released it. A key
-/// that is stuck for an unproved reason makes the verdict `unknown`. Opportunities are
-/// acquisitions.
+/// that is stuck for an unproved reason makes the verdict `unknown`. The opportunities for a
+/// violation are acquisitions.
 pub(crate) struct PhantomHold(pub(crate) Handoff);
 
 impl Checker for PhantomHold {

@@ -1,4 +1,5 @@
-//! A12: the definite hold of a writer intersects any other.
+//! Violation A12 (see `docs/correctness.md`): a writer and another client certainly held one key at
+//! the same time.
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::overlaps;

@@ -1,4 +1,5 @@
-//! A8 for documents: a write based on a stale revision overwrote a newer one.
+//! Violation A8 (see `docs/correctness.md`) for documents: a write based on a stale revision
+//! overwrote a newer one.
 
 use std::collections::HashSet;
 
@@ -8,11 +9,12 @@ use crate::analysis::tally::{Named, Tally};
 use crate::history::books::Document;
 use crate::history::event::OpId;
 use crate::history::verdict::{Finding, ViolationKind};
-use crate::workload::reading::{Undone, undone};
+use crate::workload::reading::{LostRevision, lost_revisions};
 
 /// Checks that each revision of a document was based on the previous one.
 ///
-/// Operations that died, were cancelled or got no reply are excused. Opportunities are revisions.
+/// Operations that died, were cancelled or got no reply are excused. The opportunities for a
+/// violation are revisions.
 pub(crate) struct Revisions;
 
 impl Checker for Revisions {
@@ -27,11 +29,11 @@ impl Checker for Revisions {
         };
         for document in documents {
             tally.add_opportunities(document.revisions.len() as u64);
-            for undone in undone(document, history) {
+            for lost in lost_revisions(document, history) {
                 tally.violation(1, || {
-                    let ops = undone.before.map(|before| before.op).into_iter();
-                    let ops: Vec<OpId> = ops.chain([undone.revision.op]).collect();
-                    (describe(document, &undone), evidence::of(history, &ops))
+                    let ops = lost.before.map(|before| before.op).into_iter();
+                    let ops: Vec<OpId> = ops.chain([lost.revision.op]).collect();
+                    (describe(document, &lost), evidence::of(history, &ops))
                 });
             }
             let logged: HashSet<OpId> = document.revisions.iter().map(|one| one.op).collect();
@@ -41,7 +43,7 @@ impl Checker for Revisions {
     }
 }
 
-fn describe(document: &Document, Undone { revision, before }: &Undone) -> String {
+fn describe(document: &Document, LostRevision { revision, before }: &LostRevision) -> String {
     let current = before.map_or(0, |before| before.seen + 1);
     let by = before.map(|before| format!(" by {}", Named(before.op))).unwrap_or_default();
     format!(

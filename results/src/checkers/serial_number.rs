@@ -1,4 +1,5 @@
-//! A8 for serial numbers: a lost increment caused a number to be duplicated, reordered or skipped.
+//! Violation A8 (see `docs/correctness.md`) for serial numbers: a lost increment caused a number to
+//! be duplicated, reordered or skipped.
 
 use std::collections::HashSet;
 
@@ -15,7 +16,8 @@ use crate::workload::numbers::Review;
 ///
 /// A number that was allocated but never used is also a violation, unless its operation died, was
 /// cancelled or got no reply: a crash between allocation and use leaves a gap even under a correct
-/// lock. Anomalies caused by such operations are excused. Opportunities are allocations.
+/// lock. Anomalies caused by such operations are excused. The opportunities for a violation are
+/// allocations.
 pub(crate) struct SerialNumber;
 
 impl Checker for SerialNumber {

@@ -1,4 +1,4 @@
-//! A19: a key was owned on two servers at once.
+//! Violation A19 (see `docs/correctness.md`): a key was owned on two servers at once.
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
@@ -8,7 +8,7 @@ use crate::history::event::Nanos;
 use crate::history::verdict::{Finding, ViolationKind};
 
 /// Counts pairs of holds that two servers honoured at the same time. A holder that merely ran past
-/// its lease or session is not counted. Opportunities are injections.
+/// its lease or session is not counted. The opportunities for a violation are injections.
 pub(crate) struct SplitGrant;
 
 impl Checker for SplitGrant {

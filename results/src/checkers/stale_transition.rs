@@ -1,4 +1,5 @@
-//! A8 for state machines: a transition from a stale state overwrote another.
+//! Violation A8 (see `docs/correctness.md`) for state machines: a transition from a stale state
+//! overwrote another.
 
 use std::collections::HashSet;
 
@@ -13,7 +14,8 @@ use crate::workload::transitions::{Review, Stale};
 /// Checks that the first transition of each order starts in state 0, and each later one in the
 /// state that the previous one wrote.
 ///
-/// Operations that died, were cancelled or got no reply are excused. Opportunities are transitions.
+/// Operations that died, were cancelled or got no reply are excused. The opportunities for a
+/// violation are transitions.
 pub(crate) struct StaleTransition;
 
 impl Checker for StaleTransition {

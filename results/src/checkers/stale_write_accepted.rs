@@ -1,4 +1,5 @@
-//! A2: the resource accepted a holder's write after serving a later holder.
+//! Violation A2 (see `docs/correctness.md`): the resource accepted a holder's write after serving a
+//! later holder.
 
 use crate::analysis::across;
 use crate::analysis::by_key::by_key;
@@ -15,7 +16,7 @@ use crate::history::verdict::{Finding, ViolationKind};
 /// ordered by the resource store's sequence numbers. Only client clocks are used, so a delayed
 /// reply cannot cause a false violation.
 ///
-/// Opportunities are contended holds that accessed the resource.
+/// The opportunities for a violation are contended holds that accessed the resource.
 pub(crate) struct StaleWriteAccepted;
 
 impl Checker for StaleWriteAccepted {
@@ -36,12 +37,14 @@ impl Checker for StaleWriteAccepted {
                         && later.request_sent().abs_diff(hold.start) < margin
                 });
             });
-            for (place, hold) in holds.iter().enumerate() {
+            for (index, hold) in holds.iter().enumerate() {
                 if hold.has(flags::SHARED | flags::PERMIT) {
                     continue;
                 }
-                tally.add_opportunities(u64::from(history.is_exposed(hold) && hold.entered != 0));
-                if let Some(later) = overtaken_by(history, hold, &holds[place + 1..]) {
+                tally.add_opportunities(u64::from(
+                    history.is_opportunity(hold) && hold.entered != 0,
+                ));
+                if let Some(later) = overtaken_by(history, hold, &holds[index + 1..]) {
                     tally
                         .by(history.clocks.proof(hold.op, later.op))
                         .violation_at(hold.last_seen(), || describe(hold, later));

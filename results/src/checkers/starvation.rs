@@ -1,4 +1,4 @@
-//! A14: a waiter was overtaken too often.
+//! Violation A14 (see `docs/correctness.md`): a waiter was overtaken too often.
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History, Wait};
@@ -10,10 +10,10 @@ use crate::history::verdict::{Finding, ViolationKind};
 
 /// A waiter must be overtaken more often than this to count as starved.
 const BYPASSES_MIN: u64 = 100;
-/// It must also be overtaken more often than this, multiplied by the number of workers.
+/// A starved waiter must also be overtaken more than this many times per worker.
 const BYPASSES_PER_WORKER: u64 = 10;
-/// It must also have waited longer than this. On a busy machine a thread can be this late to send
-/// its request, which is not the lock's fault.
+/// A starved waiter must also have waited longer than this. On a busy machine a thread can be this
+/// late to send its request, which is not the lock's fault.
 const WAITED_MIN: Nanos = 250_000_000;
 /// A key is checked only if it has at least this many acquisitions per worker.
 const GRANTS_PER_WORKER: u64 = 20;
@@ -22,8 +22,8 @@ const GRANTS_PER_WORKER: u64 = 20;
 /// than `max(100, 10 x workers)` during a wait of over 250 ms is starvation. Waiters obstructed by
 /// a fault are excluded.
 ///
-/// Opportunities are the waits on keys with at least `20 x workers` acquisitions. Other keys are
-/// not checked.
+/// The opportunities for a violation are the waits on keys with at least `20 x workers`
+/// acquisitions. Other keys are not checked.
 pub(crate) struct Starvation;
 
 /// A wait during which other operations acquired the key many times.

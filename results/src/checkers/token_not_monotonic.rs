@@ -1,4 +1,5 @@
-//! A3: a later acquisition has no higher fencing token, or two acquisitions share one.
+//! Violation A3 (see `docs/correctness.md`): a later acquisition has no higher fencing token, or
+//! two acquisitions share one.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +15,7 @@ use crate::history::verdict::{Finding, Proof, ViolationKind};
 /// Without that order only equal tokens are a violation, because a client that was paused before it
 /// read its reply can legitimately see an older token later.
 ///
-/// Opportunities are acquisitions with a token, except the first of each key.
+/// The opportunities for a violation are acquisitions with a token, except the first of each key.
 pub(crate) struct TokenNotMonotonic;
 
 impl Checker for TokenNotMonotonic {
