@@ -1,12 +1,14 @@
 //! The logs that the protected resource keeps for the data checks: which operation changed what,
-//! and in which order.
+//! and in which order. The resource store is the Redis server that holds this resource. It gives
+//! each access a sequence number.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::history::event::{Nanos, OpId};
 
-/// The stock of one item in one round of a sale, decremented under the lock.
+/// The stock of one item in one round of a flash sale, decremented under the lock. Each round
+/// starts with a fresh stock.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Pool {
@@ -23,8 +25,8 @@ pub struct Pool {
     /// The operation behind each logged decrement, in order and including duplicates.
     pub takings: Vec<OpId>,
     /// The operations whose write the resource acknowledged, filled in from the histories. A
-    /// history does not record which pool a write went to, so the first pool of a key lists those
-    /// of all its pools.
+    /// history does not record which pool a write went to, so the first pool of a key lists the
+    /// writes to all pools of that key.
     #[serde(default)]
     pub acknowledged: Vec<OpId>,
     /// The order number of each entry in `takings`; empty if every entry is a separate order.
@@ -101,7 +103,7 @@ pub struct Rebuild {
     /// Whether it overwrote a value newer than the one it was based on.
     #[serde(default)]
     pub overwrote: bool,
-    /// How many readers missed this epoch.
+    /// How many readers had a cache miss on this version (`epoch`).
     pub missed: u64,
 }
 
@@ -164,7 +166,7 @@ pub struct Numbered {
     pub op: OpId,
 }
 
-/// A scheduled job that must run once per tick.
+/// A scheduled job that must run once per tick of its schedule.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Job {

@@ -9,7 +9,8 @@ use crate::history::{HEADER_BYTES, MAGIC, packed};
 
 /// Compresses the history in `path`. A crash or an error leaves the original.
 ///
-/// An unfinished or damaged history is left unchanged, because the way it ends is evidence.
+/// An unfinished or damaged history is left unchanged, because a compressed file could not show
+/// that it was cut short.
 pub fn compress(path: &Path) -> io::Result<()> {
     let mut out = Vec::new();
     regular_file::open(path)?.take(HEADER_BYTES as u64).read_to_end(&mut out)?;

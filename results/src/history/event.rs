@@ -1,4 +1,7 @@
 //! The events of a history, and the ids, outcomes and flags that they carry.
+//!
+//! The resource store is the Redis server that holds the data that the lock protects. It gives each
+//! access a sequence number, which orders accesses without a clock.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -68,7 +71,8 @@ impl OpId {
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum EventKind {
-    /// A worker took the operation. `arg`: scheduled start; `seq`: when the pacer dispatched it.
+    /// A worker took the operation. `arg`: its scheduled start; `seq`: when the load generator
+    /// dispatched it.
     Start = 1,
     /// Acquire is about to be called. The clock is read before any request is sent.
     AcquireCall = 2,
@@ -91,7 +95,8 @@ pub enum EventKind {
     Exit = 8,
     /// The client checked its lease and found it valid (`Ok`) or lost (`Fail`).
     Check = 9,
-    /// The lock notified its holder that the lease was lost.
+    /// The lock notified its holder that the lease was lost. `arg`: the time of the notification,
+    /// or 0 if it is the time of the event.
     LostSignal = 10,
     /// Release is about to be called. The clock is read before any request is sent.
     ReleaseCall = 11,
@@ -111,9 +116,9 @@ pub enum EventKind {
     FaultEnd = 17,
     /// An agent process was confirmed dead. `arg`: index of the agent.
     Obituary = 18,
-    /// Waited for a pooled connection; `arg`: nanoseconds.
+    /// The client waited for a pooled connection; `arg`: nanoseconds.
     PoolWait = 19,
-    /// A named point was passed; `arg`: index of the point.
+    /// The operation passed a fault injection point; `arg`: index of the point.
     Point = 20,
     /// The holder finished and deliberately lets its lease expire instead of releasing the lock.
     /// `arg`: when the hold ends.
@@ -214,7 +219,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// Every outcome, in the order of the result contract.
+    /// Every outcome, in the order in which results list them.
     pub const ALL: [Self; 6] =
         [Self::Granted, Self::Denied, Self::Refused, Self::Error, Self::Unknown, Self::Cancelled];
 
@@ -308,7 +313,7 @@ pub struct Event {
 }
 
 impl Event {
-    /// The same event of a load host, with all its times on the controller's clock.
+    /// Converts all times of an event from the clock of a load host to the controller's clock.
     pub(crate) fn converted(mut self, clock: &ClockMap) -> Self {
         use EventKind::{AcquireReturn, Lapse, LostSignal, Renew, Start};
         self.at = clock.convert(self.at);
@@ -328,8 +333,8 @@ pub mod flags {
     pub const SHARED: u16 = 1;
     /// One of several permits.
     pub const PERMIT: u16 = 1 << 1;
-    /// The client checks its lease (`deadline` or `lost-signal`), so the hold is definite only
-    /// until its last successful check.
+    /// The client checks its lease (`deadline` or `lost-signal`), so it certainly held the lock
+    /// only until its last successful check.
     pub const CHECKING_CALLER: u16 = 1 << 2;
     /// The lock was acquired after waiting, not on the first attempt.
     pub const WAITED: u16 = 1 << 3;
@@ -350,8 +355,8 @@ pub mod flags {
     /// On `ReleaseReturn`: the release succeeded, but the server replied that the client still
     /// holds the lock.
     pub const STILL_HELD: u16 = 1 << 10;
-    /// An operation of a contender: an extra client that tries a lock once when a fault may have freed it. It is checked
-    /// like any other, but is not part of the load.
+    /// An operation of a contender: an extra client that tries a lock once when a fault may have
+    /// freed it. It is checked like any other, but is not part of the load.
     pub const CONTENDER: u16 = 1 << 11;
     /// Derived, never recorded: the acquire may have ended with an error instead of a rejection.
     pub(crate) const ACQUIRE_FAILED: u16 = 1 << 13;

@@ -21,11 +21,12 @@ pub const NO_RELEASE: u8 = 255;
 /// One acquisition, reduced to what the checkers need. It takes 56 bytes, because a trial has
 /// millions.
 ///
-/// `start..end` is the *definite hold* of `docs/correctness.md`. It starts when acquire returns. It
-/// ends at the release call, at the last successful check if the client checks its lease, or at the
-/// last recorded event if the process died. A write after the last check does not extend this
-/// interval, because the time of a reply does not show when the write was applied. The resource
-/// store's sequence numbers cover that case.
+/// `start..end` is the *definite hold*: the interval in which the client certainly acted as the
+/// holder (see `docs/correctness.md`). It starts when acquire returns. It ends at the release call,
+/// at the last successful check if the client checks its lease, or at the last recorded event if
+/// the process died. A write after the last check does not extend this interval, because the time
+/// of a reply does not show when the write was applied. That case is covered by the sequence
+/// numbers that the protected resource gives to each access.
 ///
 /// The times that methods return are accurate to about a microsecond, and are rounded so that they
 /// cannot cause a false violation.
@@ -41,14 +42,16 @@ pub struct Hold {
     held: u32,
     /// End of the lease minus `start`, rounded down; `i32::MAX` if it has no end or does not fit.
     lease_left: i32,
-    /// `start` minus acquire called, rounded down.
+    /// Time from the acquire call to `start`, rounded down.
     waited: u32,
-    /// `start` minus request sent, rounded up; `u32::MAX` if it does not fit.
+    /// Time from sending the successful request to `start`, rounded up; `u32::MAX` if it does not
+    /// fit.
     since_request: u32,
-    /// Release called minus the end, rounded down; `u32::MAX` if release was never called.
+    /// Time from the end of the hold to the release call, rounded down; `u32::MAX` if release was
+    /// never called.
     until_release_call: u32,
-    /// Release returned minus the end, rounded up; `u32::MAX` if it never returned, failed, or does
-    /// not fit.
+    /// Time from the end of the hold to the release reply, rounded up; `u32::MAX` if it never
+    /// returned, failed, or does not fit.
     answered: u32,
     /// Sequence number of the first access to the resource under this lock; 0 if there is none or
     /// it does not fit.
@@ -103,7 +106,7 @@ impl Hold {
 
     /// Adds a release that was called at `call` and never answered.
     #[cfg(test)]
-    pub(crate) fn given_back(self, call: Nanos) -> Self {
+    pub(crate) fn with_release_call(self, call: Nanos) -> Self {
         Self { until_release_call: rounded_down(call - self.end()), ..self }
     }
 

@@ -17,10 +17,11 @@ pub struct HostFacts {
     pub anomaly: Option<String>,
     /// The start and end of each detected stall of the whole host. The intervals do not overlap.
     pub standstills: Vec<(Nanos, Nanos)>,
-    /// Utilisation of the available CPUs during the window, percent.
+    /// Utilisation of the available CPUs during the measurement window, in percent.
     #[serde(default)]
     pub cpu_percent: Option<u64>,
-    /// The load hosts of a distributed trial. The other fields then cover all of them, on the controller's clock.
+    /// The load hosts of a distributed trial. The other fields then cover all of them, on the
+    /// controller's clock.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub remote: Vec<RemoteHost>,
 }

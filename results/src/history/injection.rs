@@ -24,8 +24,8 @@ pub struct Injection {
     /// The affected workers, as inclusive ranges; `None` for a server fault, which affects all of
     /// them.
     pub workers: Option<Vec<(u32, u32)>>,
-    /// Whether the target served no client until the fault ended. If so, only a holder that is
-    /// still working at that time can overlap with another client.
+    /// Whether the target server was unavailable to all clients until the fault ended. If so, only
+    /// a holder that is still working when service resumes can overlap with another client.
     #[serde(default)]
     pub away: bool,
     /// When another server took over, if that happened before the fault ended.
@@ -41,12 +41,13 @@ pub struct Injection {
     /// The interval in which clients could reach a server that had lost its replicas or its quorum.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub degraded: Option<(Nanos, Nanos)>,
-    /// The sides, if it partitioned both servers and clients.
+    /// The two sides, if the fault was a network partition of both servers and clients.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cut: Option<Cut>,
 }
 
-/// A partition with servers and clients on both sides. It starts with its injection.
+/// A network partition with servers and clients on both sides. It starts when its injection takes
+/// effect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Cut {
@@ -86,12 +87,13 @@ impl Injection {
 
     /// The earliest time at which another client could acquire a lock that an affected holder is
     /// still using; `None` if never.
-    pub(crate) fn lets_in(&self) -> Option<Nanos> {
+    pub(crate) fn rival_can_acquire_from(&self) -> Option<Nanos> {
         if self.away { self.back.or(self.ended) } else { self.struck() }
     }
 
-    /// When a fault on some of the clients ended, if that was after `load_end`. Injections are scheduled to end before it,
-    /// but one that waits for a point can start late.
+    /// When a fault on some of the clients ended, if that was after `load_end`. Injections are
+    /// scheduled to end before the load does, but one that waits for a client to reach an injection
+    /// point can start late.
     pub(crate) fn end_after(&self, load_end: Nanos) -> Option<Nanos> {
         self.struck().and(self.ended).filter(|end| self.workers.is_some() && *end > load_end)
     }
@@ -106,7 +108,8 @@ impl Injection {
         let begun = &holds[..holds.partition_point(|hold| hold.start <= at)];
         let latest = begun.last().map_or(0, |last| last.start);
         begun.iter().filter(move |hold| {
-            // Without a reply to its release, a hold lasts until its lease ends or another client acquires the lock.
+            // Without a reply to its release, a hold lasts until its lease ends or another client
+            // acquires the lock.
             let over = hold.release_return().unwrap_or(hold.end().max(hold.valid_until()));
             let replaced = !hold.has(flags::SHARED | flags::PERMIT)
                 && hold.release_return().is_none()
@@ -157,14 +160,14 @@ impl Injections {
 
 /// The time from the last fault that affected a holder until it was notified of losing its lock;
 /// `None` if no fault preceded a notification.
-pub(crate) fn notice(injections: &[Injection], operation: &Operation) -> Option<Nanos> {
+pub(crate) fn loss_notice_delay(injections: &[Injection], operation: &Operation) -> Option<Nanos> {
     let told = operation.told_of_loss;
     last_fault_during_hold(injections, operation, told).map(|at| told - at)
 }
 
 /// Whether a holder was affected by a fault and learned only from its release that it had lost the
 /// lock.
-pub(crate) fn untold(injections: &[Injection], operation: &Operation) -> bool {
+pub(crate) fn is_unnoticed_loss(injections: &[Injection], operation: &Operation) -> bool {
     operation.told_of_loss == 0
         && operation.release == Some(Released::NotHeld)
         && last_fault_during_hold(injections, operation, operation.release_call).is_some()
@@ -187,7 +190,7 @@ fn last_fault_during_hold(
 }
 
 /// Returns the reason to distrust a trial's verdicts if the effect of any fault is unconfirmed.
-pub(crate) fn doubt(injections: &[Injection]) -> Option<String> {
+pub(crate) fn unconfirmed_reason(injections: &[Injection]) -> Option<String> {
     let why = |injection: &Injection| injection.unproved.clone();
     let unproved: Vec<String> = injections.iter().filter_map(why).collect();
     let (count, due) = (unproved.len(), injections.len());
@@ -224,12 +227,12 @@ pub(crate) mod tests {
     fn only_unconfirmed_faults_make_verdicts_doubtful() {
         let unconfirmed =
             Injection { proof: None, unproved: Some("it ran on".into()), ..pause(100, None) };
-        let told = doubt(&[pause(10, None), unconfirmed]);
+        let told = unconfirmed_reason(&[pause(10, None), unconfirmed]);
         let expected = "1 of 2 scheduled faults were not confirmed: it ran on";
         assert_eq!(told.as_deref(), Some(expected));
-        assert_eq!(doubt(&[pause(10, None)]), None);
+        assert_eq!(unconfirmed_reason(&[pause(10, None)]), None);
         let missed =
             Injection { proof: None, missed: Some("nobody came".into()), ..pause(5, None) };
-        assert_eq!(doubt(&[missed]), None, "it certainly did nothing");
+        assert_eq!(unconfirmed_reason(&[missed]), None, "it certainly did nothing");
     }
 }

@@ -1,4 +1,5 @@
-//! The on-disk format of a history, which holds the events of one instance, and its errors.
+//! The on-disk format of a history, which holds the events of one application instance, and the
+//! errors of reading and writing it.
 //!
 //! A binary history (`.lbh`; every number little-endian):
 //!
@@ -105,11 +106,11 @@ pub struct Header {
     pub format: u32,
     /// Id of the run.
     pub run: String,
-    /// Id of the cell.
+    /// Id of the cell (one configuration of the benchmark matrix).
     pub cell: String,
     /// The trial number, from 1.
     pub trial: u32,
-    /// Number of the agent, from 0.
+    /// Number of the agent (load process), from 0.
     pub agent: u32,
     /// Number of the instance within the trial, from 0.
     pub instance: u32,
@@ -135,11 +136,11 @@ pub struct Header {
 pub struct Origin<'a> {
     /// Id of the run.
     pub run: &'a str,
-    /// Id of the cell.
+    /// Id of the cell (one configuration of the benchmark matrix).
     pub cell: &'a str,
     /// The trial number, from 1.
     pub trial: u32,
-    /// Number of the agent, from 0.
+    /// Number of the agent (load process), from 0.
     pub agent: u32,
     /// Number of the instance within the trial, from 0.
     pub instance: u32,

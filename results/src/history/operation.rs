@@ -20,13 +20,13 @@ pub struct Operation {
     pub flags: u16,
     /// The scheduled start.
     pub intended: Nanos,
-    /// When the pacer dispatched it.
+    /// When the load generator dispatched it. Unrelated to the release of the lock.
     pub released: Nanos,
     /// When a worker took it.
     pub taken: Nanos,
     /// When acquire was called; 0 if the workload rejected the operation first.
     pub acquire_call: Nanos,
-    /// Acquire returned; 0 if it never did.
+    /// When acquire returned; 0 if it never did.
     pub acquire_return: Nanos,
     /// The outcome of acquire; `Info` if it never returned.
     pub acquired: StepOutcome,
@@ -38,13 +38,14 @@ pub struct Operation {
     pub token: u64,
     /// When the client was notified that it had lost the lease; 0 if it was not.
     pub told_of_loss: Nanos,
-    /// Release called.
+    /// When release was called.
     pub release_call: Nanos,
-    /// Release answered.
+    /// When release returned.
     pub release_return: Nanos,
     /// What release reported; `None` if it failed or never returned.
     pub release: Option<Released>,
-    /// The end of the definite hold; 0 if the lock was not acquired.
+    /// The end of the interval in which the client certainly held the lock; 0 if the lock was not
+    /// acquired.
     pub definite_end: Nanos,
     /// Whether the client found its lease lost and abandoned the work.
     pub gave_up: bool,
@@ -60,9 +61,9 @@ pub struct Operation {
 /// happen is 0.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Again {
-    /// Acquire called.
+    /// When acquire was called.
     pub called: Nanos,
-    /// Acquire returned.
+    /// When acquire returned.
     pub returned: Nanos,
     /// Whether it was granted.
     pub granted: bool,
@@ -98,7 +99,7 @@ impl Operation {
     }
 
     /// Whether it was denied an optional lock, and so continued without it.
-    pub(crate) const fn did_without(&self) -> bool {
+    pub(crate) const fn continued_without_lock(&self) -> bool {
         self.flags & flags::OPTIONAL != 0 && matches!(self.acquired, StepOutcome::Fail)
     }
 
@@ -110,15 +111,15 @@ impl Operation {
 
     /// Whether the client completed its work. A client that acquired the lock but abandoned the
     /// work, or was fenced out, did not.
-    pub(crate) const fn was_carried_out(&self) -> bool {
+    pub(crate) const fn completed_work(&self) -> bool {
         !self.gave_up && self.flags & flags::STALE == 0
     }
 
-    /// Whether the request was answered: it succeeded, or the workload rejected it. If the lock itself is the rate limiter
-    /// (`lapse`), a denied acquire is such a rejection.
+    /// Whether the request was answered: it succeeded, or the workload rejected it. If the lock
+    /// itself is the rate limiter (`lapse`), a denied acquire is such a rejection.
     pub(crate) const fn was_served(&self, lapse: bool) -> bool {
         let answered = match self.outcome {
-            Outcome::Granted => self.was_carried_out(),
+            Outcome::Granted => self.completed_work(),
             Outcome::Refused => true,
             Outcome::Denied => lapse,
             _ => false,

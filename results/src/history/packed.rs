@@ -1,6 +1,7 @@
 //! `LBHIST03`: a finished history, compressed.
 //!
-//! The 4,096 bytes of the header are followed by chunks of up to 8,192 records. A chunk without records ends the file.
+//! The 4,096 bytes of the header are followed by chunks of up to 8,192 records. A chunk without
+//! records ends the file.
 //!
 //! | bytes | chunk |
 //! | --- | --- |
@@ -8,9 +9,10 @@
 //! | 4..8 | CRC-32C of the number of earlier records (8 bytes), and of the frame |
 //! | 8.. | a zstd frame of LEB128 numbers |
 //!
-//! A record is five 64-bit words. The frame has the first word of every record, then the second, and so on, each as the
-//! zigzag difference to the same word of the previous record. The third word is rotated by 32 bits and stored as it is.
-//! For `arg` and `seq`, the previous record is the previous one of the same kind.
+//! A record is five 64-bit words. The frame has the first word of every record, then the second,
+//! and so on, each as the zigzag difference to the same word of the previous record. The third word
+//! is rotated by 32 bits and stored as it is. For `arg` and `seq`, the previous record is the
+//! previous one of the same kind.
 
 use std::fs::File;
 use std::io;
@@ -87,7 +89,7 @@ fn unpack(bytes: &[u8]) -> io::Result<Vec<Event>> {
     records.iter().map(|record| decode(record.as_bytes()).map_err(io::Error::other)).collect()
 }
 
-/// Reads chunk by chunk.
+/// Reads a compressed history one chunk at a time.
 #[derive(Debug)]
 pub(super) struct Chunks {
     file: File,

@@ -284,7 +284,7 @@ impl Blocks {
             return Err(damaged(&format!("unexpected block number {found}")));
         }
         if size == 0 && checksum == 0 && start == self.slot_start {
-            // Still open; whole records only.
+            // The block is still open, so it has no checksum. Use only its complete records.
             let records = (length - BLOCK_HEAD_BYTES) / RECORD_BYTES;
             self.take(block, records.min(BLOCK_RECORDS), true);
             return Ok(());

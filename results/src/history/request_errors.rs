@@ -32,7 +32,7 @@ impl RequestErrors {
         Some(&self.0.iter().find(|it| it.request == request)?.reason)
     }
 
-    /// Counts `count` failures.
+    /// Adds `count` failures of `request` with this `reason`.
     pub fn add(&mut self, request: &str, reason: &str, count: u64) {
         let same = |error: &&mut RequestError| error.request == request && error.reason == reason;
         if let Some(known) = self.0.iter_mut().find(same) {

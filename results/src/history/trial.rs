@@ -1,4 +1,8 @@
 //! `trial.json`: the trial's metadata, written before its histories are checked.
+//!
+//! A trial is one repetition of a cell, which is one configuration of the benchmark matrix. Agents
+//! are the processes that generate its load. A driver is a process that runs a real client library
+//! for an agent.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -48,7 +52,8 @@ pub struct TrialFacts {
     pub counted: Vec<ViolationKind>,
     /// One entry per agent.
     pub agents: Vec<AgentFacts>,
-    /// Cost of the servers, by backend name (`redis`, `witness`).
+    /// Cost of the servers, by backend name, such as `redis`, or `witness` for the server that
+    /// stores the protected resource.
     pub servers: BTreeMap<String, ServerFacts>,
     /// When the server counters were sampled. A busy machine samples late, so `servers` then covers
     /// a different interval than the window, and is divided by the acquisitions in this interval
@@ -63,13 +68,14 @@ pub struct TrialFacts {
     /// Observations of the host during the trial.
     #[serde(default)]
     pub host: HostFacts,
-    /// The length of a lease whose end is not recorded, because it is renewed or a driver holds it; not of a session.
+    /// The lease length, if the history does not record when leases end because they are renewed or
+    /// a driver holds them. `None` for session-based locks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub renewed_lease_ns: Option<Nanos>,
     /// The driver, if the lock ran in one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub driver: Option<DriverFacts>,
-    /// The CPU time of the drivers while the servers were observed, in microseconds.
+    /// The CPU time of the drivers between the two samples of the server counters, in microseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub driver_cpu_us: Option<u64>,
 }
@@ -118,7 +124,7 @@ pub enum Check {
     Balance,
     /// Document revisions that overwrote newer ones.
     Revisions,
-    /// Admitted more than the rule allows.
+    /// A rate limiter that admitted more requests than its limit.
     OverAdmission,
     /// More concurrent clients at a resource than its limit allows.
     Overcrowding {
@@ -145,7 +151,8 @@ pub enum Check {
 pub struct Handoff {
     /// How long an abandoned hold may block its key: the lease or session, plus slack.
     pub expiry_ns: Nanos,
-    /// Whether a rejection proves that the key is held. Queue and quorum locks also reject because of other waiters.
+    /// Whether a rejection proves that the key is held. Queue and quorum locks also reject because
+    /// of other waiters.
     pub rejects_only_if_held: bool,
     /// The acquire timeout, if waiters are served in order.
     pub fifo_timeout_ns: Option<Nanos>,
@@ -157,7 +164,7 @@ pub struct Handoff {
 pub struct AgentFacts {
     /// Its number, from 0.
     pub agent: u32,
-    /// Files of its instances, relative to the trial directory.
+    /// The history file of each of its application instances, relative to the trial directory.
     pub histories: Vec<String>,
     /// Describes how it ended if that was unexpected; `None` otherwise.
     pub lost: Option<String>,
@@ -179,7 +186,7 @@ pub struct AgentFacts {
     pub request_errors: RequestErrors,
     /// Scripts reloaded because a server no longer had them cached.
     pub scripts_reloaded: u64,
-    /// Requests of its locks to Redis or PostgreSQL, in the whole trial.
+    /// Requests that its locks sent to Redis or PostgreSQL in the whole trial.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requests: Option<u64>,
     /// What woke its waiters before they acquired a lock, over the whole trial; `None` if it died.
@@ -227,7 +234,7 @@ pub struct ServerFacts {
     /// Watch notifications sent to clients.
     #[serde(default)]
     pub watches: Option<u64>,
-    /// Requests of clients; a script or a pipeline is one.
+    /// Client requests. A script or a pipeline counts as one request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requests: Option<u64>,
     /// Entries of its slow log during the trial: microseconds and the command, arguments shortened.

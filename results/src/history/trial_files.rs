@@ -32,7 +32,7 @@ pub(crate) fn readers(
     Ok(readers)
 }
 
-/// The clock that all files of a host must share.
+/// The first history opened for each host. All other histories of that host must use its clock.
 #[derive(Default)]
 pub(crate) struct Clock(BTreeMap<Option<usize>, (PathBuf, Header)>);
 

@@ -267,7 +267,7 @@ pub struct Violation {
 /// What one checker found in one trial.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// The kind that was checked.
+    /// The kind of violation that was checked.
     pub kind: ViolationKind,
     /// The result of the check.
     pub verdict: Verdict,
@@ -296,7 +296,7 @@ pub struct Finding {
 }
 
 impl Finding {
-    /// Turns `valid` into `unknown` for this `reason`. A proved violation stays.
+    /// Changes a `valid` verdict to `unknown` with this `reason`. Other verdicts are unchanged.
     pub(crate) fn cast_doubt(&mut self, reason: &str) {
         if self.verdict == Verdict::Valid {
             self.verdict = Verdict::Unknown;

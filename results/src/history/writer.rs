@@ -57,7 +57,8 @@ impl HistoryWriter {
         Ok(writer)
     }
 
-    /// Records `event`. After the first failure it records nothing more; [`stopped`](Self::stopped) then says why.
+    /// Records `event`. After the first failure it records nothing more; [`stopped`](Self::stopped)
+    /// then says why.
     #[inline]
     pub fn push(&mut self, event: Event) {
         if self.records == BLOCK_RECORDS {
@@ -151,7 +152,7 @@ fn record_words(slot: &mut [u8]) -> &[[AtomicU64; RECORD_BYTES / 8]] {
         .expect("a page begins at a whole word")
 }
 
-/// Writes the head of `block`, its checksum and then its length, which closes it.
+/// Writes the head of `block`. The checksum and length come last, and mark the block as closed.
 fn write_head(block: &mut [u8], length: u32, number: u64, first: u64) {
     let records = u32::try_from((block.len() - BLOCK_HEAD_BYTES) / RECORD_BYTES)
         .expect("a block has few records");
