@@ -6,12 +6,14 @@ use serde::{Deserialize, Serialize};
 /// overflow.
 pub(crate) const UNBOUNDED: u64 = 1 << 56;
 
-/// The most that two clocks drift apart in `nanos`: 1,000 ppm, because NTP may slew each by 500 ppm.
+/// The most that two clocks drift apart in `nanos`: 1,000 ppm, because NTP may slew each by 500
+/// ppm.
 pub(crate) const fn drift(nanos: u64) -> u64 {
     nanos.div_ceil(1_000)
 }
 
-/// One reading of a host's clock. The offset was between `host - received` and `host - sent`, however asymmetric the path.
+/// One reading of a host's clock. The offset was between `host - received` and `host - sent`,
+/// however asymmetric the path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Probe {
     /// The controller's time before the request.
@@ -25,7 +27,8 @@ pub struct Probe {
 /// An order-preserving estimate of the controller's time for each time of a host.
 #[derive(Debug, Clone)]
 pub struct ClockMap {
-    /// Host times with their offsets, ascending and never empty. Offsets in between are interpolated.
+    /// Host times with their offsets, ascending and never empty. Offsets in between are
+    /// interpolated.
     knots: Vec<(u64, i64)>,
     /// The largest error from the first knot to the last.
     error: u64,
@@ -48,7 +51,8 @@ impl Bound {
 }
 
 impl ClockMap {
-    /// `None` without probes, or if no clock within the drift limit explains them. A reading may be off by `step`.
+    /// Builds the map from `probes`, whose readings may each be off by `step` nanoseconds. Returns
+    /// `None` without probes, or if no clock within the drift limit explains them.
     pub fn new(probes: &[Probe], step: u64) -> Option<Self> {
         let bound = |probe: &Probe| Bound {
             at: probe.host,
@@ -57,7 +61,8 @@ impl ClockMap {
         };
         let mut bounds: Vec<Bound> = probes.iter().map(bound).collect();
         bounds.sort_by_key(|bound| bound.at);
-        // A quick probe also limits the offset at the slow ones around it.
+        // Drift is limited, so the tight bounds of a fast probe also narrow those of slower probes
+        // around it. Propagate the bounds forwards, then backwards.
         let first = *bounds.first()?;
         let last = bounds.iter_mut().fold(first, |before, bound| bound.tighten(before));
         let mut before = bounds.iter_mut().rfold(last, |after, bound| bound.tighten(after));
@@ -66,7 +71,7 @@ impl ClockMap {
             let width = |it: Bound| u64::try_from(it.high - it.low).ok();
             let widest =
                 width(before)?.max(width(bound)?).checked_add(drift(bound.at - before.at))?;
-            // The last term covers rounding.
+            // The extra 3 ns cover rounding.
             error = error.max(widest / 2 + 3);
             knots.push((bound.at, i64::try_from(bound.low.midpoint(bound.high)).ok()?));
             before = bound;

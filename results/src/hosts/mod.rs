@@ -7,12 +7,13 @@ use serde::{Deserialize, Serialize};
 pub use self::clock::{ClockMap, Probe};
 pub(crate) use self::clock::{UNBOUNDED, drift};
 
-/// What `trial.json` saves of one load host. Its histories keep the times of its own clock.
+/// One load host (a remote machine that generates load), as saved in `trial.json`. Its histories
+/// are saved with the times of its own clock.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoteHost {
-    /// Unique in the run.
+    /// Its name, unique within the run.
     pub name: String,
-    /// The agents that it ran.
+    /// The numbers of the agents (load processes) that it ran.
     pub agents: Vec<u32>,
     /// The first and last worker of each of its instances.
     pub workers: Vec<(u32, u32)>,
@@ -24,9 +25,9 @@ pub struct RemoteHost {
     pub late_ns: u64,
     /// How far its clock steps back between cores.
     pub clock_step_back_ns: u64,
-    /// Its clock probes.
+    /// The readings of its clock that bound its offset from the controller's.
     pub probes: Vec<Probe>,
-    /// Its share of an open-loop schedule within the window.
+    /// The operations scheduled for it within the measurement window; `None` for closed-loop load.
     pub scheduled: Option<u64>,
     /// Its CPU utilisation during the window, in percent.
     pub cpu_percent: Option<u64>,
