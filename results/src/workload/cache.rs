@@ -55,7 +55,7 @@ impl Reads {
             self.hits += u64::from(served);
         } else {
             self.missed += 1;
-            self.stale += u64::from(served && operation.did_without());
+            self.stale += u64::from(served && operation.continued_without_lock());
         }
     }
 }

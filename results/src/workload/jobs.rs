@@ -103,8 +103,8 @@ impl Review {
         let mut seen = HashSet::new();
         let certain: Vec<&Run> =
             effective.into_iter().filter(|run| !cut_short(run) && seen.insert(run.op)).collect();
-        for (place, again) in certain.iter().enumerate().skip(1) {
-            let together = certain[..place].iter().find(|earlier| overlap(earlier, again));
+        for (index, again) in certain.iter().enumerate().skip(1) {
+            let together = certain[..index].iter().find(|earlier| overlap(earlier, again));
             if together.is_none() && excused(again) {
                 continue;
             }
@@ -124,6 +124,6 @@ fn overlap(earlier: &Run, again: &Run) -> bool {
 /// wrote the marker.
 fn read_rolled_back_marker(run: &Run, marks: &[&Run], history: &History) -> bool {
     let before = marks.partition_point(|mark| mark.ended.is_some_and(|ended| ended < run.begun));
-    let read = before.checked_sub(1).and_then(|place| marks.get(place));
+    let read = before.checked_sub(1).and_then(|index| marks.get(index));
     read.is_some_and(|mark| mark.tick < run.tick && history.interrupted(mark.op))
 }

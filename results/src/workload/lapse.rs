@@ -33,8 +33,8 @@ pub(crate) fn too_close<'a>(history: &'a History, set: &Admissions) -> Vec<Pair<
     let mut admitted = admitted(history, set);
     admitted.sort_by_key(|hold| (hold.request_sent(), hold.op));
     let mut pairs = Vec::new();
-    for (place, later) in admitted.iter().copied().enumerate() {
-        let near = admitted[..place].iter().copied().rev();
+    for (index, later) in admitted.iter().copied().enumerate() {
+        let near = admitted[..index].iter().copied().rev();
         let found = near
             .take_while(|earlier| later.request_sent() - earlier.request_sent() < window)
             .find(|earlier| apart(earlier, later).saturating_add(step) < window);
@@ -56,13 +56,13 @@ fn admitted<'a>(history: &'a History, set: &Admissions) -> Vec<&'a Hold> {
     set.admitted.iter().filter_map(|one| by_op.get(&one.op).copied()).collect()
 }
 
-/// Counts the holds of the key of `set` during which another client requested it.
-pub(crate) fn wanted(history: &History, set: &Admissions) -> u64 {
+/// Counts the contended holds of the key that protects `set`.
+pub(crate) fn contended_holds(history: &History, set: &Admissions) -> u64 {
     history.holds_of(set.key).iter().filter(|hold| hold.contended).count() as u64
 }
 
-/// Returns the number of denials, and how many of them were wrong: no definite or possible
-/// acquisition of the key could still have been in force.
+/// Returns the number of denials, and how many of them were wrong: no acquisition of the key, not
+/// even one with an unknown outcome, could still have been unexpired.
 pub(crate) fn denials(history: &History, window: Nanos) -> (u64, u64) {
     let (mut denied, mut wrongly) = (0, 0);
     for waits in history.waits.chunk_by(|a, b| a.key == b.key) {

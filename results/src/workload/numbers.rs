@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::analysis::checker::History;
 use crate::history::books::{Numbered, Series};
 use crate::history::event::OpId;
-use crate::workload::late_write::Current;
+use crate::workload::late_write::ReadableValues;
 
 /// Serial number results of all series.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -81,24 +81,24 @@ impl Review {
 }
 
 fn out_of_order(series: &Series, history: &History) -> Vec<Numbered> {
-    let mut next = Current::new(1);
-    let mut places: HashMap<OpId, usize> = HashMap::new();
+    let mut next = ReadableValues::new(1);
+    let mut indices: HashMap<OpId, usize> = HashMap::new();
     let mut offending = Vec::new();
-    for (place, drawn) in series.drawn.iter().enumerate() {
-        places.insert(drawn.op, place);
+    for (index, drawn) in series.drawn.iter().enumerate() {
+        indices.insert(drawn.op, index);
         let step = (drawn.number, drawn.number.saturating_add(1));
-        if !next.follows(step, history.interrupted(drawn.op)) {
+        if !next.record_write(step, history.interrupted(drawn.op)) {
             offending.push(*drawn);
         }
     }
     let stale: HashSet<OpId> = offending.iter().map(|drawn| drawn.op).collect();
     let mut latest = None;
     for used in series.issued.iter().filter(|used| !history.interrupted(used.op)) {
-        let place = places.get(&used.op).copied();
-        if place < latest && !stale.contains(&used.op) {
+        let index = indices.get(&used.op).copied();
+        if index < latest && !stale.contains(&used.op) {
             offending.push(*used);
         }
-        latest = latest.max(place);
+        latest = latest.max(index);
     }
     offending
 }

@@ -59,7 +59,7 @@ pub(crate) fn permits(history: &History) -> Option<Permits> {
     Some(sum.unwrap_or_default())
 }
 
-/// The current permit holders, with the earliest end of a definite hold on top.
+/// The current permit holders, with the hold that ends first on top.
 pub(crate) type Inside<'a> = BinaryHeap<Reverse<Ending<'a>>>;
 
 /// A hold, ordered by its end.
@@ -67,14 +67,14 @@ pub(crate) type Inside<'a> = BinaryHeap<Reverse<Ending<'a>>>;
 pub(crate) struct Ending<'a>(pub(crate) &'a Hold);
 
 impl Ending<'_> {
-    fn place(self) -> (Nanos, u64) {
+    fn sort_key(self) -> (Nanos, u64) {
         (self.0.end(), self.0.op.0)
     }
 }
 
 impl PartialEq for Ending<'_> {
     fn eq(&self, other: &Self) -> bool {
-        self.place() == other.place()
+        self.sort_key() == other.sort_key()
     }
 }
 
@@ -88,13 +88,13 @@ impl PartialOrd for Ending<'_> {
 
 impl Ord for Ending<'_> {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        self.place().cmp(&other.place())
+        self.sort_key().cmp(&other.sort_key())
     }
 }
 
-/// Sweeps over the definite holds of one key in start order. Calls `see` with each hold and all
-/// holds that last more than `epsilon` past its start, including itself. Holds no longer than
-/// `epsilon` prove nothing and are skipped.
+/// Sweeps over the holds of one key in start order. Calls `see` with each hold and all holds that
+/// last more than `epsilon` past its start, including itself. Holds no longer than `epsilon` prove
+/// nothing and are skipped.
 ///
 /// Concurrency can only peak at the start of a hold, so no maximum is missed.
 pub(crate) fn sweep<'a>(
@@ -116,15 +116,15 @@ pub(crate) fn sweep<'a>(
 }
 
 /// The operations inside a resource, with the earliest exit sequence number on top.
-pub(crate) type Visitors = BinaryHeap<Reverse<(u32, OpId)>>;
+pub(crate) type Occupants = BinaryHeap<Reverse<(u32, OpId)>>;
 
 /// Sweeps over the resource accesses of `holds` in the resource store's sequence order. Calls `see`
 /// with each one and the operations already inside. Accesses that never finished are ignored.
-pub(crate) fn visit<'a>(holds: &'a [Hold], mut see: impl FnMut(&'a Hold, &Visitors)) {
+pub(crate) fn visit<'a>(holds: &'a [Hold], mut see: impl FnMut(&'a Hold, &Occupants)) {
     let mut visits: Vec<&Hold> =
         holds.iter().filter(|hold| hold.entered != 0 && hold.wrote > hold.entered).collect();
     visits.sort_unstable_by_key(|visit| visit.entered);
-    let mut others = Visitors::new();
+    let mut others = Occupants::new();
     for visit in visits {
         while others.peek().is_some_and(|Reverse((gone, _))| *gone < visit.entered) {
             others.pop();
@@ -137,7 +137,7 @@ pub(crate) fn visit<'a>(holds: &'a [Hold], mut see: impl FnMut(&'a Hold, &Visito
 /// Counts the opportunities to over-issue a permit: acquisitions made while more operations wanted
 /// or held a permit than `limit`. `None` if there seem to be some, but none can be ordered across
 /// hosts.
-pub(crate) fn scarce(history: &History, limit: u32) -> Option<u64> {
+pub(crate) fn over_issue_opportunities(history: &History, limit: u32) -> Option<u64> {
     let (clocks, limit) = (&history.clocks, limit as usize);
     let (mut estimated, mut resolved) = (0, 0);
     for (holds, waits) in by_key(&history.holds, &history.waits) {
@@ -145,7 +145,9 @@ pub(crate) fn scarce(history: &History, limit: u32) -> Option<u64> {
             rivals(holds, waits, 0),
             (clocks.widest > 0).then(|| rivals(holds, waits, clocks.widest)),
         );
-        // Where sequence numbers show every permit in use, they would also show one more.
+        // If the resource store's sequence numbers show every permit in use, they could also have
+        // shown one holder too many. Such an acquisition is an opportunity whatever the clock
+        // error.
         let mut last = HashSet::new();
         across::concurrent(history, holds, |hold, others| {
             last.extend((others.len() + 1 >= limit).then_some(hold.op));
@@ -153,7 +155,7 @@ pub(crate) fn scarce(history: &History, limit: u32) -> Option<u64> {
         for hold in holds.iter().filter(|hold| rivals(hold) >= limit) {
             estimated += 1;
             resolved += u64::from(certain.as_ref().is_none_or(|rivals| {
-                history.is_exposed(hold) && (rivals(hold) >= limit || last.contains(&hold.op))
+                history.is_opportunity(hold) && (rivals(hold) >= limit || last.contains(&hold.op))
             }));
         }
     }

@@ -8,7 +8,7 @@ use crate::analysis::window::Window;
 use crate::history::books::{Document, Revision};
 use crate::history::event::{Nanos, flags};
 use crate::stats::percentiles::Percentiles;
-use crate::workload::late_write::Current;
+use crate::workload::late_write::ReadableValues;
 
 /// Document reader and writer results. Rates are means of the trials; counts are sums.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -78,7 +78,8 @@ pub(crate) fn reading(history: &History, window: Window) -> Option<(Reading, Wai
     {
         waits.note(wait.flags, wait.to.saturating_sub(wait.from));
     }
-    let overwritten = documents.iter().map(|document| undone(document, history).len() as u64);
+    let overwritten =
+        documents.iter().map(|document| lost_revisions(document, history).len() as u64);
     let reading = Reading {
         reads_per_second: rate(true),
         writes_per_second: rate(false),
@@ -90,7 +91,7 @@ pub(crate) fn reading(history: &History, window: Window) -> Option<(Reading, Wai
 }
 
 /// A lost update: a revision based on a stale one, and the revision that it overwrote.
-pub(crate) struct Undone {
+pub(crate) struct LostRevision {
     /// The revision based on a stale read.
     pub(crate) revision: Revision,
     /// The overwritten revision; `None` if this was the first write and its base never existed.
@@ -98,15 +99,15 @@ pub(crate) struct Undone {
 }
 
 /// The lost updates of `document`, excluding writes of interrupted operations.
-pub(crate) fn undone(document: &Document, history: &History) -> Vec<Undone> {
-    let (mut current, mut before) = (Current::new(0), None);
-    let mut undone = Vec::new();
+pub(crate) fn lost_revisions(document: &Document, history: &History) -> Vec<LostRevision> {
+    let (mut current, mut before) = (ReadableValues::new(0), None);
+    let mut lost = Vec::new();
     for revision in &document.revisions {
         let step = (revision.seen, revision.seen + 1);
-        if !current.follows(step, history.interrupted(revision.op)) {
-            undone.push(Undone { revision: *revision, before });
+        if !current.record_write(step, history.interrupted(revision.op)) {
+            lost.push(LostRevision { revision: *revision, before });
         }
         before = Some(*revision);
     }
-    undone
+    lost
 }

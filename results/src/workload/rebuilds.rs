@@ -1,4 +1,5 @@
-//! Finds and classifies duplicate rebuilds: those after the first of a cache entry's epoch.
+//! Finds and classifies duplicate rebuilds: those after the first for the same epoch (version) of a
+//! cache entry.
 
 use std::collections::BTreeMap;
 
@@ -38,8 +39,8 @@ pub(crate) fn duplicates<'a>(entry: &'a CacheEntry, history: &History) -> Vec<Du
     let mut duplicates = Vec::new();
     for rebuilds in by_epoch.values_mut() {
         rebuilds.sort_by_key(|rebuild| rebuild.began);
-        for (place, again) in rebuilds.iter().copied().enumerate().skip(1) {
-            let before = rebuilds[..place].iter().copied();
+        for (index, again) in rebuilds.iter().copied().enumerate().skip(1) {
+            let before = rebuilds[..index].iter().copied();
             let certain = before.filter(|one| !late(one) && !late(again));
             let in_progress =
                 certain.clone().find(|one| one.ended.is_some_and(|e| e > again.began));

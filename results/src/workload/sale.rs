@@ -40,7 +40,8 @@ pub struct Sale {
 }
 
 impl Sale {
-    /// Sums the sales of all `parts` and takes the medians of their rates. `None` if there are no parts.
+    /// Sums the sales of all `parts` and takes the medians of their rates. `None` if there are no
+    /// parts.
     pub(crate) fn sum<'a>(parts: impl Iterator<Item = &'a Self>) -> Option<Self> {
         let sales: Vec<&Self> = parts.collect();
         let all = |field: fn(&Self) -> u64| {
@@ -87,7 +88,7 @@ pub(crate) fn sale(aftermath: &Aftermath) -> Option<Sale> {
 
 /// How the buyers behaved within the window.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Crowd {
+pub(crate) struct BuyerCounts {
     /// Retries after a denied acquire.
     pub(crate) retries: u64,
     /// Orders submitted for the second time.
@@ -96,7 +97,7 @@ pub(crate) struct Crowd {
     pub(crate) refused_before_lock: u64,
 }
 
-impl Crowd {
+impl BuyerCounts {
     /// Counts one operation.
     pub(crate) fn count(&mut self, operation: &Operation) {
         let has = |flag: u16| u64::from(operation.flags & flag != 0);

@@ -7,14 +7,15 @@ use itertools::Itertools;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
-/// The option `segments` of `seckill`. Its `Display` is YAML.
+/// The option `segments` of the `seckill` workload: how many parts, each with its own lock key, the
+/// stock of an item is split into. `Display` formats it as YAML.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged, expecting = "expected a whole number, or a list of them such as [3, 2]")]
 #[non_exhaustive]
 pub enum Segments {
-    /// The same number for every item.
+    /// Every item has this many segments.
     Each(u32),
-    /// The numbers of the first items. The others have one segment.
+    /// The segment counts of the first items. All other items have one segment.
     First(Vec<u32>),
 }
 
@@ -28,7 +29,7 @@ impl Segments {
         Self::First(counts[..split].to_vec())
     }
 
-    /// The segments of `item`, counted from 0.
+    /// The number of segments of `item`. Items are numbered from 0.
     pub fn of(&self, item: u32) -> u32 {
         match self {
             Self::Each(count) => *count,

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::analysis::checker::History;
 use crate::history::books::{Account, Move};
 use crate::history::event::OpId;
-use crate::workload::late_write::Current;
+use crate::workload::late_write::ReadableValues;
 
 /// Transfer results of all accounts.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -74,9 +74,9 @@ impl Review {
     pub(crate) fn of(accounts: &[Account], history: &History) -> Self {
         let mut overwritten = Vec::new();
         let mut sums: BTreeMap<OpId, i64> = BTreeMap::new();
-        for (place, account) in accounts.iter().enumerate() {
+        for (index, account) in accounts.iter().enumerate() {
             chain(account, history, |before, after| {
-                overwritten.push(Overwritten { account: place, before, after });
+                overwritten.push(Overwritten { account: index, before, after });
             });
             for step in &account.moves {
                 let sum = sums.entry(step.op).or_default();
@@ -93,9 +93,9 @@ impl Review {
 /// Replays the writes of `account`, and calls `broken` for each balance that does not follow from
 /// the previous one.
 fn chain(account: &Account, history: &History, mut broken: impl FnMut(Option<Move>, Option<Move>)) {
-    let (mut current, mut before) = (Current::new(account.initial), None);
+    let (mut current, mut before) = (ReadableValues::new(account.initial), None);
     for step in &account.moves {
-        if !current.follows((step.seen, step.left), history.interrupted(step.op)) {
+        if !current.record_write((step.seen, step.left), history.interrupted(step.op)) {
             broken(before, Some(*step));
         }
         before = Some(*step);

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::analysis::checker::History;
 use crate::history::books::{OrderFile, Transition};
-use crate::workload::late_write::Current;
+use crate::workload::late_write::ReadableValues;
 
 /// State transition results of all orders.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -57,13 +57,13 @@ pub(crate) struct Stale {
 
 impl Review {
     pub(crate) fn of(file: &OrderFile, history: &History) -> Self {
-        let mut orders: HashMap<u64, (Current<u64>, Option<Transition>)> = HashMap::new();
+        let mut orders: HashMap<u64, (ReadableValues<u64>, Option<Transition>)> = HashMap::new();
         let mut stale = Vec::new();
         for step in &file.transitions {
             let (current, last) =
-                orders.entry(step.order).or_insert_with(|| (Current::new(0), None));
+                orders.entry(step.order).or_insert_with(|| (ReadableValues::new(0), None));
             let before = last.replace(*step);
-            if !current.follows((step.from, step.to), history.interrupted(step.op)) {
+            if !current.record_write((step.from, step.to), history.interrupted(step.op)) {
                 stale.push(Stale { step: *step, before });
             }
         }
