@@ -57,7 +57,7 @@ impl Availability {
 #[derive(Debug)]
 pub(crate) struct Phases {
     /// Sorted, disjoint intervals of the window in which a fault was active.
-    at_work: Vec<(Nanos, Nanos)>,
+    faults: Vec<(Nanos, Nanos)>,
     counts: Availability,
 }
 
@@ -70,22 +70,22 @@ impl Phases {
         all.sort_unstable();
         let first = all.first()?.0;
         let clipped = all.into_iter().map(|(from, to)| (from, to.min(window.end)));
-        let at_work: Vec<(Nanos, Nanos)> = union(clipped).collect();
+        let faults: Vec<(Nanos, Nanos)> = union(clipped).collect();
         let before = first - window.start;
-        let during = at_work.iter().map(|(from, to)| to - from).sum();
+        let during = faults.iter().map(|(from, to)| to - from).sum();
         let phase = |ns| Phase { grants: 0, ns };
         let counts = Availability {
             before: phase(before),
             during: phase(during),
             after: phase(window.length().saturating_sub(before).saturating_sub(during)),
         };
-        Some(Self { at_work, counts })
+        Some(Self { faults, counts })
     }
 
     /// Counts an acquisition at `at`, which must be within the window.
     pub(crate) fn count(&mut self, at: Nanos) {
-        let next = self.at_work.partition_point(|(from, _)| *from <= at);
-        let phase = match next.checked_sub(1).map(|last| self.at_work[last]) {
+        let next = self.faults.partition_point(|(from, _)| *from <= at);
+        let phase = match next.checked_sub(1).map(|last| self.faults[last]) {
             None => &mut self.counts.before,
             Some((_, to)) if at < to => &mut self.counts.during,
             Some(_) => &mut self.counts.after,

@@ -19,7 +19,8 @@ const NANOS_PER_MICRO: f64 = 1e3;
 /// The interval that a latency measures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum LatencyKind {
-    /// From the scheduled start to dispatch by the pacer: the load generator's own lag.
+    /// From the scheduled start until the pacer, which schedules open-loop load, dispatches the
+    /// operation. This is the load generator's own lag.
     PacerLag,
     /// From dispatch by the pacer until a worker takes the operation.
     Queue,

@@ -6,8 +6,8 @@ use crate::stats::percentiles::Percentiles;
 
 /// The CPU utilisation, per core, at which a process counts as saturated.
 const BUSY: f64 = 0.9;
-/// The highest acceptable p99 of the pacer's lag, in microseconds. Beyond it, latencies measure the
-/// load generator instead of the lock.
+/// The highest acceptable p99 of the delay between an operation's scheduled start and its dispatch,
+/// in microseconds. Beyond it, latencies measure the load generator instead of the lock.
 pub(crate) const LAG_MAX_US: f64 = 10_000.0;
 /// The minimum fraction of scheduled operations that must have started.
 const BEGUN_MIN: f64 = 0.99;
@@ -44,7 +44,8 @@ pub(crate) fn agent(agent: &AgentFacts, window: Window) -> Option<String> {
         .then(|| format!("agent {} used {used:.2} of {threads} cores", agent.agent))
 }
 
-/// Whether the resource store, which is single-threaded, was saturated; `None` if unknown.
+/// Whether the single-threaded Redis that stores the protected resource (`witness`) was saturated;
+/// `None` if unknown.
 pub(crate) fn witness(facts: &TrialFacts, window: Window) -> Option<bool> {
     let cpu = facts.servers.get("witness")?.cpu_us?;
     Some(cores(cpu, window.length()) >= BUSY)
@@ -60,7 +61,8 @@ pub(crate) fn cores(cpu_us: u64, window_ns: u64) -> f64 {
     cpu_us as f64 * NANOS_PER_MICRO / window_ns.max(1) as f64
 }
 
-/// Why agents that used `cpu_us` within `window_ns` were saturated on a machine with `available` cores, if they were.
+/// Why agents that used `cpu_us` within `window_ns` were saturated on a machine with `available`
+/// cores, if they were.
 pub(crate) fn machine(
     cpu_us: Option<u64>,
     window_ns: u64,

@@ -10,12 +10,13 @@ use crate::metrics::latency::Latencies;
 use crate::metrics::saturation::cores;
 use crate::stats::percentiles::Percentiles;
 
-/// A backlog grows if latency rises by more than this share of the time that passes.
+/// The backlog counts as growing if response times rise by more than this many seconds per second.
 const BACKLOG_SLOPE: f64 = 0.02;
-/// A smaller rise may be scheduling jitter.
+/// The minimum rise in response time that counts, because a smaller one may be scheduling jitter.
 const RISE_MIN_NS: f64 = 25e6;
 
-/// A request is served if it succeeded or the workload rejected it.
+/// The requests that a trial served. A request is served if it succeeded or the workload rejected
+/// it.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Service {
     /// Operations served in the window; `None` in results of 0.1.0.
@@ -27,12 +28,13 @@ pub struct Service {
     pub(crate) response: Percentiles,
     /// Whether latency kept rising.
     pub(crate) backlog_grew: bool,
-    /// The mean number of workers in an operation.
+    /// The mean number of workers that were busy with an operation.
     pub(crate) busy_workers: f64,
     /// The same as a share of all workers.
     #[serde(default)]
     pub(crate) worker_utilisation: Option<f64>,
-    /// The share of the window that the busiest lock server spent on one core or in fsync.
+    /// The CPU time or the fsync time of the busiest lock server, whichever is larger, as a share
+    /// of the window.
     #[serde(default)]
     pub(crate) server_utilisation: Option<f64>,
 }
@@ -52,7 +54,8 @@ pub(crate) struct ServiceTally {
 }
 
 impl ServiceTally {
-    /// With `lapse`, the lock itself is the rate limiter.
+    /// `lapse` means that the lock itself is the rate limiter, so a denied acquire counts as
+    /// served.
     pub(crate) fn new(facts: &TrialFacts, lapse: bool) -> Self {
         let servers = facts.servers.iter().filter(|(name, _)| *name != "witness");
         Self {
@@ -100,7 +103,8 @@ impl ServiceTally {
                 .served
                 .with_endless(offered.saturating_sub(self.served.count()))
                 .percentiles(),
-            // Both overlapping halves must rise, which a single stall does not cause.
+            // Response times must rise from the first quarter to the third, and from the second to
+            // the fourth. A single stall cannot cause both.
             backlog_grew: (third - first).min(last - second)
                 > RISE_MIN_NS.max(BACKLOG_SLOPE * length / 2.0),
             busy_workers: self.busy_ns / length,
