@@ -10,7 +10,8 @@ pub fn write(path: &Path, contents: &[u8]) -> io::Result<()> {
     let directory = path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let name = path.file_name().ok_or(io::ErrorKind::InvalidInput)?.display();
     let name = format!(".{name}.{}.tmp", std::process::id());
-    // Opened as any other file, so that the umask applies and errors keep their OS code.
+    // Use `File::create` instead of the default of `tempfile`, so that the umask applies and errors
+    // keep their OS code.
     let mut file = tempfile::Builder::new()
         .prefix(&name)
         .rand_bytes(0)
