@@ -1,8 +1,10 @@
 //! Histories, checkers, metrics, gates and reports.
 //!
-//! A [`history`] records events in files that survive a crash. [`analysis`] rebuilds operations from them, and the
-//! [`checkers`] are pure functions from those to findings. [`check`] does this for a saved trial, [`summary`] combines
-//! trials into the cells of a [`run`], a [`gate`] decides on the run, and [`report`] renders it.
+//! A [`history`] records events in files that survive a crash. [`analysis`] rebuilds operations
+//! from them, and the [`checkers`] are pure functions from operations to findings. [`check`] runs
+//! both steps for a saved trial, [`summary`] combines trials into the cells (benchmark
+//! configurations) of a [`run`], a [`gate`] applies pass/fail thresholds to the run, and [`report`]
+//! renders it.
 
 pub mod analysis;
 pub mod capacity;
