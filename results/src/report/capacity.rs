@@ -125,7 +125,7 @@ fn scalability(fit: &Scalability, lang: Lang) -> String {
     }
 }
 
-/// One line about a probe.
+/// One line about a probe, that is, one trial of the search.
 pub(super) fn probe(probe: &ProbeResult, lang: Lang) -> String {
     let (trial, keys, workers) = (probe.trial, probe.spec.keys, probe.spec.workers);
     let stage = match probe.spec.stage {

@@ -4,7 +4,7 @@ use crate::report::value::Value;
 use crate::run::CellResult;
 use crate::text::lang::Lang;
 
-/// Texts are English and Chinese.
+/// `name` and `meaning` each hold the English text, followed by the Chinese one.
 pub(crate) struct Column {
     pub(super) name: [&'static str; 2],
     pub(super) meaning: [&'static str; 2],
@@ -16,7 +16,7 @@ impl Column {
         lang.pick(self.name[0], self.name[1])
     }
 
-    /// Its name where space is short.
+    /// The abbreviated name, for narrow tables.
     pub(crate) fn short_name(&self, lang: Lang) -> &'static str {
         match self.name(lang) {
             "SLO attainment" => "in SLO",

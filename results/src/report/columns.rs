@@ -35,7 +35,7 @@ pub fn column_words() -> Vec<(String, &'static str)> {
     [verdict].into_iter().chain(columns).map(|(name, meaning)| (name.to_owned(), meaning)).collect()
 }
 
-/// The current name of a column that the summary or a released version calls `name`.
+/// Maps an abbreviated or former column `name` to the current one.
 pub fn renamed(name: &str) -> Option<&'static str> {
     Some(match name {
         "let in" => "admitted",
@@ -67,7 +67,7 @@ pub(crate) fn response(cell: &CellResult, at: Percentile) -> Value {
     Value::ranked(cell, LatencyKind::Response, cell.response_us.and_then(|it| it.granted), at)
 }
 
-/// The rule of three.
+/// The 95% upper bound of the violation rate if none was observed in n opportunities: 3 / n.
 fn upper_bound(cell: &CellResult) -> Value {
     let clean = cell.exposures().filter(|count| *count > 0 && cell.verdict == Some(Verdict::Valid));
     Value::share(clean.map(|count| (3.0 / count as f64).min(1.0)))
@@ -90,7 +90,8 @@ fn outage(cell: &CellResult) -> Value {
     span.map_or(Value::NoData, |_| unless_stuck(cell, Value::span(span)))
 }
 
-/// Without rejections, the `goodput` of a run that lacks SLO attainment is the same.
+/// Falls back to `goodput` for runs that did not save SLO attainment, because the two are equal if
+/// no request was rejected.
 fn slo_attainment(cell: &CellResult) -> Value {
     Value::share(cell.slo_attainment().or(cell.goodput.filter(|_| cell.rejected() == 0)))
 }

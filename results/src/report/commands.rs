@@ -1,26 +1,29 @@
 //! The commands that repeat or resume a saved run, with every flag that they need.
 //!
-//! They take the effective `scenario` of the run, and its `folder`.
+//! Each function takes the `scenario` as saved in `run.json`, and the run directory as `folder`.
 
 use serde_json::Value;
 
 use crate::report::hosts::hosts_flag;
 use crate::text::escape::shell;
 
-/// The key of the effective scenario for how the run was started: `scenario`, the original file if the saved copy lacks its
-/// secrets; `trial`; `allow-exec`; and the `flags` of the broker. It does not affect what is measured.
+/// The key of the saved scenario that records how the run was started. It does not affect what is
+/// measured.
+///
+/// Its entries are `scenario` (the original file, if the saved copy lacks its secrets), `trial`,
+/// `allow-exec`, and the command-line `flags` for the NATS broker.
 pub const INVOCATION: &str = "invocation";
 
-/// Runs `cell` again, or only one `trial` of it.
+/// The command that runs `cell` again, or only one `trial` of it.
 pub fn reproduce(scenario: &Value, folder: &str, cell: &str, trial: Option<u32>) -> String {
-    // A run of a single trial saves it as its first.
+    // A run started with `--trial` saves that trial as number 1, so use the original number.
     let trial = scenario[INVOCATION]["trial"].as_u64().or(trial.map(u64::from));
     let target = scenario["capacity"]["target"].as_f64().map(|rate| format!(" --target {rate}/s"));
     let flags = format!("--only {}{}", shell(cell), target.unwrap_or_default());
     command(scenario, folder, &flags, trial)
 }
 
-/// Finishes the run.
+/// The command that resumes the run.
 pub fn resume(scenario: &Value, folder: &str) -> String {
     let flags = format!("--resume {}", shell(folder));
     command(scenario, folder, &flags, scenario[INVOCATION]["trial"].as_u64())
@@ -39,7 +42,8 @@ fn command(scenario: &Value, folder: &str, flags: &str, trial: Option<u64>) -> S
     words.join(" ")
 }
 
-/// Whether the scenario or a variant runs its own code, for runs that did not save their invocation.
+/// Whether the scenario or a variant runs user-supplied code, and so needs `--allow-exec`. This
+/// covers runs that did not record the flag.
 fn executes(scenario: &Value) -> bool {
     let mut strategies = scenario["strategies"].as_array().into_iter().flatten();
     let mut backends = scenario["backends"].as_object().into_iter().flatten();

@@ -1,4 +1,7 @@
-//! Where a run was measured, and what shows that its checkers worked.
+//! The environment section of a report: hosts, servers, and the results of the selftest and the
+//! controls.
+//!
+//! A control is a strategy with a known verdict that is run to validate the checkers.
 
 use itertools::Itertools;
 use serde_json::Value;
@@ -8,7 +11,7 @@ use crate::history::verdict::Verdict;
 use crate::run::{ControlResult, RunResult, wording};
 use crate::text::lang::{Lang, tr};
 
-/// Labelled facts. What the run did not record is left out.
+/// The lines of the section, as label and text. Anything that the run did not record is omitted.
 pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> {
     let saved = &run.environment;
     let text = |key: &str| saved[key].as_str().map(str::to_owned);

@@ -1,4 +1,5 @@
-//! The findings of a cell: violations, then what is undecided, then what is not counted.
+//! Describes the checker results of a cell: violations, then inconclusive checks, then violations
+//! that do not affect its verdict.
 
 use crate::history::verdict::{Promise, Verdict, ViolationKind};
 use crate::run::finding_summary::FindingSummary;
@@ -61,7 +62,8 @@ pub(super) fn findings(cell: &CellResult, lang: Lang) -> Vec<String> {
     notes
 }
 
-/// The kinds with this verdict that count for `cell`, or those that do not.
+/// The findings with this `verdict`. `counted` selects either the violation kinds that decide the
+/// verdict of `cell`, or the other kinds.
 fn found(
     cell: &CellResult,
     verdict: Verdict,

@@ -11,9 +11,10 @@ use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
 
 pub(crate) struct Group<'r> {
-    /// The workload, and the axes that distinguish the group or differ from their default.
+    /// The workload, followed by the settings that distinguish the group or differ from their
+    /// default.
     pub(crate) title: String,
-    /// The title without the swept values.
+    /// The title without the values of a parameter sweep, so all groups of one sweep share it.
     pub(crate) family: String,
     pub(crate) cells: Vec<&'r CellResult>,
 }
@@ -82,7 +83,7 @@ pub(crate) fn verdict(cell: &CellResult, lang: Lang) -> String {
     if let Some(text) = unavailable(cell, lang) {
         return text;
     }
-    // Injections of faults that act together are not separate tests.
+    // Injections of combined faults (`a+b`) are not independent tests, so their count is not shown.
     match (cell.verdict, cell.injections.filter(|_| !cell.head.fault.contains('+'))) {
         _ if !cell.head.applicable => lang.pick("not applicable", "不适用").to_owned(),
         (None, _) => lang.pick("not run", "未运行").to_owned(),

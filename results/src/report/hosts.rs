@@ -1,4 +1,4 @@
-//! The load hosts of a distributed run.
+//! Describes the load hosts: the machines that generate the load of a distributed run.
 
 use itertools::Itertools;
 
@@ -7,7 +7,7 @@ use crate::run::wording::duration;
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
 
-/// The number of hosts, and the worst of their clocks and starts.
+/// A sentence with the number of hosts, and their largest start skew and clock error.
 pub(super) fn summary(run: &RunResult, lang: Lang) -> Option<String> {
     let count = run.scenario["hosts"].as_u64()?;
     let hosts = merge(run.cells.iter().map(|cell| &cell.hosts));
@@ -54,7 +54,8 @@ pub(super) fn notes(cell: &CellResult, lang: Lang) -> Vec<String> {
     cell.hosts.iter().map(line).collect()
 }
 
-/// The flag that repeats a run of the saved `scenario` on as many hosts, after a space; empty if it was not distributed.
+/// The `--hosts N` flag of the saved `scenario`, with a leading space; empty if the run was not
+/// distributed.
 pub fn hosts_flag(scenario: &serde_json::Value) -> String {
     scenario["hosts"].as_u64().map(|hosts| format!(" --hosts {hosts}")).unwrap_or_default()
 }

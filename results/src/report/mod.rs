@@ -1,4 +1,7 @@
 //! Renders the result of a run.
+//!
+//! A cell is one combination of strategy, workload, load and fault; a trial is one repetition of
+//! it.
 
 pub(crate) mod business_columns;
 mod capacity;

@@ -1,4 +1,6 @@
-//! The report of a run, before any format.
+//! The format-independent content of a report.
+//!
+//! A group is a set of cells that differ only in their strategy.
 
 use itertools::Itertools;
 
@@ -22,7 +24,7 @@ use crate::text::escape::shell;
 use crate::text::lang::{Lang, tr};
 use crate::trace::{Trace, swim_lanes};
 
-/// How many cells of a gate are named.
+/// The maximum number of non-passing cells listed for one gate.
 const GATE_CELLS_MAX: usize = 10;
 
 /// How a report is presented.
@@ -58,7 +60,7 @@ pub(crate) struct Gate<'r> {
     pub(crate) notes: Vec<Note>,
 }
 
-/// A part of the summary.
+/// One table of the summary.
 pub(crate) struct Table<'a> {
     pub(crate) head: Vec<&'static str>,
     /// The title and the rows of each group.
@@ -120,7 +122,8 @@ impl<'r> Report<'r> {
         }
     }
 
-    /// Adds the first violation of each kind that decided a verdict. `draw` gets the id of its cell.
+    /// Adds a timeline for the first violation of each kind that decided a verdict. `draw` receives
+    /// the id of the cell and the location of the violation.
     pub fn add_timelines(&mut self, draw: impl Fn(&str, Place) -> Result<Picture, String>) {
         for kind in ViolationKind::ALL {
             let mut cells = self.run.cells.iter().filter(|cell| cell.counted.contains(&kind));
@@ -236,7 +239,7 @@ impl<'r> Report<'r> {
         Some(format!("lockbench history {run} {id} --trial {trial} --violation {violation}"))
     }
 
-    /// The definitions of the metrics and marks that the report shows.
+    /// The definitions of the metrics and symbols that the report shows.
     pub(crate) fn legend(&self) -> Vec<(&'static str, &'static str)> {
         let lang = self.lang;
         let columns = self

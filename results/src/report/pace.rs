@@ -1,17 +1,19 @@
-//! What sets the rate of a cell, where it is not the speed of the lock.
+//! Detects when something other than the speed of the lock determines the request rate of a cell,
+//! such as the offered load, the think time or the hold time.
 
 use crate::run::serving::WORKER_UTILISATION;
 use crate::run::{CellResult, wording};
 use crate::text::lang::{Lang, tr};
 
-/// From this utilisation on, a resource is the limit.
+/// A resource with at least this utilisation is considered the bottleneck.
 pub(super) const SATURATED: f64 = 0.9;
 
+/// What determines the request rate.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) enum Pace {
     /// An open-loop load that was served in full.
     Schedule,
-    /// Closed-loop workers that think most of the time.
+    /// Closed-loop workers that spend most of their time in think time.
     ThinkTime,
     /// This share of the requests was rejected before the lock.
     PreCheck(f64),
@@ -38,8 +40,9 @@ impl Pace {
         held.into_iter().flatten().any(|share| share >= SATURATED).then_some(Self::HoldTime)
     }
 
-    /// Whether a slower lock would serve about as many requests, so that only latency compares locks.
-    pub(super) const fn hides_the_lock(self) -> bool {
+    /// Whether a slower lock would serve about as many requests, so that only latency compares
+    /// locks.
+    pub(super) const fn masks_lock_speed(self) -> bool {
         matches!(self, Self::Schedule | Self::ThinkTime | Self::PreCheck(_))
     }
 
@@ -60,16 +63,18 @@ impl Pace {
 
 /// The offered and the served rate of an open-loop cell that fell behind.
 pub(super) fn shortfall(cell: &CellResult) -> Option<(f64, f64)> {
-    /// This many requests of a trial can be in flight across the edges of its window.
-    const EDGE: f64 = 3.0;
+    /// Up to this many requests may be in flight at the start or end of the measurement window, so
+    /// missing that few is not a shortfall.
+    const IN_FLIGHT_MAX: f64 = 3.0;
     let offered = cell.offered.filter(|_| cell.head.load != "closed")?;
     let spread = cell.served_or_estimate()?;
-    // The offered rate is a mean, and random arrivals differ between trials.
+    // Random arrivals differ between trials and the offered rate is their mean, so compare it with
+    // the mean served rate rather than the median.
     let mean = spread.per_trial.iter().sum::<f64>() / spread.per_trial.len() as f64;
     let served = if mean.is_finite() { mean } else { spread.median };
     let requests = cell.outcomes?.total() as f64 / f64::from(cell.trials.max(1));
     let missing = 1.0 - served / offered;
-    (missing > 0.05 && missing * requests > EDGE).then_some((offered, served))
+    (missing > 0.05 && missing * requests > IN_FLIGHT_MAX).then_some((offered, served))
 }
 
 /// The number of workers in all instances.

@@ -1,4 +1,6 @@
 //! Whether one strategy of a group is faster than the others by more than noise.
+//!
+//! A group is a set of cells that differ only in their strategy.
 
 use itertools::Itertools;
 
@@ -14,7 +16,7 @@ use crate::stats::change_points::t_test;
 use crate::text::lang::Lang;
 
 pub(super) const TRIALS_MIN: usize = 3;
-/// A smaller ratio is no lead, however steady the trials.
+/// The minimum ratio between two results that counts as a lead, however steady the trials are.
 const LEAD_MIN: f64 = 1.05;
 const SIGNIFICANCE: f64 = 0.05;
 
@@ -31,15 +33,16 @@ pub(super) enum Ranking<'r> {
         best: &'r CellResult,
         next: &'r CellResult,
     },
-    /// The leading cells, which noise does not separate.
+    /// The leading cells, whose differences are within noise.
     Tie(Basis, Vec<&'r CellResult>),
     TooFewTrials,
 }
 
 impl Basis {
-    /// Latency where the scenario, not the lock, sets the rate.
+    /// Ranks by latency if the scenario rather than the lock determines the rate, and otherwise by
+    /// throughput.
     fn of(cells: &[&CellResult]) -> Self {
-        let paced = cells.iter().filter_map(|cell| Pace::of(cell)).any(Pace::hides_the_lock);
+        let paced = cells.iter().filter_map(|cell| Pace::of(cell)).any(Pace::masks_lock_speed);
         if paced { Self::Latency } else { Self::Throughput }
     }
 
@@ -50,7 +53,8 @@ impl Basis {
         }
     }
 
-    /// On a scale where more is better and ratios are differences.
+    /// Maps `value` to a logarithmic scale on which higher is better, so that ratios become
+    /// differences.
     fn score(self, value: f64) -> f64 {
         if self == Self::Throughput { value.ln() } else { -value.ln() }
     }
@@ -65,15 +69,15 @@ impl Basis {
     }
 }
 
-/// Whether `cell` may be recommended: it ran without faults, is not a control, and is valid or
-/// merely uncontended.
+/// Whether `cell` may be recommended: it ran without faults, is not a control (a strategy that only
+/// validates the checkers), and its verdict is valid, or unknown only for lack of contention.
 pub(super) fn eligible(cell: &CellResult) -> bool {
     (cell.verdict == Some(Verdict::Valid) || cell.uncontended)
         && cell.head.fault == "none"
         && !cell.head.strategy.starts_with("control-")
 }
 
-/// `None` if the eligible `cells` cannot be compared.
+/// Ranks the eligible `cells`; `None` if they cannot be compared.
 pub(super) fn rank<'r>(cells: &[&'r CellResult]) -> Option<Ranking<'r>> {
     let cells = cells.iter().copied().filter(|cell| eligible(cell)).collect_vec();
     let basis = Basis::of(&cells);
@@ -108,8 +112,9 @@ pub(super) fn rank<'r>(cells: &[&'r CellResult]) -> Option<Ranking<'r>> {
     })
 }
 
-/// Whether `cell` has the best value of `column` among the `cells` without violations, and the worst is clearly behind. For a
-/// duration, less is better. Values that read the same share the mark.
+/// Whether `cell` has the best value of `column` among the `cells` without violations, and the
+/// worst is clearly behind. For a duration, lower is better. Values that are displayed identically
+/// all count as best.
 pub(super) fn is_best(cells: &[&CellResult], column: &Column, cell: &CellResult) -> bool {
     let score = |cell: &CellResult| {
         let clean = cell.verdict == Some(Verdict::Valid) || cell.uncontended;

@@ -1,5 +1,5 @@
-//! Remarks on a cell that do not fit a column: neighbour latency, fault statistics, errors and
-//! excused anomalies.
+//! Remarks on a cell that do not fit a column: the latency of other users of the server, fault
+//! statistics, errors, and anomalies that no lock can prevent.
 
 use std::cmp::Reverse;
 
@@ -19,10 +19,10 @@ use crate::text::quantity::quantity;
 pub(crate) fn remarks(cell: &CellResult, lang: Lang) -> Vec<String> {
     let neighbour = cell.neighbour_us.iter().map(neighbour::remark);
     neighbour
-        .chain(excused(cell, lang))
+        .chain(unavoidable_anomalies(cell, lang))
         .chain(wake_ups(cell, lang))
         .chain(faults(cell, lang))
-        .chain(broken_trials(cell, lang))
+        .chain(violated_trials(cell, lang))
         .chain(availability(cell, lang))
         .chain(loss_notice(cell, lang))
         .chain(fencing_after_token_reset(cell, lang))
@@ -65,7 +65,7 @@ fn faults(cell: &CellResult, lang: Lang) -> Option<String> {
 }
 
 /// How many trials with faults were violated, with the confidence interval of that rate.
-fn broken_trials(cell: &CellResult, lang: Lang) -> Option<String> {
+fn violated_trials(cell: &CellResult, lang: Lang) -> Option<String> {
     let Rate { seen, of, low, high } = cell.broken_trials.filter(|rate| rate.of > 1)?;
     let [low, high] = [low, high].map(wording::percentage);
     cell.injections?;
@@ -77,7 +77,7 @@ fn broken_trials(cell: &CellResult, lang: Lang) -> Option<String> {
 }
 
 /// A phase in which fewer acquisitions than this are expected is too short to give a rate.
-const GRANTS_EXPECTED: f64 = 5.0;
+const ACQUISITIONS_EXPECTED_MIN: f64 = 5.0;
 
 /// The acquisition rate before, during and after the faults, with the total length of each phase.
 fn availability(cell: &CellResult, lang: Lang) -> Option<String> {
@@ -92,7 +92,7 @@ fn availability(cell: &CellResult, lang: Lang) -> Option<String> {
     let shown = shown.filter_map(|(name, phase)| {
         let rate = phase.rate()?;
         let length = wording::duration(phase.ns as f64 / 1e3);
-        let long_enough = usual * phase.ns as f64 / 1e9 >= GRANTS_EXPECTED;
+        let long_enough = usual * phase.ns as f64 / 1e9 >= ACQUISITIONS_EXPECTED_MIN;
         Some(if long_enough {
             format!("{} {name} ({length})", wording::number(rate))
         } else {
@@ -145,7 +145,7 @@ fn errors(cell: &CellResult, lang: Lang) -> Option<String> {
 
 /// The anomalies of `cell` that are not violations because the client was interrupted, which no
 /// lock can prevent.
-fn excused(cell: &CellResult, lang: Lang) -> Vec<String> {
+fn unavoidable_anomalies(cell: &CellResult, lang: Lang) -> Vec<String> {
     let business = &cell.business;
     let counts = [
         (
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn a_phase_has_its_length_and_a_short_one_no_rate() {
+    fn phases_show_their_length_and_short_ones_omit_the_rate() {
         let phase = |grants, ms: u64| Phase { grants, ns: ms * 1_000_000 };
         let mut cell = CellResult::empty(head("redis-lua", "closed", "none"), Vec::new());
         let (before, during, after) = (phase(47, 2_000), phase(0, 3_890), phase(0, 108));

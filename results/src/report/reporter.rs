@@ -30,7 +30,7 @@ impl Reporter for Readable {
     }
 }
 
-/// An entry of the catalogue.
+/// A report format, as listed in `REPORTERS`.
 pub struct Entry {
     /// Its name for `--format`.
     pub name: &'static str,

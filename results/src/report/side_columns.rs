@@ -1,4 +1,4 @@
-//! The metrics of one side of a partition.
+//! The report columns for the minority and the majority side of a network partition.
 
 use crate::metrics::impact::Side;
 use crate::report::column::Column;

@@ -10,13 +10,13 @@ use crate::text::lang::Lang;
 pub(crate) enum Value {
     Count(i128),
     Number(f64),
-    /// A share of 1.
+    /// A fraction between 0 and 1.
     Share(f64),
     Micros(f64),
     /// A lower bound of a duration.
     AtLeastMicros(f64),
     TooFewSamples,
-    /// It did not finish within the trial.
+    /// The operation did not finish within the trial.
     Censored,
     /// A recovery that did not happen.
     Never,
@@ -61,7 +61,8 @@ impl Value {
         }
     }
 
-    /// A percentile that unfinished operations of `cell` may raise.
+    /// Like `percentile`, but marks the value as a lower bound if unfinished operations could raise
+    /// it.
     pub(crate) fn ranked(
         cell: &CellResult,
         kind: LatencyKind,
@@ -72,7 +73,8 @@ impl Value {
             Self::Micros(micros) if cell.is_lower_bound(kind.name(), at) => {
                 Self::AtLeastMicros(micros)
             }
-            // Only a request's own latency exists in every workload.
+            // Only the response time can be censored. Other latencies may be missing because the
+            // workload does not have them.
             Self::NoData if kind == LatencyKind::Response && cell.cuts(at) => Self::Censored,
             value => value,
         }

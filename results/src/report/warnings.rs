@@ -12,7 +12,7 @@ use crate::text::escape::shell;
 use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
 
-/// Why the whole run is in doubt.
+/// Alerts that concern the whole run: it is untrusted or incomplete.
 pub(super) fn alerts(run: &RunResult, lang: Lang) -> Vec<String> {
     let untrusted = run.distrust().map(|why| {
         tr!(
@@ -58,7 +58,8 @@ pub(super) fn caveats(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
     all.into_iter().filter(|(holds, ..)| *holds).map(|(_, en, zh)| lang.pick(en, zh)).collect()
 }
 
-/// Latency leaves out failed operations, so it flatters a cell with many.
+/// Whether over 1% of the operations timed out or failed. Latency excludes them, so it then looks
+/// better than it is.
 pub(super) fn many_failed(cell: &CellResult) -> bool {
     cell.outcomes.is_some_and(|it| {
         cell.timeouts().saturating_add(it.error).saturating_add(it.unknown) > it.total() / 100
@@ -75,7 +76,7 @@ pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec
     all.extend(run.unexercised().map(|notice| format!("{notice}: {idle}")));
     all.extend(run.gates.iter().filter_map(|gate| weakness(&gate.rule, &run.scenario, lang)));
     all.extend(ungated(run, lang));
-    all.extend(blind_gates(run, lang));
+    all.extend(misleading_gates(run, lang));
     all.extend(estimated(run, lang));
     let caveats = cells().flat_map(|(_, cell)| caveats(cell, lang)).sorted().dedup_with_count();
     all.extend(caveats.map(|(count, caveat)| {
@@ -110,7 +111,8 @@ pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec
     all
 }
 
-/// Each reason for an `unknown` verdict once, with its cells.
+/// One warning for each distinct reason for an `unknown` verdict, naming the cells that it applies
+/// to.
 fn unknown<'a>(
     cells: impl Iterator<Item = (&'a Group<'a>, &'a CellResult)>,
     lang: Lang,
@@ -131,8 +133,9 @@ fn unknown<'a>(
     reasons.iter().map(|it| it.0).unique().map(line).collect()
 }
 
-/// Gates on `throughput` or `goodput` where those leave out or penalise most requests.
-fn blind_gates(run: &RunResult, lang: Lang) -> Vec<String> {
+/// Warns about gates on `throughput` or `goodput` in cells with many rejections or cache hits,
+/// where these metrics do not reflect the speed of the lock.
+fn misleading_gates(run: &RunResult, lang: Lang) -> Vec<String> {
     let distorted = |cell: &CellResult| {
         cell.outcomes.is_some_and(|it| cell.rejected() > it.granted) || cell.cache.is_some()
     };

@@ -1,4 +1,4 @@
-//! What a target rate needs, in words and in settings to paste into the scenario.
+//! Advice on how to reach a target rate, as sentences and as settings to paste into the scenario.
 
 use crate::capacity::Shape;
 use crate::run::capacity::{Bottleneck, ShorterHold, Sizing};
@@ -6,7 +6,8 @@ use crate::run::wording::{duration, number, percentage};
 use crate::text::lang::{Lang, tr};
 use crate::workload::segments::Segments;
 
-/// A longer list of segments would be cut off in a report.
+/// The longest `segments` setting that is printed. A longer one would be truncated, so the report
+/// refers to `run.json` instead.
 const SETTING_MAX: usize = 200;
 
 pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> {
@@ -34,7 +35,7 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
             )
         }];
     };
-    let which = which(segments, lang);
+    let which = describe_split(segments, lang);
     let setting = Some(format!("`segments: {segments}`"))
         .filter(|it| it.len() <= SETTING_MAX)
         .unwrap_or_else(|| {
@@ -62,7 +63,7 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
     lines
 }
 
-fn which(segments: &Segments, lang: Lang) -> String {
+fn describe_split(segments: &Segments, lang: Lang) -> String {
     match segments {
         Segments::Each(count) => {
             tr!(lang, "each item into {count} segments", "每个商品 {count} 段")

@@ -1,4 +1,5 @@
-//! Where a run did less than its scenario asked for.
+//! Sentences about where a run fell short of its scenario: missed fault injections, stock that sold
+//! out too early, and load that was not served.
 
 use itertools::Itertools;
 
@@ -12,7 +13,7 @@ use crate::run::serving::{SERVER_UTILISATION, WORKER_UTILISATION};
 use crate::run::wording::number;
 use crate::text::lang::{Lang, tr};
 
-/// The most cells whose unserved load gets a sentence.
+/// The maximum number of cells whose unserved load gets its own sentence.
 const CELLS_MAX: usize = 3;
 
 fn named<'r>(groups: &[Group<'r>]) -> Vec<(String, &'r CellResult)> {
@@ -61,7 +62,8 @@ pub(super) fn ended_sales(groups: &[Group<'_>], lang: Lang) -> Option<String> {
     ))
 }
 
-/// A sentence for each of the cells that fell furthest behind their open-loop load, those without faults first.
+/// A sentence for each of the cells that fell furthest behind their open-loop load, those without
+/// faults first.
 pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     let behind = named(groups)
         .into_iter()
@@ -92,7 +94,8 @@ pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     sentences.chain((more > 0).then_some(rest)).collect()
 }
 
-/// Causes come before their symptoms: a slow server keeps keys busy, and a hot key keeps workers waiting.
+/// Names the bottleneck of `cell`. Causes are checked before their symptoms: a slow server keeps
+/// keys busy, and a hot key keeps workers waiting.
 fn limit(cell: &CellResult, lang: Lang) -> String {
     let outcomes = cell.outcomes.unwrap_or_default();
     let failed = [outcomes.error, outcomes.unknown, cell.failed_releases.unwrap_or(0)];
@@ -102,7 +105,7 @@ fn limit(cell: &CellResult, lang: Lang) -> String {
     let busy = |share: Option<f64>| share >= Some(SATURATED);
     let saturated = cell.saturated.unwrap_or_default();
     let key = cell.time_split.map(|it| 1.0 - it.idle).or_else(|| permit_utilisation(cell));
-    // A key that readers share has no utilisation.
+    // Key utilisation is not measured for shared locks, so compare wait and hold times instead.
     let [wait, hold] = [cell.wait_us, cell.hold_us].map(|it| it?.granted?.p50);
     let known = |limit| bottleneck(limit, lang).to_owned();
     if saturated.witness == Some(true) {

@@ -15,7 +15,8 @@ use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
 
-/// With more faults or comparisons than this, they are summed up.
+/// With more faults or comparisons than this, they are summarised together instead of getting a
+/// sentence each.
 const SENTENCES_MAX: usize = 3;
 
 pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec<String> {
@@ -93,7 +94,7 @@ fn safety(when: &str, cells: &[&CellResult], lang: Lang) -> Option<String> {
 fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     let ranked = groups.iter().filter_map(|group| Some((group, rank(&group.cells)?))).collect_vec();
     if ranked.is_empty() && groups.len() <= SENTENCES_MAX {
-        return groups.iter().filter_map(|group| alone(group, lang)).collect();
+        return groups.iter().filter_map(|group| single_cell_speed(group, lang)).collect();
     }
     if ranked.len() <= SENTENCES_MAX || ranked.iter().all(|(_, it)| *it == Ranking::TooFewTrials) {
         return ranked
@@ -129,7 +130,7 @@ fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
 }
 
 /// The speed of a cell that has nothing to be compared with.
-fn alone(group: &Group<'_>, lang: Lang) -> Option<String> {
+fn single_cell_speed(group: &Group<'_>, lang: Lang) -> Option<String> {
     let cell = group.cells.iter().exactly_one().ok().filter(|cell| eligible(cell))?;
     let (rate, p99) = (SERVED.value(cell), P99.value(cell));
     let explained = gaps::sale_ended_early(cell) || shortfall(cell).is_some();
@@ -143,7 +144,7 @@ fn alone(group: &Group<'_>, lang: Lang) -> Option<String> {
     ))
 }
 
-/// What sets the rate of `cell`, if the lock does not.
+/// A sentence on what limits the rate of `cell`; empty if that is the speed of the lock.
 fn pace(cell: &CellResult, lang: Lang) -> String {
     Pace::of(cell).map(|pace| pace.sentence(lang)).unwrap_or_default()
 }
@@ -276,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn open_loop_load_is_ranked_by_a_latency_that_leaves_out_no_timeouts() {
+    fn open_loop_load_is_ranked_by_latency_unless_requests_timed_out() {
         let mut run = run(CLEAR);
         for cell in &mut run.cells {
             cell.head.load = "constant".into();

@@ -1,4 +1,5 @@
-//! Which strategies meet the requirements that the gates state.
+//! Sentences that say which strategies meet all gates (the pass/fail rules of the scenario), and
+//! why the others do not.
 
 use itertools::Itertools as _;
 
@@ -8,7 +9,7 @@ use crate::run::decision::{Candidate, Decision, Safety, Unmet};
 use crate::run::{GateOutcome, RunResult};
 use crate::text::lang::{Lang, tr};
 
-/// The gate of a scenario that has none. It states no requirement about faults.
+/// The default gate, used if a scenario defines none. It states no requirement about faults.
 const DEFAULT_GATE: &str = "violations == 0 where fault == none";
 
 impl Decision {
@@ -27,7 +28,8 @@ impl Decision {
             && !matches!(&run.gates[..], [gate] if gate.rule == DEFAULT_GATE)
     }
 
-    /// The strategies that meet all gates, each with what the gates leave open. Empty without requirements.
+    /// Names the strategies that meet all gates, with any violations or unknown verdicts that the
+    /// gates do not cover. Empty if the gates state no requirements.
     pub(crate) fn headline(&self, run: &RunResult, lang: Lang) -> Vec<String> {
         if !self.has_requirements(run) {
             return Vec::new();
@@ -60,7 +62,7 @@ impl Decision {
         meeting.chunk_by(|a, b| a.0 == b.0).map(sentence).collect()
     }
 
-    /// The conditions under which the strategy at `index` had violations, or was not decided.
+    /// The conditions under which the strategy at `index` had violations or an unknown verdict.
     fn reservations(&self, index: usize, lang: Lang) -> String {
         let under = |wanted: fn(Safety) -> bool| {
             let rows = self.rows.iter().filter(|row| {

@@ -17,7 +17,7 @@ use crate::run::RunResult;
 use crate::run::decision::{Candidate, Decision, Row, Safety};
 use crate::text::lang::Lang;
 
-/// Brings `run.decision` up to date with its cells and gates.
+/// Recomputes `run.decision` from the cells and gates of `run`.
 pub fn attach(run: &mut RunResult) {
     run.decision = decide(run, &Group::all(&run.cells), Lang::En);
 }
@@ -40,7 +40,7 @@ impl Row {
     }
 }
 
-/// `None` unless the run is trusted, and has several strategies and a fault.
+/// Builds the matrix; `None` unless the run is trusted, and has several strategies and a fault.
 fn decide(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Option<Decision> {
     let names = run.cells.iter().map(|cell| cell.head.strategy_label()).unique().collect_vec();
     if !run.trusted || names.len() < 2 || run.cells.iter().all(|cell| cell.head.fault == "none") {

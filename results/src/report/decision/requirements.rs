@@ -9,7 +9,8 @@ use crate::run::decision::{Candidate, Unmet};
 use crate::run::{CellResult, GateOutcome, GateResult, RunResult};
 use crate::text::lang::{Lang, tr};
 
-/// Fills in which gates `candidate` meets. A gate that was evaluated only for other strategies is not met.
+/// Fills in which gates `candidate` meets. If a gate would apply to it but was evaluated only for
+/// other strategies, the outcome is `no-data`.
 pub(super) fn evaluate(
     candidate: &mut Candidate,
     run: &RunResult,

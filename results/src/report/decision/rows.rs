@@ -16,13 +16,13 @@ use crate::run::decision::{Entry, Row, Safety};
 use crate::run::{CellResult, wording};
 use crate::text::lang::{Lang, tr};
 
-/// A group, and what the matrix calls it.
+/// A test condition: its label in the matrix, and the cells that ran under it, one per strategy.
 pub(super) type Condition<'a> = (String, &'a Group<'a>);
 
 /// The faults after which another server takes over.
 const FAILOVERS: [&str; 4] = ["kill-leader", "isolate-leader", "failover", "split-brain"];
 
-/// `throughput`, under the name that the rows of `run.json` have for it.
+/// The `throughput` column, under the name that it has in the matrix rows of `run.json`.
 pub(super) const ACQUISITIONS: Column = Column { name: ["acquisitions/s"; 2], ..THROUGHPUT };
 
 struct Table<'a> {
@@ -64,7 +64,8 @@ impl Table<'_> {
     /// A row for each of `columns` in which any strategy has a value.
     fn metrics(&mut self, topic: &str, columns: &[Column], condition: &Condition<'_>) {
         for column in columns.iter().filter(|column| condition.1.has(column)) {
-            // The topic already names the side.
+            // Strip the `minority:` or `majority:` prefix, because the topic already names the
+            // side.
             let name = column.name(self.lang).rsplit([':', '：']).next().unwrap_or_default().trim();
             self.add(topic, name, condition, |cell, lang| {
                 let value = column.value(cell);
@@ -130,7 +131,8 @@ pub(super) fn all(conditions: &[Condition<'_>], strategies: &[&str], lang: Lang)
     table.rows
 }
 
-/// A server fault ends with its outage, a client fault when the client's keys are acquired again.
+/// The column that measures recovery: the outage for a server fault, or for a client fault the time
+/// until the client's keys are acquired again.
 fn recovery(group: &Group<'_>) -> Column {
     if group.has(&OUTAGE) { OUTAGE } else { RECOVERY }
 }
@@ -159,7 +161,8 @@ pub(super) fn worst_recovery(
     spans.reduce(Span::worst).filter(|span| span.us > 0)
 }
 
-/// The session that the servers granted, or else the lease that the client requested.
+/// How long the lock is held for: the session timeout that the servers granted, or else the lease
+/// that the client requested.
 fn ownership(cell: &CellResult, lang: Lang) -> Entry {
     let lease = &cell.head.options["lock"]["lease"];
     let session = cell.session_timeout.map(|it| wording::duration(it.granted_us as f64));

@@ -26,14 +26,19 @@ pub(super) fn classify(cell: &CellResult) -> Safety {
     }
 }
 
-/// The injections that were proved, and those that tested the lock. Faults that act together count once for each trial.
+/// The number of fault injections with a confirmed effect, and the number that tested the lock.
+/// Combined faults (`a+b`) count once per trial.
 fn injections(cell: &CellResult) -> Option<(u64, u64)> {
     let limit = if cell.head.fault.contains('+') { cell.trials.into() } else { u64::MAX };
     cell.injections.map(|it| (it.proved.min(limit), it.hit.min(limit)))
 }
 
 /// An entry for violations that were observed.
-fn seen(cell: &CellResult, Overlaps { count, injections: seen }: Overlaps, lang: Lang) -> Entry {
+fn observed(
+    cell: &CellResult,
+    Overlaps { count, injections: seen }: Overlaps,
+    lang: Lang,
+) -> Entry {
     let injections = injections(cell).map(|it| it.0);
     match injections.filter(|_| seen > 0 && !cell.head.fault.contains('+')) {
         Some(of) => Entry {
@@ -47,7 +52,7 @@ fn seen(cell: &CellResult, Overlaps { count, injections: seen }: Overlaps, lang:
 }
 
 /// An entry for no observed violation, with the upper bound of its rate.
-fn unseen(cell: &CellResult, lang: Lang) -> Entry {
+fn not_observed(cell: &CellResult, lang: Lang) -> Entry {
     let injections = injections(cell).map(|it| it.1);
     let of = injections.or_else(|| cell.exposures()).unwrap_or(0);
     let upper_bound = Rate::new(0, u32::try_from(of).unwrap_or(u32::MAX)).map(|rate| rate.high);
@@ -77,21 +82,21 @@ pub(super) fn consistency(cell: &CellResult, lang: Lang) -> Entry {
     let named = |en, zh| lang.pick(en, zh).to_owned();
     let (what, entry) = match safety {
         Safety::NotApplicable | Safety::Unknown => return unknown(cell, lang),
-        Safety::Valid => return Entry { safety: Some(safety), ..unseen(cell, lang) },
-        Safety::Unavailable => (group::verdict(cell, lang), unseen(cell, lang)),
+        Safety::Valid => return Entry { safety: Some(safety), ..not_observed(cell, lang) },
+        Safety::Unavailable => (group::verdict(cell, lang), not_observed(cell, lang)),
         Safety::Guarded => {
-            (named("overlap, but data anomalies", "有重叠，数据异常"), unseen(cell, lang))
+            (named("overlap, but data anomalies", "有重叠，数据异常"), not_observed(cell, lang))
         }
         Safety::DoubleGrant => {
-            (named("double grant", "重复授予"), seen(cell, causes.double_grants, lang))
+            (named("double grant", "重复授予"), observed(cell, causes.double_grants, lang))
         }
-        Safety::Overrun => (named("overrun", "超期持锁"), seen(cell, causes.overruns, lang)),
+        Safety::Overrun => (named("overrun", "超期持锁"), observed(cell, causes.overruns, lang)),
         Safety::Violated => {
             let all = Overlaps {
                 count: cell.violation_count().unwrap_or(0),
                 injections: cell.violated_injections.unwrap_or(0),
             };
-            (violated().map(|kind| kind.name()).join(", "), seen(cell, all, lang))
+            (violated().map(|kind| kind.name()).join(", "), observed(cell, all, lang))
         }
     };
     let mut parts = vec![format!("{what}: {}", entry.text)];
@@ -110,10 +115,10 @@ pub(super) fn consistency(cell: &CellResult, lang: Lang) -> Entry {
 pub(super) fn double_grants(cell: &CellResult, lang: Lang) -> Entry {
     match cell.causes() {
         Some(it) if it.double_grants.count > 0 => {
-            Entry { safety: Some(Safety::DoubleGrant), ..seen(cell, it.double_grants, lang) }
+            Entry { safety: Some(Safety::DoubleGrant), ..observed(cell, it.double_grants, lang) }
         }
         Some(_) if Metric::DoubleGrants.doubt(cell).is_none() => {
-            Entry { safety: Some(Safety::Valid), ..unseen(cell, lang) }
+            Entry { safety: Some(Safety::Valid), ..not_observed(cell, lang) }
         }
         _ => unknown(cell, lang),
     }

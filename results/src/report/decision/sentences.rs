@@ -59,7 +59,7 @@ fn topic(topic: &str, lang: Lang) -> &str {
 }
 
 impl Safety {
-    /// Its CSS class, its mark in a chart, and its name.
+    /// The CSS class, the chart symbol and the display name.
     pub(crate) const fn appearance(self, lang: Lang) -> (&'static str, &'static str, &'static str) {
         match self {
             Self::NotApplicable => ("none", "–", lang.pick("not applicable", "不适用")),

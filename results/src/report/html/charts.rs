@@ -1,4 +1,6 @@
 //! The data of the line charts, which `report.js` draws.
+//!
+//! A group is a set of cells that differ only in their strategy.
 
 use itertools::Itertools;
 use serde::Serialize;
@@ -17,7 +19,7 @@ use crate::stats::percentiles::Percentile;
 use crate::text::lang::tr;
 use crate::text::{duration, escape};
 
-/// The most points of a line over time.
+/// The maximum number of points in a time series.
 const POINTS_MAX: usize = 120;
 
 #[derive(Serialize, Default)]
@@ -31,7 +33,7 @@ pub(super) struct Chart {
     lines: Vec<Line>,
     /// Fault windows in seconds.
     faults: Vec<(f64, f64)>,
-    /// The SLO in microseconds. With one, x is a rate.
+    /// The SLO in microseconds. If it is set, x is the arrival rate.
     slo: Option<f64>,
     /// The capacity of each line, by name.
     knees: Vec<(String, f64)>,
@@ -129,7 +131,7 @@ fn activity(cell: &CellResult, faults: &mut Vec<(f64, f64)>) -> Option<Vec<(f64,
     )
 }
 
-/// For runs that saved only counts per second. The last second may be a part of one.
+/// The time series of a run that saved only counts per second. The last second may be incomplete.
 fn seconds(
     report: &Report<'_>,
     cell: &CellResult,
@@ -148,7 +150,8 @@ fn seconds(
     Some(points.collect())
 }
 
-/// Requests served and p99 over the first swept key, with a line for each strategy and value of the other keys.
+/// Charts of requests served and p99 against the first swept parameter, with a line for each
+/// strategy and each value of the other swept parameters.
 pub(super) fn sweeps(report: &Report<'_>) -> Vec<Chart> {
     let cells = report
         .groups
@@ -202,7 +205,8 @@ pub(super) fn sweeps(report: &Report<'_>) -> Vec<Chart> {
     charts
 }
 
-/// Latency against offered load for each group of a capacity search. Repeated probes of a rate give their median.
+/// Latency against offered load for each group of a capacity search. A rate that was tried several
+/// times is drawn at its median latency.
 pub(super) fn capacity(report: &Report<'_>) -> Vec<Chart> {
     let Some(Settings { percentile, slo_us, .. }) = Settings::of(&report.run.scenario) else {
         return Vec::new();

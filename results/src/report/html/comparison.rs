@@ -26,7 +26,8 @@ struct Row {
     texts: Vec<String>,
     status: &'static str,
     ratio: Option<f64>,
-    /// The positions of the interval's start, the ratio and the interval's end, in percent of the bar.
+    /// The positions of the interval's start, the ratio and the interval's end, in percent of the
+    /// bar.
     bar: Option<[f64; 3]>,
 }
 
@@ -54,10 +55,10 @@ impl Page<'_> {
 
     fn rows(&self, cell: &CellChange) -> Vec<Row> {
         let position = |ratio: f64| (50.0 + 50.0 * (ratio - 1.0) / RANGE).clamp(0.0, 100.0);
-        let figures = table::in_order(cell).map(|it| {
+        let metrics = table::in_order(cell).map(|it| {
             (if it.is_inconclusive() { Outcome::NoData } else { it.outcome }, it.ratio, it.interval)
         });
-        let changes = [(cell.violations.outcome, None, None)].into_iter().chain(figures);
+        let changes = [(cell.violations.outcome, None, None)].into_iter().chain(metrics);
         let rows = table::rows(cell, self.lang).into_iter().zip(changes);
         rows.map(|(texts, (outcome, ratio, interval))| Row {
             texts,

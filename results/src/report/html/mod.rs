@@ -10,7 +10,7 @@ pub use comparison::comparison;
 
 use crate::report::reporter::{Entry, Readable};
 
-/// The entry in the catalogue.
+/// The entry of this format in `REPORTERS`.
 pub const ENTRY: Entry = Entry {
     name: "html",
     summary: "one offline page with the conclusion, charts and violation timelines",

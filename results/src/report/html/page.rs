@@ -1,4 +1,4 @@
-//! What the pages have in common.
+//! The styles, scripts and output escaping that all HTML pages share.
 
 use std::io;
 
@@ -16,7 +16,8 @@ pub(super) const SCRIPTS: [&str; 2] = [
 ];
 pub(super) const LICENSE: &str = include_str!("../../../templates/vendor/LICENSE");
 
-/// The template escapes markup; this also escapes control and invisible characters.
+/// Renders `page`. The template escapes markup, and this function also escapes control and
+/// invisible characters.
 pub(super) fn write(page: &impl Template, out: &mut dyn io::Write) -> io::Result<()> {
     out.write_all(escape::visible(&page.render().map_err(io::Error::other)?).as_bytes())
 }

@@ -1,4 +1,6 @@
 //! The page of a run.
+//!
+//! A group is a set of cells that differ only in their strategy.
 
 use std::io;
 
@@ -32,7 +34,7 @@ struct Page<'a> {
     lang: Lang,
 }
 
-/// Strategies against groups.
+/// The overview table, with strategies along one side and groups along the other.
 struct Matrix<'a> {
     corner: &'a str,
     columns: Vec<&'a str>,
@@ -72,7 +74,8 @@ impl<'a> Page<'a> {
         }
     }
 
-    /// Whether the matrix marks this value of `cell`, which is in the group at `index`.
+    /// Whether `cell` has the best value of `column` in the group at `index`, and so is
+    /// highlighted.
     #[expect(clippy::trivially_copy_pass_by_ref, reason = "templates pass references")]
     fn is_best(&self, index: &usize, column: &Column, cell: &CellResult) -> bool {
         self.report.run.trusted && is_best(&self.report.groups[*index].cells, column, cell)

@@ -1,4 +1,4 @@
-//! Requests served against recovery time, with one mark for each strategy.
+//! A scatter plot of requests served against recovery time, with one point for each strategy.
 
 use itertools::Itertools as _;
 

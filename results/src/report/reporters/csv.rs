@@ -132,7 +132,7 @@ impl RowOf<'_> {
         }
     }
 
-    /// Errors, and what limits the meaning of the other fields.
+    /// Adds the fields for errors, and for caveats that affect how to read the other fields.
     fn caveats(&self, fields: &mut Fields) {
         let cell = self.cell;
         let errors = |cell: &CellResult| {

@@ -2,6 +2,9 @@
 //!
 //! A cell that fails a gate is a failure. An inconclusive one is an error, never a pass. A gate
 //! that a filter excluded is skipped.
+//!
+//! Gates are the pass/fail rules of the scenario. A control is a strategy with a known verdict that
+//! is run to validate the checkers.
 
 use std::io;
 
@@ -26,7 +29,7 @@ impl Reporter for Junit {
         let gates = run.gates.iter().flat_map(|rule| gate(run, rule));
         let mut report = Report::new(xml_text(&run.run));
         report.add_test_suites([
-            suite("run", [whole(run)], run.unexercised().as_slice()),
+            suite("run", [run_case(run)], run.unexercised().as_slice()),
             suite("controls", run.controls.iter().map(control), &[]),
             suite("gates", gates, run.left_out.as_ref().map_or(&[], |left_out| &left_out.gates)),
         ]);
@@ -69,7 +72,7 @@ fn suite(name: &str, cases: impl IntoIterator<Item = Case>, skipped: &[String]) 
     suite
 }
 
-fn whole(run: &RunResult) -> Case {
+fn run_case(run: &RunResult) -> Case {
     let message = match run.distrust() {
         Some(why) => format!("{why}: do not trust this run"),
         None if run.partial => "measured in part only".to_owned(),
@@ -85,7 +88,7 @@ fn whole(run: &RunResult) -> Case {
 }
 
 fn control(control: &ControlResult) -> Case {
-    let [said, expected] = [control.verdict, Some(control.expected)].map(wording::verdict);
+    let [actual, expected] = [control.verdict, Some(control.expected)].map(wording::verdict);
     let outcome = match control {
         _ if control.right() => GateOutcome::Pass,
         _ if control.wrong() => GateOutcome::Fail,
@@ -96,7 +99,7 @@ fn control(control: &ControlResult) -> Case {
         class: control.control.clone(),
         name: control.workload.clone(),
         outcome,
-        message: format!("{said}, expected {expected}{reason}"),
+        message: format!("{actual}, expected {expected}{reason}"),
         command: String::new(),
     }
 }

@@ -32,13 +32,13 @@ const FAMILIES: [Family; 11] = [
     Family {
         name: "lockbench_violations",
         unit: "",
-        help: "Violations of the kinds that count for the cell.",
+        help: "Violations of the kinds that decide the verdict.",
         value: |cell| cell.violation_count().map(|count| count as f64),
     },
     Family {
         name: "lockbench_exposures",
         unit: "",
-        help: "How often a violation could have happened.",
+        help: "Opportunities for a violation.",
         value: |cell| cell.exposures().map(|count| count as f64),
     },
     Family {
@@ -50,7 +50,7 @@ const FAMILIES: [Family; 11] = [
     Family {
         name: "lockbench_slo_attainment_ratio",
         unit: "ratio",
-        help: "Share of the offered requests that were served within the SLO.",
+        help: "Fraction of offered requests served within the SLO, including business rejections.",
         value: CellResult::slo_attainment,
     },
     Family {
@@ -62,31 +62,31 @@ const FAMILIES: [Family; 11] = [
     Family {
         name: "lockbench_goodput_ratio",
         unit: "ratio",
-        help: "Share of the offered requests that succeeded within the SLO; rejections count against it.",
+        help: "Fraction of offered requests that succeeded within the SLO; business rejections count as failures.",
         value: |cell| cell.goodput,
     },
     Family {
         name: "lockbench_cost_commands",
         unit: "",
-        help: "Commands of the server of the lock per grant.",
+        help: "Commands executed by the lock servers per acquisition.",
         value: |cell| cell.cost?.commands_per_grant,
     },
     Family {
         name: "lockbench_trials",
         unit: "",
-        help: "Trials that the figures are made of.",
+        help: "Number of trials that the metrics are based on.",
         value: |cell| Some(f64::from(cell.trials)),
     },
     Family {
         name: "lockbench_error_ratio",
         unit: "ratio",
-        help: "Share of the operations that failed, or whose release failed.",
+        help: "Fraction of operations that ended with an error or an unknown outcome, or whose release failed.",
         value: |cell| Metric::ErrorShare.measure(cell),
     },
     Family {
         name: "lockbench_uncontended",
         unit: "",
-        help: "Whether safety was not exercised for lack of contention.",
+        help: "1 if there was too little contention to test safety, otherwise 0.",
         value: |cell| Some(f64::from(u8::from(cell.uncontended))),
     },
     Family {
@@ -102,11 +102,19 @@ const LATENCIES: [(Latency, &str, &str); 4] = [
     (
         Latency::Response,
         "response",
-        "Intended start to release acknowledged, of granted operations.",
+        "Time from the scheduled start of a successful operation until its release was acknowledged.",
     ),
-    (Latency::Wait, "wait", "Acquire called to granted."),
-    (Latency::HandOver, "hand_over", "Release sent to the grant of a waiter."),
-    (Latency::Recovery, "recovery", "Fault begins to the next grant."),
+    (Latency::Wait, "wait", "Time from calling acquire until the lock was acquired."),
+    (
+        Latency::HandOver,
+        "hand_over",
+        "Handoff latency: time from sending a release until a waiting client acquired the lock.",
+    ),
+    (
+        Latency::Recovery,
+        "recovery",
+        "Time from a fault, or the first request after it, to the next acquisition of a key that was held.",
+    ),
 ];
 
 const POINTS: [(Percentile, &str); 5] = [
@@ -180,12 +188,20 @@ fn run_status(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
         label(value.get(key).and_then(serde_json::Value::as_str).unwrap_or_default())
     };
     let id = format!("run=\"{}\"", label(&run.run));
-    head("lockbench_run", ("info", ""), "The run.", out)?;
+    head("lockbench_run", ("info", ""), "Run id, scenario name and lockbench version.", out)?;
     let (scenario, version) = (text(&run.scenario, "name"), text(&run.environment, "lockbench"));
     writeln!(out, "lockbench_run_info{{{id},scenario=\"{scenario}\",version=\"{version}\"}} 1")?;
     let flags = [
-        ("lockbench_trusted", run.trusted, "Whether every control gave the right answer."),
-        ("lockbench_partial", run.partial, "Whether something planned was not measured."),
+        (
+            "lockbench_trusted",
+            run.trusted,
+            "1 if the self-checks of the run passed and its results can be trusted, otherwise 0.",
+        ),
+        (
+            "lockbench_partial",
+            run.partial,
+            "1 if some planned measurements were not completed, otherwise 0.",
+        ),
     ];
     for (name, flag, help) in flags {
         head(name, ("gauge", ""), help, out)?;
@@ -195,7 +211,12 @@ fn run_status(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
 }
 
 fn gates(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
-    head("lockbench_gate", ("stateset", ""), "What became of a rule; only pass is green.", out)?;
+    head(
+        "lockbench_gate",
+        ("stateset", ""),
+        "Outcome of a gate (a pass/fail rule); only pass counts as success.",
+        out,
+    )?;
     let states = [
         (GateOutcome::Pass, "pass"),
         (GateOutcome::NoData, "no-data"),

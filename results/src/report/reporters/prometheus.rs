@@ -1,4 +1,5 @@
-//! `prometheus`: the samples of `openmetrics`, with the metadata that promtool and Pushgateway accept.
+//! `prometheus`: the samples of `openmetrics`, with the metadata that promtool and Pushgateway
+//! accept.
 
 use std::io;
 
@@ -26,14 +27,15 @@ impl Reporter for Prometheus {
             } else if !line.starts_with('#') {
                 if let Some(help) = help.take() {
                     let name = line.split(['{', ' ']).next().unwrap_or_default();
-                    // The label is reserved for summaries, which also have a sum and a count.
+                    // The `quantile` label is reserved for summaries, which also need a sum and a
+                    // count, so these samples are untyped.
                     let kind = if line.contains(",quantile=\"") { "untyped" } else { "gauge" };
                     writeln!(out, "# HELP {name} {help}\n# TYPE {name} {kind}")?;
                 }
                 writeln!(out, "{line}")?;
             }
         }
-        // Only a comment here, but it shows that the file is complete.
+        // Prometheus treats `# EOF` as a comment, but it shows that the file is complete.
         writeln!(out, "# EOF")
     }
 }

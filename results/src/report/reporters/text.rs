@@ -26,7 +26,7 @@ const WIDTH: usize = 100;
 /// The summary shows this many warnings, and this many cells of a failed gate.
 const WARNINGS_MAX: usize = 8;
 const GATE_CELLS_MAX: usize = 3;
-/// Strategies side by side in a table of details.
+/// The maximum number of strategies in one table of the details.
 const SIDE_BY_SIDE: usize = 4;
 
 fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
@@ -70,7 +70,7 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
 fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -> io::Result<()> {
     const COLUMNS_MAX: usize = 5;
     let lang = report.lang;
-    // In a run that is mostly about speed, the rows without faults are details.
+    // If most cells ran without faults, show the fault-free rows only with `--details`.
     let healthy = report.run.cells.iter().filter(|cell| cell.head.fault == "none").count();
     let mut decision = decision.clone();
     if !report.details && 2 * healthy > report.run.cells.len() {
@@ -111,7 +111,7 @@ fn rule(title: &str, width: usize) -> String {
     format!("{title}{}", "─".repeat(width.saturating_sub(display_width(&title))))
 }
 
-/// The summary is wrapped. Details keep one fact on one line, for grep.
+/// Writes `text`, wrapped in the summary. With `--details` it stays on one line, for grep.
 fn paragraph(report: &Report<'_>, text: &str, out: &mut dyn io::Write) -> io::Result<()> {
     if report.details {
         return writeln!(out, "{}", plain(text));
@@ -121,7 +121,8 @@ fn paragraph(report: &Report<'_>, text: &str, out: &mut dyn io::Write) -> io::Re
         .break_words(false)
         .word_separator(WordSeparator::AsciiSpace)
         .word_splitter(WordSplitter::NoHyphenation);
-    // A command in backticks stays on one line, to be copied. `plain` leaves no control character.
+    // Keep a command in backticks on one line, so that it can be copied: replace its spaces with
+    // U+001F while wrapping. That character cannot otherwise occur, because `plain` escapes it.
     let text = plain(text);
     let mut parts = (text.split('`').enumerate())
         .map(|(index, part)| part.replace(' ', if index % 2 == 1 { "\x1f" } else { " " }));
