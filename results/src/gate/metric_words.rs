@@ -41,7 +41,8 @@ pub fn is_metric(name: &str) -> bool {
     Measure::named(name).is_some()
 }
 
-/// The name under which `metric` is explained: `response` for `response.p99`, `leak` for `leak.trials`.
+/// The name under which `metric` is explained: `response` for `response.p99`, `leak` for
+/// `leak.trials`.
 pub fn explained_as(metric: &str) -> Option<&str> {
     let (name, _) = metric.split_once('.')?;
     Metric::named(metric).map(|_| name)

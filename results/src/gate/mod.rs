@@ -1,4 +1,7 @@
 //! Gates: pass/fail rules over the results of a run.
+//!
+//! A cell is one combination of strategy, workload, load and fault; a trial is one repetition of
+//! it.
 
 pub(crate) mod metric_words;
 pub mod rule;
@@ -60,7 +63,7 @@ impl Gate {
         &self.text
     }
 
-    /// Whether it can apply to `head`: all its conditions on names hold.
+    /// Whether the cell `head` satisfies all `FIELD == VALUE` conditions of the rule.
     pub fn matches(&self, head: &crate::run::cell::CellHead) -> bool {
         match &self.kind {
             GateKind::Limit(limit) => limit.matches(head),
@@ -68,7 +71,8 @@ impl Gate {
         }
     }
 
-    /// Whether it demands violations, as a demonstration does.
+    /// Whether the rule requires violations, like `violations >= 1` in a scenario that demonstrates
+    /// an unsafe lock.
     pub(crate) fn expects_violations(&self) -> bool {
         matches!(&self.kind, GateKind::Limit(Limit { rule, .. }) if rule.metric.unit() == Unit::Count && !rule.comparison.holds(0.0, rule.value))
     }
@@ -117,7 +121,7 @@ impl Gate {
     /// - the metric was not measured;
     /// - the value is only a lower bound (a trial was inconclusive, or a wait was unfinished) and a
     ///   higher one could change the outcome;
-    /// - it had fewer exposures than the rule requires;
+    /// - it had fewer opportunities for a violation (`exposures`) than the rule requires;
     /// - the metric is a latency and the load generator was saturated;
     /// - the base is not comparable, or a regression has not been confirmed by a rerun yet.
     pub fn evaluate(&self, run: &RunResult, baselines: &Baselines) -> GateResult {
@@ -197,7 +201,7 @@ impl Limit {
             ));
         };
         let shown = Metric::Capacity.show(found.rate);
-        if found.at_least && self.more_might_decide(found.rate) {
+        if found.at_least && self.higher_value_could_change_outcome(found.rate) {
             return Some((
                 GateOutcome::NoData,
                 format!("at least {shown}; the test set-up was the limit"),
@@ -215,9 +219,12 @@ impl Limit {
         let no_data = |why: String| Some((GateOutcome::NoData, why));
         let possible = |measured: &f64| measured.is_finite() && *measured >= 0.0;
         let Some(measured) = metric.measure(cell).filter(possible) else {
-            let endless = || metric.doubt(cell).filter(|_| metric.unit() == Unit::Micros);
+            let unfinished = || metric.doubt(cell).filter(|_| metric.unit() == Unit::Micros);
             return no_data(
-                metric.scarcity(cell).or_else(endless).unwrap_or_else(|| "not measured".to_owned()),
+                metric
+                    .scarcity(cell)
+                    .or_else(unfinished)
+                    .unwrap_or_else(|| "not measured".to_owned()),
             );
         };
         if let Some(why) = metric.saturation(cell) {
@@ -226,7 +233,7 @@ impl Limit {
         let doubt = metric.doubt(cell);
         let bound = doubt.is_some() && metric.unit() == Unit::Micros;
         let shown = format!("{}{}", if bound { "at least " } else { "" }, metric.show(measured));
-        if let Some(why) = doubt.filter(|_| self.more_might_decide(measured)) {
+        if let Some(why) = doubt.filter(|_| self.higher_value_could_change_outcome(measured)) {
             if self.implicit && cell.uncontended {
                 return None;
             }
@@ -246,7 +253,7 @@ impl Limit {
     }
 
     /// Whether a value above `measured` could change the outcome.
-    fn more_might_decide(&self, measured: f64) -> bool {
+    fn higher_value_could_change_outcome(&self, measured: f64) -> bool {
         match self.rule.comparison {
             Comparison::Below | Comparison::AtLeast => measured < self.rule.value,
             Comparison::AtMost | Comparison::Equal | Comparison::Above => {

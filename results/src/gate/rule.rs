@@ -27,7 +27,7 @@ pub struct Rule {
     pub exposures_min: Option<u64>,
 }
 
-/// A [`Rule`] about any metric.
+/// Like [`Rule`], but also for the metrics that the released `Metric` enum lacks.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Threshold {
     pub(crate) metric: Measure,
@@ -71,7 +71,8 @@ impl Comparison {
         match self {
             Self::Below => measured < allowed,
             Self::AtMost => measured <= allowed,
-            // Counts are compared exactly; both sides come from whole numbers or from the same text.
+            // Counts are compared exactly; both sides come from whole numbers or from the same
+            // text.
             Self::Equal => measured.total_cmp(&allowed).is_eq() || measured - allowed == 0.0,
             Self::AtLeast => measured >= allowed,
             Self::Above => measured > allowed,
@@ -79,7 +80,7 @@ impl Comparison {
     }
 }
 
-/// An axis of the matrix that a condition can filter on.
+/// A dimension of the test matrix that a condition can filter on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Field {
     /// Name of the strategy.
@@ -88,13 +89,13 @@ pub enum Field {
     Workload,
     /// Name of the load.
     Load,
-    /// Name of the caller.
+    /// Name of the client behaviour under the lock.
     Caller,
-    /// Name of the guard.
+    /// Name of the resource-side protection.
     Guard,
     /// Name of the fault.
     Fault,
-    /// Name of the variant; `none` for a cell without.
+    /// Name of the variant; `none` for a cell that has no variant.
     Variant,
 }
 
@@ -148,7 +149,7 @@ pub struct Condition {
 enum Term {
     /// A filter on an axis.
     Of(Condition),
-    /// A minimum number of exposures.
+    /// A minimum number of opportunities for a violation.
     Exposures(u64),
 }
 
@@ -284,7 +285,8 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// The duration at `offset`, which may have several words.
+    /// Parses the duration at `offset` into microseconds. It may span several tokens, as in
+    /// `1m 30s`.
     fn micros(&mut self, offset: usize) -> Option<f64> {
         let (nanos, rest) = duration::read(&self.text[offset..])?;
         self.at = self.text.len() - rest.len();

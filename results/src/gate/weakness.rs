@@ -1,4 +1,4 @@
-//! Gates that cannot fail, or only if everything does.
+//! Detects ineffective gates: rules that can never fail, or that fail only at 100%.
 
 use serde_json::Value;
 
@@ -43,7 +43,8 @@ pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
     })
 }
 
-/// `None` for a capacity search, which sets the number itself.
+/// The maximum number of trials per cell; `None` for a capacity search, which chooses the number
+/// itself.
 fn most_trials(scenario: &Value) -> Option<f64> {
     let trials = scenario["trials"].as_f64().filter(|_| scenario["capacity"].is_null())?;
     Some(trials.max(scenario["repeat"].as_f64().unwrap_or(0.0)))

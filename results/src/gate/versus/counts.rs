@@ -1,4 +1,5 @@
-//! Round trips and commands per uncontended acquisition. They do not depend on the machine, so one measurement decides.
+//! Compares round trips and commands per uncontended acquisition with a base. These counts do not
+//! depend on the machine, so a single measurement is conclusive.
 
 use crate::comparison::Figure;
 use crate::gate::versus::sides::Pair;
@@ -8,10 +9,11 @@ use crate::run::{CellResult, GateOutcome};
 /// The counting error, in percent, caused by operations that straddle the window's edges and by
 /// keep-alives.
 const RESOLUTION: f64 = 2.0;
-/// The acquisitions that each worker needs in each trial for that resolution.
+/// The acquisitions that each worker needs in each trial to keep the error within `RESOLUTION`.
 const PER_WORKER: f64 = 100.0 / RESOLUTION;
 
-/// The outcome for `pair` with its reason, or why its counts may depend on the machine.
+/// The outcome for `pair` with its reason. The error says why a single measurement is not
+/// conclusive.
 pub(super) fn decide(
     figure: &Figure,
     allowance: f64,

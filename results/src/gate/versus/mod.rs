@@ -55,7 +55,8 @@ impl Versus {
         baselines: &Baselines,
     ) -> (Vec<String>, Vec<GateDetail>) {
         let (cells, mut details) = self.decide(run, baselines);
-        // Without the flag, `compare` refuses runs that differ.
+        // `lockbench compare` refuses runs whose scenario or environment differs, so the suggested
+        // command needs `--anyway`.
         if let Base::Baseline(name) = &self.base
             && let Some(Ok(base)) = baselines.get(name)
             && !differences(base, run).is_empty()
@@ -99,7 +100,7 @@ impl Versus {
                 .map(|pair| violations(&safety(pair.base, pair.candidate)))
                 .collect(),
             Subject::Figure { figure, allowance } => {
-                let answers = answers(figure, allowance, sides).into_iter();
+                let answers = pair_outcomes(figure, allowance, sides).into_iter();
                 let answers = answers.zip(&sides.pairs).map(|(answer, pair)| {
                     match (counts::decide(figure, allowance, pair), &sides.incomparable) {
                         (Ok(counted), _) => Some(counted).filter(|it| it.0 != GateOutcome::Pass),
@@ -160,7 +161,7 @@ impl Versus {
 }
 
 /// For each pair, `None` if it passes, or else its outcome and the reason.
-fn answers(
+fn pair_outcomes(
     figure: &Figure,
     allowance: f64,
     sides: &Sides<'_>,
@@ -169,12 +170,12 @@ fn answers(
     let suspected: Vec<usize> = (0..first.len())
         .filter(|place| regressed(figure.better, allowance, &first[*place]))
         .collect();
-    let again: Vec<_> = suspected.iter().map(|place| sides.again(&sides.pairs[*place])).collect();
+    let again: Vec<_> = suspected.iter().map(|place| sides.rerun(&sides.pairs[*place])).collect();
     let again = column(figure, &again);
     let mut answers: Vec<_> = first.iter().map(|change| inconclusive(figure, change)).collect();
     for (place, second) in suspected.into_iter().zip(again) {
-        let whole = sides.is_measured_again(&sides.pairs[place]);
-        answers[place] = confirmed((figure, allowance), &first[place], &second, whole);
+        let rerun_complete = sides.is_rerun_complete(&sides.pairs[place]);
+        answers[place] = confirmed((figure, allowance), &first[place], &second, rerun_complete);
     }
     answers
 }
@@ -194,22 +195,22 @@ fn inconclusive(figure: &Figure, change: &Change) -> Option<(GateOutcome, String
         Outcome::NotMeasured => {
             change.why.clone().unwrap_or_else(|| "neither side measured it".to_owned())
         }
-        Outcome::NoData => change.why.clone().unwrap_or_else(|| words(figure, change)),
+        Outcome::NoData => change.why.clone().unwrap_or_else(|| describe(figure, change)),
         Outcome::Same | Outcome::Better | Outcome::Worse => return None,
     };
     Some((GateOutcome::NoData, why))
 }
 
-/// The outcome of a suspected regression, given the change in the rerun, `again`. `whole` is
-/// whether all planned trials of the rerun were made.
+/// The outcome of a suspected regression, given the change `again` that the rerun measured.
+/// `rerun_complete` is whether all planned trials of the rerun finished.
 fn confirmed(
     (figure, allowance): (&Figure, f64),
     first: &Change,
     again: &Change,
-    whole: bool,
+    rerun_complete: bool,
 ) -> Option<(GateOutcome, String)> {
-    let before = words(figure, first);
-    if !whole {
+    let before = describe(figure, first);
+    if !rerun_complete {
         return Some((
             GateOutcome::NoData,
             format!(
@@ -218,14 +219,14 @@ fn confirmed(
         ));
     }
     if regressed(figure.better, allowance, again) {
-        return Some((GateOutcome::Fail, format!("{before}; again {}", words(figure, again))));
+        return Some((GateOutcome::Fail, format!("{before}; again {}", describe(figure, again))));
     }
     let (outcome, why) = inconclusive(figure, again)?;
     Some((outcome, format!("{before}; measured again: {why}")))
 }
 
-/// `402.5/s -> 350.1/s (-13.0 %, p 0.008)`
-fn words(figure: &Figure, change: &Change) -> String {
+/// Describes a change, such as `throughput 402.5/s -> 350.1/s (-13.0 %, p 0.008)`.
+fn describe(figure: &Figure, change: &Change) -> String {
     let show =
         |value: Option<f64>| value.map_or_else(|| "nothing".into(), |v| figure.metric.show(v));
     let percent = change.ratio.map(|ratio| format!("{:+.1} %", (ratio - 1.0) * 100.0));

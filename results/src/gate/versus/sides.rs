@@ -23,7 +23,7 @@ pub(super) struct Pair<'r> {
 /// Base and candidate of a rule.
 #[derive(Debug)]
 pub(super) struct Sides<'r> {
-    /// Cells that both have.
+    /// Cells that both sides have.
     pub(super) pairs: Vec<Pair<'r>>,
     /// Cells that only one side has, with the name of the side that lacks them.
     pub(super) unpaired: Vec<(&'r CellResult, &'static str)>,
@@ -31,7 +31,8 @@ pub(super) struct Sides<'r> {
     planned: usize,
     /// Whether the base is rerun together with the candidate.
     together: bool,
-    /// How a baseline differs, if only counts can be compared with it.
+    /// How the baseline's scenario or environment differs from this run, if it does. Only request
+    /// and command counts can then be compared.
     pub(super) incomparable: Option<String>,
 }
 
@@ -88,7 +89,7 @@ impl<'r> Sides<'r> {
 
     /// The trials of the confirming rerun. A saved run is not rerun, so its original trials are
     /// used.
-    pub(super) fn again(&self, pair: &Pair<'r>) -> [Trials<'r>; 2] {
+    pub(super) fn rerun(&self, pair: &Pair<'r>) -> [Trials<'r>; 2] {
         let (planned, all) = (self.planned, self.planned.saturating_mul(2));
         let base = if self.together { planned..all } else { 0..planned };
         [
@@ -98,7 +99,7 @@ impl<'r> Sides<'r> {
     }
 
     /// Whether all trials of the rerun are present.
-    pub(super) fn is_measured_again(&self, pair: &Pair<'_>) -> bool {
+    pub(super) fn is_rerun_complete(&self, pair: &Pair<'_>) -> bool {
         let done = |cell: &CellResult| cell.trials as usize >= self.planned.saturating_mul(2);
         done(pair.candidate) && (!self.together || done(pair.base))
     }
@@ -115,7 +116,8 @@ fn others<'r>(run: &'r RunResult, base: &str) -> Vec<&'r str> {
     names
 }
 
-/// The saved run `name`, if it is another, trusted run.
+/// Looks up the saved run `name`. Fails if it is unreadable, untrusted, incomplete, or the current
+/// run.
 fn baseline<'r>(
     name: &str,
     run: &RunResult,

@@ -43,7 +43,7 @@ pub struct Versus {
 }
 
 impl Versus {
-    /// Whether it can apply to `head`.
+    /// Whether the cell `head` satisfies all conditions of the rule.
     pub fn matches(&self, head: &CellHead) -> bool {
         self.conditions.iter().all(|condition| condition.matches(head))
     }

@@ -6,7 +6,7 @@ use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::sample::{finding, run};
 use crate::run::{CellResult, GateOutcome, GateResult, RunResult};
 
-const CALM: [f64; 5] = [100.0, 101.0, 99.0, 102.0, 98.0];
+const STEADY: [f64; 5] = [100.0, 101.0, 99.0, 102.0, 98.0];
 const RULE: &str = "throughput -5% versus variant base";
 
 /// A run with five planned trials and a cell per variant, whose trials had this throughput.
@@ -32,7 +32,7 @@ fn of(cell: &CellResult, variant: &str, throughput: &[f64]) -> CellResult {
 }
 
 fn slower(share: f64) -> Vec<f64> {
-    CALM.map(|value| value * share).to_vec()
+    STEADY.map(|value| value * share).to_vec()
 }
 
 fn evaluated(rule: &str, run: &RunResult) -> GateResult {
@@ -84,7 +84,7 @@ fn parse_errors_have_an_offset_and_a_fix() {
 #[test]
 fn a_regression_fails_only_once_it_is_measured_again() {
     let slow = slower(0.85);
-    let run = with(&[("base", &CALM), ("slow", &slow)]);
+    let run = with(&[("base", &STEADY), ("slow", &slow)]);
     let ids: Vec<&str> = run.cells.iter().map(|cell| cell.head.id.as_str()).collect();
     let mut found = suspects(RULE, &run);
     found.sort();
@@ -92,8 +92,10 @@ fn a_regression_fails_only_once_it_is_measured_again() {
     let waiting = evaluated(RULE, &run);
     assert_eq!(waiting.outcome, GateOutcome::NoData, "{waiting:#?}");
 
-    let again =
-        with(&[("base", &[CALM, CALM].concat()), ("slow", &[slow.clone(), slow.clone()].concat())]);
+    let again = with(&[
+        ("base", &[STEADY, STEADY].concat()),
+        ("slow", &[slow.clone(), slow.clone()].concat()),
+    ]);
     let failed = evaluated(RULE, &again);
     assert_eq!(failed.outcome, GateOutcome::Fail);
     assert_eq!(failed.cells, ids[1..]);
@@ -106,18 +108,18 @@ fn a_regression_fails_only_once_it_is_measured_again() {
     assert_eq!(detail.command, "lockbench compare 2026-12-01-flash-sale-1a2b --variants base,slow");
 
     let recovered =
-        with(&[("base", &[CALM, CALM].concat()), ("slow", &[&slow[..], &CALM].concat())]);
+        with(&[("base", &[STEADY, STEADY].concat()), ("slow", &[&slow[..], &STEADY].concat())]);
     assert_eq!(evaluated(RULE, &recovered).outcome, GateOutcome::Pass);
     let half =
-        with(&[("base", &[CALM, CALM].concat()), ("slow", &[&slow[..], &slow[..2]].concat())]);
+        with(&[("base", &[STEADY, STEADY].concat()), ("slow", &[&slow[..], &slow[..2]].concat())]);
     assert_eq!(evaluated(RULE, &half).outcome, GateOutcome::NoData);
 }
 
 #[test]
-fn a_change_within_the_allowance_passes_however_clear_it_is() {
-    let run = with(&[("base", &CALM), ("slow", &CALM.map(|value| value - 4.5))]);
+fn significant_change_within_the_tolerance_passes() {
+    let run = with(&[("base", &STEADY), ("slow", &STEADY.map(|value| value - 4.5))]);
     assert_eq!(evaluated(RULE, &run).outcome, GateOutcome::Pass);
-    let run = with(&[("base", &CALM), ("fast", &slower(2.0))]);
+    let run = with(&[("base", &STEADY), ("fast", &slower(2.0))]);
     assert_eq!(evaluated(RULE, &run).outcome, GateOutcome::Pass);
     assert_eq!(suspects(RULE, &run), Vec::<String>::new());
 }
@@ -125,7 +127,7 @@ fn a_change_within_the_allowance_passes_however_clear_it_is() {
 #[test]
 fn every_other_variant_is_a_candidate_unless_a_condition_leaves_it_out() {
     let slow = [slower(0.5), slower(0.5)].concat();
-    let run = with(&[("base", &CALM), ("good", &CALM), ("slow", &slow)]);
+    let run = with(&[("base", &STEADY), ("good", &STEADY), ("slow", &slow)]);
     let all = evaluated(RULE, &run);
     assert_eq!((all.outcome, all.cells.len()), (GateOutcome::NoData, 2));
     let one = evaluated(&format!("{RULE} where variant == good"), &run);
@@ -136,12 +138,12 @@ fn every_other_variant_is_a_candidate_unless_a_condition_leaves_it_out() {
 fn inconclusive_comparison_never_passes() {
     let one_trial = with(&[("base", &[1.0]), ("new", &[1.0])]);
     let nothing = with(&[("base", &[]), ("new", &[])]);
-    let not_a_number = with(&[("base", &[f64::NAN; 5]), ("new", &CALM)]);
-    let lacking = with(&[("base", &CALM)]);
+    let not_a_number = with(&[("base", &[f64::NAN; 5]), ("new", &STEADY)]);
+    let lacking = with(&[("base", &STEADY)]);
     let empty = with(&[]);
-    let mut no_trial_count = with(&[("base", &CALM), ("new", &CALM)]);
+    let mut no_trial_count = with(&[("base", &STEADY), ("new", &STEADY)]);
     no_trial_count.scenario = json!({});
-    let mut untrusted = with(&[("base", &CALM), ("new", &CALM)]);
+    let mut untrusted = with(&[("base", &STEADY), ("new", &STEADY)]);
     untrusted.trusted = false;
     for run in [one_trial, nothing, not_a_number, lacking, empty, no_trial_count, untrusted] {
         for rule in [RULE, "violations versus variant nobody"] {
@@ -152,9 +154,9 @@ fn inconclusive_comparison_never_passes() {
 }
 
 #[test]
-fn a_base_that_was_measured_again_for_another_variant_hides_no_violation() {
-    let twice = [CALM, CALM].concat();
-    let mut run = with(&[("base", &twice), ("slow", &twice), ("new", &CALM)]);
+fn rerun_base_does_not_hide_violations_of_another_variant() {
+    let twice = [STEADY, STEADY].concat();
+    let mut run = with(&[("base", &twice), ("slow", &twice), ("new", &STEADY)]);
     for (cell, count) in run.cells.iter_mut().zip([4, 4, 3]) {
         let found = Some(finding(count, 1_000, Verdict::Violated));
         cell.violations.insert(ViolationKind::MutualExclusion, found);
@@ -173,7 +175,7 @@ fn zero_throughput_on_both_sides_is_no_data() {
 
 #[test]
 fn one_violation_more_than_the_base_fails_at_once_and_is_named() {
-    let mut run = with(&[("base", &CALM), ("new", &CALM)]);
+    let mut run = with(&[("base", &STEADY), ("new", &STEADY)]);
     assert_eq!(evaluated("violations versus variant base", &run).outcome, GateOutcome::Pass);
     let found = Some(finding(1, 1_000, Verdict::Violated));
     run.cells[1].violations.insert(ViolationKind::MutualExclusion, found);
@@ -185,7 +187,7 @@ fn one_violation_more_than_the_base_fails_at_once_and_is_named() {
 
 #[test]
 fn baseline_must_be_a_different_comparable_run() {
-    let run = with(&[("base", &CALM)]);
+    let run = with(&[("base", &STEADY)]);
     let base = RunResult { run: "2026-11-30-flash-sale-9f8e".to_owned(), ..run.clone() };
     let slow = slower(0.8);
     let gate = Gate::parse("throughput -5% versus baseline main").unwrap();
