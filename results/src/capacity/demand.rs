@@ -1,5 +1,7 @@
-//! The workload as sizing sees it. Demand stays fixed; only segments and the work under the lock
-//! may change.
+//! The parts of a workload that matter when sizing it for a target rate.
+//!
+//! The distribution of requests stays fixed. Only the work under the lock may change, and the
+//! number of segments: parts of an item's stock that each have their own lock.
 
 use serde::Deserialize;
 
@@ -14,9 +16,10 @@ pub(super) struct Demand {
     /// The option that sets the work under the lock.
     pub(super) work_option: &'static str,
     pub(super) work_us: f64,
-    /// How often one hold does that work.
+    /// How many times that work is done during one hold.
     pub(super) works_per_hold: f64,
-    /// Only stock can be split. A user's quota, an account or a series needs its one lock.
+    /// Only the stock of a flash sale can be split into segments. A user's quota, an account or a
+    /// series of serial numbers needs a single lock.
     stock: Option<Stock>,
 }
 
@@ -50,13 +53,13 @@ impl Demand {
         let weight = |item: u32| f64::from(item + 1).powf(-skew);
         let hottest = (0..*items).map(|item| weight(item) / now(item)).reduce(f64::max)?;
         let needed = |item| (weight(item) * factor / hottest - 1e-9).max(now(item));
-        let counts: Vec<u32> = (0..*items).map(|item| whole(needed(item))).collect();
+        let counts: Vec<u32> = (0..*items).map(|item| ceil_count(needed(item))).collect();
         let keys: f64 = counts.iter().copied().map(f64::from).sum();
         (keys <= KEYS_MAX && counts.iter().all(|count| count <= units)).then_some(counts)
     }
 }
 
 #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
-pub(super) fn whole(count: f64) -> u32 {
+pub(super) fn ceil_count(count: f64) -> u32 {
     (count.ceil() as u32).max(1)
 }

@@ -1,4 +1,7 @@
-//! Capacity search. The next probe and the answer are pure functions of the saved probes.
+//! Capacity search: finds the highest arrival rate at which a lock meets its latency SLO.
+//!
+//! A probe is one trial of the search, at one arrival rate. The next probe and the final result are
+//! pure functions of the saved probes.
 
 mod bottleneck;
 mod demand;

@@ -1,4 +1,5 @@
-//! One saved trial of a search, evaluated against the SLO.
+//! Loads probes and evaluates them against the SLO. A probe is one trial of a capacity search, at
+//! one arrival rate.
 
 use std::path::Path;
 
@@ -9,7 +10,7 @@ use crate::history::trial::TrialFacts;
 use crate::run::capacity::{Bottleneck, ProbeResult, ProbeSpec};
 use crate::run::wording::LONGEST_US;
 
-/// The load of a probe, in the folder of its trial.
+/// The file in a trial's folder that records the load of the probe.
 pub const PROBE_FILE: &str = "probe.json";
 
 /// The probe that a search needs next.
@@ -34,8 +35,9 @@ pub(super) struct Probe {
     pub(super) limit: (Bottleneck, Option<f64>),
     pub(super) busy_workers: f64,
     pub(super) longest_hold_us: f64,
-    /// The medians of a hold and of a release.
+    /// The median hold time.
     pub(super) hold_us: f64,
+    /// The median release latency, which approximates one round trip.
     pub(super) round_trip_us: f64,
     /// The share of offered operations that the workload rejected.
     pub(super) refused: f64,
@@ -43,7 +45,8 @@ pub(super) struct Probe {
     pub(super) key_busy: Option<f64>,
 }
 
-/// The probes of the cell in `folder`, up to the first that is missing or was cut short without a violation.
+/// The probes of the cell in `folder`, up to the first that is missing or was cut short without a
+/// violation.
 pub(super) fn load(
     folder: &Path,
     settings: &Settings,
@@ -52,10 +55,14 @@ pub(super) fn load(
     let folders = (1..=u32::MAX).map(|trial| folder.join(trial.to_string()));
     let saved =
         folders.take_while(|it| it.join(PROBE_FILE).exists() && it.join(RESULT_FILE).exists());
-    saved.map_while(|folder| one(&folder, settings, shape).transpose()).collect()
+    saved.map_while(|folder| load_one(&folder, settings, shape).transpose()).collect()
 }
 
-fn one(folder: &Path, settings: &Settings, shape: &Shape) -> Result<Option<Probe>, CheckError> {
+fn load_one(
+    folder: &Path,
+    settings: &Settings,
+    shape: &Shape,
+) -> Result<Option<Probe>, CheckError> {
     let facts: TrialFacts = checked_trial::read(folder.join(TRIAL_FILE))?;
     let checked = checked_trial::load_result(folder)?;
     let violated =
@@ -63,38 +70,38 @@ fn one(folder: &Path, settings: &Settings, shape: &Shape) -> Result<Option<Probe
     if checked.partial.is_some() && !violated {
         return Ok(None);
     }
-    let (figures, percentile) = (&checked.figures, settings.percentile());
-    let (service, offered) = (figures.service, figures.offered);
+    let (metrics, percentile) = (&checked.figures, settings.percentile());
+    let (service, offered) = (metrics.service, metrics.offered);
     let in_time = service.map_or(0, |it| it.in_time);
     let backlog_grew = service.is_some_and(|it| it.backlog_grew);
     let met =
         in_time > 0 && offered.saturating_sub(in_time) <= offered / percentile.samples_needed();
     let latency = service.and_then(|it| it.response.at(percentile).or(it.response.max));
-    let served = figures.outcomes.granted as f64 + figures.outcomes.refused as f64;
+    let served = metrics.outcomes.granted as f64 + metrics.outcomes.refused as f64;
     let result = ProbeResult {
         trial: facts.trial,
         spec: checked_trial::read(folder.join(PROBE_FILE))?,
         offered,
-        served_per_second: served * 1e9 / figures.window_ns.max(1) as f64,
+        served_per_second: served * 1e9 / metrics.window_ns.max(1) as f64,
         attainment: in_time as f64 / offered.max(1) as f64,
         latency_us: latency.filter(|it| *it < LONGEST_US && (met || *it > settings.slo_us)),
         backlog_grew,
         violated,
         passed: met && !backlog_grew && !violated,
     };
-    let holds = figures.latencies.iter().filter(|(name, _)| name.starts_with("hold"));
+    let holds = metrics.latencies.iter().filter(|(name, _)| name.starts_with("hold"));
     Ok(Some(Probe {
         result,
         limit: if violated {
             (Bottleneck::Violation, None)
         } else {
-            bottleneck(&facts, figures, shape, settings.slo_us)
+            bottleneck(&facts, metrics, shape, settings.slo_us)
         },
         busy_workers: service.map_or(0.0, |it| it.busy_workers),
         longest_hold_us: holds.filter_map(|(_, it)| it.max).fold(0.0, f64::max),
-        hold_us: median_us(figures, "hold.granted"),
-        round_trip_us: median_us(figures, "release.granted"),
-        refused: figures.outcomes.refused as f64 / offered.max(1) as f64,
-        key_busy: key_busy(&facts, figures),
+        hold_us: median_us(metrics, "hold.granted"),
+        round_trip_us: median_us(metrics, "release.granted"),
+        refused: metrics.outcomes.refused as f64 / offered.max(1) as f64,
+        key_busy: key_busy(&facts, metrics),
     }))
 }

@@ -1,4 +1,6 @@
-//! The state of the searches in a run directory.
+//! Derives the state of each capacity search from the probes saved in a run directory.
+//!
+//! A probe is one trial of the search, at one arrival rate.
 
 use std::path::Path;
 
@@ -17,7 +19,7 @@ use crate::run::cell::CellHead;
 use crate::run::{CellResult, RunResult};
 use crate::summary::cell_summary::CellSummary;
 
-/// [`next_trial`], without the changed option.
+/// Like [`next_trial`], but returns only the load, without the workload option to change.
 pub fn next_probe(
     directory: &Path,
     settings: &Settings,
@@ -26,7 +28,8 @@ pub fn next_probe(
     Ok(next_trial(directory, settings, head)?.map(|(trial, next)| (trial, next.spec)))
 }
 
-/// The trial number and the next probe of a cell of the run in `directory`; `None` when its search is finished.
+/// The trial number and the next probe of a cell of the run in `directory`; `None` when its search
+/// is finished.
 pub fn next_trial(
     directory: &Path,
     settings: &Settings,
@@ -87,7 +90,8 @@ pub(super) fn conclude(
     })
 }
 
-/// Adds the finished searches in `directory` to `run`, which is partial if one is unfinished. Does nothing to an ordinary run.
+/// Adds the finished searches in `directory` to `run`, and marks the run as partial if one is
+/// unfinished. Does nothing if `run` is not a capacity search.
 pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
     let Some(settings) = Settings::of(&run.scenario) else { return Ok(()) };
     let cores = run.environment["cpu_count"].as_f64();
@@ -127,14 +131,16 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
     Ok(())
 }
 
-/// What the cells of one sweep over workers have in common.
+/// A key shared by the cells that differ only in their number of workers; `None` if that number is
+/// not swept.
 fn sweep(head: &CellHead) -> Option<String> {
     let mut others = head.options["sweep"].as_object()?.clone();
     others.remove("clients.workers")?;
     Some(format!("{} {others:?}", head.id.rsplit_once('.')?.0))
 }
 
-/// The metrics of the confirming probes, or of the lowest rate if there are none, with the violations of all probes.
+/// The result to report for a cell. Its metrics come from the probes that confirmed the capacity,
+/// or from the lowest rate if none passed. Its violations come from all probes.
 fn at_capacity(
     all: &CellResult,
     capacity: &Capacity,

@@ -1,31 +1,38 @@
-//! Doubling, bisection and confirmation, replayed over the probes so far. `Err` is the probe that is needed next.
+//! The search algorithm: doubles the rate until it fails, bisects, and then confirms the result.
+//!
+//! A probe is one trial of the search, at one arrival rate. The search keeps no state and is
+//! replayed over the saved probes each time. If it needs one that has not run yet, it returns that
+//! probe's load as `Err`.
 
 use crate::capacity::probe::Probe;
 use crate::capacity::settings::Shape;
 use crate::run::capacity::{ProbeSpec, Stage};
 
-/// Bisection ends when the bracket is this narrow.
+/// Bisection ends when the failing rate is within this factor of the passing one.
 const BRACKET: f64 = 1.045;
-/// The first step down from a rate that was not confirmed. Each further one is twice as large.
+/// The factor by which a rate is lowered if it fails confirmation. It is squared after each step.
 const STEP_DOWN: f64 = 0.95;
-/// The lowest rate tried, unless the work is too long even for that.
+/// The lowest rate tried, per second, unless a quarter of the starting rate is lower still.
 const RATE_MIN: f64 = 2.0;
 
+/// A cursor over the saved probes.
 pub(super) struct Replay<'p>(pub(super) std::slice::Iter<'p, Probe>);
 
-/// The probes that confirmed the highest rate and rejected the lowest.
+/// The probe that confirmed the highest passing rate, and the one that failed at the lowest rate.
 pub(super) struct Bracket<'p> {
     pub(super) low: Option<&'p Probe>,
     pub(super) high: Option<&'p Probe>,
 }
 
 impl<'p> Replay<'p> {
-    /// The next saved probe with this load. Others are skipped, in case checking them again has changed the path.
+    /// The next saved probe with this load. Probes with other loads are skipped, because rechecking
+    /// the saved trials may have changed the course of the search.
     pub(super) fn probe(&mut self, spec: ProbeSpec) -> Result<&'p Probe, ProbeSpec> {
         self.0.find(|probe| probe.result.spec == spec).ok_or(spec)
     }
 
-    /// Probes until `needed` more have passed, two have failed or one has a violation, and returns the last.
+    /// Repeats the probe until `needed` more have passed, two have failed or one has a violation.
+    /// Returns the last one.
     pub(super) fn vote(
         &mut self,
         spec: ProbeSpec,
@@ -80,7 +87,7 @@ impl<'p> Replay<'p> {
     }
 }
 
-/// To three significant digits.
+/// Rounds to three significant digits.
 fn round(rate: f64) -> f64 {
     format!("{rate:.2e}").parse().unwrap_or(rate)
 }

@@ -7,19 +7,19 @@ use serde_json::Value;
 
 use crate::stats::percentiles::Percentile;
 
-/// The most workers with which a target is verified.
+/// The maximum number of workers used to verify a target rate.
 pub const WORKERS_MAX: u32 = 1024;
 
 /// The settings of all searches of a run.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Settings {
-    /// The SLO's response time.
+    /// The response time limit of the SLO.
     pub slo_us: f64,
-    /// The name of its percentile.
+    /// The percentile that the SLO applies to, such as `p99`.
     pub percentile: String,
-    /// The shortest window of a probe.
+    /// The minimum measurement window of a probe (one trial of the search).
     pub probe_us: f64,
-    /// The pause that a suggested lease allows for.
+    /// The length of client pause that the suggested lease must survive.
     pub pause_us: f64,
     /// The rate to size the workload for.
     pub target: Option<f64>,
@@ -27,14 +27,15 @@ pub struct Settings {
     pub cells: BTreeMap<String, Shape>,
 }
 
-/// What the search knows of a cell beforehand.
+/// The properties of a cell that are known before its search starts.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Shape {
-    /// The first rate.
+    /// The arrival rate to start with, per second.
     pub start: f64,
     /// The highest rate allowed.
     pub max_rate: f64,
-    /// The most workers that ceilings allow at the target rate.
+    /// The maximum number of workers at the target rate, given the load limits declared for
+    /// external servers.
     pub target_workers_max: u32,
     /// Lock keys.
     pub keys: u32,
@@ -57,9 +58,9 @@ pub struct Shape {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Lease {
-    /// It must outlast the hold.
+    /// The lease is never renewed, so it must outlast the hold.
     Fixed,
-    /// A watchdog or session renews it after each third.
+    /// A watchdog or session renews the lease each time a third of it has elapsed.
     Renewed,
 }
 

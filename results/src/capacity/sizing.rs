@@ -1,7 +1,11 @@
-//! The segments, workers, hold time and lease that a target needs. The demand stays as the scenario has it.
+//! Computes the segments, workers, hold time and lease needed for a target rate, without changing
+//! the distribution of requests.
+//!
+//! A segment is a part of an item's stock with its own lock. A probe is one trial of the search, at
+//! one arrival rate.
 
 use crate::capacity::bottleneck::SATURATED;
-use crate::capacity::demand::{Demand, whole};
+use crate::capacity::demand::{Demand, ceil_count};
 use crate::capacity::probe::{NextProbe, Probe};
 use crate::capacity::search::Replay;
 use crate::capacity::settings::{Lease, Settings, Shape, WORKERS_MAX};
@@ -30,7 +34,8 @@ pub(super) struct Target<'a> {
 }
 
 impl Target<'_> {
-    /// Predicts what the rate needs, and verifies that with the probes of `replay` where this machine can.
+    /// Predicts the configuration that the rate needs. With `replay`, also verifies it by probes,
+    /// unless the test set-up is the limit. `Err` is the probe that must run next.
     pub(super) fn size(&self, replay: Option<&mut Replay<'_>>) -> Result<Sizing, NextProbe> {
         let (mut relief, mut headroom) = (self.relief(), 1.0);
         let mut sizing = self.predict(relief, headroom);
@@ -63,7 +68,7 @@ impl Target<'_> {
                 Workers => headroom *= 2.0,
                 Slo if relief <= 1.0 => return Ok(sizing),
                 HotKey | Slo if self.shape.skew.is_some() && !no_work_left => {
-                    relief = self.more(relief, &sizing);
+                    relief = self.raise_relief(relief, &sizing);
                 }
                 _ => return Ok(sizing),
             }
@@ -73,6 +78,7 @@ impl Target<'_> {
         }
     }
 
+    /// The target rate as a multiple of the measured capacity.
     fn factor(&self) -> f64 {
         self.rate / self.best.result.spec.rate
     }
@@ -92,7 +98,7 @@ impl Target<'_> {
 
     /// Raises `relief` until the configuration differs from the one that `failed`. Segment counts
     /// are integers, so one step may not change it.
-    fn more(&self, relief: f64, failed: &Sizing) -> f64 {
+    fn raise_relief(&self, relief: f64, failed: &Sizing) -> f64 {
         let mut relief = relief * GROWTH;
         while failed.keys.is_some() && self.predict(relief, 1.0).keys == failed.keys {
             relief *= GROWTH;
@@ -109,8 +115,8 @@ impl Target<'_> {
         // waiting for a worker.
         let mean = self.best.busy_workers * self.factor() / shortened / f64::from(instances);
         let least = f64::from(self.shape.workers / instances);
-        let workers =
-            whole((2.0 * mean + 4.0 * mean.sqrt()).max(least) * headroom).saturating_mul(instances);
+        let workers = ceil_count((2.0 * mean + 4.0 * mean.sqrt()).max(least) * headroom)
+            .saturating_mul(instances);
         let keys = match &split {
             Some(counts) => counts.as_ref().map(|counts| counts.iter().sum()),
             None if skew.is_none() && self.factor() > 1.0 => Some(workers),
@@ -130,7 +136,8 @@ impl Target<'_> {
         }
     }
 
-    /// Only the work shrinks: resource accesses and the handoff, at least a round trip, take as long as before.
+    /// The hold time that lowers the load of the key by the factor `relief`. Only the work shrinks:
+    /// resource accesses and the handoff, at least a round trip, take as long as before.
     fn shorter_hold(&self, relief: f64) -> ShorterHold {
         let Demand { work_option, work_us, works_per_hold, .. } = self.demand;
         let current_hold_us = self.best.hold_us.max(work_us * works_per_hold);

@@ -16,7 +16,8 @@ fn workload(options: &Value) -> CellHead {
     CellHead { options: json!({ "workload": options }), ..head("a", "constant", "none") }
 }
 
-/// Searches a simulated lock whose keys take `limit` per second each. `disturb` may change any probe.
+/// Searches a simulated lock on which each key serves `limit` requests per second. `disturb` may
+/// change the result of any probe.
 fn search(
     limit: f64,
     max_rate: f64,

@@ -27,7 +27,7 @@ fn inverse(m: [Vector; 3]) -> [Vector; 3] {
     cofactors.map(|row| row.map(|it| it / dot(m[0], cofactors[0])))
 }
 
-/// `points` are workers and their throughput.
+/// Fits the law to `points`, each a number of workers and its throughput.
 pub(super) fn fit(points: &[(f64, f64)]) -> Scalability {
     let freedom = points.len() as f64 - 3.0;
     let Some(student) =
@@ -50,7 +50,7 @@ pub(super) fn fit(points: &[(f64, f64)]) -> Scalability {
         return Scalability::Refused(format!("a point is {:.0}% off the curve", worst * 100.0));
     }
     let variance = errors.map(|error| error * error).sum::<f64>() / freedom;
-    // The delta method, for a coefficient divided by the first.
+    // The 95% interval of a ratio to the first fitted coefficient, by the delta method.
     let interval = |value: f64, second, third| {
         let gradient = [-value, second, third].map(|it| it / fitted[0]);
         let half = student.inverse_cdf(0.975)
