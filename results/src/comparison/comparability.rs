@@ -55,7 +55,9 @@ pub fn differences(base: &RunResult, candidate: &RunResult) -> Vec<String> {
             differ(&format!("environment.{part}"), one, other, &mut found);
         }
     }
-    // A resumed run keeps the version that started it in its scenario.
+    // The scenario records the version that started the run, which differs from the one in the
+    // environment if another version resumed it. Compare it too, unless that would repeat a
+    // difference.
     if base.environment["lockbench"] == candidate.environment["lockbench"] {
         let [one, other] = [base, candidate].map(|run| run.scenario.get("lockbench"));
         differ("scenario.lockbench", one, other, &mut found);
@@ -75,7 +77,7 @@ pub fn differences(base: &RunResult, candidate: &RunResult) -> Vec<String> {
             found.iter().any(|other| other.path == common && other.sides == one.sides)
         })
     };
-    found.iter().filter(|one| !inherited(one)).map(Difference::words).collect()
+    found.iter().filter(|one| !inherited(one)).map(Difference::describe).collect()
 }
 
 /// A JSON path at which the runs differ, with both values.
@@ -85,7 +87,7 @@ struct Difference {
 }
 
 impl Difference {
-    fn words(&self) -> String {
+    fn describe(&self) -> String {
         let [base, candidate] = self
             .sides
             .each_ref()

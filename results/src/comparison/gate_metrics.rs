@@ -1,4 +1,5 @@
-//! The metrics that thresholds use and that have no per-trial values. A comparison shows them without a test.
+//! Metrics that gates use but that have no per-trial values. A comparison shows them without a
+//! significance test.
 
 use std::sync::LazyLock;
 
@@ -10,7 +11,8 @@ use crate::run::{CellResult, RunResult};
 
 static NAMES: LazyLock<Vec<String>> = LazyLock::new(Measure::names);
 
-/// Those that the gates of `runs` use, from the base to the candidate of `cells`.
+/// The change of each such metric that a gate of either run uses. Both arrays hold the base first,
+/// then the candidate.
 pub(super) fn changes(runs: [&RunResult; 2], cells: [&CellResult; 2]) -> Vec<Change> {
     let used = runs.iter().flat_map(|run| &run.gates).filter_map(|gate| {
         Measure::named(gate.rule.trim_start().split([' ', '<', '>', '=']).next()?)

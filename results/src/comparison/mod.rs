@@ -5,6 +5,9 @@
 //! and its confidence interval give its size. Violations are compared by count: a single additional
 //! one is a regression, regardless of performance. A performance change between two separate runs
 //! is never conclusive, because each run is a single sample of the host.
+//!
+//! A cell is one combination of strategy, workload, load and fault; a trial is one repetition of
+//! it. A control is a strategy with a known verdict that is run to validate the checkers.
 
 mod column;
 mod comparability;
@@ -62,7 +65,8 @@ pub struct CellChange {
 }
 
 impl CellChange {
-    /// The metrics that decide the outcome. `goodput` falls when a faster lock rejects more, so `slo-attainment` replaces it.
+    /// The metrics that decide the outcome. `goodput` falls when a faster lock rejects more, so
+    /// `slo-attainment` replaces it.
     fn decisive(&self) -> impl Iterator<Item = &Change> {
         let replaced = self.figures.iter().any(|it| it.figure == SLO_ATTAINMENT && it.p.is_some());
         self.figures.iter().filter(move |it| !replaced || it.figure != "goodput")
@@ -87,9 +91,9 @@ pub struct Comparison {
     /// identical in every run, so at least this much change is due to the host. `None` for variants
     /// of one run, or if no control was measured in both.
     pub controls: Option<(f64, f64)>,
-    /// Cells that both have.
+    /// Cells that both sides have.
     pub cells: Vec<CellChange>,
-    /// Cells that only one of them has.
+    /// Cells that only one side has.
     pub unpaired: Vec<String>,
     /// Warnings that undermine the whole comparison, such as an untrusted run.
     pub warnings: Vec<String>,
@@ -98,19 +102,19 @@ pub struct Comparison {
 impl Comparison {
     /// Whether either side measured any metric.
     pub fn has_figures(&self) -> bool {
-        let mut figures = self.cells.iter().flat_map(|cell| &cell.figures);
-        figures.any(|figure| figure.outcome != Outcome::NotMeasured)
+        let mut metrics = self.cells.iter().flat_map(|cell| &cell.figures);
+        metrics.any(|change| change.outcome != Outcome::NotMeasured)
     }
 
     /// The worst outcome over all cells. An empty comparison is inconclusive.
     pub fn outcome(&self) -> Outcome {
-        let figures = self.cells.iter().flat_map(|cell| cell.decisive().map(|one| one.outcome));
+        let metrics = self.cells.iter().flat_map(|cell| cell.decisive().map(|one| one.outcome));
         let safety = self.cells.iter().map(|cell| cell.violations.outcome);
         let unpaired = if self.unpaired.is_empty() { Outcome::Same } else { Outcome::NoData };
         let blank = if self.has_figures() { Outcome::Same } else { Outcome::NoData };
         let clear = self.warnings.is_empty() && self.differences.is_empty();
         let doubted = if clear { Outcome::Same } else { Outcome::NoData };
-        figures.chain(safety).chain([unpaired, blank, doubted]).max().unwrap_or(Outcome::NoData)
+        metrics.chain(safety).chain([unpaired, blank, doubted]).max().unwrap_or(Outcome::NoData)
     }
 }
 
@@ -159,7 +163,7 @@ pub fn compare(
 pub struct Paired<'r> {
     /// Base and candidate.
     pub pairs: Vec<(&'r CellResult, &'r CellResult)>,
-    /// Those without a counterpart, and the side that lacks it.
+    /// Cells without a counterpart, each with the name of the side that lacks it.
     pub unpaired: Vec<(&'r CellResult, &'static str)>,
 }
 

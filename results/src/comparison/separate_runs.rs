@@ -23,9 +23,9 @@ pub(super) fn downgrade(change: &mut Change) {
     change.why = Some(APART.to_owned());
 }
 
-/// The minimum and maximum candidate / base ratio of the controls' throughput. Controls are
-/// identical in every run, so this measures the change in the host. `None` if no control was
-/// measured in both runs.
+/// The minimum and maximum candidate / base ratio of the throughput of the controls, the reference
+/// strategies that validate the checkers. They are identical in every run, so this measures the
+/// change in the host. `None` if no control was measured in both runs.
 pub(super) fn controls(base: &RunResult, candidate: &RunResult) -> Option<(f64, f64)> {
     let both = base.controls.iter().zip(&candidate.controls);
     let same = both

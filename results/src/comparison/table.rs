@@ -33,7 +33,7 @@ pub fn text(comparison: &Comparison, out: &mut dyn io::Write) -> io::Result<()> 
     text_in(comparison, Lang::En, out)
 }
 
-/// [`text`] in a language.
+/// Like [`text`], in the language `lang`.
 pub fn text_in(comparison: &Comparison, lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
     for line in head(comparison, lang) {
         writeln!(out, "{}", plain(&line))?;
@@ -61,7 +61,7 @@ pub fn markdown_text(comparison: &Comparison, out: &mut dyn io::Write) -> io::Re
     markdown_text_in(comparison, Lang::En, out)
 }
 
-/// [`markdown_text`] in a language.
+/// Like [`markdown_text`], in the language `lang`.
 pub fn markdown_text_in(
     comparison: &Comparison,
     lang: Lang,
@@ -118,7 +118,8 @@ pub(crate) fn head(comparison: &Comparison, lang: Lang) -> Vec<String> {
     lines
 }
 
-/// Describes the change in host speed that the controls indicate.
+/// Describes the change in host speed, as measured by the controls, which are the same in every
+/// run.
 fn machine(least: f64, greatest: f64, lang: Lang) -> String {
     let (least, greatest) = (percent(least), percent(greatest));
     tr!(
@@ -150,7 +151,7 @@ pub(crate) fn rows(cell: &CellChange, lang: Lang) -> Vec<Vec<String>> {
     rows
 }
 
-/// The metrics of `cell` as tables list them.
+/// The metrics of `cell` in table order: `served` and `slo-attainment` come first.
 pub(crate) fn in_order(cell: &CellChange) -> impl Iterator<Item = &Change> {
     cell.figures.iter().sorted_by_key(|it| ![SERVED, SLO_ATTAINMENT].contains(&it.figure))
 }
@@ -279,7 +280,8 @@ pub(crate) fn conclusion(comparison: &Comparison, lang: Lang) -> String {
     }
 }
 
-/// The metrics whose interval allows a large regression that is not significant.
+/// The metrics with no significant change whose confidence interval still allows a large
+/// regression.
 pub(crate) fn unresolved(comparison: &Comparison) -> Vec<&'static str> {
     let changes = comparison.cells.iter().flat_map(CellChange::decisive);
     let open = changes.filter(|change| {

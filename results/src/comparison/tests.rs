@@ -3,7 +3,7 @@ use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::RunResult;
 use crate::run::sample::{finding, run};
 
-const CALM: [f64; 5] = [100.0, 101.0, 99.0, 102.0, 98.0];
+const STEADY: [f64; 5] = [100.0, 101.0, 99.0, 102.0, 98.0];
 
 /// A run of one cell whose trials had this throughput.
 fn with(throughput: &[f64]) -> RunResult {
@@ -30,12 +30,12 @@ fn throughput(comparison: &Comparison) -> &crate::comparison::Change {
 
 #[test]
 fn a_clear_loss_is_worse_and_a_clear_gain_is_better() {
-    let slow = with(&CALM.map(|value| value * 0.9));
-    let comparison = of(&with(&CALM), &slow);
+    let slow = with(&STEADY.map(|value| value * 0.9));
+    let comparison = of(&with(&STEADY), &slow);
     let change = throughput(&comparison);
     assert_eq!((change.outcome, comparison.outcome()), (Outcome::Worse, Outcome::Worse));
     assert!((change.ratio.unwrap() - 0.9).abs() < 1e-9 && change.p.unwrap() < 0.01, "{change:?}");
-    let comparison = of(&slow, &with(&CALM));
+    let comparison = of(&slow, &with(&STEADY));
     assert_eq!(
         (throughput(&comparison).outcome, comparison.outcome()),
         (Outcome::Better, Outcome::Better)
@@ -49,7 +49,7 @@ fn later(run: RunResult) -> RunResult {
 
 #[test]
 fn speed_change_between_separate_runs_is_not_conclusive() {
-    let (base, slow) = (with(&CALM), with(&CALM.map(|value| value * 0.9)));
+    let (base, slow) = (with(&STEADY), with(&STEADY.map(|value| value * 0.9)));
     let worse = of(&base, &later(slow.clone()));
     let change = throughput(&worse);
     assert_eq!((change.outcome, change.looks), (Outcome::NoData, Some(Outcome::Worse)));
@@ -64,15 +64,15 @@ fn speed_change_between_separate_runs_is_not_conclusive() {
 
 #[test]
 fn extra_violation_is_worse_across_separate_runs() {
-    let mut candidate = later(with(&CALM));
+    let mut candidate = later(with(&STEADY));
     let found = Some(finding(1, 1_000, Verdict::Violated));
     candidate.cells[0].violations.insert(ViolationKind::MutualExclusion, found);
-    assert_eq!(of(&with(&CALM), &candidate).outcome(), Outcome::Worse);
+    assert_eq!(of(&with(&STEADY), &candidate).outcome(), Outcome::Worse);
 }
 
 #[test]
 fn controls_measure_the_change_in_host_speed() {
-    let (base, mut candidate) = (with(&CALM), later(with(&CALM)));
+    let (base, mut candidate) = (with(&STEADY), later(with(&STEADY)));
     candidate.controls[0].throughput = base.controls[0].throughput.map(|rate| rate * 0.75);
     assert_eq!(of(&base, &candidate).controls, Some((0.75, 1.0)));
     assert_eq!(of(&base, &base).controls, None, "variants of one run had the same machine");
@@ -82,7 +82,7 @@ fn controls_measure_the_change_in_host_speed() {
 
 #[test]
 fn noise_is_no_change() {
-    let comparison = of(&with(&CALM), &with(&[99.5, 100.5, 101.5, 98.5, 97.5]));
+    let comparison = of(&with(&STEADY), &with(&[99.5, 100.5, 101.5, 98.5, 97.5]));
     assert_eq!(comparison.outcome(), Outcome::Same, "{comparison:#?}");
     let (low, high) = throughput(&comparison).interval.unwrap();
     assert!(low < 1.0 && high > 0.99, "{low} {high}");
@@ -90,7 +90,7 @@ fn noise_is_no_change() {
 
 #[test]
 fn too_few_trials_are_no_data_and_never_same() {
-    let comparison = of(&with(&CALM[..3]), &with(&[50.0, 51.0, 52.0]));
+    let comparison = of(&with(&STEADY[..3]), &with(&[50.0, 51.0, 52.0]));
     assert_eq!(comparison.outcome(), Outcome::NoData);
     let why = throughput(&comparison).why.clone().unwrap();
     assert!(why.ends_with("each side needs 4"), "{why}");
@@ -104,19 +104,19 @@ fn many_cells_need_more_trials() {
 
 #[test]
 fn one_more_violation_is_worse_whatever_the_speed_and_is_named() {
-    let mut candidate = with(&CALM);
+    let mut candidate = with(&STEADY);
     let found = Some(finding(1, 1_000, Verdict::Violated));
     candidate.cells[0].violations.insert(ViolationKind::MutualExclusion, found);
-    let comparison = of(&with(&CALM), &candidate);
+    let comparison = of(&with(&STEADY), &candidate);
     assert_eq!(comparison.outcome(), Outcome::Worse);
     let why = comparison.cells[0].violations.why.as_deref();
     assert_eq!(why, Some("mutual-exclusion 0 -> 1"));
 }
 
 #[test]
-fn a_new_kind_of_violation_is_worse_however_many_fewer_there_are_of_another() {
+fn new_violation_kind_is_worse_even_if_another_decreases() {
     let with = |overlaps, oversold| {
-        let mut run = with(&CALM);
+        let mut run = with(&STEADY);
         let cell = &mut run.cells[0];
         cell.counted.push(ViolationKind::Oversell);
         for (kind, count) in
@@ -136,7 +136,7 @@ fn a_new_kind_of_violation_is_worse_however_many_fewer_there_are_of_another() {
 #[test]
 fn violations_are_compared_per_trial() {
     let with = |count, trials| {
-        let mut run = with(&CALM);
+        let mut run = with(&STEADY);
         run.cells[0].trials = trials;
         let found = Some(finding(count, 1_000, Verdict::Violated));
         run.cells[0].violations.insert(ViolationKind::MutualExclusion, found);
@@ -172,16 +172,16 @@ fn equal_medians_are_no_change_however_much_the_trials_differ() {
 
 #[test]
 fn an_unknown_verdict_is_no_data() {
-    let mut candidate = with(&CALM);
+    let mut candidate = with(&STEADY);
     let found = Some(finding(0, 1_000, Verdict::Unknown));
     candidate.cells[0].violations.insert(ViolationKind::MutualExclusion, found);
-    assert_eq!(of(&with(&CALM), &candidate).outcome(), Outcome::NoData);
+    assert_eq!(of(&with(&STEADY), &candidate).outcome(), Outcome::NoData);
 }
 
 #[test]
 fn metric_missing_on_one_side_is_no_data() {
-    let mut candidate = with(&CALM);
-    let comparison = |candidate: &RunResult| throughput(&of(&with(&CALM), candidate)).clone();
+    let mut candidate = with(&STEADY);
+    let comparison = |candidate: &RunResult| throughput(&of(&with(&STEADY), candidate)).clone();
     candidate.cells[0].per_trial.get_mut("throughput").unwrap()[2] = None;
     let change = comparison(&candidate);
     assert_eq!((change.trials, change.outcome), ([5, 4], Outcome::Same));
@@ -191,27 +191,27 @@ fn metric_missing_on_one_side_is_no_data() {
     let change = comparison(&candidate);
     assert_eq!((change.trials, change.outcome), ([5, 2], Outcome::NoData));
     candidate.cells[0].per_trial.clear();
-    assert_eq!(throughput(&of(&with(&CALM), &candidate)).outcome, Outcome::NoData);
+    assert_eq!(throughput(&of(&with(&STEADY), &candidate)).outcome, Outcome::NoData);
 }
 
 #[test]
 fn unpaired_cell_and_empty_or_untrusted_run_are_no_data() {
-    let mut other = with(&CALM);
+    let mut other = with(&STEADY);
     other.cells[0].head.strategy = "another".into();
-    let comparison = of(&with(&CALM), &other);
+    let comparison = of(&with(&STEADY), &other);
     assert_eq!((comparison.unpaired.len(), comparison.outcome()), (2, Outcome::NoData));
     other.cells.clear();
     assert_eq!(of(&other, &other).outcome(), Outcome::NoData);
-    let untrusted = RunResult { trusted: false, ..with(&CALM) };
-    let comparison = of(&with(&CALM), &untrusted);
+    let untrusted = RunResult { trusted: false, ..with(&STEADY) };
+    let comparison = of(&with(&STEADY), &untrusted);
     assert_eq!((comparison.trusted, comparison.outcome()), (false, Outcome::NoData));
 }
 
 #[test]
 fn incomparable_runs_are_inconclusive_and_warn_first() {
-    let mut other = with(&CALM);
+    let mut other = with(&STEADY);
     other.environment["cpu_count"] = serde_json::json!(96);
-    let comparison = of(&with(&CALM), &other);
+    let comparison = of(&with(&STEADY), &other);
     assert_eq!(comparison.outcome(), Outcome::NoData);
     let mut out = Vec::new();
     super::table::markdown_text(&comparison, &mut out).unwrap();
@@ -223,9 +223,9 @@ fn incomparable_runs_are_inconclusive_and_warn_first() {
 
 #[test]
 fn variants_of_one_run_are_paired_by_their_axes() {
-    let mut both = with(&CALM);
+    let mut both = with(&STEADY);
     both.cells[0].head.variant = Some("base".into());
-    let mut slow = with(&CALM.map(|value| value * 0.8)).cells.remove(0);
+    let mut slow = with(&STEADY.map(|value| value * 0.8)).cells.remove(0);
     slow.head.variant = Some("slow".into());
     slow.head.id.push_str(".slow");
     both.cells.push(slow);
@@ -237,7 +237,7 @@ fn variants_of_one_run_are_paired_by_their_axes() {
 
 #[test]
 fn the_table_says_what_was_measured_and_what_is_shown() {
-    let comparison = of(&with(&CALM), &with(&CALM.map(|value| value * 0.9)));
+    let comparison = of(&with(&STEADY), &with(&STEADY.map(|value| value * 0.9)));
     let mut out = Vec::new();
     super::table::text(&comparison, &mut out).unwrap();
     insta::assert_snapshot!(String::from_utf8(out).unwrap());
@@ -248,10 +248,10 @@ fn the_table_says_what_was_measured_and_what_is_shown() {
 
 #[test]
 fn the_table_does_not_blame_a_lock_for_the_machine() {
-    let mut slow = later(with(&CALM.map(|value| value * 0.9)));
+    let mut slow = later(with(&STEADY.map(|value| value * 0.9)));
     slow.controls[0].throughput = Some(3_000.0);
     let mut out = Vec::new();
-    super::table::text(&of(&with(&CALM), &slow), &mut out).unwrap();
+    super::table::text(&of(&with(&STEADY), &slow), &mut out).unwrap();
     insta::assert_snapshot!(String::from_utf8(out).unwrap());
 }
 
@@ -267,13 +267,13 @@ fn row<'t>(table: &'t str, metric: &str) -> &'t str {
 
 #[test]
 fn a_large_change_that_is_not_significant_reads_inconclusive() {
-    let noisy = of(&with(&CALM), &with(&[50.0, 55.0, 54.0, 110.0, 120.0]));
+    let noisy = of(&with(&STEADY), &with(&[50.0, 55.0, 54.0, 110.0, 120.0]));
     assert_eq!((throughput(&noisy).outcome, noisy.outcome()), (Outcome::Same, Outcome::Same));
     let text = table(&noisy);
     let line = row(&text, "throughput");
     assert!(line.contains("-45.0%") && line.contains("inconclusive (p"), "{text}");
     assert!(text.contains("but inconclusive for throughput"), "{text}");
-    let calm = table(&of(&with(&CALM), &with(&CALM)));
+    let calm = table(&of(&with(&STEADY), &with(&STEADY)));
     assert!(row(&calm, "throughput").contains("same (p"), "{calm}");
     assert!(calm.ends_with("no regression detected in 1 cell\n"), "{calm}");
 }
@@ -281,8 +281,8 @@ fn a_large_change_that_is_not_significant_reads_inconclusive() {
 #[test]
 fn a_faster_rate_limiter_is_not_worse_for_rejecting_more() {
     let limiter = |served: f64| {
-        let mut run = with(&CALM);
-        let trials = |factor: f64| CALM.map(|it| Some(it * factor)).to_vec();
+        let mut run = with(&STEADY);
+        let trials = |factor: f64| STEADY.map(|it| Some(it * factor)).to_vec();
         run.cells[0].per_trial.extend([
             ("served".to_owned(), trials(served)),
             ("goodput".to_owned(), trials(0.001 / served)),
@@ -298,7 +298,7 @@ fn a_faster_rate_limiter_is_not_worse_for_rejecting_more() {
 
 #[test]
 fn the_metrics_of_thresholds_are_shown_without_a_test() {
-    let (mut base, mut candidate) = (with(&CALM), with(&CALM));
+    let (mut base, mut candidate) = (with(&STEADY), with(&STEADY));
     base.gates[0].rule = "error-share<1%".to_owned();
     let outcomes = candidate.cells[0].outcomes.as_mut().unwrap();
     (outcomes.granted, outcomes.denied, outcomes.error) = (95, 0, 5);

@@ -28,8 +28,8 @@ pub const LEVEL: f64 = 0.05;
 pub struct Figure {
     /// Its name in gates.
     pub name: &'static str,
-    /// The underlying metric. For `served` and `slo-attainment`, which [`Metric`] lacks, the one
-    /// with the same unit.
+    /// The underlying metric. [`Metric`] has no variants for `served` and `slo-attainment`, so they
+    /// use a metric with the same unit.
     pub metric: Metric,
     /// The direction of improvement.
     pub better: Better,
@@ -60,7 +60,8 @@ const ADDED: [Figure; 3] = [
     Figure { name: SLO_ATTAINMENT, metric: Metric::Goodput, better: Better::More },
 ];
 
-/// Every metric that is compared, and that a gate can compare with a base. It starts with [`FIGURES`].
+/// Every metric that is compared, and that a gate can compare with a base. It starts with
+/// [`FIGURES`].
 pub fn gated() -> impl Iterator<Item = &'static Figure> {
     FIGURES.iter().chain(&ADDED)
 }
@@ -129,11 +130,11 @@ pub struct Change {
     pub why: Option<String>,
 }
 
-/// A change within this share is too small to matter.
+/// A relative change up to this size is too small to matter.
 const NEGLIGIBLE: f64 = 0.1;
 
 impl Change {
-    /// Two values, before any test.
+    /// Creates a change from two values, without a significance test.
     pub(super) const fn untested(
         figure: &'static str,
         base: Option<f64>,
@@ -154,7 +155,8 @@ impl Change {
         }
     }
 
-    /// Whether no change is significant, although the interval allows a large one in the direction `way`.
+    /// Whether the change is not significant, although its confidence interval allows a large
+    /// change in the direction `way`.
     pub(super) fn may_hide(&self, way: Better) -> bool {
         let ratios = self.interval.or(self.ratio.map(|ratio| (ratio, ratio)));
         self.outcome == Outcome::Same
@@ -164,7 +166,8 @@ impl Change {
             })
     }
 
-    /// Whether "no significant change" does not mean "about the same".
+    /// Whether the change is not significant, but its confidence interval is too wide to call the
+    /// two sides equal.
     pub(crate) fn is_inconclusive(&self) -> bool {
         self.may_hide(Better::More) || self.may_hide(Better::Less)
     }

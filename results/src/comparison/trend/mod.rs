@@ -27,7 +27,7 @@ pub struct Trend {
     /// The runs that are not comparable with their predecessor.
     pub breaks: Vec<Break>,
     #[serde(skip)]
-    figure: Option<Measure>,
+    measure: Option<Measure>,
 }
 
 /// The values of one cell across the runs.
@@ -68,7 +68,7 @@ pub struct Break {
 
 /// The trend of `metric` over `runs`; `None` if there is no such metric.
 pub fn trend(metric: &str, runs: &[RunResult]) -> Option<Trend> {
-    let figure = Measure::named(metric)?;
+    let measure = Measure::named(metric)?;
     let mut ids: Vec<&str> = Vec::new();
     for cell in runs.iter().flat_map(|run| &run.cells) {
         if cell.head.applicable && !ids.contains(&cell.head.id.as_str()) {
@@ -83,9 +83,9 @@ pub fn trend(metric: &str, runs: &[RunResult]) -> Option<Trend> {
         format: 1,
         metric: metric.to_owned(),
         runs: runs.iter().map(|run| run.run.clone()).collect(),
-        cells: ids.into_iter().map(|id| Series::of(figure, id, runs)).collect(),
+        cells: ids.into_iter().map(|id| Series::of(measure, id, runs)).collect(),
         breaks: breaks.collect(),
-        figure: Some(figure),
+        measure: Some(measure),
     })
 }
 
@@ -96,22 +96,22 @@ impl Trend {
 
     /// Formats a value of its metric.
     fn show(&self, value: f64) -> String {
-        self.figure.map_or_else(|| value.to_string(), |figure| figure.show(value))
+        self.measure.map_or_else(|| value.to_string(), |measure| measure.show(value))
     }
 }
 
 impl Series {
-    fn of(figure: Measure, id: &str, runs: &[RunResult]) -> Self {
+    fn of(measure: Measure, id: &str, runs: &[RunResult]) -> Self {
         let value = |run: &RunResult| {
             let cell = run.cells.iter().find(|cell| cell.head.id == id)?;
-            measured(figure, run, cell).filter(|value| run.trusted && value.is_finite())
+            measured(measure, run, cell).filter(|value| run.trusted && value.is_finite())
         };
         let values: Vec<Option<f64>> = runs.iter().map(value).collect();
         let known: Vec<(usize, f64)> =
             values.iter().enumerate().filter_map(|(run, value)| Some((run, (*value)?))).collect();
         let levels: Vec<f64> = known.iter().map(|(_, value)| *value).collect();
         let more_is_better =
-            matches!(*figure, Metric::Throughput | Metric::Goodput | Metric::Capacity);
+            matches!(*measure, Metric::Throughput | Metric::Goodput | Metric::Capacity);
         let changes = change_points(&levels).into_iter().map(|point| Shift {
             run: known[point.index].0,
             before: point.before,
@@ -124,9 +124,9 @@ impl Series {
 }
 
 /// The value in `cell`, unless it is unreliable or only a lower bound.
-fn measured(figure: Measure, run: &RunResult, cell: &CellResult) -> Option<f64> {
-    let doubted = figure.distrust(cell).is_some() || figure.doubt(cell).is_some();
-    figure.measure_in(run, cell).filter(|_| !doubted)
+fn measured(measure: Measure, run: &RunResult, cell: &CellResult) -> Option<f64> {
+    let doubted = measure.distrust(cell).is_some() || measure.doubt(cell).is_some();
+    measure.measure_in(run, cell).filter(|_| !doubted)
 }
 
 impl Shift {
@@ -139,7 +139,7 @@ impl Shift {
     }
 
     /// Describes the shift: direction, both levels, size and p-value.
-    fn words(&self, trend: &Trend) -> String {
+    fn describe(&self, trend: &Trend) -> String {
         let direction = if self.worse { "worse" } else { "better" };
         let (before, after) = (trend.show(self.before), trend.show(self.after));
         format!("{direction}: {before} -> {after} ({}p {:.2e})", self.percent(), self.p)

@@ -119,7 +119,7 @@ fn changes(svg: &mut Svg, trend: &Trend, series: &Series, frame: &Frame) {
     let descriptions: Vec<String> = series
         .changes
         .iter()
-        .map(|shift| format!("{} {}", plain(&trend.runs[shift.run]), shift.words(trend)))
+        .map(|shift| format!("{} {}", plain(&trend.runs[shift.run]), shift.describe(trend)))
         .collect();
     let words = if descriptions.is_empty() {
         "no change detected".to_owned()

@@ -45,7 +45,7 @@ fn cell(trend: &Trend, series: &Series) -> Vec<String> {
     }
     for shift in &series.changes {
         let run = plain(&trend.runs[shift.run]);
-        lines.push(format!("  from {run} on {}", shift.words(trend)));
+        lines.push(format!("  from {run} on {}", shift.describe(trend)));
     }
     lines
 }
