@@ -33,7 +33,7 @@ use crate::workload::business::Business;
 use crate::workload::cache::Cache;
 use crate::workload::sale::Sale;
 
-/// Slow commands that are kept per server and cell.
+/// The maximum number of slow commands kept per server and cell.
 const SLOW_MAX: usize = 10;
 
 /// Summarises the trials of a cell: sums the counts, merges the histograms, and reports rates with
@@ -55,7 +55,8 @@ pub fn cell_result(
     summary.finish()
 }
 
-/// Builds the same result as [`cell_result`] from one trial at a time, without keeping their histograms.
+/// Builds the same result as [`cell_result`] from one trial at a time, without keeping their
+/// histograms.
 #[derive(Debug)]
 pub struct CellSummary<'a> {
     head: &'a CellHead,
@@ -134,31 +135,31 @@ fn summary_of(
     }
     cell.trials = u32::try_from(trials.len()).unwrap_or(u32::MAX);
     cell_verdict::merge_findings(&mut cell, trials);
-    let figures: Vec<&TrialMetrics> = trials.iter().map(|trial| &trial.result.figures).collect();
-    measure(&mut cell, &figures);
-    let whole = trials.iter().filter(|trial| trial.result.partial.is_none());
-    let whole: Vec<&TrialMetrics> = whole.map(|trial| &trial.result.figures).collect();
-    add_rates(&mut cell, &whole);
+    let metrics: Vec<&TrialMetrics> = trials.iter().map(|trial| &trial.result.figures).collect();
+    measure(&mut cell, &metrics);
+    let complete = trials.iter().filter(|trial| trial.result.partial.is_none());
+    let complete: Vec<&TrialMetrics> = complete.map(|trial| &trial.result.figures).collect();
+    add_rates(&mut cell, &complete);
     add_latencies(&mut cell, latencies);
-    cell.host_cpu_percent = figures.iter().filter_map(|f| f.host_cpu_percent).max();
-    cell.hosts = host_load::merge(figures.iter().map(|f| &f.hosts));
+    cell.host_cpu_percent = metrics.iter().filter_map(|f| f.host_cpu_percent).max();
+    cell.hosts = host_load::merge(metrics.iter().map(|f| &f.hosts));
     // The controller's cores do not limit remote agents.
     let cores = cores.filter(|_| cell.hosts.is_empty());
-    cell.saturated = Some(saturated(&figures, cores));
+    cell.saturated = Some(saturated(&metrics, cores));
     annotate(&mut cell, trials, cores);
-    cell.notes.extend(steadiness::remark(head, &whole));
-    cell.notes.extend(steadiness::drift(head, &whole));
+    cell.notes.extend(steadiness::remark(head, &complete));
+    cell.notes.extend(steadiness::drift(head, &complete));
     cell
 }
 
-fn measure(cell: &mut CellResult, figures: &[&TrialMetrics]) {
-    let sum = |field: fn(&TrialMetrics) -> u64| saturating_sum(figures.iter().map(|f| field(f)));
+fn measure(cell: &mut CellResult, metrics: &[&TrialMetrics]) {
+    let sum = |field: fn(&TrialMetrics) -> u64| saturating_sum(metrics.iter().map(|f| field(f)));
     let offered = sum(|f| f.offered);
     cell.outcomes = Some(PerOutcome::build(|outcome| {
-        saturating_sum(figures.iter().map(|f| *f.outcomes.get(outcome)))
+        saturating_sum(metrics.iter().map(|f| *f.outcomes.get(outcome)))
     }));
     cell.goodput =
-        total(figures, |f| f.good).filter(|_| offered > 0).map(|good| good as f64 / offered as f64);
+        total(metrics, |f| f.good).filter(|_| offered > 0).map(|good| good as f64 / offered as f64);
     cell.hand_overs = Some(HandOvers {
         to_waiter: sum(|f| f.hand_overs.to_waiter),
         barged: sum(|f| f.hand_overs.barged),
@@ -166,61 +167,61 @@ fn measure(cell: &mut CellResult, figures: &[&TrialMetrics]) {
         overlapped: sum(|f| f.hand_overs.overlapped),
     });
     cell.fairness = Some(Fairness {
-        jain: figures.iter().filter_map(|f| f.jain).min_by(f64::total_cmp),
+        jain: metrics.iter().filter_map(|f| f.jain).min_by(f64::total_cmp),
         overtakes: Some(sum(|f| f.overtakes)),
-        longest_wait_us: figures
+        longest_wait_us: metrics
             .iter()
             .filter_map(|f| f.longest_wait_ns)
             .max()
             .map(|wait| wait as f64 / 1e3),
     });
-    cell.cost = Some(cost(figures));
-    let woken = WakeUps::sum(figures.iter().map(|f| f.wake_ups));
+    cell.cost = Some(cost(metrics));
+    let woken = WakeUps::sum(metrics.iter().map(|f| f.wake_ups));
     cell.wake_ups = woken.filter(|woken| *woken != WakeUps::default());
-    cell.session_timeout = figures.iter().filter_map(|f| f.session_timeout).max();
-    cell.sale = Sale::sum(figures.iter().filter_map(|f| f.sale.as_ref()));
-    cell.business = Business::sum(figures.iter().map(|f| &f.business));
-    cell.admission = Admission::sum(figures.iter().filter_map(|f| f.admission.as_ref()));
-    let failed = figures.iter().filter_map(|f| f.neighbour_failed).reduce(u64::saturating_add);
+    cell.session_timeout = metrics.iter().filter_map(|f| f.session_timeout).max();
+    cell.sale = Sale::sum(metrics.iter().filter_map(|f| f.sale.as_ref()));
+    cell.business = Business::sum(metrics.iter().map(|f| &f.business));
+    cell.admission = Admission::sum(metrics.iter().filter_map(|f| f.admission.as_ref()));
+    let failed = metrics.iter().filter_map(|f| f.neighbour_failed).reduce(u64::saturating_add);
     cell.neighbour_us =
         failed.map(|failed| NeighbourLatency { failed, ..NeighbourLatency::default() });
-    cell.injections = Injections::sum(figures.iter().filter_map(|f| f.injections));
-    cell.cache = Cache::sum(figures.iter().filter_map(|f| f.cache.as_ref()));
-    cell.activity = figures.first().and_then(|f| f.activity.clone());
-    cell.violated_injections = total(figures, |f| f.violated_injections);
-    cell.impact = figures.iter().filter_map(|f| f.impact).reduce(Impact::merge);
-    cell.driver = figures
+    cell.injections = Injections::sum(metrics.iter().filter_map(|f| f.injections));
+    cell.cache = Cache::sum(metrics.iter().filter_map(|f| f.cache.as_ref()));
+    cell.activity = metrics.first().and_then(|f| f.activity.clone());
+    cell.violated_injections = total(metrics, |f| f.violated_injections);
+    cell.impact = metrics.iter().filter_map(|f| f.impact).reduce(Impact::merge);
+    cell.driver = metrics
         .iter()
         .filter_map(|f| f.driver.clone())
         .max_by_key(|it| (it.failure.is_some(), it.warm == Some(false)));
-    cell.leased = figures.iter().find_map(|f| f.leased);
-    let waiting = total(figures, |f| f.waiting_ns).filter(|ns| *ns > 0);
-    cell.commands_per_waiting_second = total(figures, |f| f.commands)
+    cell.leased = metrics.iter().find_map(|f| f.leased);
+    let waiting = total(metrics, |f| f.waiting_ns).filter(|ns| *ns > 0);
+    cell.commands_per_waiting_second = total(metrics, |f| f.commands)
         .zip(waiting)
         .map(|(commands, ns)| commands as f64 * 1e9 / ns as f64);
-    cell.round_trips_per_grant = round_trips(figures);
-    cell.series = figures.iter().map(|f| f.series.clone()).collect();
-    for figures in figures {
-        add_counts(&mut cell.errors, &figures.errors);
-        cell.request_errors.merge(&figures.request_errors);
+    cell.round_trips_per_grant = round_trips(metrics);
+    cell.series = metrics.iter().map(|f| f.series.clone()).collect();
+    for trial in metrics {
+        add_counts(&mut cell.errors, &trial.errors);
+        cell.request_errors.merge(&trial.request_errors);
     }
     cell.failed_releases =
-        figures.iter().filter_map(|f| f.failed_releases).reduce(u64::saturating_add);
-    cell.slowlog = slowlog(figures);
+        metrics.iter().filter_map(|f| f.failed_releases).reduce(u64::saturating_add);
+    cell.slowlog = slowlog(metrics);
 }
 
-/// Computes the time-based metrics, from the trials that ran for their `whole` window.
-fn add_rates(cell: &mut CellResult, whole: &[&TrialMetrics]) {
-    let seconds: f64 = whole.iter().map(|f| f.window_ns as f64 / 1e9).sum();
-    let offered = saturating_sum(whole.iter().map(|f| f.offered));
-    cell.throughput = Spread::of(whole.iter().map(|f| f.throughput).collect());
+/// Computes the time-based metrics from the `complete` trials, which ran for their whole window.
+fn add_rates(cell: &mut CellResult, complete: &[&TrialMetrics]) {
+    let seconds: f64 = complete.iter().map(|f| f.window_ns as f64 / 1e9).sum();
+    let offered = saturating_sum(complete.iter().map(|f| f.offered));
+    cell.throughput = Spread::of(complete.iter().map(|f| f.throughput).collect());
     cell.offered = (seconds > 0.0).then(|| offered as f64 / seconds);
-    cell.time_split = time_split(whole);
-    cell.ceiling = ceiling(whole);
-    cell.availability = Availability::sum(whole.iter().filter_map(|f| f.availability));
+    cell.time_split = time_split(complete);
+    cell.ceiling = ceiling(complete);
+    cell.availability = Availability::sum(complete.iter().filter_map(|f| f.availability));
     if let Some(sale) = &mut cell.sale {
-        let whole = Sale::sum(whole.iter().filter_map(|f| f.sale.as_ref()));
-        sale.orders_per_second = whole.and_then(|sale| sale.orders_per_second);
+        let complete = Sale::sum(complete.iter().filter_map(|f| f.sale.as_ref()));
+        sale.orders_per_second = complete.and_then(|sale| sale.orders_per_second);
     }
 }
 
@@ -258,13 +259,13 @@ fn add_latencies(cell: &mut CellResult, latencies: &LatencySet) {
     cell.lower_bounds = Some(bounds);
 }
 
-fn cost(figures: &[&TrialMetrics]) -> Cost {
+fn cost(metrics: &[&TrialMetrics]) -> Cost {
     let locks = |seen: fn(&TrialMetrics) -> Option<u64>| {
-        saturating_sum(figures.iter().map(|f| seen(f).unwrap_or(f.grants)))
+        saturating_sum(metrics.iter().map(|f| seen(f).unwrap_or(f.grants)))
     };
     let (own, of_servers) = (locks(|f| f.locks), locks(|f| f.locks_seen));
     let per = |locks: u64, field: fn(&TrialMetrics) -> Option<u64>| {
-        total(figures, field).filter(|_| locks > 0).map(|sum| sum as f64 / locks as f64)
+        total(metrics, field).filter(|_| locks > 0).map(|sum| sum as f64 / locks as f64)
     };
     let per_grant = |field| per(of_servers, field);
     Cost {
@@ -280,23 +281,24 @@ fn cost(figures: &[&TrialMetrics]) -> Cost {
     }
 }
 
-/// Redis and PostgreSQL clients count their own requests. For ZooKeeper and etcd, the server's
-/// command count is the request count.
-fn round_trips(figures: &[&TrialMetrics]) -> Option<f64> {
-    if figures.iter().any(|f| f.driver.is_some()) {
-        let acquisitions = total(figures, |f| f.locks_seen).filter(|sum| *sum > 0)?;
-        return Some(total(figures, |f| f.server_requests)? as f64 / acquisitions as f64);
+/// Requests per acquisition. Redis and PostgreSQL clients count their own requests. For ZooKeeper
+/// and etcd, the server's command count is the request count. For a client library that runs in a
+/// driver process, the servers count the requests.
+fn round_trips(metrics: &[&TrialMetrics]) -> Option<f64> {
+    if metrics.iter().any(|f| f.driver.is_some()) {
+        let acquisitions = total(metrics, |f| f.locks_seen).filter(|sum| *sum > 0)?;
+        return Some(total(metrics, |f| f.server_requests)? as f64 / acquisitions as f64);
     }
-    let acquisitions = total(figures, |f| Some(f.requests?.1)).filter(|sum| *sum > 0)?;
-    match total(figures, |f| Some(f.requests?.0))? {
-        0 => cost(figures).commands_per_grant,
+    let acquisitions = total(metrics, |f| Some(f.requests?.1)).filter(|sum| *sum > 0)?;
+    match total(metrics, |f| Some(f.requests?.0))? {
+        0 => cost(metrics).commands_per_grant,
         requests => Some(requests as f64 / acquisitions as f64),
     }
 }
 
-fn time_split(figures: &[&TrialMetrics]) -> Option<TimeSplit> {
+fn time_split(metrics: &[&TrialMetrics]) -> Option<TimeSplit> {
     let mean = |part: fn(&TimeSplit) -> f64| {
-        mean(figures.iter().filter_map(|f| f.time_split.as_ref().map(part)))
+        mean(metrics.iter().filter_map(|f| f.time_split.as_ref().map(part)))
     };
     Some(TimeSplit {
         work: mean(|split| split.work)?,
@@ -305,25 +307,25 @@ fn time_split(figures: &[&TrialMetrics]) -> Option<TimeSplit> {
     })
 }
 
-fn ceiling(figures: &[&TrialMetrics]) -> Option<SerialCeiling> {
-    let per_second = mean(figures.iter().filter_map(|f| Some(f.ceiling?.0)))?;
-    let achieved = mean(figures.iter().filter_map(|f| Some(f.ceiling?.1)))?;
+fn ceiling(metrics: &[&TrialMetrics]) -> Option<SerialCeiling> {
+    let per_second = mean(metrics.iter().filter_map(|f| Some(f.ceiling?.0)))?;
+    let achieved = mean(metrics.iter().filter_map(|f| Some(f.ceiling?.1)))?;
     Some(SerialCeiling { per_second, achieved, efficiency: achieved / per_second })
 }
 
-fn saturated(figures: &[&TrialMetrics], cores: Option<f64>) -> Saturation {
+fn saturated(metrics: &[&TrialMetrics], cores: Option<f64>) -> Saturation {
     let by_machine =
         |f: &TrialMetrics| saturation::machine(f.agent_cpu_us, f.window_ns, cores).is_some();
-    let witness: Vec<bool> = figures.iter().filter_map(|f| f.witness_saturated).collect();
+    let witness: Vec<bool> = metrics.iter().filter_map(|f| f.witness_saturated).collect();
     Saturation {
-        generator: Some(figures.iter().any(|f| !f.generator_saturated.is_empty() || by_machine(f))),
+        generator: Some(metrics.iter().any(|f| !f.generator_saturated.is_empty() || by_machine(f))),
         witness: (!witness.is_empty()).then(|| witness.contains(&true)),
     }
 }
 
 fn annotate(cell: &mut CellResult, trials: &[CheckedTrial], cores: Option<f64>) {
     for CheckedTrial { result, .. } in trials {
-        let figures = &result.figures;
+        let metrics = &result.figures;
         let trial = result.trial;
         if let Some(partial) = &result.partial {
             cell.notes.push(format!("trial {trial} is partial: {partial}"));
@@ -331,18 +333,18 @@ fn annotate(cell: &mut CellResult, trials: &[CheckedTrial], cores: Option<f64>) 
         if let Some(imbalance) = &result.imbalance {
             cell.notes.push(format!("trial {trial} has an internal error: {imbalance}"));
         }
-        let machine = saturation::machine(figures.agent_cpu_us, figures.window_ns, cores);
-        for reason in figures.generator_saturated.iter().chain(&machine) {
+        let machine = saturation::machine(metrics.agent_cpu_us, metrics.window_ns, cores);
+        for reason in metrics.generator_saturated.iter().chain(&machine) {
             cell.notes.push(format!("trial {trial}: generator saturated: {reason}"));
         }
-        if figures.scripts_reloaded > 0 {
-            let times = quantity(figures.scripts_reloaded, "time");
+        if metrics.scripts_reloaded > 0 {
+            let times = quantity(metrics.scripts_reloaded, "time");
             cell.notes.push(format!(
                 "trial {trial}: a script missing from a server's cache was loaded {times}"
             ));
         }
-        if let Some(channel) = figures.channels_left.first() {
-            let count = figures.channels_left.len();
+        if let Some(channel) = metrics.channels_left.first() {
+            let count = metrics.channels_left.len();
             cell.notes.push(format!("trial {trial}: {count} lock channels still had subscribers after all clients exited, such as {channel}"));
         }
     }
@@ -358,9 +360,9 @@ fn session_timeout_note(timeout: SessionTimeout) -> Option<String> {
     })
 }
 
-fn slowlog(figures: &[&TrialMetrics]) -> BTreeMap<String, Vec<SlowCommand>> {
+fn slowlog(metrics: &[&TrialMetrics]) -> BTreeMap<String, Vec<SlowCommand>> {
     let mut slow: BTreeMap<String, Vec<SlowCommand>> = BTreeMap::new();
-    for (server, commands) in figures.iter().flat_map(|f| &f.slowlog) {
+    for (server, commands) in metrics.iter().flat_map(|f| &f.slowlog) {
         slow.entry(server.clone()).or_default().extend(commands.iter().cloned());
     }
     for commands in slow.values_mut() {
@@ -371,8 +373,8 @@ fn slowlog(figures: &[&TrialMetrics]) -> BTreeMap<String, Vec<SlowCommand>> {
 }
 
 /// The sum over all trials; `None` if any trial lacks the value.
-fn total(figures: &[&TrialMetrics], field: fn(&TrialMetrics) -> Option<u64>) -> Option<u64> {
-    figures.iter().map(|f| field(f)).reduce(|sum, more| Some(sum?.saturating_add(more?))).flatten()
+fn total(metrics: &[&TrialMetrics], field: fn(&TrialMetrics) -> Option<u64>) -> Option<u64> {
+    metrics.iter().map(|f| field(f)).reduce(|sum, more| Some(sum?.saturating_add(more?))).flatten()
 }
 
 fn saturating_sum(values: impl Iterator<Item = u64>) -> u64 {

@@ -1,4 +1,6 @@
 //! Merges the findings of a cell's trials and derives its verdict.
+//!
+//! Only the *counted* kinds of violation decide the verdict. Other kinds are just reported.
 
 use itertools::Itertools;
 
@@ -13,7 +15,7 @@ use crate::workload::stale_writes::StaleWrites;
 
 /// The most violation descriptions kept per kind and cell.
 const EXAMPLES_MAX: usize = 3;
-/// The guard with which the resource rejects stale holders.
+/// The name of the resource-side protection that rejects stale holders by their fencing token.
 const FENCE: &str = "fence";
 /// No event in `n` independent trials bounds the rate below 3 / n, with 95% confidence.
 const RULE_OF_THREE: f64 = 3.0;
@@ -37,7 +39,7 @@ pub(crate) fn merge_findings(cell: &mut CellResult, trials: &[CheckedTrial]) {
     let mut undecided = trials.iter().zip(&verdicts).filter(|(_, it)| **it != Verdict::Valid);
     cell.uncontended = cell.verdict == Some(Verdict::Unknown)
         && undecided.all(|(trial, _)| trial.result.figures.uncontended);
-    cell.broken_trials = broken(verdicts.into_iter());
+    cell.broken_trials = violated_trials(verdicts.into_iter());
     let damage: Vec<u64> = ViolationKind::ALL
         .into_iter()
         .filter(|kind| kind.is_damage())
@@ -64,10 +66,10 @@ fn verdict(counted: &[ViolationKind], trial: &CheckedTrial) -> Verdict {
 }
 
 /// The violated trials among the conclusive ones.
-fn broken(verdicts: impl Iterator<Item = Verdict>) -> Option<Rate> {
+fn violated_trials(verdicts: impl Iterator<Item = Verdict>) -> Option<Rate> {
     let decided: Vec<Verdict> = verdicts.filter(|verdict| *verdict != Verdict::Unknown).collect();
-    let broken = decided.iter().filter(|verdict| **verdict == Verdict::Violated).count();
-    Rate::new(u32::try_from(broken).ok()?, u32::try_from(decided.len()).ok()?)
+    let violated = decided.iter().filter(|verdict| **verdict == Verdict::Violated).count();
+    Rate::new(u32::try_from(violated).ok()?, u32::try_from(decided.len()).ok()?)
 }
 
 fn finding(kind: ViolationKind, trial: &CheckedTrial) -> Option<&Finding> {
@@ -101,7 +103,7 @@ fn summary(kind: ViolationKind, trials: &[CheckedTrial]) -> Option<FindingSummar
         reason = reason.or_else(|| Some("not every trial was checked".to_owned()));
     }
     let (count, exposures) = (all(|f| f.count), all(|f| f.exposures));
-    let trials_broken = broken(found.iter().map(|finding| finding.verdict));
+    let trials_broken = violated_trials(found.iter().map(|finding| finding.verdict));
     let whole = trials.iter().all(|trial| trial.result.partial.is_none());
     let all_decided = trials_broken.is_some_and(|rate| rate.of as usize == found.len() + missing);
     let bounded = verdict == Verdict::Valid && count == 0 && exposures > 0;

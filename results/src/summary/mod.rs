@@ -1,4 +1,7 @@
 //! Combines the trials of a cell into its result.
+//!
+//! A cell is one combination of strategy, workload, load and fault; a trial is one repetition of
+//! it.
 
 pub mod cell_summary;
 pub(crate) mod cell_verdict;

@@ -1,11 +1,12 @@
-//! What one trial adds to the served requests of its cell.
+//! The per-trial values for requests served, SLO attainment and utilisation.
 
 use crate::check::trial_result::TrialResult;
 use crate::run::serving::{
     REQUESTS, SERVED, SERVER_UTILISATION, SLO_ATTAINMENT, WORKER_UTILISATION,
 };
 
-/// Entries of `per_trial`. Rates need the whole window, so a partial trial has none.
+/// The entries of one trial for `CellResult::per_trial`. Rates and utilisations need the whole
+/// measurement window, so a partial trial has none.
 pub(super) fn of_trial(result: &TrialResult) -> [(&'static str, Option<f64>); 5] {
     let figures = &result.figures;
     let offered = figures.offered as f64;

@@ -48,16 +48,17 @@ pub(crate) fn remark(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String
 /// A smaller change across trials is not reported.
 const DRIFT_MIN: f64 = 0.2;
 
-/// The threshold when a third is a single trial, which is noisier than a median.
+/// The threshold if a third of the trials is just one trial, which is noisier than a median of
+/// several.
 const DRIFT_MIN_SINGLE: f64 = 1.0 / 3.0;
 
 /// With fewer acquisitions than this, differences between trials are noise.
-const GRANTS_MIN: u64 = 100;
+const ACQUISITIONS_MIN: u64 = 100;
 
-/// A remark if the served rate moved in one direction across the trials: the first and the last third do not overlap, and
-/// their medians are far apart.
+/// A remark if the served rate moved in one direction across the trials: the first and the last
+/// third do not overlap, and their medians are far apart.
 pub(crate) fn drift(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String> {
-    if head.fault != "none" || trials.iter().all(|trial| trial.grants < GRANTS_MIN) {
+    if head.fault != "none" || trials.iter().all(|trial| trial.grants < ACQUISITIONS_MIN) {
         return None;
     }
     let rates: Vec<f64> =

@@ -6,7 +6,8 @@ use crate::check::trial_result::TrialMetrics;
 use crate::history::trial::{ServerFacts, TrialFacts};
 use crate::history::wake_ups::WakeUps;
 
-/// The name of the resource store, whose costs are not attributed to the lock.
+/// The name of the Redis that stores the protected resource. Its costs are not attributed to the
+/// lock.
 const RESOURCE_STORE: &str = "witness";
 
 impl TrialMetrics {
