@@ -1,17 +1,19 @@
-//! Percentiles in which unfinished operations keep their rank.
+//! Latency percentiles that account for operations still unfinished when their trial ended.
 //!
-//! An unfinished operation takes at least the time that had elapsed when the trial ended. A percentile is exact if it is the
-//! same whether those operations finished right then or never; otherwise it is a lower bound.
+//! An unfinished operation takes at least the time that had elapsed when the trial ended. A
+//! percentile is exact if it is the same whether those operations finished right then or never;
+//! otherwise it is a lower bound.
 
 use crate::history::event::Outcome;
 use crate::metrics::latency::{LatencyKind, LatencySet, Tag};
 use crate::run::CellResult;
 use crate::stats::percentiles::{Percentile, Percentiles};
 
-/// Marks a metric that is a lower bound in at least one trial.
+/// The prefix in `lower_bounds` for a metric that is a lower bound in at least one trial.
 pub(crate) const PER_TRIAL: &str = "per-trial.";
 
-/// The percentiles of `kind` over granted and unfinished operations. Those that are lower bounds are added to `bounds`.
+/// The percentiles of `kind` over granted and unfinished operations. Those that are lower bounds
+/// are added to `bounds`.
 pub(crate) fn ranked(
     set: &LatencySet,
     kind: LatencyKind,
@@ -39,7 +41,8 @@ impl CellResult {
     pub(crate) fn is_lower_bound(&self, latency: &str, percentile: Percentile) -> bool {
         match &self.lower_bounds {
             Some(bounds) => bounds.contains(&name(latency, percentile)),
-            // Results without this field left unfinished operations out of the ranking.
+            // Older results lack `lower_bounds` and ignored unfinished operations, so any
+            // unfinished operation makes these latencies lower bounds.
             None => ["response", "wait", "queue"].contains(&latency) && self.unanswered() > 0.0,
         }
     }

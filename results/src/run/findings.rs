@@ -1,4 +1,6 @@
 //! Queries on the violations of a cell.
+//!
+//! A kind of violation is *counted* if it decides the verdict of the cell.
 
 use super::{CellResult, FindingSummary, Impact, ViolationKind};
 use crate::run::finding_summary::Place;
@@ -26,8 +28,8 @@ impl CellResult {
             .find_map(|kind| self.finding(kind))
     }
 
-    /// The cell's impact, including overlaps from trials without impact data. Those are attributed
-    /// by their leases alone.
+    /// The overlapping holds of the cell by cause. Overlaps from trials without `impact` data are
+    /// classified only by whether both leases were still valid.
     pub(crate) fn causes(&self) -> Option<Impact> {
         let (all, mut impact) = (self.overlaps()?, self.impact.unwrap_or_default());
         impact.double_grants.count = impact.double_grants.count.max(all.within_lease);
@@ -48,9 +50,10 @@ impl CellResult {
             .then(|| counts.iter().fold(0_u64, |sum, count| sum.saturating_add(*count)))
     }
 
-    /// The number of opportunities to show next to the violation count. It is that of the most
-    /// violated counted kind. Without violations, it is that of the counted overlap kind, or else
-    /// the lowest of any counted kind.
+    /// The number of opportunities for a violation, to show next to the violation count.
+    ///
+    /// Each kind has its own number. This uses the counted kind with the most violations. Without
+    /// violations, it uses the counted overlap kind, or else the lowest number of any counted kind.
     pub fn exposures(&self) -> Option<u64> {
         let findings = || self.counted.iter().filter_map(|kind| self.finding(*kind));
         let worst = findings().filter(|finding| finding.count > 0).max_by_key(|f| f.count);

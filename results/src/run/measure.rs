@@ -1,4 +1,5 @@
-//! Every metric of gates and trends. It succeeds [`Metric`], which is a released enum and cannot gain variants.
+//! The metrics that gates and trends accept. `Measure` extends [`Metric`], which is part of the
+//! released API and cannot gain variants.
 
 use std::ops::Deref;
 
@@ -6,7 +7,7 @@ use crate::run::metric::Metric;
 use crate::run::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::{CellResult, RunResult};
 
-/// Dereferences to the [`Metric`] that has its unit and its caveats.
+/// A metric. It dereferences to a [`Metric`] with the same unit and reliability checks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Measure {
     Released(Metric),
@@ -48,7 +49,8 @@ impl Measure {
         }
     }
 
-    /// Like [`Self::measure`], but also finds an exact capacity, which is kept in the run.
+    /// Like [`Self::measure`], but also supports the capacity, which is stored in `run`. A capacity
+    /// that is only a lower bound gives `None`.
     pub(crate) fn measure_in(self, run: &RunResult, cell: &CellResult) -> Option<f64> {
         if *self != Metric::Capacity {
             return self.measure(cell);

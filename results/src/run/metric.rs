@@ -10,7 +10,7 @@ use crate::stats::percentiles::{Percentile, Percentiles};
 /// A quantity that a gate compares.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Metric {
-    /// Violations of the kinds that count for the cell.
+    /// Violations of the kinds that decide the verdict of the cell.
     Violations,
     /// Violations of one kind.
     Kind(ViolationKind),
@@ -18,7 +18,7 @@ pub enum Metric {
     BrokenTrials(Option<ViolationKind>),
     /// Data anomalies in the protected resource.
     Damage,
-    /// Acquisitions per second, median of the trials.
+    /// Requests per second that acquired the lock and were not rejected, median of the trials.
     Throughput,
     /// Share of offered operations that succeeded within the SLO.
     Goodput,
@@ -49,7 +49,8 @@ pub enum Latency {
     Hold,
     /// From the release call to its reply.
     Release,
-    /// From the scheduled start to dispatch by the pacer.
+    /// From the scheduled start until the pacer, which generates open-loop load, dispatches the
+    /// operation.
     PacerLag,
     /// From dispatch by the pacer until a worker takes the operation.
     Queue,
@@ -57,7 +58,7 @@ pub enum Latency {
     HandOver,
     /// From an injection to the next acquisition of a key that was held.
     Recovery,
-    /// From the loss of a lock until its holder is notified.
+    /// From a fault taking effect until the holder is notified that it has lost its lock.
     LossNotice,
 }
 
@@ -277,7 +278,7 @@ impl Metric {
         })
     }
 
-    /// Why a latency of `cell` measures the load generator, if it does.
+    /// A warning if this is a latency and the load generator was saturated, which distorts it.
     pub(crate) fn saturation(self, cell: &CellResult) -> Option<String> {
         let saturated = matches!(self, Self::Latency(..)) && cell.saturated?.generator?;
         saturated.then(|| "the load generator was saturated".to_owned())

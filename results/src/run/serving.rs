@@ -1,7 +1,7 @@
 //! Requests served and SLO attainment.
 //!
-//! [`CellResult`] is a released type and cannot gain fields. It keeps the values of each trial in `per_trial`, and `run.json`
-//! also gets their summaries.
+//! [`CellResult`] is a released type and cannot gain fields. It keeps the values of each trial in
+//! `per_trial`, and `run.json` also gets their summaries.
 
 use crate::run::{CellResult, Spread};
 use crate::stats::median::median;
@@ -14,8 +14,8 @@ pub(crate) const WORKER_UTILISATION: &str = "utilisation.workers";
 pub(crate) const SERVER_UTILISATION: &str = "utilisation.server";
 
 impl CellResult {
-    /// Requests answered per second, including business rejections and cache hits. `None` without a complete trial, or if
-    /// version 0.1.0 checked one.
+    /// Requests answered per second, including business rejections and cache hits. `None` without a
+    /// complete trial, or if version 0.1.0 checked one.
     pub fn served(&self) -> Option<Spread> {
         let rates = self.trial_values(SERVED);
         Spread::of(rates).filter(|it| {
@@ -37,7 +37,8 @@ impl CellResult {
         (offered > 0.0).then(|| in_time / offered)
     }
 
-    /// [`Self::served`], or for a run of 0.1.0 what its other metrics imply. An estimate has no `per_trial` values.
+    /// Like [`Self::served`], but estimates the rate from other metrics for runs of version 0.1.0.
+    /// An estimate has no `per_trial` values.
     pub(crate) fn served_or_estimate(&self) -> Option<Spread> {
         self.served().or_else(|| {
             let throughput = self.throughput.as_ref()?;
@@ -51,8 +52,9 @@ impl CellResult {
         })
     }
 
-    /// Whether the lock itself is the rate limiter, so that a denied acquire is a rejection and not a timeout.
-    fn lapses(&self) -> bool {
+    /// Whether the lock itself is the rate limiter, so that a denied acquire is a rejection and not
+    /// a timeout.
+    fn lock_is_rate_limiter(&self) -> bool {
         self.head.options["workload"]["mode"] == "lapse"
     }
 
@@ -63,7 +65,7 @@ impl CellResult {
 
     /// Requests that did not acquire the lock in time.
     pub(crate) fn timeouts(&self) -> u64 {
-        self.outcomes.filter(|_| !self.lapses()).map_or(0, |it| it.denied)
+        self.outcomes.filter(|_| !self.lock_is_rate_limiter()).map_or(0, |it| it.denied)
     }
 
     /// The fraction of the answered requests that never called acquire.
