@@ -72,7 +72,8 @@ pub(crate) fn field(text: &str) -> String {
     plain
 }
 
-/// `text` without the characters that XML forbids in any form, for a writer that escapes markup.
+/// Replaces the characters that XML forbids even when escaped. Markup is left for the XML writer to
+/// escape.
 pub(crate) fn xml_text(text: &str) -> String {
     plain(text).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}")
 }

@@ -34,7 +34,8 @@ pub(crate) fn markdown_grid(columns: &[impl AsRef<str>], rows: &[Vec<String>]) -
     [head, rule].into_iter().chain(rows).map(|line| format!("| {line} |")).join("\n")
 }
 
-/// One row of equally wide columns within `width`. A text that does not fit is wrapped, at its colons and semicolons first.
+/// One row of equally wide columns within `width`. A text that does not fit is wrapped, at its
+/// colons and semicolons first.
 pub(crate) fn wrapped_row(texts: &[&str], width: usize) -> String {
     let column = (width + 2) / texts.len().max(1);
     let wrap = |text: &&str| {

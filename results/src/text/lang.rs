@@ -1,6 +1,6 @@
 //! The languages of reports.
 
-/// The language of a report. Messages that a run saved stay in English.
+/// The language of a report. Messages saved in `run.json` are always in English.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Lang {
     /// English.
