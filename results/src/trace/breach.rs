@@ -1,9 +1,12 @@
 //! Locates a violation on the timeline of its trace.
+//!
+//! A lane holds the events of one operation. A lane is *named* if the evidence of the violation
+//! refers to its operation.
 
 use crate::history::event::{Event, EventKind, Nanos};
 use crate::history::hold::UNIT;
 use crate::history::verdict::{Proof, Violation, ViolationKind};
-use crate::trace::lane::{Lane, collision, harmful};
+use crate::trace::lane::{Lane, collision, offending_writer};
 
 pub(super) const OVERCROWDED: &str = "one client too many";
 
@@ -27,11 +30,12 @@ impl Breach {
         self.lane == lane && at.abs_diff(self.from) <= UNIT
     }
 
-    /// When the last of the named `lanes` entered a resource that was full.
+    /// Locates a violation of a concurrency limit: the moment when the last of the named `lanes`
+    /// entered the resource.
     pub(super) fn of_overcrowding(lanes: &[Lane]) -> Option<Self> {
         let named = lanes.iter().enumerate().filter(|(_, lane)| lane.named);
-        let entries = named.filter_map(|(place, lane)| {
-            Some((place, lane.events.iter().find(|event| event.kind == EventKind::Enter)?))
+        let entries = named.filter_map(|(index, lane)| {
+            Some((index, lane.events.iter().find(|event| event.kind == EventKind::Enter)?))
         });
         let (lane, entry) = entries.max_by_key(|(_, entry)| entry.seq)?;
         Some(Self { from: entry.at, to: entry.at, lane, words: OVERCROWDED })
@@ -91,15 +95,15 @@ fn overlap(evidence: &[Event], lanes: &[Lane]) -> Option<Breach> {
         let words = if lanes.len() > 2 { "too many holders" } else { "two definite holders" };
         return Some(Breach { from: later.at, to: end, lane: lane(later.op)?, words });
     }
-    let place = lane(earlier.op)?;
-    let at = lanes[place].wrote()?.at;
-    Some(Breach { from: at, to: at, lane: place, words: "write after another client entered" })
+    let index = lane(earlier.op)?;
+    let at = lanes[index].wrote()?.at;
+    Some(Breach { from: at, to: at, lane: index, words: "write after another client entered" })
 }
 
 /// Locates a data anomaly: the last offending write, or else the last offending acquisition.
 fn damage(kind: ViolationKind, lanes: &[Lane]) -> Option<Breach> {
-    if let Some(lane) = harmful(lanes) {
-        let collided = collision(lanes, lane).map(|(stretch, _, _)| stretch.at);
+    if let Some(lane) = offending_writer(lanes) {
+        let collided = collision(lanes, lane).map(|(interval, _, _)| interval.at);
         let at = collided.or_else(|| Some(lanes[lane].wrote()?.at))?;
         let words = match kind {
             _ if collided.is_some() => "write based on a stale read",
@@ -110,7 +114,7 @@ fn damage(kind: ViolationKind, lanes: &[Lane]) -> Option<Breach> {
         return Some(Breach { from: at, to: at, lane, words });
     }
     let named = lanes.iter().enumerate().filter(|(_, lane)| lane.named && !lane.holds.is_empty());
-    let (at, lane) = named.map(|(place, lane)| (lane.begin(), place)).max()?;
+    let (at, lane) = named.map(|(index, lane)| (lane.begin(), index)).max()?;
     let words = "one holder too many";
     Some(Breach { from: at, to: at, lane, words })
 }

@@ -10,7 +10,8 @@ use crate::trace::lease_term::LeaseTerm;
 use crate::trace::moment::{Moment, Sign};
 use crate::trace::ruler::Ruler;
 
-/// Marks each acquire that a fault kept from returning within its lease, and explains the first.
+/// Labels each acquisition whose reply a fault delayed so long that its lease may have expired.
+/// Returns a sentence that explains the first one.
 pub(super) fn late_replies(
     moments: &mut [Moment],
     lanes: &[Lane],
@@ -23,7 +24,7 @@ pub(super) fn late_replies(
         let lane = &lanes[moment.lane];
         let hold = lane.holds.iter().find(|it| it.key == moment.key && it.start == moment.at);
         let Some((hold, asked)) = hold.zip(lane.asked(moment.key)) else { continue };
-        let during = |it: &&FaultWindow| it.held_up(moment.lane, asked, hold.start);
+        let during = |it: &&FaultWindow| it.affected(moment.lane, asked, hold.start);
         let Some(fault) = faults.iter().rfind(during) else { continue };
         let took = hold.start.saturating_sub(asked);
         let Some(effect) = effect(hold, took, term) else { continue };
@@ -41,7 +42,7 @@ pub(super) fn late_replies(
 fn effect(hold: &Hold, took: Nanos, term: LeaseTerm) -> Option<String> {
     match hold.valid_until() {
         Nanos::MAX => term
-            .fits_in(took)
+            .can_expire_within(took)
             .then(|| format!("with {}, the lock may have expired on the way", term.words())),
         until => (until <= hold.start).then(|| "its lease expired on the way".to_owned()),
     }

@@ -1,4 +1,6 @@
 //! The closing sentence of a trace, which explains why it shows a violation.
+//!
+//! A lane holds the events of one operation. Lanes are labelled A, B, and so on.
 
 use crate::history::verdict::{Proof, Violation, ViolationKind};
 use crate::trace::breach::Breach;
@@ -13,10 +15,10 @@ pub(crate) fn explain(
     breach: Option<&Breach>,
     ruler: &Ruler,
 ) -> String {
-    let promise = violation.kind.demand();
+    let property = violation.kind.demand();
     match detail(violation, lanes, breach, ruler) {
-        Some(detail) => format!("{promise}; {detail}."),
-        None => format!("{promise}."),
+        Some(detail) => format!("{property}; {detail}."),
+        None => format!("{property}."),
     }
 }
 
@@ -33,7 +35,7 @@ pub(super) fn overcrowded(limit: u32, lanes: &[Lane], breach: Option<&Breach>) -
 
 /// The letters of all lanes except the offending one.
 fn others(lanes: &[Lane], breach: &Breach) -> String {
-    let others = (0..lanes.len()).filter(|place| *place != breach.lane);
+    let others = (0..lanes.len()).filter(|index| *index != breach.lane);
     match others.map(letter).collect::<Vec<_>>().split_last() {
         None => "others".to_owned(),
         Some((last, [])) => last.clone(),
@@ -52,8 +54,8 @@ fn detail(
     let length = ruler.length(breach.to - breach.from);
     let offender = letter(breach.lane);
     let other =
-        || lanes.iter().enumerate().find(|(place, lane)| *place != breach.lane && lane.named);
-    let victim = other().map_or_else(|| "another".to_owned(), |(place, _)| letter(place));
+        || lanes.iter().enumerate().find(|(index, lane)| *index != breach.lane && lane.named);
+    let victim = other().map_or_else(|| "another".to_owned(), |(index, _)| letter(index));
     Some(match violation.kind {
         ViolationKind::PermitOverIssue => {
             format!(
@@ -107,11 +109,11 @@ fn detail(
 
 /// Describes the lost update behind a data anomaly, if the resource's sequence numbers show one.
 fn damage(lanes: &[Lane], breach: &Breach) -> Option<String> {
-    let (stretch, step, other) = collision(lanes, breach.lane)?;
+    let (interval, step, other) = collision(lanes, breach.lane)?;
     let (offender, other) = (letter(breach.lane), letter(other));
     Some(format!(
         "{other} wrote in resource step {step}, between step {} (read by {offender}) and step {} (write by {offender}): the write by \
          {offender} was based on a stale read",
-        stretch.from, stretch.to
+        interval.from, interval.to
     ))
 }

@@ -1,4 +1,6 @@
 //! The faults relevant to a violation: when each was active, and which lanes it affected.
+//!
+//! A lane holds the events of one operation.
 
 use crate::history::event::Nanos;
 use crate::history::injection::Injection;
@@ -22,10 +24,10 @@ pub struct FaultWindow {
 impl FaultWindow {
     /// The `injections` that were active within `span` and affected a server or one of `lanes`.
     pub(crate) fn of(injections: &[Injection], lanes: &[Lane], span: (Nanos, Nanos)) -> Vec<Self> {
-        let at_work = |it: &&Injection| {
+        let active = |it: &&Injection| {
             it.at_work().is_some_and(|(from, over)| from <= span.1 && span.0 <= over)
         };
-        let windows = injections.iter().filter(at_work).filter_map(|it| Self::one(it, lanes));
+        let windows = injections.iter().filter(active).filter_map(|it| Self::one(it, lanes));
         windows.filter(Self::concerns_a_lane).collect()
     }
 
@@ -52,7 +54,7 @@ impl FaultWindow {
     }
 
     /// Whether it affected `lane` at any time between `from` and `to`.
-    pub(super) fn held_up(&self, lane: usize, from: Nanos, to: Nanos) -> bool {
+    pub(super) fn affected(&self, lane: usize, from: Nanos, to: Nanos) -> bool {
         self.lanes.as_ref().is_none_or(|lanes| lanes.contains(&lane))
             && self.from < to
             && self.to.is_some_and(|end| end > from.max(self.from))

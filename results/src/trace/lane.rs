@@ -64,7 +64,7 @@ impl Lane {
 
     /// For each acknowledged write, the interval since the operation's first access under the same
     /// lock.
-    pub(crate) fn stretches(&self) -> impl Iterator<Item = ReadToWrite> {
+    pub(crate) fn read_to_write_intervals(&self) -> impl Iterator<Item = ReadToWrite> {
         let writes = self.events.iter().filter(|event| is_confirmed_write(event));
         writes.filter_map(|written| {
             let is_access = |event: &&Event| {
@@ -96,17 +96,17 @@ pub(crate) struct ReadToWrite {
     pub(crate) at: Nanos,
 }
 
-/// Finds a write of another lane between the read and the write of lane `place`. Returns that
-/// interval, the sequence number of the other write, and the index of the other lane.
-pub(crate) fn collision(lanes: &[Lane], place: usize) -> Option<(ReadToWrite, u64, usize)> {
-    let others = |stretch: ReadToWrite| {
+/// Finds a write of another lane between the read and the write of the lane at `index`. Returns
+/// that interval, the sequence number of the other write, and the index of the other lane.
+pub(crate) fn collision(lanes: &[Lane], index: usize) -> Option<(ReadToWrite, u64, usize)> {
+    let others = |interval: ReadToWrite| {
         let writes = lanes
             .iter()
             .enumerate()
-            .filter_map(move |(other, lane)| Some((stretch.first_write_of(&lane.events)?, other)));
-        writes.min().map(|(step, other)| (stretch, step, other))
+            .filter_map(move |(other, lane)| Some((interval.first_write_of(&lane.events)?, other)));
+        writes.min().map(|(step, other)| (interval, step, other))
     };
-    lanes[place].stretches().find_map(others)
+    lanes[index].read_to_write_intervals().find_map(others)
 }
 
 impl ReadToWrite {
@@ -122,18 +122,18 @@ impl ReadToWrite {
 
 /// The indices of the named lanes that wrote, latest write first.
 pub(crate) fn writers(lanes: &[Lane]) -> Vec<usize> {
-    let named = (0..lanes.len()).filter(|place| lanes[*place].named);
+    let named = (0..lanes.len()).filter(|index| lanes[*index].named);
     let mut writers: Vec<_> =
-        named.filter_map(|place| Some((lanes[place].wrote()?.at, place))).collect();
+        named.filter_map(|index| Some((lanes[index].wrote()?.at, index))).collect();
     writers.sort_unstable();
-    writers.into_iter().rev().map(|(_, place)| place).collect()
+    writers.into_iter().rev().map(|(_, index)| index).collect()
 }
 
 /// The named lane that caused a data anomaly: the last to write based on a stale read, or else the
 /// last to write.
-pub(crate) fn harmful(lanes: &[Lane]) -> Option<usize> {
+pub(crate) fn offending_writer(lanes: &[Lane]) -> Option<usize> {
     let writers = writers(lanes);
-    let collided = writers.iter().find(|place| collision(lanes, **place).is_some());
+    let collided = writers.iter().find(|index| collision(lanes, **index).is_some());
     collided.or(writers.first()).copied()
 }
 

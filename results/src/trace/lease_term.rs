@@ -13,11 +13,11 @@ pub enum LeaseTerm {
     Unknown,
     /// It never expires.
     Endless,
-    /// After this time, from an instant that only the driver knows.
+    /// It expires after this time. Only the client library knows when the lease started.
     Fixed(Duration),
-    /// This long after its last renewal.
+    /// It expires this long after its last renewal.
     Renewed(Duration),
-    /// With the session of its client, which may have a timeout.
+    /// It expires with the session of its client, whose timeout is given if known.
     Session(Option<Duration>),
 }
 
@@ -35,7 +35,7 @@ impl LeaseTerm {
     }
 
     /// Whether it can expire within `time`.
-    pub(super) fn fits_in(self, time: Nanos) -> bool {
+    pub(super) fn can_expire_within(self, time: Nanos) -> bool {
         matches!(self, Self::Fixed(length) | Self::Renewed(length) | Self::Session(Some(length))
             if length <= Duration::from_nanos(time))
     }

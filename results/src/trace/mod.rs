@@ -1,4 +1,6 @@
 //! The trace of one violation: the operations involved, their timeline, and why it is a violation.
+//!
+//! Each operation is shown as one *lane* of the timeline.
 
 pub(crate) mod breach;
 mod causes;
@@ -47,7 +49,8 @@ pub struct Subject<'a> {
     pub counted: bool,
     /// The violation.
     pub violation: &'a Violation,
-    /// The command that replays the same load and faults; `None` for a control.
+    /// The command that replays the same load and faults; `None` for a control trial, which only
+    /// validates the checkers.
     pub replay: Option<&'a str>,
 }
 
@@ -173,7 +176,7 @@ impl<'a> Trace<'a> {
     }
 }
 
-/// From the first acquisition or evidence to the last event.
+/// The time range to display: from the first acquisition or evidence event to the last event.
 fn span(violation: &Violation, lanes: &[Lane], breach: Option<&Breach>) -> (Nanos, Nanos) {
     let evident = violation.evidence.iter().map(|event| event.at);
     let broken = breach.into_iter().flat_map(|breach| [breach.from, breach.to]);

@@ -1,4 +1,6 @@
 //! The entries of a trace's timeline, described in plain words.
+//!
+//! A lane holds the events of one operation.
 
 use crate::history::event::{Event, EventKind, Nanos, Outcome, Released, StepOutcome, flags};
 use crate::history::verdict::{Violation, ViolationKind};
@@ -70,31 +72,31 @@ impl Moment {
 /// The timeline of `lanes`, in time order. Includes lease expiries before `last`.
 pub(crate) fn moments(lanes: &[Lane], ruler: &Ruler, last: Nanos, term: LeaseTerm) -> Vec<Moment> {
     let mut moments = Vec::new();
-    for (place, lane) in lanes.iter().enumerate() {
+    for (index, lane) in lanes.iter().enumerate() {
         for (number, event) in lane.events.iter().enumerate() {
             let (before, rest) = lane.events.split_at(number);
             let context = EventContext { event, before, after: &rest[1..], ruler, term };
-            moments.extend(context.moment(place));
+            moments.extend(context.moment(index));
         }
-        moments.extend(lease_ends(lane, place, last));
+        moments.extend(lease_ends(lane, index, last));
     }
     moments.sort_by_key(|moment| (moment.at, moment.lane));
     moments
 }
 
 /// The expiries of a lane's leases that came before both `last` and the release.
-fn lease_ends(lane: &Lane, place: usize, last: Nanos) -> impl Iterator<Item = Moment> {
+fn lease_ends(lane: &Lane, index: usize, last: Nanos) -> impl Iterator<Item = Moment> {
     let released_at = |key| {
         let removed = |event: &&Event| event.kind == EventKind::ReleaseReturn && event.key == key;
         lane.events.iter().find(removed).map(|event| event.at)
     };
-    let over = lane.holds.iter().filter(move |hold| {
+    let expired = lane.holds.iter().filter(move |hold| {
         (hold.start..last).contains(&hold.valid_until())
             && released_at(hold.key).is_none_or(|at| at > hold.valid_until())
     });
-    over.map(move |hold| Moment {
+    expired.map(move |hold| Moment {
         at: hold.valid_until(),
-        lane: place,
+        lane: index,
         key: hold.key,
         sign: Sign::LeaseEnd,
         words: "lease expires".to_owned(),
@@ -127,7 +129,8 @@ impl EventContext<'_> {
             _ => self.of_others()?,
         };
         let (at, key) = (self.event.at, self.event.key);
-        // The diagram has no lease expiry to draw, so the label describes the lease.
+        // If the lease expiry was not recorded (`seq` is 0), the diagram cannot draw it, so the
+        // label describes the lease instead.
         let label = if sign == Sign::Granted && self.event.seq == 0 {
             format!("{label} with {}", self.term.words())
         } else {

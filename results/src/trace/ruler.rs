@@ -88,7 +88,8 @@ impl Ruler {
     }
 }
 
-/// The smallest of 1, 2, 5, 10, 20, ... nanoseconds of which no more than [`MARKS_MAX`] fit into `length`.
+/// The smallest of 1, 2, 5, 10, 20, ... nanoseconds of which no more than [`MARKS_MAX`] fit into
+/// `length`.
 fn step(length: Nanos) -> Nanos {
     let steps = (0..19).flat_map(|power| [1, 2, 5].map(|digit| digit * 10_u64.pow(power)));
     steps.into_iter().find(|step| length / step <= MARKS_MAX).unwrap_or(Nanos::MAX)

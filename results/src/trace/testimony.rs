@@ -1,5 +1,7 @@
 //! Loads the operations involved in a violation from the histories: those that it names, and those
 //! that conflicted with them.
+//!
+//! Each operation becomes one lane of the trace.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -66,11 +68,11 @@ pub(super) fn involved(
         }
     }
     let damage = violation.kind.is_damage() && !overcrowded;
-    let harmful = if damage { writers(&lanes) } else { Vec::new() };
-    if harmful.iter().all(|place| collision(&lanes, *place).is_none()) {
-        for place in harmful {
-            let stretches: Vec<ReadToWrite> = lanes[place].stretches().collect();
-            if let Some(lane) = intervening_writer(directory, facts, &stretches)? {
+    let suspects = if damage { writers(&lanes) } else { Vec::new() };
+    if suspects.iter().all(|index| collision(&lanes, *index).is_none()) {
+        for index in suspects {
+            let intervals: Vec<ReadToWrite> = lanes[index].read_to_write_intervals().collect();
+            if let Some(lane) = intervening_writer(directory, facts, &intervals)? {
                 lanes.push(lane);
                 break;
             }
@@ -83,7 +85,8 @@ pub(super) fn involved(
     Ok((lanes, omitted))
 }
 
-/// The operations besides the `named` ones that held the key when `last` acquired it, or that were inside when it entered.
+/// The operations besides the `named` ones that held the key when `last` acquired it, or that were
+/// inside when it entered.
 fn holders(
     directory: &Path,
     facts: &TrialFacts,
@@ -114,15 +117,15 @@ fn holders(
     Ok(found)
 }
 
-/// The operation that was the first to write within one of `stretches`.
+/// The operation that was the first to write within one of `intervals`.
 fn intervening_writer(
     directory: &Path,
     facts: &TrialFacts,
-    stretches: &[ReadToWrite],
+    intervals: &[ReadToWrite],
 ) -> Result<Option<Lane>, HistoryError> {
     let mut found: Option<(u64, Lane)> = None;
     each_operation(directory, facts, &mut |who, events| {
-        let steps = stretches.iter().filter_map(|stretch| stretch.first_write_of(events));
+        let steps = intervals.iter().filter_map(|interval| interval.first_write_of(events));
         let Some(step) = steps.min() else { return };
         if found.as_ref().is_none_or(|(known, _)| step < *known) {
             found = Lane::of(who, false, events.to_vec()).map(|lane| (step, lane));

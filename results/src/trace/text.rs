@@ -95,7 +95,7 @@ fn timeline(trace: &Trace<'_>, room: usize) -> Vec<String> {
 
 /// The lines for the start and end of each fault.
 fn faults(trace: &Trace<'_>) -> Vec<TimelineRow> {
-    // Those that began last before the violation come first.
+    // Prefer the faults that began most recently before the violation.
     let at = trace.breach.map_or(trace.span.1, |breach| breach.from);
     let nearest = trace.faults.iter().sorted_by_key(|it| (it.from > at, it.from.abs_diff(at)));
     let rows = nearest.take(FAULTS_MAX).flat_map(|window| {

@@ -1,4 +1,7 @@
 //! The bars of a lane: wait, possible hold, definite hold, and lease.
+//!
+//! A lane shows one operation. It definitely holds the lock from the reply to its acquire until it
+//! sends the release, and possibly from the acquire request until the reply to the release.
 
 use crate::history::event::Nanos;
 use crate::history::hold::Hold;
@@ -41,7 +44,8 @@ impl Bars<'_> {
         }
         let words = format!("waiting since {}", self.ruler.instant(asked));
         if !self.frame.shows(asked) && width_of(&words) < to - from {
-            // A driver's possible hold covers its whole wait.
+            // Without a recorded lease expiry, as with an external client library, the bar of the
+            // possible hold covers the whole wait, so draw the label below it.
             let covered = self.lane.holds.iter().any(|it| it.valid_until() == Nanos::MAX);
             self.svg.text("label faint", (LEFT, level + if covered { 24.0 } else { 16.0 }), &words);
         }

@@ -19,7 +19,7 @@ pub(super) const ROW: f64 = 15.0;
 /// The most rows of labels above the bars of a lane.
 pub(super) const ROWS: u32 = 4;
 /// The approximate width of one character of a label.
-const LETTER: f64 = 6.1;
+const COLUMN_WIDTH: f64 = 6.1;
 
 /// Maps the displayed time range to x coordinates.
 #[derive(Clone, Copy)]
@@ -54,7 +54,7 @@ impl Frame {
 
 /// The approximate width of `text` in the label font.
 pub(super) fn width_of(text: &str) -> f64 {
-    letters(text) as f64 * LETTER
+    columns(text) as f64 * COLUMN_WIDTH
 }
 
 /// Wraps `text` into lines of at most `most` columns, breaking at spaces where possible.
@@ -65,7 +65,7 @@ pub(super) fn wrapped(text: &str, most: usize) -> Vec<String> {
         loop {
             let line = lines.last_mut().expect("there is a line from the beginning on");
             let gap = usize::from(!line.is_empty());
-            if letters(line) + gap + letters(rest) <= most {
+            if columns(line) + gap + columns(rest) <= most {
                 line.extend(std::iter::repeat_n(' ', gap));
                 line.push_str(rest);
                 break;
@@ -82,7 +82,7 @@ pub(super) fn wrapped(text: &str, most: usize) -> Vec<String> {
 }
 
 /// The width of `text` in columns. Wide characters, such as CJK, count as two.
-fn letters(text: &str) -> usize {
+fn columns(text: &str) -> usize {
     text.chars().map(|c| if u32::from(c) < 0x1100 { 1 } else { 2 }).sum()
 }
 

@@ -96,9 +96,9 @@ fn foot(svg: &mut Svg, trace: &Trace<'_>, y: f64) -> f64 {
     y + MARGIN - 6.0
 }
 
-/// Draws `words` below `y`, wrapped at `letters` characters. Returns the baseline of the last line.
-fn lines(svg: &mut Svg, class: &str, (mut y, letters): (f64, usize), words: &str) -> f64 {
-    for line in wrapped(&plain(words), letters) {
+/// Draws `words` below `y`, wrapped at `columns` characters. Returns the baseline of the last line.
+fn lines(svg: &mut Svg, class: &str, (mut y, columns): (f64, usize), words: &str) -> f64 {
+    for line in wrapped(&plain(words), columns) {
         y += TEXT;
         svg.text(class, (MARGIN, y), &line);
     }
@@ -130,7 +130,7 @@ fn body(svg: &mut Svg, trace: &Trace<'_>, top: f64) -> f64 {
     for (strip, (top, _)) in strips.iter().zip(&places) {
         strip.draw(svg, trace, &frame, *top);
     }
-    breach(svg, trace, &frame, (top, bottom));
+    mark_violation(svg, trace, &frame, (top, bottom));
     legend::draw(svg, bottom + 54.0);
     bottom + 54.0
 }
@@ -146,7 +146,7 @@ fn axis(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, (top, bottom): (f64, f6
 }
 
 /// Marks the start and duration of the violation.
-fn breach(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, (top, bottom): (f64, f64)) {
+fn mark_violation(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, (top, bottom): (f64, f64)) {
     let Some(breach) = &trace.breach else { return };
     let (from, to) = (frame.x(breach.from), frame.x(breach.to));
     let top = top - 8.0;
