@@ -7,7 +7,8 @@ use nix::sys::resource::{UsageWho, getrusage};
 use strategies::clock::Moment;
 use tokio::time::{Instant, sleep_until};
 
-/// Samples the CPU time of this process at the start of each second of the window, and at its end.
+/// Samples the CPU time of this process at the start of each second of the measured window, and at
+/// the end of the window.
 #[derive(Debug, Default)]
 pub(super) struct CpuWindow {
     /// The remaining sample times, latest first.

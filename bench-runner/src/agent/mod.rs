@@ -34,10 +34,10 @@ use workloads::session::recorder::Gauge;
 use workloads::session::trap::Trap;
 
 use crate::agent::cpu::{CpuWindow, cpu_us};
-use crate::agent::load::contender::Cues;
+use crate::agent::load::contender::ContenderInputs;
 use crate::agent::load::instance::{Ended, Instance, Wish};
 use crate::agent::protocol::{
-    Assignment, Briefing, Cue, Done, Keys, Line, Order, Progress, Report,
+    Assignment, Cue, Done, FirstLine, Keys, Line, Order, Progress, Report,
 };
 use crate::exit::Exit;
 use crate::os::terminal;
@@ -57,7 +57,7 @@ const FORMAT: u32 = 1;
 
 /// Reads an assignment from standard input and runs it to completion.
 pub fn run() -> Exit {
-    let outcome = prepare().and_then(|(runtime, Briefing { assignment, contender })| {
+    let outcome = prepare().and_then(|(runtime, FirstLine { assignment, contender })| {
         let done = runtime.block_on(run_assignment(Arc::new(assignment), contender));
         // The thread that reads standard input may wait for a line that never comes.
         runtime.shutdown_background();
@@ -74,7 +74,7 @@ pub fn run() -> Exit {
     }
 }
 
-fn prepare() -> Result<(Runtime, Briefing)> {
+fn prepare() -> Result<(Runtime, FirstLine)> {
     die_with_parent()?;
     let (soft, hard) = getrlimit(Resource::RLIMIT_NOFILE)?;
     if soft < hard {
@@ -84,7 +84,7 @@ fn prepare() -> Result<(Runtime, Briefing)> {
     let mut line = String::new();
     std::io::stdin().lock().read_line(&mut line)?;
     // The line may carry credentials, so the error must not quote it.
-    let briefing: Briefing = serde_json::from_str(&line).map_err(|error| {
+    let briefing: FirstLine = serde_json::from_str(&line).map_err(|error| {
         anyhow!("the first line is not a valid assignment (column {})", error.column())
     })?;
     let assignment = &briefing.assignment;
@@ -139,8 +139,8 @@ async fn run_assignment(assignment: Arc<Assignment>, contender: bool) -> Result<
     let wish = watch::Sender::new(Wish::default());
     let trap = Arc::<Trap>::default();
     let rounds = watch::Sender::new(Keys::Held);
-    let cues =
-        contender.then(|| Cues { interests: Interests::default(), rounds: rounds.subscribe() });
+    let cues = contender
+        .then(|| ContenderInputs { interests: Interests::default(), rounds: rounds.subscribe() });
     for &number in &assignment.instances {
         let instance = InstanceArgs { number, trap: Arc::clone(&trap), cues: cues.clone() };
         start_instance(&assignment, instance, (sender.clone(), wish.subscribe()))?;
@@ -247,7 +247,7 @@ impl Agent {
     }
 }
 
-/// Adds what an instance reported.
+/// Adds the totals of one instance to the agent's final report.
 fn add(done: &mut Done, ended: Ended) {
     done.histories.push(ended.history);
     for (outcome, count) in Outcome::ALL.into_iter().zip(ended.tally.outcomes) {
@@ -312,8 +312,9 @@ fn point_named(name: &str) -> Result<Point> {
 struct InstanceArgs {
     number: u32,
     trap: Arc<Trap>,
-    /// Set if the agent has a contender.
-    cues: Option<Cues>,
+    /// Set if the agent runs a contender: an extra client that tries to acquire held locks during
+    /// faults.
+    cues: Option<ContenderInputs>,
 }
 
 /// Starts an instance on its own thread.

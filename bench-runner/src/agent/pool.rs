@@ -21,7 +21,7 @@ use tokio::time::timeout;
 use workloads::session::trap::Snap;
 
 use crate::agent::process::{AgentEnd, AgentProcess};
-use crate::agent::protocol::{Assignment, Briefing, Order, Progress, Report};
+use crate::agent::protocol::{Assignment, FirstLine, Order, Progress, Report};
 use crate::agent::relay::Relay;
 use crate::os::process::Process;
 use crate::os::wall_clock::WallClock;
@@ -35,16 +35,21 @@ pub struct Agents {
     _readers: JoinSet<()>,
     race: Race,
     relay: Option<Relay>,
-    /// How many contender rounds from other processes have been forwarded, by kind of keys.
-    relayed: [u64; 2],
+    /// How many requests for a contender round have been forwarded from other hosts or the
+    /// controller, indexed by `Keys`. In a round, each agent's extra client (its contender) tries
+    /// to acquire the locks in use.
+    forwarded_rounds: [u64; 2],
 }
 
-/// The state of the race for the current injection. The planner allows one fault with a point per cell.
+/// Tracks which client first reaches an injection point: a named step of an operation at which a
+/// fault is triggered. One `Race` is enough, because the planner allows only one such fault per
+/// trial.
 #[derive(Debug, Default)]
 struct Race {
     /// The number of the injection, from 1.
     turn: u64,
-    /// The file that the first client to reach the point renames, while the race is on.
+    /// The first client to reach the injection point claims it by renaming this file. `None` while
+    /// no injection is waiting for a client.
     token: Option<PathBuf>,
     won: bool,
 }
@@ -75,8 +80,9 @@ impl Agents {
         Self::spawn_in(program, assignments, directory, shim, (&[], false)).await
     }
 
-    /// Like [`Agents::spawn`], but each agent joins the process group of its driver, and runs a
-    /// contender if `contender` is set.
+    /// Like [`Agents::spawn`], but each agent joins its entry of `groups`, the process group of its
+    /// driver (the process of a client library). With `contender`, each agent also runs an extra
+    /// client that tries to acquire held locks during faults.
     pub(crate) async fn spawn_in(
         program: &Path,
         assignments: &[Assignment],
@@ -100,7 +106,7 @@ impl Agents {
             )?;
             readers.spawn(read(number, output, sender.clone()));
             // An agent that has already exited is detected at the start barrier.
-            let _ = agent.tell(&Briefing { assignment: assignment.clone(), contender }).await;
+            let _ = agent.tell(&FirstLine { assignment: assignment.clone(), contender }).await;
             all.push(agent);
         }
         Ok(Self::of(all, news, readers))
@@ -108,7 +114,7 @@ impl Agents {
 
     fn of(all: Vec<AgentProcess>, news: UnboundedReceiver<News>, readers: JoinSet<()>) -> Self {
         let race = Race::default();
-        Self { all, news, _readers: readers, race, relay: None, relayed: [0; 2] }
+        Self { all, news, _readers: readers, race, relay: None, forwarded_rounds: [0; 2] }
     }
 
     /// An empty pool, for a controller whose load runs on other hosts. [`Agents::news_until`] then
@@ -139,7 +145,7 @@ impl Agents {
         while let Some(late) = self.all.iter().position(|agent| !agent.ready) {
             if let Some(agent) = self.all.iter().find(|agent| agent.is_lost()) {
                 let number = agent.assignment.agent;
-                return Err(anyhow!("agent {number} is not ready: {}", agent.lost_in_words()));
+                return Err(anyhow!("agent {number} is not ready: {}", agent.loss_reason()));
             }
             let Some(news) = self.news_until(give_up).await else {
                 return Err(anyhow!(
@@ -170,15 +176,16 @@ impl Agents {
         }
     }
 
-    /// Waits for the next event from an agent. Returns `None` at `deadline`, or when there is a
-    /// round to relay. Cancel-safe.
+    /// Waits for the next event from an agent. Returns `None` at `deadline`, or as soon as another
+    /// host or the controller requests a round of acquire attempts, which the caller must forward.
+    /// Cancel-safe.
     pub async fn news_until(&mut self, deadline: Moment) -> Option<News> {
         // The channel closes only when every agent has closed its output.
         let news = timeout(deadline.since(Moment::now()), self.news.recv());
         let Some(relay) = &self.relay else { return news.await.ok().flatten() };
         tokio::select! {
             news = news => news.ok().flatten(),
-            () = relay.more_than(self.relayed) => None,
+            () = relay.wait_for_new_rounds(self.forwarded_rounds) => None,
         }
     }
 
@@ -203,7 +210,7 @@ impl Agents {
 
     /// The number and process of each running agent that is not scheduled to be killed.
     pub(crate) fn living(&self) -> impl Iterator<Item = (usize, Process)> {
-        let living = self.all.iter().enumerate().filter(|(_, agent)| !agent.doomed);
+        let living = self.all.iter().enumerate().filter(|(_, agent)| !agent.kill_scheduled);
         living.filter_map(|(number, agent)| Some((number, agent.process()?)))
     }
 
@@ -213,7 +220,8 @@ impl Agents {
         self.living().choose(random).context("no agent is left")
     }
 
-    /// First and last worker of each instance of agent `number`, and its contender.
+    /// The inclusive ranges of worker numbers in agent `number`: one per instance, and one for its
+    /// contender (the extra client that runs during faults).
     pub fn workers(&self, number: usize) -> Vec<(u32, u32)> {
         self.all[number].workers.clone()
     }
@@ -248,12 +256,12 @@ impl Agents {
 
     /// Marks agent `number` as scheduled to be killed, so that its exit is not reported as a loss.
     pub fn doom(&mut self, number: usize) {
-        self.all[number].doomed = true;
+        self.all[number].kill_scheduled = true;
     }
 
     /// Undoes [`Agents::doom`].
     pub fn pardon(&mut self, number: usize) {
-        self.all[number].doomed = false;
+        self.all[number].kill_scheduled = false;
     }
 
     /// Kills agent `number` without waiting; poll [`Agents::obituary`] for its exit. Fails if it
@@ -266,7 +274,8 @@ impl Agents {
     pub fn obituary(&mut self, number: usize) -> Result<Option<String>> {
         let agent = &mut self.all[number];
         let status = agent.child.try_wait()?;
-        // The driver dies second, so that no worker outlives it.
+        // Kill the driver only after the agent has exited, so that no worker is left running
+        // without its driver.
         if let Some(group) = agent.group.take_if(|_| status.is_some()) {
             killpg(Pid::from_raw(group), Signal::SIGKILL)?;
         }

@@ -29,12 +29,14 @@ pub(crate) struct AgentProcess {
     pub(crate) assignment: Assignment,
     /// The history files that it is expected to write.
     pub(crate) histories: Vec<String>,
-    /// First and last worker of each of its instances, and its contender.
+    /// The inclusive ranges of its worker numbers: one per instance, and one for its contender (the
+    /// extra client that runs during faults).
     pub(crate) workers: Vec<(u32, u32)>,
     /// Whether a fault is scheduled to kill it.
-    pub(crate) doomed: bool,
+    pub(crate) kill_scheduled: bool,
     pub(crate) child: Child,
-    /// The process group of its driver, which it has joined.
+    /// The process group of its driver (the process of a client library), which the agent has
+    /// joined.
     pub(crate) group: Option<i32>,
     pub(crate) input: ChildStdin,
     pub(crate) ready: bool,
@@ -82,7 +84,7 @@ impl AgentProcess {
             assignment: assignment.clone(),
             histories: assignment.histories().collect(),
             workers: assignment.clients().collect(),
-            doomed: false,
+            kill_scheduled: false,
             group,
             child,
             input,
@@ -131,13 +133,13 @@ impl AgentProcess {
     }
 
     pub(crate) const fn is_lost(&self) -> bool {
-        if self.doomed {
+        if self.kill_scheduled {
             return false;
         }
         self.failed.is_some() || (self.ended.is_some() && self.done.is_none())
     }
 
-    pub(crate) fn lost_in_words(&self) -> String {
+    pub(crate) fn loss_reason(&self) -> String {
         match (&self.failed, &self.ended) {
             (Some(reason), _) => reason.clone(),
             (None, Some(ended)) => ended.clone(),
@@ -146,8 +148,8 @@ impl AgentProcess {
     }
 
     pub(crate) fn end(self) -> AgentEnd {
-        let lost = self.is_lost().then(|| self.lost_in_words());
-        let obituary = self.ended.clone().filter(|_| self.doomed);
+        let lost = self.is_lost().then(|| self.loss_reason());
+        let obituary = self.ended.clone().filter(|_| self.kill_scheduled);
         let alive = lost.is_none() && obituary.is_none();
         let done = self.done.unwrap_or_default();
         AgentEnd {

@@ -1,7 +1,7 @@
 //! The messages between the controller and an agent: JSON lines on the agent's standard input and
 //! output.
 //!
-//! `docs/agent-protocol.md` describes it for agents written in other languages.
+//! `docs/agent-protocol.md` describes the protocol for agents written in other languages.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -61,7 +61,8 @@ pub struct Assignment {
     pub services: BTreeMap<BackendKind, String>,
     /// URL of the resource store, with credentials.
     pub witness: Option<String>,
-    /// A private folder for locks on this host, empty at the start and shared by the agents of the trial.
+    /// A private folder for locks on this host, empty at the start and shared by the agents of the
+    /// trial.
     pub folder: PathBuf,
     /// Prefix of every lock key of this trial; key `k` is `<lock_prefix>:<k>`.
     pub lock_prefix: String,
@@ -87,17 +88,19 @@ impl Assignment {
         self.instances.iter().map(move |number| (number * each, (number + 1) * each - 1))
     }
 
-    /// The worker number of its contender. Those of the workers come first, then one per instance for operations that no worker took.
+    /// The worker number of this agent's contender: the extra client that tries to acquire held
+    /// locks during faults. Real workers are numbered first, then one number per instance is
+    /// reserved for operations that no worker took, and then come the contenders.
     pub(crate) const fn contender(&self) -> u32 {
         self.clients.total() + self.clients.instances + self.agent
     }
 
-    /// The ranges of its workers and of its contender.
+    /// The inclusive ranges of worker numbers in this agent, including its contender.
     pub(crate) fn clients(&self) -> impl Iterator<Item = (u32, u32)> {
         self.workers().chain([(self.contender(), self.contender())])
     }
 
-    /// The file of each instance.
+    /// The name of each instance's history file.
     pub(crate) fn histories(&self) -> impl Iterator<Item = String> {
         self.instances.iter().map(|number| format!("history-{number}.lbh"))
     }
@@ -112,9 +115,10 @@ impl Assignment {
     }
 }
 
-/// The whole first line: an [`Assignment`] and the fields that were added after its release.
+/// The whole first line: an [`Assignment`] plus newer fields, which cannot be added to that public
+/// type without breaking its API.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Briefing {
+pub(crate) struct FirstLine {
     #[serde(flatten)]
     pub(crate) assignment: Assignment,
     /// Whether the agent runs a contender, as it does in trials with faults.
@@ -126,20 +130,21 @@ pub(crate) struct Briefing {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Keys {
-    /// Those that workers of its agent hold.
+    /// The keys that workers of the same agent hold.
     Held,
-    /// Also those that they wait for, because the holder's own agent may be unable to send
-    /// requests.
+    /// The held keys and those that the workers wait for. The holder's own agent may be unable to
+    /// send requests, so another agent must try its keys.
     Awaited,
 }
 
-/// The commands that were added after the release of [`Order`].
+/// Newer commands, which cannot be added to the public [`Order`] without breaking its API.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Cue {
-    /// The first client of any agent to reach `point` renames the file `token`, and stops its process.
+    /// The first client of any agent to reach the injection point `point` renames the file `token`,
+    /// and pauses its own process.
     Race { point: String, token: PathBuf },
-    /// The contender tries these keys now.
+    /// Makes the contender try to acquire these keys now.
     Contend(Keys),
 }
 
@@ -160,7 +165,7 @@ pub enum Order {
     /// Set a one-shot breakpoint: the next client to reach `point` pauses or kills the whole
     /// process.
     SetTrap {
-        /// Name of the point.
+        /// Name of the injection point: the step of an operation at which to stop.
         point: String,
         /// Whether to pause or kill the process.
         snap: Snap,
@@ -198,8 +203,8 @@ pub struct Progress {
     pub finished: u64,
     /// CPU time of the agent process so far, microseconds.
     pub cpu_us: u64,
-    /// The longest session timeout, for a session-based lock. It is not left to the final report,
-    /// because it matters most when the agent is killed before sending that.
+    /// The longest session timeout, for a session-based lock. It is sent with every progress
+    /// report, because it matters most when the agent is killed before its final report.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub session_timeout: Option<SessionTimeout>,
 }
@@ -223,7 +228,8 @@ pub struct Done {
     pub request_errors: RequestErrors,
     /// How often a script had to be reloaded.
     pub scripts_reloaded: u64,
-    /// Requests of its locks to Redis or PostgreSQL, in the whole trial.
+    /// The number of requests that the agent's locks sent to Redis or PostgreSQL in the whole
+    /// trial.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requests: Option<u64>,
     /// What woke waiters before they acquired a lock.

@@ -1,7 +1,11 @@
-//! Messages between the nemeses of a distributed trial: when to run contender rounds, and whose
-//! client reached an injection point first.
+//! The state that the fault injectors of a distributed trial share through the controller.
 //!
-//! The controller polls each host. All numbers only grow during a trial, so a repeated or lost message does no harm.
+//! It carries requests for contender *rounds*, in which an extra client in each agent tries to
+//! acquire the locks in use. It also decides whose client was first to reach an injection point:
+//! the named step of an operation that triggers a fault.
+//!
+//! The controller polls each host. All numbers only grow during a trial, so a repeated or lost
+//! message does no harm.
 
 use std::sync::Arc;
 
@@ -10,11 +14,11 @@ use tokio::sync::watch;
 
 use crate::agent::protocol::Keys;
 
-/// The outgoing state of one process. A *turn* is the number of an injection that waits for a
-/// point, from 1.
+/// The state that one host, or the controller, sends to the others. Injections that wait for an
+/// injection point are numbered from 1, and that number is called the *turn*.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Outbox {
-    /// The contender rounds that it asked for, by [`Keys`].
+    /// How many rounds this process has requested, indexed by [`Keys`].
     pub(crate) rounds: [u64; 2],
     /// The last turn in which one of its clients reached the point.
     pub(crate) reached: u64,
@@ -23,11 +27,11 @@ pub(crate) struct Outbox {
 /// What the controller tells one host.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Inbox {
-    /// The contender rounds that all others asked for.
+    /// How many rounds all other processes have requested, indexed by `Keys`.
     pub(crate) rounds: [u64; 2],
-    /// The last turn that any host won.
+    /// The last turn for which the controller has decided which host was first.
     pub(crate) decided: u64,
-    /// The last turn that this host won.
+    /// The last turn in which this host was first.
     pub(crate) won: u64,
 }
 
@@ -36,7 +40,7 @@ pub(crate) struct Inbox {
 pub(crate) struct Relay(Arc<(watch::Sender<Inbox>, watch::Sender<Outbox>)>);
 
 impl Relay {
-    /// Empties both for a new trial.
+    /// Resets the inbox and the outbox for a new trial.
     pub(crate) fn reset(&self) {
         self.0.0.send_replace(Inbox::default());
         self.0.1.send_replace(Outbox::default());
@@ -56,13 +60,13 @@ impl Relay {
         *self.0.0.borrow()
     }
 
-    /// Waits until others have asked for more than these `rounds`.
-    pub(super) async fn more_than(&self, rounds: [u64; 2]) {
+    /// Waits until other processes have requested more rounds than the counts in `rounds`.
+    pub(super) async fn wait_for_new_rounds(&self, rounds: [u64; 2]) {
         // The sender lives as long as `self`.
         drop(self.0.0.subscribe().wait_for(|inbox| inbox.rounds != rounds).await);
     }
 
-    pub(super) fn ask_for_round(&self, keys: Keys) {
+    pub(super) fn request_round(&self, keys: Keys) {
         self.0.1.send_modify(|outbox| outbox.rounds[keys as usize] += 1);
     }
 

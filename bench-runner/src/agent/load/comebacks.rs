@@ -1,4 +1,4 @@
-//! The retries of denied clients, waiting for their back-off to end.
+//! The retries of operations that did not get the lock, while they wait for their back-off to end.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -1,8 +1,10 @@
-//! An extra client that tries the locks in use when a fault may have freed them.
+//! The contender: an extra client in each agent (load process) that tries to acquire the locks in
+//! use when a fault may have freed them.
 //!
-//! Waiters often sleep until they are notified, so without it a lost lock would go undetected. It
-//! runs the workload's own operation with an acquire timeout of zero, and is recorded and checked
-//! like a worker.
+//! Waiters often sleep until they are notified, so without a contender a lost lock would go
+//! undetected. The contender runs the workload's own operation with an acquire timeout of zero, and
+//! is recorded and checked like a worker. It works in *rounds*: each request from the controller
+//! starts a series of attempts with growing pauses.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -26,16 +28,18 @@ use crate::agent::load::parts::setup;
 use crate::agent::load::worker::Shift;
 use crate::agent::protocol::{Assignment, Keys};
 
-/// The pauses before the attempts of a round, in milliseconds. A client may need a while to reconnect.
+/// The pauses before the attempts of a round, in milliseconds. A client may need a while to
+/// reconnect.
 const PAUSES_MS: [u64; 9] = [0, 5, 20, 50, 100, 200, 400, 800, 1_600];
-/// After this many attempts without an error, only holds that predate the round are tried.
-const ATTEMPTS: usize = 3;
-/// The limit on held keys per attempt, and separately on awaited keys.
+/// After this many attempts without an error, a round tries only the keys that have been held since
+/// before it began.
+const FULL_ATTEMPTS: usize = 3;
+/// One attempt tries at most this many held keys, and at most this many awaited keys.
 const KEYS_MAX: usize = 4;
 
-/// What connects a contender to the rest of its agent.
+/// The inputs that a contender receives from the rest of its agent.
 #[derive(Clone)]
-pub(crate) struct Cues {
+pub(crate) struct ContenderInputs {
     pub(crate) interests: Interests,
     /// Changes whenever the controller asks for a round.
     pub(crate) rounds: watch::Receiver<Keys>,
@@ -44,10 +48,10 @@ pub(crate) struct Cues {
 pub(super) struct Contender {
     /// Its worker number.
     number: u32,
-    /// Its slot in the cancellation signal.
+    /// Its index among the tasks that wait for the cancellation signal.
     slot: u32,
     session: Session,
-    cues: Cues,
+    cues: ContenderInputs,
     begun: u64,
 }
 
@@ -58,9 +62,10 @@ impl Contender {
         assignment: &Assignment,
         strategy: &dyn Strategy,
         around: &Surroundings,
-        cues: Cues,
+        cues: ContenderInputs,
     ) -> Result<(Self, Box<dyn LockInstance>)> {
-        // Faults are never injected at the contender's injection points.
+        // The contender gets a breakpoint of its own that is never set, so it never triggers a
+        // fault.
         let probe = Rc::new(Listener::new(Rc::clone(&around.recorder), Arc::default()));
         let setup = setup(assignment, assignment.clients.instances + assignment.agent);
         let lock = strategy.open(&InstanceSetup { workers: 1, ..setup }, probe.clone()).await?;
@@ -78,7 +83,7 @@ impl Contender {
             let pause = round.as_ref().and_then(|it| PAUSES_MS.get(it.attempts));
             tokio::select! {
                 biased;
-                // The slot after the workers' is the pacer's.
+                // `slot` itself belongs to the pacer (the task that dispatches arrivals).
                 () = shift.closing.wait(self.slot + 1) => return,
                 Ok(()) = self.cues.rounds.changed() => {
                     let keys = *self.cues.rounds.borrow();
@@ -125,9 +130,10 @@ struct Round {
 }
 
 impl Round {
-    /// The keys of the next attempt: the longest waits, then the newest holds, which have the most time left.
+    /// Chooses the keys of the next attempt: first those awaited longest, then those acquired most
+    /// recently, whose holders have the most work left.
     fn choose(&self, mut interests: Vec<Interest>) -> Vec<u32> {
-        let fresh = self.answered < ATTEMPTS;
+        let fresh = self.answered < FULL_ATTEMPTS;
         interests.sort_by_key(|it| it.since);
         let awaited = interests.iter().filter(|it| !it.held && fresh && self.keys == Keys::Awaited);
         let (old, new): (Vec<_>, Vec<_>) =

@@ -27,7 +27,7 @@ use workloads::timer::{Alarm, Timer};
 use workloads::workload::Workload;
 
 use crate::agent::load::comebacks::Comebacks;
-use crate::agent::load::contender::{Contender, Cues};
+use crate::agent::load::contender::{Contender, ContenderInputs};
 use crate::agent::load::pacer::pace;
 use crate::agent::load::parts::{register, setup, terms, workload, writer};
 use crate::agent::load::queue::{CAPACITY, Due, Queue};
@@ -85,13 +85,13 @@ impl Instance {
         Self::open_with(assignment, number, trap, None).await
     }
 
-    /// Like [`Instance::open`], for an agent that may have a contender. That runs in the agent's
-    /// first instance.
+    /// Like [`Instance::open`], for an agent that may have a contender (an extra client that tries
+    /// to acquire held locks during faults). The contender runs in the agent's first instance.
     pub(crate) async fn open_with(
         assignment: &Assignment,
         number: u32,
         trap: Arc<Trap>,
-        cues: Option<Cues>,
+        cues: Option<ContenderInputs>,
     ) -> Result<Self> {
         let history = format!("history-{number}.lbh");
         let recorder = Rc::new(Recorder::new(Box::new(writer(assignment, number, &history)?)));
@@ -110,7 +110,7 @@ impl Instance {
         };
         let lock = strategy.open(&setup(assignment, number), probe).await?;
         let session_timeout = granted(&*strategy, &*lock);
-        let workers = first(assignment, number)..first(assignment, number + 1);
+        let workers = first_worker(assignment, number)..first_worker(assignment, number + 1);
         let clients = together(workers, |worker| lock.client(worker)).await?.into_iter();
         let mut sessions: Vec<_> =
             clients.map(|client| Session::new(client, around.clone())).collect();
@@ -125,7 +125,7 @@ impl Instance {
                 locks.push(lock);
             }
         }
-        // A driver has its own timeouts.
+        // A driver (the process of a client library) enforces its own timeouts.
         let close_timeout = strategy.driver().map_or(CLOSE_TIMEOUT, |_| Duration::MAX);
         Ok(Self {
             number,
@@ -171,7 +171,8 @@ impl Instance {
             let shift = Rc::new(Shift {
                 keys: workload.picker(assignment.clients.total(), assignment.seed),
                 workload,
-                // The slots after the workers' are the pacer's and the contender's.
+                // Each waiting task needs a slot: the workers, then the pacer (only in `closing`),
+                // then the contender.
                 closing: Stop::new(workers + 2),
                 cancel: Stop::new(workers + 1),
                 timer,
@@ -292,7 +293,7 @@ impl WorkerPool<'_> {
 
     fn spawn_workers(&self, sessions: Vec<Session>, queue: &Rc<Queue>) -> JoinSet<()> {
         let mut workers = JoinSet::new();
-        let first = first(self.assignment, self.number);
+        let first = first_worker(self.assignment, self.number);
         for (slot, session) in (0..).zip(sessions) {
             let worker = Worker { number: first + slot, slot, session, begun: 0 };
             let shift = Rc::clone(&self.shift);
@@ -308,9 +309,9 @@ impl WorkerPool<'_> {
         workers
     }
 
-    /// Returns a function that records an operation that no worker took as cancelled. It uses an
-    /// extra worker number per instance, after those of all real workers, because a real worker's
-    /// number may be in use by another operation.
+    /// Returns a function that records an operation as cancelled because no worker took it. The
+    /// function uses an extra worker number per instance, after those of all real workers, because
+    /// a real worker's number may be in use by another operation.
     fn record_rejected(&self) -> impl FnMut(Due) + '_ {
         let extra_worker = self.assignment.clients.total() + self.number;
         let mut sequence = 0;
@@ -361,6 +362,6 @@ async fn control(shift: Rc<Shift>, drained: Moment, mut wish: watch::Receiver<Wi
 }
 
 /// Number of the first worker of an instance.
-const fn first(assignment: &Assignment, instance: u32) -> u32 {
+const fn first_worker(assignment: &Assignment, instance: u32) -> u32 {
     instance * assignment.clients.workers
 }

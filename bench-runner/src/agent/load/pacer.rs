@@ -1,5 +1,5 @@
-//! Dispatches operations at their scheduled start. None is early, and none is skipped, however
-//! late.
+//! The pacer: dispatches open-loop operations at their scheduled start. No operation is dispatched
+//! early, and none is skipped, however late it is.
 
 use std::io;
 
@@ -17,7 +17,7 @@ const BURST: u32 = 64;
 /// `rejected` if the queue is full.
 ///
 /// Keeps the queue open until `end`, because retries may still arrive. Fails if the kernel timer
-/// does.
+/// fails.
 pub async fn pace(
     schedule: impl Iterator<Item = Arrival>,
     (start, end): (Moment, Moment),

@@ -6,20 +6,20 @@ use std::collections::VecDeque;
 use tokio::sync::Notify;
 use workloads::op::Attempt;
 
-/// An operation that the pacer has dispatched.
+/// An operation that has been dispatched, or a retry that is scheduled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Due {
-    /// Number of its arrival.
+    /// The index of its arrival in the schedule.
     pub arrival: u64,
     /// Whether it is a first attempt, a retry or a duplicate submission.
     pub attempt: Attempt,
     /// Its scheduled start, in nanoseconds of the run clock.
     pub intended: u64,
-    /// When the pacer dispatched it, in nanoseconds of the run clock.
+    /// When it was dispatched, in nanoseconds of the run clock.
     pub released: u64,
 }
 
-/// How many operations may wait at an instance: 32 MiB.
+/// How many operations may wait in one instance. A full queue takes about 32 MiB.
 pub const CAPACITY: usize = 1 << 20;
 
 /// The operation queue of one instance. Used only on its thread.

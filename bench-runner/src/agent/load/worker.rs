@@ -40,10 +40,10 @@ pub struct Shift {
     pub seed: u64,
     /// Duplicate submissions that are waiting for a worker.
     pub doubles: Queue,
-    /// The pending retries of denied clients, under open-loop load.
+    /// The pending retries of operations that did not get the lock, under open-loop load.
     pub comebacks: Comebacks,
-    /// The number of retries and duplicate submissions within the window, which are not part of the
-    /// schedule.
+    /// The number of retries and duplicate submissions within the measured window. They add to the
+    /// offered load, but are not part of the schedule.
     pub unasked: Cell<u64>,
 }
 

@@ -1,5 +1,8 @@
-//! Commands that time a fault across all agents: the race to an injection point, and the
-//! contenders' rounds of acquires.
+//! Commands that coordinate a fault across all agents.
+//!
+//! In a *race*, every agent sets a breakpoint at an injection point (a named step of an operation),
+//! and the first client to reach it pauses its agent. In a *round*, each agent's contender (an
+//! extra client) tries to acquire the locks in use, to reveal any that the fault has freed.
 
 use std::fs;
 use std::time::Duration;
@@ -15,7 +18,7 @@ use crate::agent::protocol::{Cue, Keys};
 use crate::agent::relay::Relay;
 use crate::os::process::Process;
 
-/// How long an agent may take from claiming a point to stopping there.
+/// How long an agent may take to pause itself after one of its clients has won the race.
 const STOPS_WITHIN: Duration = Duration::from_secs(2);
 
 impl Agents {
@@ -24,18 +27,18 @@ impl Agents {
         Self { relay: Some(relay), ..self }
     }
 
-    /// Makes every contender try to acquire `keys`, except in the agent of the `spared` workers.
+    /// Starts a round on `keys` in every agent, except the one whose worker ranges equal `spared`.
     pub(crate) async fn contend(&mut self, keys: Keys, spared: &[(u32, u32)]) {
         if let Some(relay) = &self.relay {
-            relay.ask_for_round(keys);
+            relay.request_round(keys);
         }
         self.cue(&Cue::Contend(keys), spared).await;
     }
 
-    /// Passes on the rounds that other processes have asked for.
+    /// Starts a round in the local agents if another host or the controller has requested one.
     pub(crate) async fn relay_rounds(&mut self) {
         let Some(rounds) = self.relay.as_ref().map(|it| it.inbox().rounds) else { return };
-        let known = std::mem::replace(&mut self.relayed, rounds);
+        let known = std::mem::replace(&mut self.forwarded_rounds, rounds);
         let mut widest_first = [Keys::Awaited, Keys::Held].into_iter();
         if let Some(keys) = widest_first.find(|it| rounds[*it as usize] > known[*it as usize]) {
             self.cue(&Cue::Contend(keys), &[]).await;
@@ -43,18 +46,18 @@ impl Agents {
     }
 
     async fn cue(&mut self, cue: &Cue, spared: &[(u32, u32)]) {
-        for agent in self.all.iter_mut().filter(|it| !it.doomed && it.workers != spared) {
+        for agent in self.all.iter_mut().filter(|it| !it.kill_scheduled && it.workers != spared) {
             // An agent that has exited is reported elsewhere.
             let _ = agent.tell(cue).await;
         }
     }
 
-    /// Moves on to the next injection that waits for a point.
+    /// Resets the race for the next injection, and increments its number (the turn).
     pub(crate) const fn next_turn(&mut self) {
         (self.race.turn, self.race.won) = (self.race.turn + 1, false);
     }
 
-    /// Makes the first client that reaches `point` stop its agent.
+    /// Starts a race: the first client to reach `point` pauses its agent.
     pub(crate) async fn start_race(&mut self, point: &str) -> Result<()> {
         let token = self.all.first().context("no agent is left")?.assignment.directory.join("trap");
         fs::write(&token, "").context("could not set the trap")?;
@@ -63,7 +66,7 @@ impl Agents {
         Ok(())
     }
 
-    /// The agent of this process that has claimed the point.
+    /// The local agent whose client reached the injection point first, if any.
     fn claimant(&self) -> Option<(usize, Process)> {
         let token = self.race.token.as_ref()?;
         let number =
@@ -71,7 +74,8 @@ impl Agents {
         Some((number, self.all[number].process()?))
     }
 
-    /// The agent that has stopped at the point, if it was the first of all hosts.
+    /// The agent that has paused at the injection point, unless a client on another host was first
+    /// or that is still undecided.
     pub(crate) fn winner(&mut self) -> Option<(usize, Process)> {
         let claimant = self.claimant().filter(|(_, process)| process.complete_stop())?;
         self.race.won = self.relay.as_ref().is_none_or(|relay| {
@@ -87,7 +91,7 @@ impl Agents {
         inbox.is_some_and(|it| it.decided >= self.race.turn && it.won != self.race.turn)
     }
 
-    /// Whether any client has reached the point in this turn.
+    /// Whether the current race has a winner, on this host or another.
     pub(crate) fn race_is_decided(&self) -> bool {
         self.race.won || self.race_is_lost()
     }
@@ -97,9 +101,11 @@ impl Agents {
         let Some(token) = self.race.token.clone() else { return };
         // From here on, no client can claim the point.
         let _ = fs::remove_file(&token);
-        if let Some((_, process)) = self.claimant().filter(|(number, _)| !self.all[*number].doomed)
+        if let Some((_, process)) =
+            self.claimant().filter(|(number, _)| !self.all[*number].kill_scheduled)
         {
-            // A SIGCONT that arrives before its SIGSTOP would leave it stopped for good.
+            // Wait until the agent has paused: a SIGCONT that arrives before its SIGSTOP would
+            // leave it paused forever.
             let deadline = Moment::now() + STOPS_WITHIN;
             while !self.race.won && !process.complete_stop() && Moment::now() < deadline {
                 sleep(Duration::from_millis(1)).await;

@@ -31,7 +31,7 @@ fn every_200_us(length: Duration) -> Vec<Arrival> {
 }
 
 #[tokio::test(flavor = "current_thread")]
-async fn nothing_is_released_early_or_left_out() {
+async fn no_arrival_is_dispatched_early_or_skipped() {
     let start = Moment::now() + Duration::from_millis(5);
     let schedule = every_200_us(Duration::from_millis(200));
     let (released, rejected) = paced(schedule.clone(), start, 2000).await;

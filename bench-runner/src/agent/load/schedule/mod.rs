@@ -1,4 +1,5 @@
-//! The arrival schedule of a cell: one seeded sequence, distributed round-robin to the instances.
+//! The arrival schedule of open-loop load: one seeded sequence, distributed round-robin to the
+//! application instances.
 
 pub mod profile;
 pub mod thinking;
@@ -63,7 +64,7 @@ enum Spread {
     Uniform,
     Poisson {
         random: Box<Xoshiro256PlusPlus>,
-        /// Units passed so far.
+        /// The sum of the gaps drawn so far, at a rate of one arrival per unit.
         passed: f64,
     },
 }
@@ -94,7 +95,7 @@ impl Schedule {
         Some(Self::new(rhythm, Share { instance, of: assignment.clients.instances }))
     }
 
-    /// The share of one instance.
+    /// Creates the schedule of the instance that `share` selects.
     pub fn new(rhythm: Rhythm, share: Share) -> Self {
         let spread = match rhythm.arrivals {
             Arrivals::Uniform => Spread::Uniform,
@@ -106,8 +107,8 @@ impl Schedule {
         Self { rhythm, share, spread, next: 0 }
     }
 
-    /// The scheduled start of arrival `number`, in nanoseconds. An `f64` holds over 100 days of
-    /// them exactly. Must be called in order.
+    /// The scheduled start of arrival `number`, in nanoseconds. An `f64` represents nanoseconds
+    /// exactly for over 100 days. Must be called with consecutive numbers.
     fn due(&mut self, number: u64) -> f64 {
         let units = match &mut self.spread {
             // Computed from the index, so that rounding errors do not accumulate.

@@ -28,7 +28,8 @@ impl Profile {
         Self { segments: vec![Segment { begin: 0.0, passed: 0.0, rate, growth: 0.0 }] }
     }
 
-    /// Joins `legs` in order. Without any, no operation is ever scheduled.
+    /// Builds a profile from consecutive `legs` (periods with a constant or linearly changing
+    /// rate). Without any, no operation is ever scheduled.
     pub fn of(legs: &[Leg]) -> Self {
         let mut segments = Vec::with_capacity(legs.len() + 1);
         let (mut begin, mut passed, mut last) = (0.0, 0.0, 0.0);

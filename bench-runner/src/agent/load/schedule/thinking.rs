@@ -10,7 +10,7 @@ use crate::plan::load::Spread;
 
 /// The cap on think time, as a multiple of the mean. One exponential draw in 500 million exceeds
 /// it.
-const LONGEST: f64 = 20.0;
+const MAX_FACTOR: f64 = 20.0;
 
 /// Generates the think times of one worker.
 #[derive(Debug, Clone)]
@@ -35,7 +35,7 @@ impl Thinking {
             Spread::Jitter => self.random.random_range(0.5..=1.5),
             Spread::Exponential => {
                 let draw: f64 = Exp1.sample(&mut self.random);
-                draw.min(LONGEST)
+                draw.min(MAX_FACTOR)
             }
         };
         self.average.mul_f64(factor)
@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_spread_every_time_is_the_same() {
+    fn think_time_is_constant_without_a_spread() {
         let mut thinking = Thinking::new(AVERAGE, Spread::None, (1, 1));
         assert!((0..10).all(|_| thinking.time() == AVERAGE));
         assert!(Thinking::new(Duration::ZERO, Spread::Exponential, (1, 1)).is_none());
