@@ -59,12 +59,13 @@ pub(super) fn assignments(
     (0..agents).map(one).collect()
 }
 
-/// Controls bypass the simulated network: they need a fixed setup that is certain to expose a missing lock.
+/// Controls (trials with a known verdict) bypass the simulated network: they need a fixed setup
+/// that is certain to expose a missing lock.
 const fn reach(job: &TrialSpec, agent: u32) -> Reach {
     if job.control { Reach::Direct } else { Reach::ThroughLinks(agent as usize) }
 }
 
-/// All names that a trial uses.
+/// The folders and key prefixes that a trial uses, and its number of keys.
 pub(super) struct Names {
     pub(super) folder: PathBuf,
     pub(super) lock_folder: PathBuf,

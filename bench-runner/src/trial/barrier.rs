@@ -35,7 +35,8 @@ pub async fn ready(
     Err(Failure { exit, error: anyhow!("{trial}: interrupted before it began") })
 }
 
-/// Like `ready`, but under `guard`: fails as soon as the clients open too many connections, and returns when the load may start.
+/// Like `ready`, but also fails as soon as the clients exceed a connection limit of `guard`.
+/// Returns once the rate limits allow the load to start.
 pub(crate) async fn ready_within_ceilings(
     trial: &str,
     agents: &mut Agents,
@@ -65,7 +66,8 @@ pub(crate) async fn ready_within_ceilings(
     Ok(())
 }
 
-/// Agents report failures as text, so a full disk is detected by the operating system's error message.
+/// Agents report failures as text, so a full disk is detected by the operating system's error
+/// message.
 fn not_ready(words: &str) -> Failure {
     let full = std::io::Error::from(nix::errno::Errno::ENOSPC).to_string();
     let exit = if words.contains(&full) { Exit::Partial } else { Exit::Environment };

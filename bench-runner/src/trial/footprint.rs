@@ -1,7 +1,9 @@
-//! The keys that a trial used, and whether they may still be on its servers.
+//! Tracks which keys a trial used and whether they may still be on its servers, so that they can be
+//! deleted even after a crash.
 //!
-//! An agent records the key of an operation before its first request, in a mapped file that survives SIGKILL. The histories
-//! are therefore the journal of the keys. Where one may be incomplete, every key counts as used.
+//! An agent records the key of an operation before its first request, in a memory-mapped history
+//! file that survives SIGKILL. The histories therefore list every key that was used. If a history
+//! may be incomplete, every key counts as used.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -16,17 +18,19 @@ use results::history::{BLOCK_RECORDS, Header, Origin};
 
 use crate::store::run_directory::{CUT_OFF, read_json};
 
-/// In the folder of a trial from before its first key until after its last. Releases up to 0.1.0 do not write it.
+/// The marker file that exists in a trial's folder from before its first key is written until its
+/// last key is deleted. Releases up to 0.1.0 do not write it.
 const UNCLEANED: &str = "uncleaned";
-/// Takes its place once the keys are deleted.
+/// The marker file that replaces `UNCLEANED` once the keys are deleted.
 const CLEANED: &str = "cleaned";
 
-/// A file that exists while some keys may, so that `clean` knows to delete them.
+/// Creates an empty marker file at `path`. A marker tells `lockbench clean` whether keys may be
+/// left on the servers.
 pub(crate) fn mark(path: &Path) -> Result<()> {
     fs::write(path, "").with_context(|| format!("could not write {}", path.display()))
 }
 
-/// Removes a [`mark`].
+/// Removes a marker file created by [`mark`].
 pub(crate) fn unmark(path: &Path) -> Result<()> {
     fs::remove_file(path).with_context(|| format!("could not remove {}", path.display()))
 }
@@ -41,7 +45,8 @@ pub(super) fn begin(folder: &Path) -> Result<()> {
     mark(&folder.join(UNCLEANED))
 }
 
-/// Notes that the keys of the trial in `folder` are deleted. Renaming also works on a full disk.
+/// Records that the keys of the trial in `folder` are deleted. It renames the marker file, because
+/// that also works on a full disk.
 pub(crate) fn end(folder: &Path) -> Result<()> {
     let cleaned = folder.join(CLEANED);
     match fs::rename(folder.join(UNCLEANED), &cleaned) {
@@ -57,7 +62,8 @@ pub(crate) fn is_uncleaned(folder: &Path) -> bool {
     has(UNCLEANED) || folder.exists() && !ended && !has(CLEANED)
 }
 
-/// The keys that the trial in `folder` may have used, from its files alone. `planned` is its number of keys if they do not tell.
+/// Returns the keys that the trial in `folder` may have used, based only on its saved files. If its
+/// facts cannot be read, falls back to all `planned` keys.
 pub(crate) async fn saved_keys(folder: &Path, planned: u32) -> Vec<u32> {
     let (path, marked) = (folder.join(TRIAL_FILE), folder.join(UNCLEANED).exists());
     match read_json::<TrialFacts>(&path) {
@@ -65,29 +71,36 @@ pub(crate) async fn saved_keys(folder: &Path, planned: u32) -> Vec<u32> {
             used_keys(folder, facts.agents, !facts.host.remote.is_empty(), facts.keys).await
         }
         Ok(facts) => (0..facts.keys).collect(),
-        // The facts are saved before the load starts.
+        // The facts are saved before the load starts, so without them no key was used.
         Err(_) if marked && !path.exists() => Vec::new(),
         Err(_) => (0..planned).collect(),
     }
 }
 
-/// Those of `all` keys that `agents` may have used, in order. They are `remote` if they ran on load hosts.
+/// Returns the sorted keys in `0..key_count` that `agents` may have used. `remote` says whether the
+/// agents ran on other hosts.
 pub(super) async fn used_keys(
     folder: &Path,
     agents: Vec<AgentFacts>,
     remote: bool,
-    all: u32,
+    key_count: u32,
 ) -> Vec<u32> {
     let folder = folder.to_owned();
-    let reading = tokio::task::spawn_blocking(move || recorded(&folder, &agents, remote, all));
-    reading.await.ok().flatten().unwrap_or_else(|| (0..all).collect())
+    let reading =
+        tokio::task::spawn_blocking(move || keys_in_histories(&folder, &agents, remote, key_count));
+    reading.await.ok().flatten().unwrap_or_else(|| (0..key_count).collect())
 }
 
-/// `None` if all keys were used, or may have been.
-fn recorded(folder: &Path, agents: &[AgentFacts], remote: bool, all: u32) -> Option<Vec<u32>> {
+/// Reads the used keys from the histories. Returns `None` if all keys were used, or may have been.
+fn keys_in_histories(
+    folder: &Path,
+    agents: &[AgentFacts],
+    remote: bool,
+    key_count: u32,
+) -> Option<Vec<u32>> {
     let origin = Origin { run: "", cell: "", trial: 0, agent: 0, instance: 0, strategy: "" };
     let boot = Header::of_this_process(&origin).ok()?.boot_id;
-    let (mut seen, mut keys) = (vec![false; all as usize], Vec::new());
+    let (mut seen, mut keys) = (vec![false; key_count as usize], Vec::new());
     for (agent, name) in
         agents.iter().flat_map(|it| it.histories.iter().map(move |name| (it, name)))
     {
@@ -103,9 +116,12 @@ fn recorded(folder: &Path, agents: &[AgentFacts], remote: bool, all: u32) -> Opt
                 }
             }
         }
-        // Recording stops at the end of a block when the disk is full, and the load goes on for a moment.
+        // On a full disk, recording stops at the end of a block while the load briefly continues,
+        // so such a history may lack keys.
         let stopped = events > 0 && events.is_multiple_of(BLOCK_RECORDS);
-        // A crash of the machine loses the page cache, and a download can be cut short.
+        // An unfinished history is complete only if the machine has not rebooted, which loses the
+        // page cache. A remote one is trusted only if a fault killed its agent, because a download
+        // can be cut short.
         let intact =
             if remote { agent.obituary.is_some() } else { history.header().boot_id == boot };
         if history.truncated().is_some() && !(history.unfinished() && intact && !stopped) {
@@ -123,7 +139,8 @@ mod tests {
 
     use super::*;
 
-    /// The keys that are read from a history with so many `events` on the keys 7 and 3.
+    /// Writes a history of `events` events on the keys 7 and 3, and returns the keys read back from
+    /// it.
     fn keys(events: usize, finished: bool, remote: bool, boot: Option<&str>) -> Option<Vec<u32>> {
         let folder = tempfile::tempdir().unwrap();
         let origin = Origin { run: "r", cell: "c", trial: 1, agent: 0, instance: 0, strategy: "s" };
@@ -140,21 +157,21 @@ mod tests {
         }
         let agent = AgentFacts { histories: vec!["h.lbh".to_owned()], ..AgentFacts::default() };
         assert_eq!(
-            recorded(&folder.path().join("lost"), std::slice::from_ref(&agent), remote, 9),
+            keys_in_histories(&folder.path().join("lost"), std::slice::from_ref(&agent), remote, 9),
             None
         );
-        recorded(folder.path(), &[agent], remote, 9)
+        keys_in_histories(folder.path(), &[agent], remote, 9)
     }
 
     #[test]
-    fn a_finished_or_killed_history_names_its_keys() {
+    fn keys_are_read_from_finished_and_killed_agents() {
         assert_eq!(keys(BLOCK_RECORDS, true, true, Some("other")), Some(vec![3, 7]));
         assert_eq!(keys(BLOCK_RECORDS + 1, false, false, None), Some(vec![3, 7]));
         assert_eq!(keys(0, false, false, None), Some(Vec::new()));
     }
 
     #[test]
-    fn a_history_that_may_lack_events_stands_for_all_keys() {
+    fn incomplete_history_counts_all_keys_as_used() {
         assert_eq!(keys(BLOCK_RECORDS, false, false, None), None, "a full disk");
         assert_eq!(keys(2, false, false, Some("other")), None, "a reboot");
         assert_eq!(keys(2, false, true, None), None, "a lost host");

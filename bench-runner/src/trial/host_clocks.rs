@@ -1,5 +1,5 @@
-//! Detects events that make the timings of a trial unreliable: a suspended or stalled host, a wall clock step, or a stalled
-//! controller.
+//! Detects events that make the timings of a trial unreliable: a suspended or stalled host, a wall
+//! clock step, or a stalled controller.
 
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread::{Builder, JoinHandle};
@@ -16,12 +16,13 @@ const WITH_SLEEP: ClockId = ClockId::CLOCK_BOOTTIME;
 #[cfg(not(target_os = "linux"))]
 const WITH_SLEEP: ClockId = ClockId::CLOCK_MONOTONIC;
 
-/// If the wall clock and the lease clock diverge by more than this between two readings, the wall clock was set.
+/// If the wall clock and the monotonic clock diverge by more than this many nanoseconds between two
+/// readings, the wall clock was set.
 const STEP: i128 = 50_000_000;
 /// Shorter apparent suspensions are ignored, because the clocks are not read simultaneously.
 const SLEEP: i128 = 50_000_000;
 /// Readings are 250 ms apart. A longer gap than this cannot be explained by a busy machine alone.
-const STANDSTILL: i128 = 2_000_000_000;
+const STALL: i128 = 2_000_000_000;
 
 /// A reading that takes longer than this was interrupted, and is retried.
 const READ_WITHIN: i128 = 1_000_000;
@@ -37,23 +38,23 @@ const LATE: Duration = Duration::from_millis(100);
 #[derive(Debug)]
 pub struct HostClocks {
     last: Reading,
-    troubles: Vec<Trouble>,
-    pulse: Option<Pulse>,
+    anomalies: Vec<Anomaly>,
+    heartbeat: Option<Heartbeat>,
 }
 
 /// An anomaly between two readings, with its description.
 #[derive(Debug, PartialEq, Eq)]
-enum Trouble {
+enum Anomaly {
     /// Affects the clocks that servers use for lease expiry.
     Clocks(String),
     /// Affects only the controller: the agents and servers kept running.
-    Lockbench(String),
+    Controller(String),
 }
 
-impl Trouble {
-    fn words(&self) -> &str {
+impl Anomaly {
+    fn message(&self) -> &str {
         match self {
-            Self::Clocks(words) | Self::Lockbench(words) => words,
+            Self::Clocks(message) | Self::Controller(message) => message,
         }
     }
 }
@@ -96,34 +97,34 @@ impl Reading {
 impl HostClocks {
     /// Starts monitoring.
     pub fn begin() -> Self {
-        Self { last: Reading::now(), troubles: Vec::new(), pulse: Pulse::begin() }
+        Self { last: Reading::now(), anomalies: Vec::new(), heartbeat: Heartbeat::begin() }
     }
 
     /// Takes another reading. Call this a few times per second.
     pub fn look(&mut self) {
         let now = Reading::now();
-        self.troubles.extend(trouble(self.last, now));
+        self.anomalies.extend(detect(self.last, now));
         self.last = now;
     }
 
     /// Returns the anomalies as messages for the user and as facts for the checkers.
     pub fn end(self) -> (Vec<String>, HostFacts) {
-        let standstills = self.pulse.map(Pulse::end).unwrap_or_default();
-        let anomaly = self.troubles.iter().find(|trouble| matches!(trouble, Trouble::Clocks(_)));
-        let anomaly = anomaly.map(|trouble| trouble.words().to_owned());
-        let words = self.troubles.iter().map(|trouble| trouble.words().to_owned()).collect();
-        (words, HostFacts { anomaly, standstills, ..HostFacts::default() })
+        let standstills = self.heartbeat.map(Heartbeat::end).unwrap_or_default();
+        let anomaly = self.anomalies.iter().find(|it| matches!(it, Anomaly::Clocks(_)));
+        let anomaly = anomaly.map(|it| it.message().to_owned());
+        let messages = self.anomalies.iter().map(|it| it.message().to_owned()).collect();
+        (messages, HostFacts { anomaly, standstills, ..HostFacts::default() })
     }
 }
 
 /// A heartbeat thread that records its late wake-ups. It stops when its owner is dropped.
 #[derive(Debug)]
-struct Pulse {
+struct Heartbeat {
     stop: Sender<()>,
     thread: JoinHandle<Vec<(u64, u64)>>,
 }
 
-impl Pulse {
+impl Heartbeat {
     /// Returns `None` if the thread cannot be spawned.
     fn begin() -> Option<Self> {
         let (stop, stopped) = channel();
@@ -152,25 +153,25 @@ fn standstills(stopped: &Receiver<()>) -> Vec<(u64, u64)> {
 }
 
 /// Detects a change between two readings that the normal passage of time does not explain.
-fn trouble(before: Reading, now: Reading) -> Option<Trouble> {
+fn detect(before: Reading, now: Reading) -> Option<Anomaly> {
     let passed = now.monotonic - before.monotonic;
     let slept = now.with_sleep - before.with_sleep - passed;
     let set = now.wall - before.wall - passed - slept;
     if slept > SLEEP {
-        return Some(Trouble::Clocks(format!(
+        return Some(Anomaly::Clocks(format!(
             "the host was suspended for {}: leases kept expiring, and the metrics exclude that time",
             seconds(slept)
         )));
     }
     if set.abs() > STEP {
         let way = if set > 0 { "forward" } else { "back" };
-        return Some(Trouble::Clocks(format!(
+        return Some(Anomaly::Clocks(format!(
             "the wall clock of the host was set {way} by {}: this affects lease expiry on the servers",
             seconds(set.abs())
         )));
     }
-    (passed > STANDSTILL).then(|| {
-        Trouble::Lockbench(format!(
+    (passed > STALL).then(|| {
+        Anomaly::Controller(format!(
             "the controller stalled for {}: faults and server counter samples were delayed by as much",
             seconds(passed)
         ))
@@ -188,40 +189,43 @@ mod tests {
 
     const MILLISECOND: i128 = 1_000_000;
 
-    fn seen(monotonic: i128, with_sleep: i128, wall: i128) -> Option<Trouble> {
+    fn seen(monotonic: i128, with_sleep: i128, wall: i128) -> Option<Anomaly> {
         let before = Reading { monotonic: 0, with_sleep: 7 * MILLISECOND, wall: -5 * MILLISECOND };
         let now = Reading {
             monotonic: monotonic * MILLISECOND,
             with_sleep: before.with_sleep + with_sleep * MILLISECOND,
             wall: before.wall + wall * MILLISECOND,
         };
-        trouble(before, now)
+        detect(before, now)
     }
 
     #[test]
-    fn time_that_passes_is_no_trouble() {
+    fn normal_passage_of_time_is_no_anomaly() {
         assert_eq!(seen(250, 250, 250), None);
         assert_eq!(seen(1_900, 1_900, 1_901), None);
     }
 
     #[test]
-    fn each_trouble_has_its_words() {
+    fn each_anomaly_is_described() {
         let clocks = |(monotonic, with_sleep, wall)| match seen(monotonic, with_sleep, wall) {
-            Some(Trouble::Clocks(words)) => words,
+            Some(Anomaly::Clocks(message)) => message,
             other => panic!("{other:?}"),
         };
         assert!(clocks((250, 60_250, 60_250)).starts_with("the host was suspended for 60.00 s"));
         assert!(clocks((250, 250, 3_250)).contains("was set forward by 3.00 s"));
         assert!(clocks((250, 250, -750)).contains("was set back by 1.00 s"));
         let late = seen(3_000, 3_000, 3_000).unwrap();
-        assert!(matches!(late, Trouble::Lockbench(_)), "the clocks are as they were: {late:?}");
-        assert!(late.words().starts_with("the controller stalled for 3.00 s"));
+        assert!(matches!(late, Anomaly::Controller(_)), "the clocks are as they were: {late:?}");
+        assert!(late.message().starts_with("the controller stalled for 3.00 s"));
     }
 
     #[test]
-    fn the_judge_hears_of_clocks_and_not_of_lockbench() {
-        let troubles = [Trouble::Lockbench("late".into()), Trouble::Clocks("set".into())].into();
-        let (words, facts) = HostClocks { troubles, ..HostClocks::begin() }.end();
-        assert_eq!((words, facts.anomaly), (vec!["late".into(), "set".into()], Some("set".into())));
+    fn only_clock_anomalies_reach_the_checkers() {
+        let anomalies = [Anomaly::Controller("late".into()), Anomaly::Clocks("set".into())].into();
+        let (messages, facts) = HostClocks { anomalies, ..HostClocks::begin() }.end();
+        assert_eq!(
+            (messages, facts.anomaly),
+            (vec!["late".into(), "set".into()], Some("set".into()))
+        );
     }
 }

@@ -39,7 +39,8 @@ pub(super) struct Loaded {
 }
 
 impl Load<'_> {
-    /// Saves the outline just before the start, in case the controller is killed.
+    /// Saves the facts known so far just before the load starts, so that the trial can be checked
+    /// even if the controller is killed.
     pub(super) fn save_outline(&self) -> anyhow::Result<()> {
         let Timetable { window_start, window_end, .. } = timetable(self.job);
         let known = TrialFacts {

@@ -1,4 +1,5 @@
-//! Runs one trial: empties the servers, initialises the resource, starts the agents together, measures, and saves the results.
+//! Runs one trial: initialises the protected resource, starts the agents together, measures, saves
+//! the results, and deletes the trial's keys.
 
 mod assignment;
 pub mod barrier;
@@ -60,14 +61,16 @@ use crate::trial::schedule::Job;
 use crate::trial::spec::TrialSpec;
 use crate::trial::timing::{nanos, timetable};
 
-/// How long to wait for a lock's leftovers to disappear. Objects with a TTL eventually expire, however long the TTL is.
-const LONG_LOOK: Duration = Duration::from_secs(5);
+/// How long to wait for a lock's leftovers to disappear. One with a TTL will expire anyway.
+const LEFTOVER_WAIT: Duration = Duration::from_secs(5);
 
-/// The same wait after an interrupt. A server may still be processing the disconnection of its clients.
-const SHORT_LOOK: Duration = Duration::from_millis(300);
+/// The same wait after an interrupt. A server may still be processing the disconnection of its
+/// clients.
+const INTERRUPTED_WAIT: Duration = Duration::from_millis(300);
 
-/// How many keys of a trial are checked to be free. Its prefix has a random run id, so a collision affects all of them.
-const CLAIMED: u32 = 16;
+/// How many keys are checked to be unused before a trial. A sample is enough: all keys share a
+/// prefix with a random run id, so a collision would affect all of them.
+const KEYS_CHECKED: u32 = 16;
 
 /// The context shared by all trials of a run.
 #[derive(Debug)]
@@ -84,9 +87,10 @@ pub struct Stage<'a> {
     pub display: Display,
     /// The response time limit of the SLO.
     pub slo_response: Option<Duration>,
-    /// How the lock's server is probed, if it is.
+    /// The settings for measuring the latency of unrelated requests to the lock server, if enabled.
     pub neighbour: Option<Neighbour>,
-    /// How far the monotonic clock steps back between cores, in nanoseconds; 0 if it could not be measured.
+    /// How far the monotonic clock steps back between cores, in nanoseconds; 0 if it could not be
+    /// measured.
     pub clock_step_back_ns: u64,
 }
 
@@ -124,11 +128,11 @@ pub(crate) async fn run_spec(
     let names = Names::of(stage, job)?;
     stage.testbed.refresh(job.cell.network).await?;
     if footprint::is_uncleaned(&names.folder) {
-        // An earlier attempt used the same names, and its histories are about to be replaced.
+        // Delete the keys of an earlier attempt now, before its histories are replaced.
         let keys = footprint::saved_keys(&names.folder, names.keys).await;
         delete(stage, job, &names, &keys).await?;
     }
-    let first: Vec<u32> = (0..names.keys.min(CLAIMED)).collect();
+    let first: Vec<u32> = (0..names.keys.min(KEYS_CHECKED)).collect();
     let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, &first);
     stage.testbed.claim(&job.cell.needs, locks.objects(), Attempt::First).await?;
 
@@ -257,8 +261,8 @@ impl Names {
     }
 }
 
-/// The neighbour probe of this trial, which targets the first lock server. `None` for a control, or for a lock whose servers
-/// are not probed (the plan reports this).
+/// The probe that measures unrelated requests to the first lock server. `None` if it is disabled,
+/// for a control (a trial with a known verdict), or if the lock does not use Redis.
 fn visitor(stage: &Stage<'_>, job: &TrialSpec) -> Option<Visitor> {
     let neighbour = stage.neighbour.filter(|_| !job.control)?;
     let Endpoints { redis, redis_quorum, .. } =
@@ -280,7 +284,7 @@ async fn aftermath(
     let read = stage.signals.spare(job.cell.workload.aftermath_of(&names.register, keys)).await;
     let register = read.and_then(Result::ok).unwrap_or_default();
     // Locks that are deliberately left to expire may still exist.
-    let patience = if job.cell.workload.lapses() { Duration::ZERO } else { LONG_LOOK };
+    let patience = if job.cell.workload.lapses() { Duration::ZERO } else { LEFTOVER_WAIT };
     let mut signals = stage.signals.clone();
     let found = tokio::select! {
         biased;
@@ -291,8 +295,9 @@ async fn aftermath(
     let leftovers = if let Some(found) = found {
         found
     } else {
-        // There is no time to wait for expiring objects, so it is unknown whether they would have expired.
-        let looking = stage.testbed.leftovers(&job.cell.needs, objects, SHORT_LOOK);
+        // There is no time to wait for expiring objects, so it is unknown whether they would have
+        // expired.
+        let looking = stage.testbed.leftovers(&job.cell.needs, objects, INTERRUPTED_WAIT);
         let found = stage.signals.spare(looking).await.flatten();
         found.filter(|found| found.iter().all(|object| object.expires_in_ms.is_none()))
     };
@@ -307,7 +312,7 @@ async fn aftermath(
                 patience,
             };
             let driver = job.cell.strategy.driver().is_some();
-            match Guard::between_loads(&mut census.endpoints, driver).await {
+            match Guard::for_controller(&mut census.endpoints, driver).await {
                 Ok(_proxies) => Some(permit_count::count(pools, census).await),
                 Err(_) => Some(pools),
             }
@@ -357,11 +362,11 @@ async fn facts(
     ends: &[AgentEnd],
 ) -> Result<TrialFacts, Failure> {
     let (before, after) = (&watched.before, &watched.after);
-    let looks = (&before.counters, &after.counters);
-    let told = stage.signals.spare(stage.testbed.facts(&job.cell.needs, looks)).await;
+    let snapshots = (&before.counters, &after.counters);
+    let told = stage.signals.spare(stage.testbed.facts(&job.cell.needs, snapshots)).await;
     let servers = told.unwrap_or_default();
     let agents: Vec<AgentFacts> = ends.iter().map(|end| end.facts.clone()).collect();
-    // No control has a lease that a clock anomaly could expire.
+    // A clock anomaly cannot affect a control, because none has a lease that could expire.
     let anomaly = watched.host.anomaly.clone().filter(|_| !job.control);
     let clock_step_back_ns = stage.clock_step_back_ns.max(watched.host.clock_step_back_ns);
     if agents.iter().any(|agent| agent.session_timeout.is_some()) {
@@ -383,7 +388,8 @@ async fn hopeless(stage: &mut Stage<'_>, watched: &Watched, ends: &[AgentEnd]) -
     let stopped = ends.iter().find_map(|end| {
         end.recording_stopped.as_ref().map(|why| format!("agent {}: {why}", end.facts.agent))
     });
-    // Nothing is measured after an interrupt, so it does not matter whether a server has recovered from a fault.
+    // Nothing is measured after an interrupt, so it does not matter whether a server has recovered
+    // from a fault.
     let stopping = stage.signals.exit().is_some();
     let silent = if stopping { Vec::new() } else { stage.testbed.silent().await };
     let gone = silent.first().map(|server| format!("{server} stopped responding"));

@@ -17,14 +17,16 @@ use crate::trial::host_clocks::HostClocks;
 use crate::trial::host_cpu::HostCpu;
 use crate::trial::progress::Display;
 
-/// How long agents may take to stop after an interrupt: one second to finish operations in flight, plus a margin.
+/// How long agents may take to stop after an interrupt: one second to finish operations in flight,
+/// plus a margin.
 const STOP_WITHIN: Duration = Duration::from_millis(1_300);
 
 /// How long an agent may take to exit if a fault held it until all other agents had exited.
 const CATCHES_UP_WITHIN: Duration = Duration::from_secs(3);
 
-/// How long a scheduled fault waits for the counters of a slow server. After that, the counters are unknown.
-const FAULT_WAITS: Duration = Duration::from_secs(1);
+/// How long a scheduled fault waits for the counters of a slow server. After that, the counters are
+/// unknown.
+const MAX_FAULT_DELAY: Duration = Duration::from_secs(1);
 
 /// How often progress is shown.
 const TICK: Duration = Duration::from_millis(250);
@@ -69,7 +71,7 @@ pub struct Watched {
 }
 
 impl Watched {
-    /// The CPU time of the local drivers between the two readings.
+    /// The CPU time of the local drivers (client library processes) between `before` and `after`.
     pub(crate) fn driver_cpu_us(&self) -> Option<u64> {
         let cpu = |look: &Look| look.counters.get(DRIVERS)?.as_ref()?.cpu_us;
         cpu(&self.after)?.checked_sub(cpu(&self.before)?)
@@ -88,14 +90,16 @@ pub struct View<'a> {
 }
 
 impl View<'_> {
-    /// Reads the server counters. Returns none if reading them would delay an interrupt or the fault scheduled at `fault`.
-    async fn look(&mut self, fault: Option<Moment>) -> Look {
-        let limit = fault.map_or(Duration::MAX, |due| due.since(Moment::now()) + FAULT_WAITS);
+    /// Reads the server counters. Returns an empty snapshot if reading them would delay an
+    /// interrupt, or the fault scheduled at `fault`.
+    async fn read_counters(&mut self, fault: Option<Moment>) -> Look {
+        let limit = fault.map_or(Duration::MAX, |due| due.since(Moment::now()) + MAX_FAULT_DELAY);
         let counters = timeout(limit, self.signals.spare(self.testbed.snapshot())).await;
         Look { at: Moment::now(), counters: counters.ok().flatten().unwrap_or_default() }
     }
 
-    /// Monitors the agents until all have exited or the deadline has passed, and forwards interrupts to them.
+    /// Monitors the agents until all have exited or the deadline has passed, and forwards
+    /// interrupts to them.
     pub async fn watch(
         self,
         agents: &mut Agents,
@@ -105,7 +109,8 @@ impl View<'_> {
         self.watch_guarded(agents, timetable, nemesis, Guard::default()).await
     }
 
-    /// Like `watch`, but also stops the agents when they exceed a ceiling of `guard`.
+    /// Like `watch`, but also stops the agents when they exceed a command or connection limit of
+    /// `guard`.
     pub(crate) async fn watch_guarded(
         self,
         agents: &mut Agents,
@@ -119,7 +124,8 @@ impl View<'_> {
         .await
     }
 
-    /// Monitors any load. `state` returns whether the load has ended, and its acquisitions so far.
+    /// Monitors a local or remote load. `state` returns whether the load has ended, and its
+    /// acquisitions so far.
     pub(super) async fn watch_until(
         mut self,
         agents: &mut Agents,
@@ -155,11 +161,11 @@ impl View<'_> {
             clocks.look();
             let now = Moment::now();
             if before.is_none() && now >= timetable.window_start {
-                before = Some(self.look(nemesis.next()).await);
+                before = Some(self.read_counters(nemesis.next()).await);
                 cpu = HostCpu::now();
             }
             if after.is_none() && now >= timetable.window_end {
-                after = Some(self.look(nemesis.next()).await);
+                after = Some(self.read_counters(nemesis.next()).await);
                 cpu_percent = HostCpu::now().percent_since(cpu);
             }
             // After an interrupt, end the faults so that the stop request can reach every agent.
@@ -177,16 +183,17 @@ impl View<'_> {
         let (exceeded, warnings) = guard.close();
         let mut harm = self.heal(agents, nemesis).await;
         harm.broken = exceeded.or(harm.broken);
-        // Agents with think time may exit just before the window ends. The counters no longer increase after that.
+        // Agents with think time may exit just before the window ends. The counters no longer
+        // increase after that, so read them now.
         if after.is_none() && !stopping {
-            after = Some(self.look(None).await);
+            after = Some(self.read_counters(None).await);
             cpu_percent = HostCpu::now().percent_since(cpu);
         }
-        let nobody_looked = |at| Look { at, counters: Snapshot::new() };
+        let unread = |at| Look { at, counters: Snapshot::new() };
         let (troubles, host) = clocks.end();
         Watched {
-            before: before.unwrap_or_else(|| nobody_looked(timetable.window_start)),
-            after: after.unwrap_or_else(|| nobody_looked(timetable.window_end)),
+            before: before.unwrap_or_else(|| unread(timetable.window_start)),
+            after: after.unwrap_or_else(|| unread(timetable.window_end)),
             interrupted,
             harm,
             troubles: [warnings, troubles].concat(),
@@ -194,7 +201,8 @@ impl View<'_> {
         }
     }
 
-    /// Ends the faults, and waits until the servers have recovered for the next trial, unless the user has interrupted.
+    /// Ends the faults, and waits until the servers have recovered for the next trial, unless the
+    /// user has interrupted.
     async fn heal(&mut self, agents: &mut Agents, mut nemesis: Nemesis) -> Account {
         nemesis.stop(agents, self.testbed).await;
         while let Some(next) = nemesis.next().filter(|_| self.signals.exit().is_none()) {

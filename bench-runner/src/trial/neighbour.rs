@@ -1,4 +1,5 @@
-//! The neighbour probe: a plain GET on the lock server at a low, constant rate, to measure how locking affects other clients.
+//! The neighbour probe: a plain GET on the lock server at a low, constant rate, to measure how
+//! locking affects other clients.
 
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
@@ -59,12 +60,14 @@ impl Visitor {
             let mut samples = Samples::default();
             let mut answered = from;
             for due in (0..).map(|count| from + period * count).take_while(|due| *due < until) {
-                // Told to stop, or dropped.
+                // Sleep until the next request is due, and end early if the probe is stopped or
+                // dropped.
                 if stopped.recv_timeout(due.since(Moment::now())) != Err(RecvTimeoutError::Timeout)
                 {
                     break;
                 }
-                // If a slow response delayed this probe, measure from its scheduled start. Any other delay is the harness's and is excluded.
+                // If a slow response delayed this request, measure from its scheduled start. Any
+                // other delay is caused by lockbench, and is excluded.
                 let begun = if answered > due { due } else { Moment::now() };
                 let done = link.as_ref().map_err(Clone::clone).and_then(|link| {
                     runtime.block_on(link.query::<()>(redis::cmd("GET").arg(&key)))

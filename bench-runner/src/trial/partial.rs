@@ -1,4 +1,5 @@
-//! The reasons why a trial is incomplete. They are recorded afterwards, and provisionally beforehand in case lockbench is killed.
+//! The reasons why a trial is incomplete. They are recorded afterwards, and provisionally
+//! beforehand in case lockbench is killed.
 
 use std::path::Path;
 
@@ -10,17 +11,18 @@ use results::text::quantity::quantity;
 
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
-use crate::ceilings::guard::REMEDY;
+use crate::ceilings::guard::ADVICE_PREFIX;
 use crate::store::run_directory::write_json;
 use crate::trial::monitor::Watched;
 
 /// The reason recorded if lockbench is killed or cannot continue during a trial.
 const TRUNCATED: &str = "truncated: lockbench ended before the trial did";
 
-/// Saves provisional files in the trial's `folder` before the load starts, so that its histories can be checked if lockbench is
-/// killed: the `known` facts, with every agent marked as not having reported. They are replaced when the trial ends.
+/// Saves provisional files in the trial's `folder` before the load starts, so that its histories
+/// can be checked if lockbench is killed: the `known` facts, with every agent marked as not having
+/// reported. They are replaced when the trial ends.
 pub fn foresee(folder: &Path, known: TrialFacts, assignments: &[Assignment]) -> Result<()> {
-    let agents = assignments.iter().map(unheard).collect();
+    let agents = assignments.iter().map(placeholder_facts).collect();
     let facts = TrialFacts { agents, partial: Some(TRUNCATED.to_owned()), ..known };
     // A trial counts as saved once its facts exist, so they are written last.
     write_json(&folder.join(AFTERMATH_FILE), &Aftermath::default())?;
@@ -28,7 +30,7 @@ pub fn foresee(folder: &Path, known: TrialFacts, assignments: &[Assignment]) -> 
 }
 
 /// Placeholder facts for the agent with `assignment`, used until it reports.
-pub(super) fn unheard(assignment: &Assignment) -> AgentFacts {
+pub(super) fn placeholder_facts(assignment: &Assignment) -> AgentFacts {
     AgentFacts {
         agent: assignment.agent,
         histories: assignment.histories().collect(),
@@ -37,10 +39,11 @@ pub(super) fn unheard(assignment: &Assignment) -> AgentFacts {
     }
 }
 
-/// Why the `watched` trial, whose agents finished with `ends`, is incomplete. `None` if it is complete.
+/// Why the `watched` trial, whose agents finished with `ends`, is incomplete; `None` if it is
+/// complete. `hopeless` is the failure that ends the whole run, if any.
 pub fn reasons(watched: &Watched, ends: &[AgentEnd], hopeless: Option<&str>) -> Option<String> {
-    // The run's error already includes the remedy.
-    let cause = hopeless.map(|it| it.split_once(REMEDY).map_or(it, |(cause, _)| cause));
+    // Drop the advice from the message, because the run's error already includes it.
+    let cause = hopeless.map(|it| it.split_once(ADVICE_PREFIX).map_or(it, |(cause, _)| cause));
     let mut reasons: Vec<String> = cause.map(str::to_owned).into_iter().collect();
     if watched.interrupted {
         reasons.push("interrupted".to_owned());

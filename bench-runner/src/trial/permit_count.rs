@@ -1,4 +1,5 @@
-//! Counts the available permits after the load has settled, by acquiring all of them and releasing them again.
+//! Counts the available permits after the load has settled, by acquiring all of them and releasing
+//! them again.
 //!
 //! This uses only ordinary client requests, so it works for every lock with permits.
 
@@ -20,7 +21,7 @@ use tokio::task::LocalSet;
 use crate::plan::checks::{PERMITS_COUNTED_MAX, PERMITS_COUNTED_WITHIN};
 
 /// The delay before retrying a count that found too few permits.
-const LOOK_AGAIN: Duration = Duration::from_millis(100);
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// The lock whose permits are counted, and how to reach it.
 pub struct Census {
@@ -38,8 +39,8 @@ pub struct Census {
     pub patience: Duration,
 }
 
-/// Returns `pools` with the number of free permits in each. The number is unknown if the lock is in the memory of another
-/// process, if there are too many to count, or if the lock does not respond.
+/// Returns `pools` with the number of free permits in each. The number is unknown if the lock is in
+/// the memory of another process, if there are too many to count, or if the lock does not respond.
 pub async fn count(pools: Vec<PermitPool>, census: Census) -> Vec<PermitPool> {
     let all: u64 = pools.iter().map(|pool| u64::from(pool.limit)).sum();
     if census.entry.one_process
@@ -76,7 +77,7 @@ impl Census {
             let Some(of) = NonZeroU32::new(pool.limit) else { continue };
             let mut free = self.take_all(&mut *client, pool.key, of).await?;
             while free.is_some_and(|free| free < u64::from(pool.limit)) && Moment::now() < give_up {
-                tokio::time::sleep(LOOK_AGAIN).await;
+                tokio::time::sleep(RETRY_DELAY).await;
                 free = self.take_all(&mut *client, pool.key, of).await?;
             }
             pool.free = free;
@@ -87,8 +88,9 @@ impl Census {
         Ok(pools)
     }
 
-    /// Counts the permits of `key` that can be held at once, up to twice the expected number. Returns `None` if a permit
-    /// expired before the last was acquired, because it may have been counted twice.
+    /// Counts the permits of `key` that can be held at once, up to twice the expected number.
+    /// Returns `None` if a permit expired before the last was acquired, because it may have been
+    /// counted twice.
     async fn take_all(
         &self,
         client: &mut dyn LockClient,

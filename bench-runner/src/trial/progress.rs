@@ -27,7 +27,7 @@ pub enum Loudness {
 /// The display of one run.
 #[derive(Debug)]
 pub struct Display {
-    voice: Voice,
+    output: Output,
     standing: watch::Sender<Standing>,
     so_far: watch::Sender<Option<Arc<RunResult>>>,
     last: Option<Moment>,
@@ -44,7 +44,7 @@ pub struct Outlook {
 }
 
 #[derive(Debug)]
-enum Voice {
+enum Output {
     Bar(ProgressBar),
     Lines,
     Silence,
@@ -53,14 +53,14 @@ enum Voice {
 impl Display {
     /// Creates a display for `trials` trials with an estimated total duration of `left`.
     pub fn new(loudness: Loudness, trials: usize, left: Duration) -> Self {
-        let voice = match loudness {
-            Loudness::Quiet => Voice::Silence,
-            Loudness::Normal if io::stderr().is_terminal() => Voice::Bar(bar(trials)),
-            Loudness::Normal => Voice::Lines,
+        let output = match loudness {
+            Loudness::Quiet => Output::Silence,
+            Loudness::Normal if io::stderr().is_terminal() => Output::Bar(bar(trials)),
+            Loudness::Normal => Output::Lines,
         };
         let standing = Standing { trials, left, ..Standing::default() };
         Self {
-            voice,
+            output,
             standing: watch::Sender::new(standing),
             so_far: watch::Sender::new(None),
             last: None,
@@ -82,7 +82,7 @@ impl Display {
             standing.since = Duration::ZERO;
             standing.label = label;
         });
-        if let Voice::Bar(bar) = &self.voice {
+        if let Output::Bar(bar) = &self.output {
             let standing = self.standing.borrow();
             bar.set_position(standing.current as u64 - 1);
             bar.set_message(line(&standing));
@@ -102,7 +102,7 @@ impl Display {
             standing.trials += trials;
             standing.left = left;
         });
-        if let Voice::Bar(bar) = &self.voice {
+        if let Output::Bar(bar) = &self.output {
             bar.inc_length(trials as u64);
         }
     }
@@ -131,24 +131,24 @@ impl Display {
     /// Replaces the progress line. Without a terminal, prints it periodically.
     pub(crate) fn status(&mut self, text: String) {
         let now = Moment::now();
-        if let (Voice::Lines, Some(last)) = (&self.voice, self.last)
+        if let (Output::Lines, Some(last)) = (&self.output, self.last)
             && now.since(last) < BETWEEN_LINES
         {
             return;
         }
         self.last = Some(now);
-        match &self.voice {
-            Voice::Bar(bar) => bar.set_message(text),
-            Voice::Lines => say(&text),
-            Voice::Silence => {}
+        match &self.output {
+            Output::Bar(bar) => bar.set_message(text),
+            Output::Lines => say(&text),
+            Output::Silence => {}
         }
     }
 
     /// Shows a message immediately.
     pub fn note(&self, text: &str) {
-        match &self.voice {
-            Voice::Bar(bar) => bar.suspend(|| say(text)),
-            Voice::Lines | Voice::Silence => say(text),
+        match &self.output {
+            Output::Bar(bar) => bar.suspend(|| say(text)),
+            Output::Lines | Output::Silence => say(text),
         }
     }
 
@@ -164,13 +164,14 @@ impl Display {
 
     /// Removes the display.
     pub fn end(&self) {
-        if let Voice::Bar(bar) = &self.voice {
+        if let Output::Bar(bar) = &self.output {
             bar.finish_and_clear();
         }
     }
 }
 
-/// The trial label comes last, because a terminal truncates the line and the changing metrics matter more.
+/// Formats the progress line. The trial label comes last, because a terminal truncates the line and
+/// the changing metrics matter more.
 fn line(standing: &Standing) -> String {
     let rate = standing.granted as f64 / standing.since.as_secs_f64().max(0.001);
     let fault = standing.fault.as_ref().map(|fault| format!(" | {fault}")).unwrap_or_default();
@@ -190,7 +191,7 @@ fn bar(trials: usize) -> ProgressBar {
     ProgressBar::new(trials as u64).with_style(style)
 }
 
-/// Write errors are ignored, because standard error may be closed.
+/// Prints a line to standard error. Write errors are ignored, because it may be closed.
 fn say(text: &str) {
     let _ = writeln!(io::stderr(), "{}", results::text::escape::for_terminal(text));
 }
@@ -238,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn eighty_columns_show_every_figure() {
+    fn all_metrics_fit_in_eighty_columns() {
         let standing = Standing {
             trials: 120,
             current: 100,
@@ -255,8 +256,8 @@ mod tests {
         bar.set_message(line(&standing));
         bar.tick();
         let shown = terminal.0.lock().unwrap().clone();
-        for figure in ["trial 100/120", "59m 50s left", "12346 acq/s", "1234 violations"] {
-            assert!(shown.contains(figure), "{figure}: {shown}");
+        for metric in ["trial 100/120", "59m 50s left", "12346 acq/s", "1234 violations"] {
+            assert!(shown.contains(metric), "{metric}: {shown}");
         }
     }
 }

@@ -1,4 +1,5 @@
-//! When server counters are read. An operation in flight at a reading is counted in part, which matters at low rates.
+//! Chooses when to read the server counters. An operation that is in flight during a reading is
+//! only partly counted, which distorts the cost per operation at low rates.
 
 use strategies::clock::Moment;
 
@@ -6,16 +7,19 @@ use crate::agent::load::schedule::Schedule;
 use crate::agent::protocol::Assignment;
 use crate::trial::monitor::Timetable;
 
-/// With this many operations in a trial, those at the edges are negligible.
+/// With this many operations in a trial, the partly counted ones are negligible, so no idle moments
+/// are sought.
 const MANY: usize = 1_000;
 
 /// Without a warm-up, counters are read this long before the load starts.
 const BEFORE_START_NS: u64 = 30_000_000;
 
-/// Counters are read this long before an operation starts, at most. A reading must finish within it, even on a busy host.
+/// Counters are read this long before an operation starts, at most. A reading must finish within
+/// it, even on a busy host.
 const LEAD_NS: u64 = 250_000_000;
 
-/// `timetable` with the ends of its window moved to nearby idle moments.
+/// Returns `timetable` with the start and end of its window moved to nearby gaps between scheduled
+/// operations.
 pub(crate) fn at_idle_moments(timetable: Timetable, assignment: &Assignment) -> Timetable {
     let Timetable { start, mut window_start, mut window_end, .. } = timetable;
     if window_start == start {

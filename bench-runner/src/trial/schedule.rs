@@ -17,22 +17,24 @@ use crate::plan::{Cell, Control, Plan};
 pub struct Job<'a> {
     /// The cell to run.
     pub cell: &'a Cell,
-    /// Whether it is a control, whose expected outcome is known.
+    /// Whether it is a control: a trial with a known verdict, which verifies the checkers.
     pub control: bool,
     /// Which repetition, from 1.
     pub trial: u32,
-    /// Short name of the cell within keys: its number, or that of the control.
+    /// The cell's short name in key prefixes: its index, preceded by `c` for a control.
     pub tag: String,
     /// Time before the measured window.
     pub warmup: Duration,
     /// The measured window.
     pub measure: Duration,
-    /// The seed of the trial. It is the same for every cell, so that all cells get the same traffic.
+    /// The seed of the trial. It is the same for every cell, so that all cells get the same
+    /// traffic.
     pub seed: u64,
 }
 
-/// The initial trials, without repeats: first the controls, then rounds that run every cell once. Each round has its own seeded
-/// random order, so that drift in machine performance affects all cells equally.
+/// The initial trials, without repeats: first the controls, then rounds that run every cell once.
+/// Each round has its own seeded random order, so that drift in machine performance affects all
+/// cells equally.
 pub fn schedule(plan: &Plan) -> Vec<Job<'_>> {
     let mut jobs: Vec<Job<'_>> = Vec::new();
     for (number, control) in plan.controls.iter().enumerate() {
@@ -55,7 +57,8 @@ pub fn schedule(plan: &Plan) -> Vec<Job<'_>> {
     jobs
 }
 
-/// Schedules the same number of trials again for the cells in `ids`, interleaved like the initial trials.
+/// Schedules the same number of trials again for the cells in `ids`, interleaved like the initial
+/// trials.
 pub fn again<'a>(plan: &'a Plan, ids: &BTreeSet<String>) -> Vec<Job<'a>> {
     let trials = plan.trials + 1..=plan.trials.saturating_mul(2);
     rounds(plan, trials, |cell, _| ids.contains(&cell.head.id))
@@ -84,7 +87,8 @@ fn rounds(
             seed: seed_of(plan, trial),
         }));
     }
-    // A restarted JVM is cold, which must not slow down the other cells.
+    // Cells that restart a JVM server go last, so that the cold JVM does not slow down the other
+    // cells.
     jobs.sort_by_key(|job| restarts_jvm(job.cell));
     jobs
 }
@@ -106,7 +110,8 @@ pub fn keep_one(plan: &mut Plan, trial: u32) {
     }
 }
 
-/// Like `keep_one`, for a run that started that way and whose trial is known only by its seed. Does nothing if no trial matches.
+/// Like `keep_one`, but finds the trial from `seed`, the seed of a plan that `keep_one` reduced
+/// earlier. Does nothing if no trial matches.
 pub fn keep_the_one_with(plan: &mut Plan, seed: u64) {
     let most = plan.trials.max(plan.repeat.unwrap_or_default());
     if let Some(trial) = (1..=most).find(|trial| seed_of(plan, trial - 1) == seed) {
@@ -134,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn cells_with_a_fault_are_repeated_as_often_as_they_ask_for() {
+    fn repeat_applies_only_to_cells_with_faults() {
         let plan = plan("trials: 2\nrepeat: 5\nfaults: [none, flush-all]\n");
         let jobs = schedule(&plan);
         let trials = |faulted: bool| {
@@ -146,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_trial_that_is_carried_out_alone_has_its_seed() {
+    fn trial_run_alone_keeps_its_seed() {
         let whole = plan("trials: 4\nrepeat: 9\nfaults: [flush-all]\ngates: []\n");
         let third = schedule(&whole)[2].seed;
         let mut one = whole.clone();

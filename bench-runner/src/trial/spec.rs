@@ -1,4 +1,6 @@
-//! One trial to run. It owns its cell, which need not be one of the plan.
+//! The description of one trial to run. Unlike a `Job`, it owns its cell (its combination of lock,
+//! workload and faults), so it can also describe a cell that is not in the plan, such as a step of
+//! a capacity search.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -8,7 +10,7 @@ use results::run::capacity::ProbeSpec;
 use crate::plan::resolved::ResolvedCell;
 use crate::trial::schedule::Job;
 
-/// The fields are those of [`Job`].
+/// One trial to run. The undocumented fields have the same meaning as in [`Job`].
 pub(crate) struct TrialSpec {
     pub(crate) cell: Rc<ResolvedCell>,
     pub(crate) control: bool,
@@ -17,9 +19,10 @@ pub(crate) struct TrialSpec {
     pub(crate) warmup: Duration,
     pub(crate) measure: Duration,
     pub(crate) seed: u64,
-    /// Its load, if it is a probe of a capacity search.
+    /// The stage and rate, if this trial is one step of a capacity search.
     pub(crate) probe: Option<ProbeSpec>,
-    /// Whether it only warms remote drivers, and the real trial will replace it.
+    /// Whether this trial only warms up the drivers (client library processes) on remote hosts. The
+    /// real trial then replaces it.
     pub(crate) rehearsal: bool,
 }
 

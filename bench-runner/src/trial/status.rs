@@ -22,7 +22,8 @@ pub struct Standing {
     pub since: Duration,
     /// The active fault.
     pub fault: Option<String>,
-    /// Violations of counted kinds in checked trials, excluding controls and cells without a lock.
+    /// Violations in the trials checked so far, of the kinds that count towards a verdict. Excludes
+    /// controls (trials with a known verdict) and cells without a lock.
     pub violations: u64,
     /// Estimated time from the start of the current trial to the end of the run.
     pub left: Duration,
@@ -34,7 +35,8 @@ impl Standing {
         self.left.saturating_sub(self.since)
     }
 
-    /// Writes the progress in the `OpenMetrics` format, without the final EOF line. Times are in seconds.
+    /// Writes the progress in the `OpenMetrics` format, without the final EOF line. Times are in
+    /// seconds.
     pub fn expose(&self, out: &mut dyn io::Write) -> io::Result<()> {
         let trial = format!("trial=\"{}\"", label(&self.label));
         let fault = self.fault.as_ref().map(|fault| format!("fault=\"{}\"", label(fault)));
@@ -91,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn grants_of_earlier_trials_are_counted_on() {
+    fn acquisitions_accumulate_across_trials() {
         let standing =
             Standing { granted_before: 40, granted: 2, violations: 3, ..Standing::default() };
         let page = exposed(&standing);
@@ -100,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_stands_there_only_while_it_is_under_way() {
+    fn fault_is_exposed_only_while_active() {
         assert!(!exposed(&Standing::default()).contains("_fault_info"));
         let fault = Some("pause-\"client\"\n".to_owned());
         let page = exposed(&Standing { fault, ..Standing::default() });
@@ -111,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn a_trial_longer_than_foreseen_leaves_nothing_rather_than_less() {
+    fn remaining_time_saturates_at_zero() {
         let standing = Standing {
             left: Duration::from_secs(1),
             since: Duration::from_secs(2),

@@ -7,16 +7,19 @@ use strategies::clock::Moment;
 use crate::trial::monitor::Timetable;
 use crate::trial::spec::TrialSpec;
 
-/// The delay between the start command and the start, so that every agent has time to read the command.
+/// The delay between the start command and the start, so that every agent has time to read the
+/// command.
 const HEAD_START: Duration = Duration::from_millis(50);
 
 /// The time allowed for the final response to a client whose acquire times out.
 const LAST_ANSWER: Duration = Duration::from_millis(100);
 
-/// The time allowed for agents to flush to disk after the last operation. A busy machine can be slow.
+/// The time allowed for agents to flush to disk after the last operation. A busy machine can be
+/// slow.
 const GRACE: Duration = Duration::from_secs(3);
 
-/// The drain time: long enough for an acquire that starts at the very end and for its final response, yet short enough to end on time.
+/// How long operations in flight may continue after the measured window: the acquire timeout,
+/// clamped so that the trial ends on time, plus time for the final response.
 pub(crate) fn drain(job: &TrialSpec) -> Duration {
     let patience = job.cell.lock.patience;
     patience.clamp(Duration::from_millis(200), Duration::from_secs(1)) + LAST_ANSWER

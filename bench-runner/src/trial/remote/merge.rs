@@ -1,4 +1,5 @@
-//! The reports of all hosts as the facts of one trial, on the controller's clock.
+//! Merges the reports of all load hosts into the facts of one trial, with times converted to the
+//! controller's clock.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +14,7 @@ use crate::agent::protocol::Assignment;
 use crate::fleet::placement::Placement;
 use crate::fleet::protocol::TrialReport;
 use crate::trial::load::Loaded;
-use crate::trial::partial::unheard;
+use crate::trial::partial::placeholder_facts;
 
 pub(super) fn merge(
     loaded: &mut Loaded,
@@ -32,13 +33,14 @@ pub(super) fn merge(
             let clock = host.clock();
             let killed = report.ends.iter().all(|it| it.facts.obituary.is_some());
             for (number, injection) in placement.of(Some(index)).zip(report.injections) {
-                // A host without agents has no link left to break, and a host that lost the race to an injection point injected nothing.
-                let vacant = killed && injection.proof.is_none()
+                // Prefer other hosts' records if this host injected nothing: all its agents had
+                // been killed, or another host's client reached the injection point first.
+                let skipped = killed && injection.proof.is_none()
                     || placement.is_race(number) && injection.missed.is_some();
                 injections
                     .entry(number)
                     .or_default()
-                    .push((vacant, converted(injection, &clock, &host.name)));
+                    .push((skipped, converted(injection, &clock, &host.name)));
             }
             stalls.extend(
                 report
@@ -56,7 +58,8 @@ pub(super) fn merge(
             harm.broken = harm.broken.take().or(report.broken.map(named));
             (host.late_ns, host.cpu_percent) = (report.late_ns, report.host.cpu_percent);
             host.scheduled = report.ends.iter().map(|it| it.scheduled).sum();
-            // The controller later compresses or removes these files, so a host must not choose their names.
+            // The controller later compresses or removes these files, so a host must not choose
+            // their names.
             for (mut end, agent) in report.ends.into_iter().zip(&host.agents) {
                 end.facts.histories = assignments[*agent as usize].histories().collect();
                 ends.push(end);
@@ -64,7 +67,7 @@ pub(super) fn merge(
         } else {
             let own = host.agents.iter().map(|agent| &assignments[*agent as usize]);
             ends.extend(own.map(|it| AgentEnd {
-                facts: unheard(it),
+                facts: placeholder_facts(it),
                 scheduled: due_in_window(it),
                 recording_stopped: None,
             }));
@@ -79,10 +82,10 @@ pub(super) fn merge(
     harm.injections.extend(injections.into_values().filter_map(|parts| {
         parts
             .into_iter()
-            .min_set_by_key(|(vacant, _)| *vacant)
+            .min_set_by_key(|(skipped, _)| *skipped)
             .into_iter()
             .map(|it| it.1)
-            .reduce(together)
+            .reduce(merge_injections)
     }));
     harm.injections.sort_by_key(|it| it.planned);
     *driver_cpu_us = drivers.first().and(drivers.iter().map(|it| it.1).sum());
@@ -104,15 +107,17 @@ fn converted(mut injection: Injection, clock: &ClockMap, host: &str) -> Injectio
     injection
 }
 
-/// Merges an injection on two hosts. It spans from the earlier start to the later end, and is proved only if both proved it.
-fn together(one: Injection, other: Injection) -> Injection {
+/// Merges an injection on two hosts. It spans from the earlier start to the later end, and is
+/// proved only if both proved it.
+fn merge_injections(one: Injection, other: Injection) -> Injection {
     let partly = (one.missed.is_some() != other.missed.is_some())
         .then(|| "not every host injected it in time".to_owned());
     Injection {
         planned: one.planned.min(other.planned),
         begun: one.begun.into_iter().chain(other.begun).min(),
         ended: one.ended.max(other.ended),
-        // It still excuses the clients that it affected on the host where it took effect.
+        // Keep a proof from either host, so that the checkers still allow for the fault's effect on
+        // that host's clients.
         proof: one.proof.or(other.proof),
         unproved: one.unproved.or(other.unproved).or(partly),
         missed: one.missed.and(other.missed),

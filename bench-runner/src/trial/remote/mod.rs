@@ -1,4 +1,5 @@
-//! The load of a trial on remote hosts: prepared, started together, and collected.
+//! Runs the load of a trial on remote hosts: prepares them, starts them together, and collects
+//! their results.
 
 mod merge;
 
@@ -29,11 +30,12 @@ use crate::trial::load::{Load, Loaded};
 use crate::trial::monitor::View;
 use crate::trial::timing;
 
-/// The delay between the start command and the start, in addition to the latency of the slowest host.
+/// The delay between the start command and the start, in addition to the latency of the slowest
+/// host.
 const HEAD_START: Duration = Duration::from_millis(150);
-/// The most clock probes that a trial saves, over all hosts.
+/// The maximum number of clock offset measurements that a trial saves, over all hosts.
 const PROBES_MAX: usize = 500_000;
-/// Concurrent downloads.
+/// The maximum number of concurrent downloads.
 const DOWNLOADS: usize = 4;
 
 /// The part of one host in a trial.
@@ -66,7 +68,7 @@ pub(super) async fn run(
     let window = (timetable.window_start, timetable.window_end);
     let probe = load.visitor.map(|visitor| visitor.probe(window)).transpose()?;
     let (relay, links) = (Relay::default(), shares.iter().map(|it| it.link).collect_vec());
-    let (running, mut signals, mut nobody) =
+    let (running, mut signals, mut no_agents) =
         (Cell::new(count), view.signals.clone(), Agents::none().with_relay(relay.clone()));
     let stop = || fleet.hosts.iter().for_each(HostLink::stop);
     let reports = join_all(shares.iter().map(async |share| {
@@ -78,9 +80,10 @@ pub(super) async fn run(
         report
     }));
     let state = |_: &Agents| (running.get() == 0, shares.iter().map(|it| it.link.granted()).sum());
-    // Each host guards its own share of the ceilings.
+    // The controller's guard is empty, because each host enforces its own share of the servers'
+    // command and connection limits.
     let own = (placement.nemesis(None, window), Guard::default());
-    let watching = view.watch_until(&mut nobody, timetable, own, state);
+    let watching = view.watch_until(&mut no_agents, timetable, own, state);
     let interrupt = async {
         signals.stop().await;
         stop();
@@ -122,7 +125,8 @@ async fn prepare(
         it.nodes().into_iter().map(|(name, url)| (name, url.reveal().to_owned())).collect()
     });
     site.backends = nodes.collect();
-    // The resource store goes first, because its PING calibrates best.
+    // Put the resource store first: only the first server of a machine is calibrated, and a Redis
+    // PING gives the best measurement.
     site.backends.rotate_right(1);
     ceilings::share_equally(
         site.backends.iter_mut().flatten().map(|it| &mut it.1),
@@ -211,7 +215,8 @@ impl<'a> Share<'a> {
         Ok(())
     }
 
-    /// Saves the logs of agents with the trial, and those of drivers with the run. No result depends on them.
+    /// Saves the logs of agents with the trial, and those of drivers with the run. No result
+    /// depends on them.
     async fn save_logs(&self, trial: &Path, logs: &Path) {
         let all: BTreeMap<String, String> =
             self.link.order(Command::Logs).await.unwrap_or_default();
