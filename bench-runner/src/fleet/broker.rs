@@ -54,8 +54,9 @@ pub(crate) fn name(text: &str) -> Result<String, &'static str> {
         .ok_or("use 1 to 100 letters, digits, `-` or `_`")
 }
 
-/// A list of full URLs as one URL with several hosts, if they agree in scheme and credentials.
-/// It cannot fail, because clap would print the value.
+/// Merges a comma-separated list of URLs into one URL with several hosts, if they agree in scheme
+/// and credentials. It never returns an error, because clap would then print the value, including
+/// any password.
 fn one_url(text: &str) -> ServerAddress {
     let whole = ServerAddress::new(text.trim());
     let prefix = format!("{}://", whole.scheme());
@@ -97,7 +98,7 @@ impl BrokerArgs {
             })?;
             options = options.require_tls(true).tls_client_config(config);
         } else {
-            // A cluster may announce servers beyond loopback.
+            // Without TLS, stay on loopback: a cluster may announce servers on other machines.
             options = options.ignore_discovered_servers();
         }
         if let Some(path) = self.nats_nkey.as_ref().filter(|_| authenticate) {
@@ -153,7 +154,7 @@ impl BrokerArgs {
         let options = || {
             let denials = denials.clone();
             anyhow::Ok(self.options(url, true)?.event_callback(move |event| {
-                // The protocol has only the text of this error.
+                // NATS has no code for this error, so match its text.
                 if let Event::ServerError(ServerError::Other(text)) = event
                     && text.to_lowercase().contains("permissions violation")
                 {
@@ -185,7 +186,8 @@ impl BrokerArgs {
             };
             bail!("could not connect to NATS at {url}: {error}; {remedy}");
         };
-        // A broker without users accepts any credentials.
+        // A broker without configured users accepts any credentials, so verify that it rejects an
+        // anonymous client.
         if !url.is_local() {
             match Box::pin(self.options(url, false)?.connect(&servers)).await {
                 Ok(_) => bail!(
@@ -201,10 +203,11 @@ impl BrokerArgs {
     }
 }
 
-/// The connections run on a thread of their own, so that other work does not delay clock probes.
+/// The two connections to NATS. They run on their own thread, so that other work does not delay the
+/// requests that measure clock offsets.
 pub(crate) struct Broker {
     pub(crate) control: Client,
-    /// On a second connection, where a transfer cannot hold up heartbeats.
+    /// Uses the second connection, so that a large transfer cannot delay heartbeats.
     pub(super) jetstream: jetstream::Context,
     pub(crate) thread: Handle,
     pub(super) group: String,
@@ -240,7 +243,8 @@ impl Broker {
         format!("lockbench.{}.host.{host}", self.group)
     }
 
-    /// Completes when NATS next denies a subject. It drops such a message, so the sender would only time out.
+    /// Completes at the next permission violation. NATS drops a forbidden message, so without this
+    /// the sender would see only a timeout.
     pub(crate) fn denial(&self) -> impl Future<Output = anyhow::Error> + use<> {
         let mut denials = self.denials.clone();
         denials.mark_unchanged();
@@ -255,7 +259,7 @@ impl Broker {
         }
     }
 
-    /// The result of `work`, unless NATS denies a subject first.
+    /// Runs `work`, but fails as soon as NATS reports a permission violation.
     pub(crate) async fn permitted<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
         tokio::select! {
             biased;

@@ -1,4 +1,5 @@
-//! The NATS object store through which histories travel. Objects are named `BUCKET/PATH`.
+//! The NATS object store through which load hosts send their history files to the controller.
+//! Objects are named `BUCKET/PATH`.
 
 use std::error::Error as _;
 use std::io;
@@ -24,26 +25,29 @@ use crate::os::terminal;
 /// A history that no controller collects is deleted after this time.
 const EXPIRY: Duration = Duration::from_hours(1);
 /// How long failed requests are repeated, so that a cluster can elect new leaders.
-const RECOVERY: Duration = Duration::from_secs(30);
-/// The size to ask for if the account requires one, and the least to accept.
-const SIZE: (u64, u64) = (256 << 20, 1 << 20);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
+/// The initial and the smallest bucket size to request, in bytes, if the account does not allow an
+/// unlimited bucket.
+const BUCKET_SIZES: (u64, u64) = (256 << 20, 1 << 20);
 
-/// The name of a usable bucket. `need` is the estimated size of the histories of one trial.
+/// Finds or creates a usable bucket, and returns its name. `need` is the estimated size of one
+/// trial's histories, in bytes.
 ///
-/// Also fails if a stream would save the orders to hosts.
+/// Fails if a `JetStream` stream captures the subjects of the hosts, because it would store the
+/// server passwords that are sent to them.
 pub(super) async fn choose(broker: &Broker, need: u64) -> Result<String> {
     let subject = broker.subject("*");
     let find = async || match broker.jetstream.stream_by_subject(&subject).await {
         Err(error) if error.kind() == GetStreamByNameErrorKind::NotFound => Ok(None),
         found => found.map(Some).map_err(|error| unavailable(broker, &error)),
     };
-    if let Some(stream) = persist(broker, is_cluster(broker), find).await? {
+    if let Some(stream) = with_retries(broker, is_cluster(broker), find).await? {
         bail!(
             "the JetStream stream {stream} captures {subject}, and would store server passwords; change its subjects"
         );
     }
     let first_online = async || {
-        // A bucket without replicas is offline while its node is.
+        // An unreplicated bucket is offline while its node is down, so fall back to other names.
         for suffix in ["", "-2", "-3"] {
             let bucket = format!("lockbench-{}{suffix}", broker.group);
             let size = match broker.jetstream.get_stream(format!("OBJ_{bucket}")).await {
@@ -64,7 +68,7 @@ pub(super) async fn choose(broker: &Broker, need: u64) -> Result<String> {
             "the object stores of this group are offline; restart their NATS nodes, or use another --group"
         )
     };
-    let (bucket, size) = Box::pin(persist(broker, is_cluster(broker), first_online)).await?;
+    let (bucket, size) = Box::pin(with_retries(broker, is_cluster(broker), first_online)).await?;
     if (1..need).contains(&size) {
         terminal::note(&format!(
             "warning: the object store {bucket} holds {}, and a trial may need {}; raise its max_bytes\n",
@@ -90,10 +94,11 @@ fn unavailable(broker: &Broker, error: &dyn std::fmt::Display) -> anyhow::Error 
     anyhow!("JetStream is unavailable: {error}; {remedy}")
 }
 
-/// Creates the largest and most replicated bucket that the account and the cluster accept. Returns its size, or 0 if unlimited.
+/// Creates the largest and most replicated bucket that the account and the cluster accept. Returns
+/// its size, or 0 if unlimited.
 async fn create(broker: &Broker, bucket: &str, need: u64) -> Result<u64> {
-    let halves = std::iter::successors(Some(need.max(SIZE.0)), |size| Some(size / 2));
-    let sizes = [0].into_iter().chain(halves.take_while(|size| *size >= SIZE.1));
+    let halves = std::iter::successors(Some(need.max(BUCKET_SIZES.0)), |size| Some(size / 2));
+    let sizes = [0].into_iter().chain(halves.take_while(|size| *size >= BUCKET_SIZES.1));
     let replicas = if is_cluster(broker) { &[3, 1][..] } else { &[1] };
     let mut refusal = String::new();
     for (size, &num_replicas) in sizes.cartesian_product(replicas) {
@@ -121,8 +126,9 @@ async fn create(broker: &Broker, bucket: &str, need: u64) -> Result<u64> {
     )
 }
 
-/// Runs `attempt`, and with `repeat` again until it has failed for [`RECOVERY`]. A missing permission ends it at once.
-async fn persist<T>(
+/// Runs `attempt`. If `repeat` is set, retries it for up to [`RETRY_TIMEOUT`] after the first failure. A
+/// permission violation ends the retries at once.
+async fn with_retries<T>(
     broker: &Broker,
     repeat: bool,
     attempt: impl AsyncFn() -> Result<T>,
@@ -131,7 +137,7 @@ async fn persist<T>(
         let mut deadline = None;
         loop {
             let (result, now) = (Box::pin(attempt()).await, Moment::now());
-            if result.is_ok() || !repeat || now >= *deadline.get_or_insert(now + RECOVERY) {
+            if result.is_ok() || !repeat || now >= *deadline.get_or_insert(now + RETRY_TIMEOUT) {
                 return result;
             }
             sleep(Duration::from_millis(500)).await;
@@ -140,7 +146,7 @@ async fn persist<T>(
     broker.permitted(attempts).await
 }
 
-/// Stores what `open` reads as `object`.
+/// Uploads the contents of a reader as `object`. Each attempt calls `open` for a new reader.
 pub(crate) async fn upload<R: AsyncRead + Unpin>(
     broker: &Broker,
     object: &str,
@@ -156,10 +162,11 @@ pub(crate) async fn upload<R: AsyncRead + Unpin>(
             anyhow!("could not upload to {bucket}: {error}; check the storage limits of JetStream")
         })
     };
-    persist(broker, is_cluster(broker), put).await
+    with_retries(broker, is_cluster(broker), put).await
 }
 
-/// Moves `object` to `path`. It reads the chunks directly, because an account may allow few consumers.
+/// Downloads `object` to `path`, then deletes it. Fetches the chunks directly instead of through a
+/// consumer, because an account may allow only a few consumers.
 pub(crate) async fn download(broker: &Broker, object: &str, path: &Path) -> Result<()> {
     let (bucket, name) = object.split_once('/').context("the object has no bucket")?;
     let stream = broker.jetstream.get_stream_no_info(format!("OBJ_{bucket}")).await?;
@@ -168,18 +175,18 @@ pub(crate) async fn download(broker: &Broker, object: &str, path: &Path) -> Resu
         let store = broker.jetstream.get_object_store(bucket).await?;
         Ok((store.info(name).await?, store))
     };
-    let (info, store) = persist(broker, true, open).await?;
+    let (info, store) = with_retries(broker, true, open).await?;
     let subject = format!("$O.{bucket}.C.{}", info.nuid);
     let (mut next, mut size) = (1, 0);
     for _ in 0..info.chunks {
         let get = async || Ok(stream.direct_get_next_for_subject(&subject, Some(next)).await?);
-        let chunk = persist(broker, true, get).await?;
+        let chunk = with_retries(broker, true, get).await?;
         file.write_all(&chunk.payload).await?;
         (next, size) = (chunk.sequence + 1, size + chunk.payload.len());
     }
     ensure!(size == info.size, "{bucket} returned {size} of {} bytes", info.size);
     file.flush().await?;
-    // It expires anyway.
+    // If the deletion fails, the object expires later.
     let _ = Box::pin(store.delete(name)).await;
     Ok(())
 }

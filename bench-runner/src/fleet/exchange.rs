@@ -1,4 +1,8 @@
-//! The controller's side of the relay: passes contender rounds between hosts, and decides which host reached a point first.
+//! Coordinates faults between load hosts, by polling each host during a trial.
+//!
+//! The controller forwards requests for *rounds*, in which an extra client in each agent tries to
+//! acquire the locks in use. It also decides which host's client was first to reach an injection
+//! point, the named step of an operation that triggers a fault.
 
 use std::cell::RefCell;
 use std::convert::Infallible;
@@ -13,10 +17,11 @@ use crate::fleet::link::HostLink;
 /// The pause between two polls of a host.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// What each host last said, and the last turn that it won.
-struct Board(Vec<(Outbox, u64)>);
+/// For each host: its latest outbox, and the number of the last injection in which it reached the
+/// injection point first.
+struct HostStates(Vec<(Outbox, u64)>);
 
-impl Board {
+impl HostStates {
     fn decided(&self) -> u64 {
         self.0.iter().map(|(_, won)| *won).max().unwrap_or(0)
     }
@@ -37,16 +42,17 @@ impl Board {
     }
 }
 
-/// Polls `hosts` until it is cancelled. `own` is the relay of the controller's nemesis.
+/// Polls `hosts` until the future is dropped. `own` carries the requests of the controller's own
+/// fault injectors.
 pub(crate) async fn run(hosts: &[&HostLink], own: &Relay) -> Infallible {
-    let board = RefCell::new(Board(vec![Default::default(); hosts.len()]));
+    let states = RefCell::new(HostStates(vec![Default::default(); hosts.len()]));
     let poll = async |(host, link): (usize, &&HostLink)| {
         loop {
-            let inbox = board.borrow().inbox(host, own.outbox());
+            let inbox = states.borrow().inbox(host, own.outbox());
             if let Some(outbox) = link.exchange(inbox).await {
-                board.borrow_mut().note(host, outbox);
+                states.borrow_mut().note(host, outbox);
             }
-            if board.borrow().inbox(host, own.outbox()) == inbox {
+            if states.borrow().inbox(host, own.outbox()) == inbox {
                 sleep(POLL_INTERVAL).await;
             }
         }
@@ -61,11 +67,11 @@ mod tests {
 
     #[test]
     fn the_first_claim_wins_and_rounds_go_to_all_others() {
-        let mut board = Board(vec![Default::default(); 2]);
-        board.note(1, Outbox { rounds: [0, 1], reached: 1 });
-        board.note(0, Outbox { rounds: [0, 0], reached: 1 });
+        let mut states = HostStates(vec![Default::default(); 2]);
+        states.note(1, Outbox { rounds: [0, 1], reached: 1 });
+        states.note(0, Outbox { rounds: [0, 0], reached: 1 });
         let controller = Outbox { rounds: [2, 0], reached: 0 };
-        assert_eq!(board.inbox(0, controller), Inbox { rounds: [2, 1], decided: 1, won: 0 });
-        assert_eq!(board.inbox(1, controller), Inbox { rounds: [2, 0], decided: 1, won: 1 });
+        assert_eq!(states.inbox(0, controller), Inbox { rounds: [2, 1], decided: 1, won: 0 });
+        assert_eq!(states.inbox(1, controller), Inbox { rounds: [2, 0], decided: 1, won: 1 });
     }
 }

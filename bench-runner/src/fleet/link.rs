@@ -1,4 +1,5 @@
-//! The controller's side of one host: heartbeats, which are also clock probes, and orders.
+//! The controller's connection to one load host: sends it commands and heartbeats. Each heartbeat
+//! is also a *probe*: a timed reading of the host's clock, from which its offset is estimated.
 
 use std::cell::Cell;
 use std::collections::VecDeque;
@@ -21,8 +22,9 @@ use crate::fleet::protocol::{Command, HOST_TIMEOUT, Identity, Request, Status};
 const PROBE_EVERY: Duration = Duration::from_millis(100);
 /// An unanswered request is repeated after this time.
 const RESEND: Duration = Duration::from_secs(2);
-/// The number of recent probes used to schedule the start of a trial. The first probes of a run are sent back to back.
-const RECENT: usize = 10;
+/// The number of recent probes used to schedule the start of a trial. Heartbeats are sent without a
+/// pause until there are this many.
+const RECENT_PROBES: usize = 10;
 
 #[derive(Default)]
 struct State {
@@ -40,7 +42,7 @@ struct Channel {
 }
 
 impl Channel {
-    /// `None` without a reply.
+    /// Sends `request` once. Returns `None` if no reply arrives.
     async fn ask<T: DeserializeOwned>(&self, request: &Request) -> Result<Option<T>> {
         let payload = serde_json::to_vec(&(&self.controller, request))?;
         match timeout(RESEND, self.client.request(self.subject.clone(), payload.into())).await {
@@ -60,8 +62,12 @@ impl Channel {
         }
     }
 
-    /// The reply, and when the request that it answers was sent.
-    async fn insist<T: DeserializeOwned>(&self, request: &Request) -> Result<(T, Moment)> {
+    /// Resends `request` until it is answered or `HOST_TIMEOUT` passes. Returns the reply and the
+    /// time of the last send.
+    async fn ask_until_answered<T: DeserializeOwned>(
+        &self,
+        request: &Request,
+    ) -> Result<(T, Moment)> {
         let deadline = Moment::now() + HOST_TIMEOUT;
         while let sent = Moment::now()
             && sent < deadline
@@ -79,16 +85,17 @@ impl Channel {
     }
 
     async fn heartbeats(&self) -> Result<std::convert::Infallible> {
-        self.insist::<()>(&Request::Claim).await?;
+        self.ask_until_answered::<()>(&Request::Claim).await?;
         loop {
             let stop = self.state.borrow().stop;
-            let (Status { now, granted }, sent) = self.insist(&Request::Probe { stop }).await?;
+            let (Status { now, granted }, sent) =
+                self.ask_until_answered(&Request::Probe { stop }).await?;
             let probe = Probe { sent: sent.0, host: now, received: Moment::now().0 };
             self.state.send_modify(|state| {
                 state.probes.push_back(probe);
                 state.granted = granted;
             });
-            if self.state.borrow().probes.len() >= RECENT {
+            if self.state.borrow().probes.len() >= RECENT_PROBES {
                 sleep(PROBE_EVERY).await;
             }
         }
@@ -137,11 +144,12 @@ impl HostLink {
         ))
     }
 
-    /// Runs `command`, for as long as the host answers heartbeats.
+    /// Runs `command` on the host, and waits for its result for as long as the host answers
+    /// heartbeats.
     pub(crate) async fn order<T: DeserializeOwned>(&self, command: Command) -> Result<T> {
         let number = self.orders.replace(self.orders.get() + 1) + 1;
         let result = async {
-            self.until(|state| state.probes.len() >= RECENT).await;
+            self.until(|state| state.probes.len() >= RECENT_PROBES).await;
             let mut text = String::new();
             loop {
                 let request = Request::Order { number, command: command.clone(), from: text.len() };
@@ -157,7 +165,7 @@ impl HostLink {
         self.unless_lost(result).await
     }
 
-    /// The `result` of work for this host, which is cancelled if the host is lost first.
+    /// Awaits `result`, but cancels it and fails if the host is lost first.
     pub(crate) async fn unless_lost<T>(
         &self,
         result: impl Future<Output = Result<T>>,
@@ -171,13 +179,14 @@ impl HostLink {
 
     /// Forgets all but the latest probes, and returns those.
     pub(crate) fn recent_probes(&self) -> Vec<Probe> {
-        self.channel
-            .state
-            .send_modify(|it| drop(it.probes.drain(..it.probes.len().saturating_sub(RECENT))));
+        self.channel.state.send_modify(|it| {
+            drop(it.probes.drain(..it.probes.len().saturating_sub(RECENT_PROBES)));
+        });
         self.channel.state.borrow().probes.iter().copied().collect()
     }
 
-    /// At most `limit` of the probes since then: the quickest of each period.
+    /// Returns at most `limit` of the stored probes: splits them into equal groups, and takes the
+    /// one with the shortest round trip from each.
     pub(crate) fn probes(&self, limit: usize) -> Vec<Probe> {
         let all: Vec<Probe> = self.channel.state.borrow().probes.iter().copied().collect();
         let periods = all.chunks(all.len().div_ceil(limit).max(1));
@@ -188,7 +197,8 @@ impl HostLink {
             .collect()
     }
 
-    /// `None` without a reply; the heartbeats decide whether the host is lost.
+    /// Sends `inbox` and returns the host's outbox; `None` if no reply arrives. Only the heartbeats
+    /// decide whether the host is lost.
     pub(super) async fn exchange(&self, inbox: Inbox) -> Option<Outbox> {
         self.channel.ask(&Request::Exchange(inbox)).await.ok().flatten()
     }
@@ -197,13 +207,14 @@ impl HostLink {
         self.channel.state.borrow().granted
     }
 
-    /// Makes the next heartbeat stop the load for good. Its results can still be collected.
+    /// Makes the next heartbeat stop the host's load for the rest of the run. The results can still
+    /// be collected.
     pub(crate) fn stop(&self) {
         self.channel.state.send_modify(|state| state.stop = true);
     }
 
     pub(super) async fn release(self) {
-        // A host that misses this frees itself after its timeout.
+        // A host that misses this request becomes free after its own timeout.
         let _ = self.channel.ask::<()>(&Request::Release).await;
     }
 }

@@ -35,7 +35,8 @@ pub(crate) struct Fleet {
     pub(crate) hosts: Vec<HostLink>,
     pub(crate) broker: Broker,
     bucket: String,
-    /// Without its `backends`, which depend on the trial.
+    /// The settings that every host receives. Its `backends` are empty here, and are filled in for
+    /// each trial.
     pub(crate) site: SiteOrder,
 }
 
@@ -48,7 +49,8 @@ impl Fleet {
         let found = discover(&broker, args, plan.hosts().unwrap_or(1) as usize);
         let found = broker.permitted(found).await?;
         let (addresses, here) = (plan.addresses(), protocol::loopback()?);
-        // Hosts with a server each would all acquire the same lock.
+        // A loopback address would give each host its own server, so all hosts could hold the same
+        // lock at once.
         if let Some(address) = addresses.iter().find(|it| it.is_local())
             && let Some(host) = found.iter().find(|it| it.loopback != here)
         {
@@ -79,7 +81,8 @@ impl Fleet {
         Ok(fleet)
     }
 
-    /// Moves one object from each host, so that a missing permission shows before any load.
+    /// Transfers a test object from each host, so that a missing permission is detected before any
+    /// load runs.
     async fn check(&self) -> Result<()> {
         let transfers = self.hosts.iter().map(async |host| {
             let object = self.new_object();
@@ -94,7 +97,8 @@ impl Fleet {
         format!("{}/{}", self.bucket, Uuid::new_v4())
     }
 
-    /// Has every host accept and build the drivers of `plan`.
+    /// Makes every host check that it allows the drivers (client library processes) of `plan`, and
+    /// build them.
     pub(crate) async fn build(&self, plan: &Plan) -> Result<()> {
         let strategies = plan
             .resolved()
@@ -118,7 +122,7 @@ impl Fleet {
     }
 }
 
-/// The first `wanted` free hosts, by name.
+/// Waits until `wanted` hosts are free, and returns the first ones in order of name.
 async fn discover(broker: &Broker, args: &BrokerArgs, wanted: usize) -> Result<Vec<Identity>> {
     let inbox = broker.control.new_inbox();
     let mut replies = broker.control.subscribe(inbox.clone()).await?;

@@ -1,6 +1,8 @@
-//! Which process injects each fault of a distributed trial. The controller and every host derive this from the seed.
+//! Decides which process injects each fault of a distributed trial. The controller and every host
+//! compute the same placement from the trial's seed.
 //!
-//! A host injects, proves and heals its faults by itself, so the broker's latency does not lengthen a pause.
+//! A host injects, proves and heals its faults by itself, so the broker's latency does not lengthen
+//! a pause.
 
 use std::time::Duration;
 
@@ -20,19 +22,22 @@ enum InjectedBy {
     Controller,
     Host(u32),
     EveryHost,
-    /// The host whose client reaches the point first.
+    /// The host whose client is first to reach the injection point (the named step of an operation
+    /// that triggers the fault).
     FirstHost,
 }
 
 pub(crate) struct Placement {
     faults: Vec<Fault>,
     seed: u64,
-    /// When each injection is due, the index of its fault, and who injects it; in that order.
+    /// For each injection, sorted by time: its offset into the measured window, the index of its
+    /// fault, and the process that injects it.
     injections: Vec<(Duration, usize, InjectedBy)>,
 }
 
 impl Placement {
-    /// Agent `a` runs on host `a % hosts`. A host is chosen in proportion to its living agents.
+    /// Places the injections of `cell`. Agent `a` runs on host `a % hosts`. For a fault that
+    /// targets one agent, a host is chosen in proportion to its agents that have not been killed.
     pub(crate) fn new(cell: &Cell, window: Duration, seed: u64, hosts: u32) -> Self {
         let mut random = Xoshiro256PlusPlus::seed_from_u64(seed);
         let mut living = (0..cell.clients.agents).collect_vec();
@@ -47,7 +52,8 @@ impl Placement {
                 Some(Target::Client | Target::Link) if fault.point.is_some() => {
                     InjectedBy::FirstHost
                 }
-                // Only managed servers have an adjustable clock, so this is a client's.
+                // A distributed run cannot adjust the clock of a server, so a clock fault targets a
+                // client.
                 Some(Target::Client | Target::Link | Target::Clock) => {
                     let agent = living.choose(&mut random).copied().unwrap_or(0);
                     living.retain(|it| *it != agent || fault.name != "kill-client");
@@ -60,7 +66,8 @@ impl Placement {
         Self { injections: injections.collect(), faults: cell.faults.clone(), seed }
     }
 
-    /// The numbers of the injections of `host`, or of the controller, in the order in which it reports them.
+    /// The indices of the injections that `host` runs (`None` for the controller), in the order in
+    /// which it reports them.
     pub(crate) fn of(&self, host: Option<u32>) -> impl Iterator<Item = usize> {
         self.injections.iter().positions(move |(.., injector)| match injector {
             InjectedBy::Controller => host.is_none(),
@@ -69,7 +76,8 @@ impl Placement {
         })
     }
 
-    /// Whether only one of the hosts that report injection `number` can have made it.
+    /// Whether all hosts report injection `number`, but only the first to reach its injection point
+    /// performs it.
     pub(crate) fn is_race(&self, number: usize) -> bool {
         self.injections[number].2 == InjectedBy::FirstHost
     }

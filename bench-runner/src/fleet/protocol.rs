@@ -1,6 +1,7 @@
-//! The messages between a controller and its hosts: JSON over NATS request/reply. The controller sends every request.
+//! The messages between a controller and its hosts: JSON over NATS request/reply. The controller
+//! sends every request.
 //!
-//! A request may be repeated without effect. Some carry credentials, so they have no `Debug`.
+//! Requests are idempotent. Some carry credentials, so these types do not implement `Debug`.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::MetadataExt;
@@ -20,14 +21,17 @@ use crate::drivers::inputs::DriverInputs;
 use crate::network::links::LinkPlan;
 use crate::plan::{Cell, Chosen, Fault, Setting};
 
-/// Both sides must have the same. Only `name` and `version` of an [`Identity`] are stable across versions.
+/// The controller and its hosts must have the same version. Only the `name` and `version` fields of
+/// an [`Identity`] are stable across versions.
 pub(crate) const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (host protocol 2)");
-/// A host stops its load after this much silence.
+/// A host stops its load if it hears nothing from the controller for this long.
 pub(crate) const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(7);
-/// The controller gives up later, so that the load of a disconnected host has ended when its keys are deleted.
+/// The controller considers a host lost after this long without a reply. This exceeds
+/// `CONTROLLER_TIMEOUT`, so that a disconnected host has stopped its load before its keys are
+/// deleted.
 pub(crate) const HOST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The reply to an empty message.
+/// A host's description of itself, which is its reply to an empty (discovery) message.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Identity {
@@ -41,13 +45,14 @@ pub(crate) struct Identity {
     pub(crate) clock_step_back_ns: u64,
 }
 
-/// Equal for processes that share a loopback interface.
+/// An id that is equal for processes that share a loopback interface.
 pub(crate) fn loopback() -> Result<String> {
     let namespace = std::fs::metadata("/proc/self/ns/net")?.ino();
     Ok(format!("{}/{namespace}", procfs::sys::kernel::random::boot_id()?))
 }
 
-/// Sent after the id of the controller. Each reply is a `Result` with a message as its error.
+/// A request to a host, sent as the pair `(controller id, request)`. Each reply is a `Result` whose
+/// error is a message.
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Request {
     /// Reserves the host for this controller.
@@ -56,9 +61,11 @@ pub(crate) enum Request {
     Probe {
         stop: bool,
     },
-    /// Polls a host during a trial with faults. The reply is its outbox.
+    /// Exchanges fault coordination state during a trial with faults. The reply is the host's
+    /// `Outbox`.
     Exchange(Inbox),
-    /// Runs `command` once. The reply is the part of its JSON result `from` that byte on, and whether more follows.
+    /// Runs `command` once per `number`. The JSON result is paged: the reply is the part that
+    /// starts at byte `from`, and whether more follows.
     Order {
         number: u64,
         command: Command,
@@ -85,20 +92,20 @@ pub(crate) enum Command {
     Prepare(Box<TrialOrder>),
     /// Runs the load and the faults from this time of the host's clock. Returns a [`TrialReport`].
     Run(u64),
-    /// Stores the histories under this prefix.
+    /// Uploads the history files to the object store, under this prefix.
     Upload(String),
     /// Returns the end of each log that has grown, by file name.
     Logs,
 }
 
-/// What a host keeps between the trials on one set of servers.
+/// The settings of a host that stay the same for all trials on one set of servers.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct SiteOrder {
     pub(crate) links: LinkPlan,
     /// The names and URLs of the servers of each backend.
     pub(crate) backends: Vec<Vec<(String, String)>>,
     pub(crate) own_clocks: bool,
-    /// Masked in the logs of drivers.
+    /// The strings to mask in the logs of drivers (client library processes).
     pub(crate) secrets: Vec<String>,
     /// The contents of TLS files, by their path on the controller.
     pub(crate) files: BTreeMap<String, String>,
@@ -109,7 +116,8 @@ pub(crate) struct SiteOrder {
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct TrialOrder {
     pub(crate) site: SiteOrder,
-    /// Arrives without its `needs` and `faults`.
+    /// The cell to run. Its `needs` and `faults` are lost in transit, so they are sent in the next
+    /// two fields.
     pub(crate) cell: Cell,
     pub(crate) needs: Vec<BackendKind>,
     pub(crate) faults: Vec<FaultOrder>,
@@ -118,7 +126,7 @@ pub(crate) struct TrialOrder {
     pub(crate) place: (u32, u32),
 }
 
-/// A [`Fault`] that owns the names of its settings.
+/// A [`Fault`] that can be deserialised: its setting names are owned strings.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct FaultOrder {
     name: String,
@@ -163,9 +171,10 @@ impl FaultOrder {
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Prepared {
-    /// With the warnings to show before the load.
+    /// The agents are ready. Carries the warnings to show before the load.
     Ready(Vec<String>),
-    /// The run ends as a partial one, for example because the clients exceeded a ceiling while connecting.
+    /// The run must stop with partial results, for example because the clients exceeded a server's
+    /// connection limit while connecting.
     Stopped(String),
 }
 
