@@ -1,4 +1,5 @@
-//! The programs that a host runs for a controller. Only the host's own flags decide.
+//! Which programs a load host may run for a controller. Only the host's own command-line flags
+//! decide this.
 
 use anyhow::{Context as _, Result, ensure};
 use results::text::escape::shell;
@@ -29,7 +30,8 @@ fn command(text: &str) -> Result<Box<[String]>, &'static str> {
 }
 
 impl Policy {
-    /// The driver of `strategy`, if it has one. Fails if it is not allowed.
+    /// Returns the program of the strategy's driver (its client library process), if it has one.
+    /// Fails if the host does not allow it.
     pub(super) fn admit(&self, Chosen { name, options }: &Chosen) -> Result<Option<Program>> {
         let entry = roster::find(name).with_context(|| format!("{name} is not in this build"))?;
         let Some(driver) = (entry.build)(options)?.driver().cloned() else { return Ok(None) };

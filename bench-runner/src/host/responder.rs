@@ -1,4 +1,5 @@
-//! Answers requests on the broker's thread, and notices when the controller falls silent.
+//! Answers the controller's requests on the NATS thread, and detects when the controller stops
+//! sending heartbeats.
 
 use std::time::Duration;
 
@@ -21,7 +22,8 @@ pub(super) type Job = (Command, oneshot::Sender<Result<String, String>>);
 
 type Reply = Result<Value, String>;
 
-/// The work for one controller. When it ends, `signals` aborts and `jobs` closes.
+/// The channels of one controller's session. When the session ends, `signals` reports an abort and
+/// `jobs` closes.
 pub(super) struct Claim {
     pub(super) jobs: UnboundedReceiver<Job>,
     pub(super) signals: Signals,
@@ -39,7 +41,8 @@ struct Controller {
 }
 
 enum Progress {
-    /// With the subject of the latest request for it.
+    /// The command is running. Holds the receiver of its result, and the reply subject of the
+    /// latest request for it.
     Running(oneshot::Receiver<Result<String, String>>, Subject),
     Done(Result<String, String>),
 }
@@ -93,7 +96,8 @@ impl Responder {
         }
     }
 
-    /// The reply to the running order, once it has a result.
+    /// Waits for the running command to finish, and returns the reply with its subject; `None` if
+    /// no command is running.
     async fn finished(&mut self) -> Option<(Subject, Value)> {
         let progress = &mut self.controller.as_mut()?.order.1;
         let Progress::Running(result, subject) = progress else { return None };
@@ -110,7 +114,7 @@ impl Responder {
             Err(_) if message.payload.is_empty() => {
                 json!(Identity { busy: self.controller.is_some(), ..self.identity.clone() })
             }
-            // The parser's message could quote a password.
+            // Omit the parser's message, which could quote a password.
             Err(_) => json!(Reply::Err(
                 "invalid request; install the same build on the controller and the hosts"
                     .to_owned()
@@ -119,7 +123,7 @@ impl Responder {
         Some((subject, reply))
     }
 
-    /// `None` if the reply follows later.
+    /// Handles a request from the controller `id`. Returns `None` if there is no immediate reply.
     fn handle(&mut self, id: String, request: Request, subject: &Subject) -> Option<Reply> {
         let Some(controller) = &mut self.controller else {
             if !matches!(request, Request::Claim) {
@@ -170,7 +174,8 @@ impl Responder {
     }
 }
 
-/// The part of `result` that fits into a message even when escaped, and whether more follows.
+/// Returns the page of `result` that starts at byte `from`, and whether more follows. A page fits
+/// into one message even after JSON escaping.
 fn page(client: &Client, result: &Result<String, String>, from: usize) -> Reply {
     let limit = client.server_info().max_payload / 8;
     let text = result.as_ref().map_err(|error| &error[..error.floor_char_boundary(limit)])?;

@@ -20,21 +20,24 @@ pub(super) struct Session<'a> {
     pub(super) name: &'a str,
     pub(super) broker: &'a Broker,
     pub(super) policy: &'a Policy,
-    /// The secrets of this host, which a driver could find in its environment.
+    /// This host's NATS credentials. They are masked in logs, because a driver (a client library
+    /// process) could find them in its environment.
     pub(super) secrets: &'a [String],
     pub(super) display: &'a mut Display,
     pub(super) signals: Signals,
     pub(super) relay: Relay,
-    /// The site of the current trial is last.
+    /// The state for each set of servers used so far. That of the current trial is last.
     pub(super) sites: Vec<Site>,
 }
 
 impl Session<'_> {
-    /// Returns `Pass` if the controller released the host. Either way, nothing of the session is left.
+    /// Executes `jobs` until the channel closes, then cleans up everything that the session
+    /// started. Returns `Pass` if the controller released the host.
     pub(super) async fn serve(mut self, mut jobs: UnboundedReceiver<Job>) -> Exit {
         let mut signals = self.signals.clone();
         while let Some((command, reply)) = jobs.recv().await {
-            // A running load stops by itself, after it has healed its faults.
+            // `Run` is not cancelled: it handles the abort itself, so that it can heal its faults
+            // first.
             let cancellable = !matches!(command, Command::Run(_));
             let result = tokio::select! {
                 biased;

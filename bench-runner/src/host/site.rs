@@ -1,4 +1,5 @@
-//! The share of a host in the trials on one set of servers: its agents, drivers, links and files.
+//! A *site*: what a load host keeps for the trials on one set of servers. That is its agents,
+//! drivers (client library processes), proxies and files.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -94,7 +95,8 @@ impl Site {
         })
     }
 
-    /// Returns the warnings to show before the load.
+    /// Starts the agents of a trial and waits until they are ready. Returns the warnings to show
+    /// before the load.
     pub(super) async fn prepare(
         &mut self,
         order: TrialOrder,
@@ -144,7 +146,9 @@ impl Site {
         Ok(self.ready.insert(Ready { job, agents, guard, placement, host }).guard.warnings())
     }
 
-    /// Replaces every path of the controller, so that it cannot name a file of this host, and routes through this host's links.
+    /// Adapts `assignment` to this host. Replaces every path, so that the controller cannot name a
+    /// file on this host. If `linked`, also routes the server addresses through this host's
+    /// proxies.
     fn localise(&mut self, assignment: &mut Assignment, number: usize, linked: bool) -> Result<()> {
         let driver = self.testbed.drivers.active.get(number);
         assignment.folder = driver.map_or_else(|| self.trial.clone(), DriverProcess::directory);
@@ -270,7 +274,8 @@ impl Site {
         Ok(logs)
     }
 
-    /// `text` with the paths that driver logs have in the run directory.
+    /// Replaces the local paths of driver logs in `text` with the paths of their copies in the
+    /// controller's run directory.
     pub(super) fn with_saved_logs(&self, text: &str) -> String {
         let (host, number) = &self.label;
         text.replace(
