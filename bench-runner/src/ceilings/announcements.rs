@@ -1,17 +1,18 @@
-//! Replaces the addresses that Cluster nodes and Sentinels announce, so that a library keeps going through the proxy.
+//! Rewrites the addresses that Redis Cluster nodes and Sentinels announce in their replies, so that
+//! a client library keeps connecting through the proxy.
 
 use std::io;
 
 use itertools::Itertools as _;
 
 pub(super) const LOOPBACK: &str = "127.0.0.1";
-/// Deeper than any reply of Redis.
+/// The nesting limit of the parser. No Redis reply is nested this deeply.
 const DEPTH_MAX: usize = 64;
 
-/// What a server announces.
+/// The kind of server, which determines the addresses that its replies may contain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Role {
-    /// Nothing.
+    /// A plain server, whose replies are not rewritten.
     Server,
     Cluster,
     Sentinel,
@@ -24,7 +25,8 @@ pub(super) struct Node {
     pub(super) role: Role,
 }
 
-/// A reply in RESP2 or RESP3, with its type byte. Unlike the client library's values, it is written back byte for byte.
+/// A reply in RESP2 or RESP3, with its type byte. Unlike the client library's values, it is written
+/// back byte for byte.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Reply {
     Line(u8, Vec<u8>),
@@ -67,7 +69,7 @@ impl Reply {
         })
     }
 
-    /// The items of one element of a list.
+    /// The number of items per counted element: two for a map (key and value), otherwise one.
     const fn width(kind: u8) -> usize {
         if kind == b'%' { 2 } else { 1 }
     }
@@ -88,7 +90,7 @@ impl Reply {
         }
     }
 
-    /// Empty for a null, a list or binary data.
+    /// The reply as text; empty for a null, a list or binary data.
     fn text(&self) -> &str {
         match self {
             Self::Line(b'$' | b'*', _) | Self::List(..) => "",
@@ -103,9 +105,11 @@ impl Reply {
         }
     }
 
-    /// Replaces each node in this reply of the server `asked` with the local port that `route` returns for it.
+    /// Replaces each node address in this reply with the local port that `route` returns for it.
+    /// `asked` is the server that sent the reply.
     ///
-    /// `by_name`: a host name is preferred to an IP address, because a certificate is verified.
+    /// With `by_name`, host names are preferred to IP addresses, as TLS certificate verification
+    /// requires.
     pub(super) fn redirect(
         &mut self,
         asked: &Node,
@@ -123,7 +127,8 @@ struct Redirection<'a> {
 }
 
 impl Redirection<'_> {
-    /// A Cluster also returns users' data, so its announcements are recognised by their node ids.
+    /// Rewrites `reply` recursively. Cluster replies may also contain user data, so node lists are
+    /// recognised by their node ids.
     fn apply(&mut self, reply: &mut Reply) -> io::Result<()> {
         let cluster = self.asked.role == Role::Cluster;
         match reply {
@@ -144,7 +149,7 @@ impl Redirection<'_> {
         }
     }
 
-    /// The local port for an announced host and port; `None` if they are no address.
+    /// The local port for an announced host and port; `None` if `port` is not a valid port number.
     fn port(&mut self, host: &str, port: &str, role: Role) -> io::Result<Option<u16>> {
         let Ok(port @ 1..) = port.parse() else { return Ok(None) };
         // A node without a known address is on the host that was asked.
@@ -152,7 +157,7 @@ impl Redirection<'_> {
         (self.route)(Node { host: host.trim_matches(['[', ']']).to_owned(), port, role }).map(Some)
     }
 
-    /// Replaces the items at the positions of a host and its port.
+    /// Replaces the host and the port at the given indices of `items` with the proxy's address.
     fn pair(
         &mut self,
         items: &mut [Reply],
@@ -177,7 +182,7 @@ impl Redirection<'_> {
         Ok(())
     }
 
-    /// `CLUSTER NODES`, whose lines start with `id ip:port@bus[,hostname]`.
+    /// Rewrites a reply to `CLUSTER NODES`, whose lines start with `id ip:port@bus[,hostname]`.
     fn cluster_nodes(&mut self, reply: &mut Reply, format: &str) -> io::Result<()> {
         let mut lines = format.to_owned();
         for line in reply.text().strip_prefix(format).unwrap_or_default().split_inclusive('\n') {
@@ -201,7 +206,7 @@ impl Redirection<'_> {
         Ok(())
     }
 
-    /// A node in `CLUSTER SLOTS` or `CLUSTER SHARDS`.
+    /// Rewrites one node in a reply to `CLUSTER SLOTS` or `CLUSTER SHARDS`.
     fn cluster_node(&mut self, items: &mut [Reply]) -> io::Result<()> {
         if let [_, Reply::Line(b':', _), id, rest @ ..] = items
             && is_node_id(id.text())
@@ -226,7 +231,8 @@ impl Redirection<'_> {
         Ok(())
     }
 
-    /// The address of a master, the fields of a server or a Sentinel, or the event of a failover.
+    /// Rewrites a Sentinel reply: the address of a master, the fields of a server or a Sentinel, or
+    /// a failover event.
     fn sentinel_reply(&mut self, items: &mut [Reply]) -> io::Result<()> {
         match items {
             [Reply::Blob(..), Reply::Blob(..)] => return self.pair(items, (0, 1), Role::Server),
@@ -277,7 +283,8 @@ mod tests {
         format!("*{}\r\n{}", words.split('|').count(), words.split('|').map(blob).join(""))
     }
 
-    /// `reply` as a client gets it, and the nodes that were found. Each gets the next port from 1.
+    /// Returns the rewritten `reply` and the nodes found in it. Nodes get local ports 1, 2 and so
+    /// on.
     fn redirected(role: Role, by_name: bool, reply: &str) -> (String, String) {
         for end in 0..reply.len() {
             assert_eq!(Reply::parse(&mut &reply.as_bytes()[..end]).unwrap(), None);
@@ -294,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn cluster_nodes_lead_to_the_proxy() {
+    fn cluster_addresses_are_rewritten() {
         let nodes = |address| blob(&format!("{ID} {address} master - 0 0 1 connected 0-5\n"));
         let slots = |host: &str, port, names| {
             format!("*1\r\n*3\r\n:0\r\n:5\r\n*4\r\n{host}:{port}\r\n{}{names}", blob(ID))
@@ -319,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn sentinel_replies_lead_to_the_proxy() {
+    fn sentinel_addresses_are_rewritten() {
         for (reply, expected, nodes) in [
             ("a|6379", "127.0.0.1|1", "Server a:6379"),
             ("ip|b|port|5|flags|sentinel", "ip|127.0.0.1|port|1|flags|sentinel", "Sentinel b:5"),

@@ -1,5 +1,6 @@
-//! The proxy between drivers and a deployment with a ceiling. It forwards their commands through the meter,
-//! and opens no more connections than it may.
+//! The proxy between drivers (processes of real client libraries) and an external deployment that
+//! has a ceiling: a limit on commands per second and on connections. It passes the commands through
+//! the deployment's rate limiter (its meter), and caps the number of upstream connections.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -22,7 +23,9 @@ use tokio::time::sleep;
 use crate::ceilings::announcements::{LOOPBACK, Node, Reply, Role};
 use crate::network::address::with_hosts;
 
-/// Whether commands to `address` can be counted. TLS ends at the proxy, which etcd and PostgreSQL negotiate in their own ways.
+/// Whether the proxy can count the commands to `address`. It does not support Unix sockets. It must
+/// also open the TLS connection itself, which it cannot do for etcd and PostgreSQL, because they
+/// negotiate TLS in their own ways.
 pub(super) fn supports(address: &ServerAddress) -> bool {
     let starts_with_tls = ["redis", "zookeeper"].iter().any(|it| address.scheme().starts_with(it));
     address.socket().is_none() && (starts_with_tls || !address.is_encrypted())
@@ -32,7 +35,7 @@ pub(super) fn is_sentinel(address: &ServerAddress) -> bool {
     address.reveal().starts_with(SENTINEL)
 }
 
-/// Has a thread of its own. Dropping it closes every connection.
+/// A proxy that runs on its own thread. Dropping it closes every connection.
 #[derive(Debug)]
 pub(super) struct CountingProxy {
     shared: Arc<Shared>,
@@ -41,23 +44,24 @@ pub(super) struct CountingProxy {
 
 #[derive(Debug)]
 struct Shared {
-    /// Has the meter and the TLS settings of every node.
+    /// The address whose meter and TLS settings apply to every node.
     deployment: ServerAddress,
     runtime: Handle,
     /// The local port of each node.
     ports: Mutex<BTreeMap<(String, u16), u16>>,
     permits: Semaphore,
-    /// Those that clients have opened, including those that wait for a permit.
+    /// The number of open client connections, including those that wait for a permit.
     connections: AtomicU32,
 }
 
 impl CountingProxy {
-    /// Opens at most `connections` to all nodes of `deployment` together.
+    /// Starts a proxy that opens at most `connections` connections, summed over all nodes of
+    /// `deployment`.
     pub(super) fn start(deployment: &ServerAddress, connections: u32) -> io::Result<Self> {
         let (stop, stopped) = oneshot::channel::<()>();
         let (send, receive) = std::sync::mpsc::channel();
         let thread = thread::Builder::new().name("counting-proxy".to_owned()).spawn(move || {
-            // The starter waits for the handle, so both sends succeed.
+            // The calling thread waits for the result, so the send cannot fail.
             match Builder::new_current_thread().enable_all().build() {
                 Ok(runtime) => {
                     let _ = send.send(Ok(runtime.handle().clone()));
@@ -77,7 +81,8 @@ impl CountingProxy {
         Ok(Self { shared: Arc::new(shared), thread: Some((stop, thread)) })
     }
 
-    /// `address` with ports of this proxy, and without TLS and the meter.
+    /// Returns the address that a driver should use instead of `address`: it has this proxy's
+    /// ports, no TLS and no meter.
     pub(super) fn route(&self, address: &ServerAddress) -> io::Result<ServerAddress> {
         let role = match (address.is_cluster(), is_sentinel(address)) {
             (true, _) => Role::Cluster,
@@ -145,7 +150,8 @@ impl Shared {
         Ok(port)
     }
 
-    // Boxed, because a connection may discover a node and so start another of these.
+    // Boxed because it is recursive: a connection may discover a node, which starts another accept
+    // loop.
     fn accept(
         self: Arc<Self>,
         listener: TcpListener,
@@ -154,7 +160,7 @@ impl Shared {
         Box::pin(async move {
             loop {
                 let Ok((client, _)) = listener.accept().await else {
-                    // The process is out of files until a connection ends.
+                    // Probably out of file descriptors: wait for a connection to close.
                     sleep(Duration::from_millis(10)).await;
                     continue;
                 };

@@ -1,4 +1,8 @@
-//! Watches the load of one trial on this host, and tells when it exceeds a ceiling.
+//! Monitors the load of one trial on this host, and reports when it exceeds a ceiling.
+//!
+//! A *ceiling* limits the commands per second and the connections to an external deployment. A
+//! *meter* is the rate limiter that enforces the command limit. *Drivers*, the processes of real
+//! client libraries, cannot use a meter themselves, so they connect through a counting proxy.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -18,20 +22,24 @@ use crate::agent::protocol::Assignment;
 use crate::ceilings::counting_proxy::{self, CountingProxy};
 use crate::ceilings::sockets::{Owner, Sockets, canonical};
 
-/// Reading the kernel's table of connections takes some milliseconds.
+/// How often to count connections. Reading the kernel's TCP table takes several milliseconds, so it
+/// is not done on every check.
 const COUNT_EVERY: Duration = Duration::from_millis(400);
 
-/// How the advice after an exceeded ceiling begins.
-pub(crate) const REMEDY: &str = "; use fewer clients";
+/// The start of the advice in a message about an exceeded ceiling. Other code splits the message
+/// here to get only the cause.
+pub(crate) const ADVICE_PREFIX: &str = "; use fewer clients";
 
-/// Dropping it closes the connections of the drivers.
+/// Checks the ceilings of one trial. Dropping it stops the proxies, which closes the drivers'
+/// connections.
 #[derive(Debug, Default)]
 pub(crate) struct Guard {
     deployments: Vec<Deployment>,
     sockets: Sockets,
-    counted: Option<Moment>,
-    /// Whether the load has started. Until then, commands only wait for the meter.
-    loading: bool,
+    last_counted: Option<Moment>,
+    /// Whether the load has started. Before that, the meter still delays commands, but a delay does
+    /// not count as exceeding the ceiling.
+    load_started: bool,
     /// The first ceiling that was exceeded, with the measured value.
     exceeded: Option<String>,
 }
@@ -40,16 +48,20 @@ pub(crate) struct Guard {
 struct Deployment {
     meter: Arc<Meter>,
     nodes: BTreeSet<SocketAddr>,
-    /// The proxy of the drivers, and the connections that the run had before it.
+    /// The proxy that drivers connect through, and the number of connections that the run already
+    /// had to this deployment when the proxy started.
     proxy: Option<(CountingProxy, u32)>,
-    /// Whether a driver has connected around the proxy.
+    /// Whether a driver has bypassed the proxy and connected directly.
     bypassed: bool,
 }
 
 impl Guard {
-    /// Guards the servers in `assignments` that have a ceiling, and routes the `drivers` (process groups) through proxies.
+    /// Starts monitoring the servers in `assignments` that have a ceiling. If there are `drivers`
+    /// (given as process group ids), rewrites the lock server addresses to point at counting
+    /// proxies.
     ///
-    /// `nodes` are the real addresses of all servers, which an assignment may know only through links.
+    /// `nodes` are the real addresses of all servers. They are needed because an assignment may
+    /// contain only the addresses of the proxies that inject latency and faults.
     pub(crate) async fn open(
         assignments: &mut [Assignment],
         nodes: &[ServerAddress],
@@ -70,8 +82,10 @@ impl Guard {
         Ok(guard)
     }
 
-    /// Routes the lock servers in `endpoints` through proxies, if the controller is about to use a `driver` between loads.
-    pub(crate) async fn between_loads(endpoints: &mut Endpoints, driver: bool) -> Result<Self> {
+    /// Creates a guard for the controller's own use of a lock, outside the load. If the lock has a
+    /// `driver`, rewrites the addresses in `endpoints` that have a ceiling to point at counting
+    /// proxies.
+    pub(crate) async fn for_controller(endpoints: &mut Endpoints, driver: bool) -> Result<Self> {
         let mut guard = Self::default();
         let Endpoints { redis, redis_quorum, services, .. } = endpoints;
         for address in redis.iter_mut().chain(redis_quorum).chain(services.values_mut()) {
@@ -80,7 +94,8 @@ impl Guard {
         Ok(guard)
     }
 
-    /// Guards `address` if it has a ceiling, and returns where a `driver` or a native client connects.
+    /// Starts monitoring `address` if it has a ceiling. Returns the address to connect to: that of
+    /// a counting proxy for a `driver`, or else `address` itself.
     async fn route(
         &mut self,
         address: &ServerAddress,
@@ -96,7 +111,8 @@ impl Guard {
         })
     }
 
-    /// The index of the deployment of `meter`, which is added unless it is known.
+    /// Returns the index of the deployment that `meter` limits, and adds the deployment if it is
+    /// new.
     async fn add(
         &mut self,
         meter: Arc<Meter>,
@@ -111,7 +127,7 @@ impl Guard {
         let is_own = |node: &&ServerAddress| {
             Allowance::of(node).is_ok_and(|it| it.is_some_and(|it| it.place == *place))
         };
-        // Sentinels are no nodes of their backend.
+        // `nodes` does not list Sentinels, so add them to count their connections too.
         let sentinels = Some(address).filter(|it| counting_proxy::is_sentinel(it));
         let nodes = resolve(nodes.iter().filter(is_own).chain(sentinels)).await;
         let mut proxy = None;
@@ -124,29 +140,31 @@ impl Guard {
         Ok(self.deployments.len() - 1)
     }
 
-    /// Waits until the commands so far have left the meters, so that the load has the whole ceiling.
+    /// Waits until earlier commands no longer count against the rate limits, so that the load can
+    /// use the whole ceiling.
     pub(crate) async fn start_load(&mut self) {
         let idle = self.deployments.iter().map(|it| it.meter.idle_at()).max();
         if let Some(wait) = idle.map(|it| it.since(Moment::now())).filter(|it| !it.is_zero()) {
             sleep(wait).await;
         }
         self.deployments.iter().for_each(|it| it.meter.reset_delays());
-        self.loading = true;
+        self.load_started = true;
     }
 
-    /// The first ceiling that was exceeded, if any. It may be called often.
+    /// Describes the first ceiling that was exceeded, if any. Cheap enough to poll, because it
+    /// counts connections only every `COUNT_EVERY`.
     pub(crate) fn check(&mut self) -> Option<&str> {
-        let due = self.counted.is_none_or(|at| at + COUNT_EVERY <= Moment::now());
+        let due = self.last_counted.is_none_or(|at| at + COUNT_EVERY <= Moment::now());
         self.measure(due)
     }
 
-    /// The same, with connections that are counted now.
+    /// Like `check`, but always counts the connections.
     pub(crate) fn check_now(&mut self) -> Option<&str> {
         self.measure(true)
     }
 
     fn measure(&mut self, connections: bool) -> Option<&str> {
-        if self.exceeded.is_none() && self.loading {
+        if self.exceeded.is_none() && self.load_started {
             self.exceeded = self.deployments.iter().find_map(Deployment::too_many_commands);
         }
         if self.exceeded.is_none() && connections && !self.deployments.is_empty() {
@@ -154,23 +172,24 @@ impl Guard {
             let open = self.sockets.to(&all);
             self.exceeded =
                 self.deployments.iter_mut().find_map(|it| it.too_many_connections(&open));
-            self.counted = Some(Moment::now());
+            self.last_counted = Some(Moment::now());
         }
         self.exceeded.as_deref()
     }
 
-    /// What a reader of the results should know, so far.
+    /// The warnings so far about commands that were delayed or could not be counted.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        self.deployments.iter().filter_map(|it| it.warning(self.loading)).collect()
+        self.deployments.iter().filter_map(|it| it.warning(self.load_started)).collect()
     }
 
-    /// Ends the load of the drivers, and returns the ceiling that was exceeded and the warnings.
+    /// Closes the drivers' proxied connections. Returns the exceeded ceiling, if any, and the
+    /// warnings.
     pub(crate) fn close(mut self) -> (Option<String>, Vec<String>) {
         self.measure(false);
         (self.exceeded.take(), self.warnings())
     }
 
-    /// `text` with the addresses of the servers instead of those of their proxies.
+    /// Replaces the proxy addresses in `text` with the real server addresses.
     pub(crate) fn in_real_names(&self, text: &str) -> String {
         let proxies = self.deployments.iter().filter_map(|it| it.proxy.as_ref());
         proxies.fold(text.to_owned(), |text, (proxy, _)| proxy.in_real_names(&text))
@@ -178,7 +197,8 @@ impl Guard {
 }
 
 impl Deployment {
-    /// Only a driver fails this way: lockbench's own clients wait, and report it.
+    /// Describes how a driver exceeded the command rate, if it did. The built-in clients cannot
+    /// exceed it: they wait at the meter, which causes only a warning.
     fn too_many_commands(&self) -> Option<String> {
         let (commands, time) = self.proxy.as_ref().and(self.meter.delays())?.burst;
         let Allowance { place, ceiling, share, .. } = self.meter.allowance();
@@ -187,7 +207,7 @@ impl Deployment {
         let limit =
             limit(&format!("{}/s", ceiling.0), &format!("{:.0}/s", share.0), ceiling != share);
         Some(format!(
-            "{place}: the driver sent {commands} commands within {seconds:.2} s ({rate:.0}/s), above {limit}{REMEDY} or a lower rate, make the lock retry less often, or ask the server's owner for a higher ceiling"
+            "{place}: the driver sent {commands} commands within {seconds:.2} s ({rate:.0}/s), above {limit}{ADVICE_PREFIX} or a lower rate, make the lock retry less often, or ask the server's owner for a higher ceiling"
         ))
     }
 
@@ -203,12 +223,12 @@ impl Deployment {
         (opened > share.1).then(|| {
             let limit = limit(&quantity(ceiling.1, "connection"), &share.1.to_string(), ceiling != share);
             format!(
-                "{place}: the run opened {opened} connections, above {limit}{REMEDY} or smaller connection pools, or ask the server's owner for a higher ceiling"
+                "{place}: the run opened {opened} connections, above {limit}{ADVICE_PREFIX} or smaller connection pools, or ask the server's owner for a higher ceiling"
             )
         })
     }
 
-    fn warning(&self, loading: bool) -> Option<String> {
+    fn warning(&self, load_started: bool) -> Option<String> {
         let Allowance { place, ceiling, .. } = self.meter.allowance();
         if self.bypassed {
             return Some(format!(
@@ -216,7 +236,7 @@ impl Deployment {
             ));
         }
         let Delays { requests, longest, .. } =
-            self.meter.delays().filter(|_| loading && self.proxy.is_none())?;
+            self.meter.delays().filter(|_| load_started && self.proxy.is_none())?;
         Some(format!(
             "{place}: the ceiling of {}/s delayed {} by up to {} ms, so throughput and latency show the ceiling as well as the lock",
             ceiling.0,
@@ -235,7 +255,8 @@ fn count<T>(items: impl Iterator<Item = T>) -> u32 {
     items.count().try_into().unwrap_or(u32::MAX)
 }
 
-/// A name that does not resolve has no connections.
+/// Resolves the hosts of `addresses`. A name that does not resolve is skipped, because nothing can
+/// be connected to it.
 async fn resolve(addresses: impl Iterator<Item = &ServerAddress>) -> BTreeSet<SocketAddr> {
     let mut resolved = BTreeSet::new();
     for address in addresses {

@@ -1,7 +1,10 @@
-//! Enforces the ceilings of external servers while a run is under way. `run/limits.rs` estimates them beforehand.
+//! Enforces ceilings during a run. A *ceiling* limits the commands per second and the connections
+//! to an external server. Before the run, `run/limits.rs` checks an estimate of the load against
+//! them.
 //!
-//! Every address with a ceiling carries a meter, at which lockbench's own clients pace themselves.
-//! Drivers reach such a server through a proxy that does it for them.
+//! Every address with a ceiling refers to a *meter*, a rate limiter at which the built-in clients
+//! wait. Drivers (processes of real client libraries) connect through a proxy that waits at the
+//! meter for them.
 
 mod announcements;
 mod counting_proxy;
@@ -17,10 +20,11 @@ use crate::agent::protocol::Assignment;
 use crate::plan::backend_spec::External;
 use crate::plan::{Backends, Ceiling, Plan, RedisBackend, ServiceBackend};
 
-/// Connections that the controller holds to each server, and agents for their instances.
+/// The connections to each server that are reserved for uses other than workers: those of the
+/// controller, and the per-instance ones of agents.
 pub(crate) const CONNECTIONS_ASIDE: u32 = 4;
 
-/// `plan` with a meter in every address that has a ceiling.
+/// Returns a copy of `plan` with a meter attached to every address that has a ceiling.
 pub(crate) fn metered(plan: &Plan) -> Result<Plan> {
     let mut plan = plan.clone();
     let cells = plan.cells.iter_mut().chain(plan.controls.iter_mut().map(|it| &mut it.cell));
@@ -52,7 +56,8 @@ fn limited(backends: &mut Backends) -> Vec<(BackendKind, &mut ServerAddress, Cei
     all
 }
 
-/// How the commands of `plan` are counted, where that has a cost or is impossible.
+/// Warnings about the locks in `plan` whose commands cannot be counted, or only through a proxy
+/// that adds latency.
 pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
     let mut warnings = Vec::new();
     for cell in plan.resolved() {
@@ -62,7 +67,7 @@ pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
             {
                 let (name, lock) = (kind.name(), &cell.saved.strategy.name);
                 let driver = cell.strategy.driver().is_some();
-                warnings.extend(match unobservable(address, driver) {
+                warnings.extend(match why_uncountable(address, driver) {
                     Some(why) => Some(format!(
                         "{name} at {address}: the commands of `{lock}` cannot be counted, because {why}; only the estimate and the number of connections are checked against the ceiling"
                     )),
@@ -77,8 +82,9 @@ pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
     warnings.into_iter().unique().collect()
 }
 
-/// Why the commands of a `driver`, or of lockbench's own client, to `address` cannot be counted.
-fn unobservable(address: &ServerAddress, driver: bool) -> Option<&'static str> {
+/// Why the commands to `address` cannot be counted; `None` if they can. `driver` says whether a
+/// driver or a built-in client sends them.
+fn why_uncountable(address: &ServerAddress, driver: bool) -> Option<&'static str> {
     if driver {
         return (!counting_proxy::supports(address))
             .then_some("the counting proxy does not support TLS to this backend");
@@ -92,9 +98,11 @@ fn unobservable(address: &ServerAddress, driver: bool) -> Option<&'static str> {
     None
 }
 
-/// Reduces the allowances in the `assignments` of one host to its part of the clients.
+/// Limits the `assignments` of one load host to a share of each ceiling, in proportion to the
+/// instances that the host runs.
 ///
-/// `neighbour` is a server that the controller probes meanwhile, and how often per second.
+/// `neighbour` is a server whose latency the controller samples during the load, with the requests
+/// per second that this takes. That rate is subtracted first.
 pub(crate) fn share(
     assignments: &mut [Assignment],
     neighbour: Option<(&ServerAddress, f64)>,
@@ -120,7 +128,8 @@ pub(crate) fn share(
     )
 }
 
-/// Gives each of `hosts` an equal part of the rate in `urls`, for the calibration of its links.
+/// Divides the rate limits in `urls` equally among `hosts` load hosts, for use while they calibrate
+/// their proxies.
 pub(crate) fn share_equally<'a>(
     urls: impl Iterator<Item = &'a mut String>,
     hosts: usize,

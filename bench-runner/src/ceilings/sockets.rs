@@ -1,4 +1,5 @@
-//! The TCP connections of this run's processes, as the kernel lists them. Those of other programs do not count.
+//! The TCP connections of this run's processes, as the kernel lists them. Those of other programs
+//! do not count.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -15,9 +16,10 @@ pub(super) enum Owner {
 
 #[derive(Debug, Default)]
 pub(super) struct Sockets {
-    /// The process groups of the drivers.
+    /// The process groups of the drivers (the processes of real client libraries).
     drivers: Vec<i32>,
-    /// By inode, because finding an owner reads the files of every process of the run.
+    /// The owner of each socket, cached by inode, because finding an owner means reading the file
+    /// descriptors of every process of the run.
     owners: BTreeMap<u64, Option<Owner>>,
 }
 
