@@ -1,4 +1,4 @@
-//! What a proxy must do, beyond forwarding, so that no connection bypasses it.
+//! Protocol-specific proxy settings, which keep clients and servers from bypassing the proxy.
 
 use std::path::PathBuf;
 
@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 pub struct Adapter {
     pub(crate) listen: Listen,
     pub(crate) rewrite: Option<Rewrite>,
-    /// Whether to retry a refused upstream connection. The client's own retry cannot work, because the proxy has accepted.
+    /// Whether to retry a refused upstream connection. The client cannot do so itself: the proxy
+    /// has already accepted its connection, so it never sees the refusal.
     pub(crate) retry: bool,
 }
 
@@ -24,12 +25,15 @@ pub(crate) enum Listen {
     },
 }
 
-/// Replaces advertised ports. Managed servers and their proxies have five-digit ports, so no length changes.
+/// A rule that replaces the ports that servers announce with those of their proxies. Managed
+/// servers and proxies all have five-digit ports, so message lengths do not change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Rewrite {
-    /// In Redis replies, the first port of each pair becomes the second.
+    /// In Redis replies, replaces the first port of each pair (the real one) with the second (the
+    /// proxy's).
     Redirects(Vec<(u16, u16)>),
-    /// In a ZooKeeper election greeting, the port at which the sender wants to be called back.
+    /// In the first message of a ZooKeeper election connection, replaces the sender's callback port
+    /// (the first) with the proxy's (the second).
     Greeting(u16, u16),
 }
 

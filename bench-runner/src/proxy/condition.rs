@@ -1,4 +1,4 @@
-//! How a link treats traffic and connections.
+//! How a link (one proxy) treats traffic and connections.
 
 use std::time::Duration;
 
@@ -35,15 +35,15 @@ pub enum Flow {
     /// They are forwarded.
     #[default]
     Pass,
-    /// They are held until the link heals, as with TCP retransmission, so none are lost. Closing a
-    /// connection is held too, and a new one is not connected to the server.
+    /// They are held until the link heals, as with TCP retransmission, so none are lost. The close
+    /// of a connection is delayed too, and new connections do not reach the server until then.
     BlackHole,
     /// They are dropped, and the connection is reset.
     ///
-    /// With a word, only commands that contain it (ignoring case) are dropped. Towards clients,
-    /// only the replies to such commands are: the server has executed the command, but the client
-    /// never finds out. This assumes that a command arrives in one read and is not pipelined, as is
-    /// true of lock commands.
+    /// With a word, only commands that contain it (ignoring case) are affected. Towards the server,
+    /// the command is dropped. Towards clients, its reply is dropped: the server has executed the
+    /// command, but the client never finds out. This assumes that a command arrives in one read and
+    /// is not pipelined, as is true of lock commands.
     Drop(Option<String>),
     /// Pub/Sub messages are dropped, and their connection is reset. Everything else is forwarded.
     /// Only meaningful towards clients.

@@ -13,7 +13,7 @@ use crate::proxy::link::Link;
 use crate::proxy::pump::{Broken, Pipe, Pump};
 
 /// Proxies the connection of `client` until it closes or fails.
-pub(crate) async fn carry(
+pub(crate) async fn proxy_connection(
     link: Rc<Link>,
     client: TcpStream,
     conditions: watch::Receiver<Condition>,
@@ -33,7 +33,7 @@ pub(crate) async fn carry(
         let ports =
             client.peer_addr().and_then(|from| Ok((from.port(), server.local_addr()?.port()))).ok();
         link.meters.source_ports().extend(ports);
-        let pipe = Pipe { client, server, marked: Cell::new(false) };
+        let pipe = Pipe { client, server, drop_reply: Cell::new(false) };
         if let Err(broken) = both_ways(&link, &pipe, &conditions).await {
             reset_both_ends(&link, &pipe, broken, conditions).await;
         }

@@ -16,7 +16,7 @@ use tokio::task::JoinSet;
 
 use crate::proxy::adapter::Listen;
 use crate::proxy::condition::{Condition, Door};
-use crate::proxy::connection::carry;
+use crate::proxy::connection::proxy_connection;
 use crate::proxy::link::Link;
 
 /// The length of the accept queue.
@@ -27,7 +27,7 @@ const ACCEPT_BACKOFF: Duration = Duration::from_millis(10);
 
 /// An address that stays reserved while connections are refused.
 #[derive(Debug)]
-pub(crate) enum Doorway {
+pub(crate) enum ReservedAddress {
     Tcp {
         /// Bound and never listening, so that no other process can take the port.
         _holder: TcpSocket,
@@ -44,7 +44,7 @@ enum Listener {
     Unix(UnixListener),
 }
 
-impl Doorway {
+impl ReservedAddress {
     pub(crate) fn reserve(listen: &Listen) -> io::Result<Self> {
         let port = match listen {
             Listen::AnyPort => 0,
@@ -115,8 +115,8 @@ impl Doorway {
                 Some(_) = connections.join_next() => {}
                 taken = accept(listener.as_ref()), if listener.is_some() => match taken {
                     Ok(client) => {
-                        let carried = carry(Rc::clone(&link), client, conditions.clone());
-                        connections.spawn_local(carried);
+                        let connection = proxy_connection(Rc::clone(&link), client, conditions.clone());
+                        connections.spawn_local(connection);
                     }
                     Err(_) => link.timer.sleep(ACCEPT_BACKOFF).await,
                 },

@@ -25,13 +25,13 @@ impl Meter {
 #[derive(Debug, Default)]
 pub(crate) struct Meters {
     pub(crate) listening: AtomicBool,
-    /// Set from outside: refuse new connections, whatever the condition says.
+    /// Set by `Proxy::refuse`: new connections are refused, whatever the link's condition.
     pub(crate) refusing: AtomicBool,
     pub(crate) accepted: Meter,
     pub(crate) reset: Meter,
     pub(crate) unreachable: Meter,
     pub(crate) ended: Meter,
-    /// For each open connection, the source port that the server sees, by the source port of the client.
+    /// Maps the source port of each client connection to the source port that the server sees.
     source_ports: Mutex<BTreeMap<u16, u16>>,
     to_server: TrafficMeters,
     to_client: TrafficMeters,

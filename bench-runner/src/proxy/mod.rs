@@ -27,7 +27,7 @@ use tokio::task::LocalSet;
 
 use condition::Condition;
 use counts::Counts;
-use doorway::Doorway;
+use doorway::ReservedAddress;
 use link::Link;
 use meters::Meters;
 
@@ -61,14 +61,14 @@ impl Proxy {
     }
 
     pub(crate) fn adapted(order: Order, adapter: Adapter) -> io::Result<Self> {
-        let doorway = Doorway::reserve(&adapter.listen)?;
+        let doorway = ReservedAddress::reserve(&adapter.listen)?;
         let port = doorway.port();
         let meters = Arc::new(Meters::default());
         let (condition, conditions) = watch::channel(order.condition);
         let (tell, told) = mpsc::channel();
-        let theirs = Arc::clone(&meters);
+        let thread_meters = Arc::clone(&meters);
         let thread = thread::Builder::new().name(format!("proxy-{port}")).spawn(move || {
-            let link = (order.server, adapter, order.seed, theirs, conditions);
+            let link = (order.server, adapter, order.seed, thread_meters, conditions);
             serve(doorway, link, &tell);
         })?;
         told.recv().map_err(io::Error::other)??;
@@ -119,7 +119,7 @@ impl Drop for Proxy {
 type Parts = (String, Adapter, u64, Arc<Meters>, watch::Receiver<Condition>);
 
 fn serve(
-    doorway: Doorway,
+    doorway: ReservedAddress,
     (server, adapter, seed, meters, conditions): Parts,
     tell: &mpsc::Sender<io::Result<()>>,
 ) {

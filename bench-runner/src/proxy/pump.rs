@@ -36,7 +36,7 @@ pub(crate) struct Pipe {
     pub(crate) client: TcpStream,
     pub(crate) server: TcpStream,
     /// Whether the reply to the command in flight is to be dropped.
-    pub(crate) marked: Cell<bool>,
+    pub(crate) drop_reply: Cell<bool>,
 }
 
 /// One direction of a connection.
@@ -57,7 +57,8 @@ pub(crate) struct Pump<'a> {
 }
 
 impl<'a> Pump<'a> {
-    /// The pump of `direction`, which follows `conditions`.
+    /// Creates the pump for one `direction` of `pipe`. `conditions` delivers the link's current
+    /// settings: whether to delay, hold or drop data.
     pub(crate) fn new(
         link: &'a Link,
         pipe: &'a Pipe,
@@ -116,7 +117,7 @@ impl<'a> Pump<'a> {
     fn update_condition(&mut self) {
         self.condition = self.conditions.borrow_and_update().clone();
         if self.direction == Direction::ToServer {
-            self.pipe.marked.set(false);
+            self.pipe.drop_reply.set(false);
         }
     }
 
@@ -131,7 +132,7 @@ impl<'a> Pump<'a> {
         let now = Moment::now();
         let piece = &scratch[..count];
         self.ended = piece.is_empty();
-        self.meter(piece)?;
+        self.count_and_filter(piece)?;
         let delay = self.delays.next(self.condition.way(self.direction));
         match self.rewriter.as_mut().filter(|_| !self.ended).map(|it| it.push(piece)) {
             Some(ready) if ready.is_empty() => {}
@@ -140,8 +141,9 @@ impl<'a> Pump<'a> {
         Ok(())
     }
 
-    /// Counts the received bytes. Fails if the condition drops them.
-    fn meter(&self, piece: &[u8]) -> Result<(), Broken> {
+    /// Counts the received bytes, and applies the link's drop rules. Fails if the bytes are
+    /// dropped, which ends the connection.
+    fn count_and_filter(&self, piece: &[u8]) -> Result<(), Broken> {
         let meters = self.meters();
         let count = piece.len() as u64;
         meters.received.add(count);
@@ -149,7 +151,7 @@ impl<'a> Pump<'a> {
             && let Flow::Drop(Some(word)) = &self.condition.to_client.flow
             && contains(piece, word)
         {
-            self.pipe.marked.set(true);
+            self.pipe.drop_reply.set(true);
         }
         let lost = match (&self.condition.way(self.direction).flow, self.direction) {
             (Flow::Pass, _) => false,
@@ -159,7 +161,7 @@ impl<'a> Pump<'a> {
             }
             (Flow::Drop(None), _) => true,
             (Flow::Drop(Some(word)), Direction::ToServer) => contains(piece, word),
-            (Flow::Drop(Some(_)), Direction::ToClient) => self.pipe.marked.get(),
+            (Flow::Drop(Some(_)), Direction::ToClient) => self.pipe.drop_reply.get(),
             (Flow::DropMessages, _) => contains(piece, MESSAGE),
         };
         if lost && count > 0 {

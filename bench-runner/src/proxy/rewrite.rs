@@ -1,14 +1,16 @@
-//! Replaces advertised ports in a byte stream, wherever its reads are split.
+//! Replaces the ports that servers announce in a byte stream, even if a port is split across reads.
 
 use crate::proxy::adapter::Rewrite;
 use crate::proxy::condition::Direction;
 
 const DIGITS: usize = 5;
-/// The version and the server id that precede the length of a greeting's address.
+/// The size of the version and the server id at the start of a ZooKeeper election greeting (the
+/// first message of a connection). The length of the sender's address follows them.
 const GREETING_HEAD: usize = 16;
 const GREETING_MAX: usize = 256;
 
-/// What precedes a port in `MOVED`, `ASK`, `CLUSTER NODES`, `SLOTS` and `SHARDS`, `ROLE`, `INFO`, and Sentinel's replies and events.
+/// The byte sequences that precede a port in `MOVED`, `ASK`, `CLUSTER NODES`, `SLOTS` and `SHARDS`,
+/// `ROLE`, `INFO`, and Sentinel's replies and events.
 const BEFORE_PORT: [&[u8]; 8] = [
     b"127.0.0.1:",
     b"127.0.0.1 ",
@@ -19,7 +21,8 @@ const BEFORE_PORT: [&[u8]; 8] = [
     b",port=",
     b"\nmaster_port:",
 ];
-/// At least the length of the longest entry of [`BEFORE_PORT`].
+/// How many forwarded bytes are kept for matching: at least the length of the longest entry of
+/// [`BEFORE_PORT`].
 const CONTEXT: usize = 16;
 
 #[derive(Debug)]
@@ -37,14 +40,15 @@ impl<'a> Rewriter<'a> {
         applies.then_some(Self { rule, buffer: Vec::new(), sent: 0 })
     }
 
-    /// The bytes that can be forwarded once `piece` has arrived.
+    /// Appends `piece`, and returns the rewritten bytes that can now be forwarded.
     pub(super) fn push(&mut self, piece: &[u8]) -> Vec<u8> {
         let buffer = &mut self.buffer;
         buffer.extend(piece);
         let mut end = buffer.len();
         match self.rule {
             Rewrite::Redirects(ports) => {
-                // A reply never ends in a digit, so the rest of this number is on its way.
+                // Hold back trailing digits: a reply never ends in a digit, so the rest of the
+                // number is still to come.
                 end -= buffer[self.sent..]
                     .iter()
                     .rev()
@@ -66,14 +70,15 @@ impl<'a> Rewriter<'a> {
     }
 }
 
-/// `None` until the greeting is complete.
+/// The length of the greeting at the start of `bytes`; `None` until all of it has arrived.
 fn greeting_length(bytes: &[u8]) -> Option<usize> {
     let address = u32::from_be_bytes(*bytes.get(GREETING_HEAD..)?.first_chunk()?) as usize;
     Some(GREETING_HEAD + size_of::<u32>() + address.min(GREETING_MAX))
         .filter(|length| *length <= bytes.len())
 }
 
-/// Replaces the `ports` that start at one of `starts`.
+/// Replaces each announced port that begins at an offset in `starts`. `ports` has pairs of a real
+/// port and its proxy's.
 fn replace(bytes: &mut [u8], starts: std::ops::Range<usize>, ports: &[(u16, u16)]) {
     for start in starts {
         let (before, rest) = bytes.split_at_mut(start);
@@ -91,7 +96,7 @@ fn replace(bytes: &mut [u8], starts: std::ops::Range<usize>, ports: &[(u16, u16)
 mod tests {
     use super::*;
 
-    /// `PORT` in `template` must change, and nothing else, for every size of a read.
+    /// Checks that `PORT` in `template` is rewritten and nothing else is, for every read size.
     fn check(rule: &Rewrite, direction: Direction, template: &str) {
         let input = template.replace("PORT", "12001");
         for size in 1..=input.len() {

@@ -39,9 +39,9 @@ fn client(proxy: &Proxy) -> TcpStream {
     client
 }
 
-fn round_trip(client: &mut TcpStream, words: &[u8]) -> Vec<u8> {
-    client.write_all(words).unwrap();
-    let mut answer = vec![0; words.len()];
+fn round_trip(client: &mut TcpStream, payload: &[u8]) -> Vec<u8> {
+    client.write_all(payload).unwrap();
+    let mut answer = vec![0; payload.len()];
     client.read_exact(&mut answer).unwrap();
     answer
 }
@@ -63,8 +63,8 @@ fn broken(client: &mut TcpStream) -> bool {
 fn bytes_come_through_unchanged_and_are_counted() {
     let proxy = proxy(Condition::default());
     let mut client = client(&proxy);
-    let words: Vec<u8> = (0..=u8::MAX).cycle().take(100_000).collect();
-    assert_eq!(round_trip(&mut client, &words), words);
+    let payload: Vec<u8> = (0..=u8::MAX).cycle().take(100_000).collect();
+    assert_eq!(round_trip(&mut client, &payload), payload);
     client.shutdown(Shutdown::Write).unwrap();
     assert_eq!(client.read(&mut [0; 8]).unwrap(), 0, "the end comes through in both directions");
     until("the connection has ended", || proxy.counts().connections.ended == 1);
@@ -77,7 +77,7 @@ fn bytes_come_through_unchanged_and_are_counted() {
 }
 
 #[test]
-fn a_delay_is_as_long_as_asked() {
+fn round_trip_takes_the_configured_delay() {
     let rtt = Duration::from_millis(20);
     let proxy = proxy(Condition::of_round_trip(rtt, Duration::ZERO));
     let mut client = client(&proxy);
@@ -95,7 +95,7 @@ fn a_delay_is_as_long_as_asked() {
 }
 
 #[test]
-fn a_delay_limits_no_throughput() {
+fn delay_does_not_limit_throughput() {
     let proxy = proxy(Condition::of_round_trip(Duration::from_millis(100), Duration::ZERO));
     let mut client = client(&proxy);
     let before = Instant::now();
