@@ -1,4 +1,5 @@
-//! Pauses an agent at a named injection point, only for as long as it takes to inject a fault.
+//! Pauses an agent (a load process) at an injection point, only for as long as it takes to inject a
+//! fault. An injection point is a named step of an operation, such as `after-setnx`.
 
 use anyhow::Result;
 use nix::sys::signal::Signal;
@@ -54,7 +55,7 @@ impl Breakpoint {
         };
         self.racing = true;
         scene.agents.start_race(point).await?;
-        Ok(Hit::nobody())
+        Ok(Hit::pending())
     }
 
     /// The number and process of the target agent, once the fault can be injected.
@@ -66,7 +67,7 @@ impl Breakpoint {
         self.victim.filter(|_| self.racing || self.has_come())
     }
 
-    /// The agent that reached the point.
+    /// The target of the injection, once a client has reached the point.
     pub(crate) fn hit(&self) -> Option<Hit> {
         self.hit.clone()
     }

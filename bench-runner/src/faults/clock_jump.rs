@@ -151,7 +151,8 @@ impl Fault for ClockJump {
                 let mut proof = None;
                 for (name, before) in before.clone() {
                     let after = scene.testbed.clock_ahead(&name).await?;
-                    // Valkey 9.1 reads the wall clock once per millisecond, so the step may not be visible yet.
+                    // Valkey 9.1 reads the wall clock once per millisecond, so the step may not be
+                    // visible yet.
                     if Duration::from_nanos(after.abs_diff(before)) < self.by / 2 {
                         return Ok(None);
                     }

@@ -20,7 +20,7 @@ use crate::testbed::Testbed;
 /// The value of `for` that makes a fault last until the measured window ends.
 pub const REST: &str = "rest";
 
-/// A default that the planner resolves for each cell.
+/// The default value of an option that the planner works out from the rest of the scenario.
 pub(crate) const AUTO: &str = "auto";
 
 /// What a fault is injected into.
@@ -91,7 +91,8 @@ pub struct Entry {
     pub target: Target,
     /// The default duration of an injection; `None` for an instantaneous fault.
     pub lasts: Option<&'static str>,
-    /// Whether it can be injected when a client reaches a named injection point.
+    /// Whether it can be injected when a client reaches an injection point: a named step of an
+    /// operation, such as `after-setnx`.
     pub points: bool,
     /// The options specific to this fault.
     pub options: &'static [FaultOption],
@@ -153,8 +154,8 @@ impl Hit {
         }
     }
 
-    /// No client has reached the point yet.
-    pub(crate) const fn nobody() -> Self {
+    /// The empty target, used until a client reaches the injection point.
+    pub(crate) const fn pending() -> Self {
         Self { target: String::new(), workers: Some(Vec::new()) }
     }
 
@@ -233,7 +234,8 @@ const MINORITY: &str = "minority";
 const MAJORITY: &str = "majority";
 const ALL: &str = "all";
 
-/// Converts a value of [`NODES`] to a count out of `of` servers. A minority of one or two is 0.
+/// Converts a value of [`NODES`] to a count out of `of` servers. With only one or two servers, a
+/// minority is 0.
 pub fn nodes_meant(word: &str, of: usize) -> usize {
     match word {
         MINORITY => of.saturating_sub(1) / 2,
@@ -249,12 +251,14 @@ pub trait Fault {
     /// Injects the fault, or arms it to be injected when a client reaches its injection point.
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit>;
 
-    /// The target, if [`Fault::inject`] could not know it because the fault waited for a point.
+    /// The target, if [`Fault::inject`] could not know it because the fault waited for a client to
+    /// reach an injection point.
     fn hit(&self) -> Option<Hit> {
         None
     }
 
-    /// The timeout for observing the effect. Time spent waiting for a point does not count.
+    /// The timeout for observing the effect. Time spent waiting for an injection point does not
+    /// count.
     fn patience(&self) -> Duration {
         Duration::from_secs(2)
     }
@@ -280,18 +284,19 @@ pub trait Fault {
         false
     }
 
-    /// Whether it is still opening the connections that its proof needs, and has changed nothing. They have their own
-    /// timeout, so [`Fault::patience`] starts afterwards.
+    /// Whether the fault is still opening the connections that its proof needs, and has changed
+    /// nothing. Connecting has its own timeout, so [`Fault::patience`] starts afterwards.
     fn is_connecting(&self) -> bool {
         false
     }
 
-    /// Whether `for` counts from [`Fault::began`] instead of from the proof.
+    /// Whether the fault's duration (`for` in the scenario) counts from [`Fault::began`] instead of
+    /// from the proof.
     fn lasts_from_start(&self) -> bool {
         false
     }
 
-    /// Adds what only this fault knows to the record of a proved `injection`, just before it is healed.
+    /// Adds fault-specific details to the record of a proved `injection`, just before it is healed.
     fn annotate(&self, _injection: &mut Injection) {}
 
     /// Returns evidence that the fault took effect, or `None` if there is none yet.

@@ -58,9 +58,11 @@ pub struct Account {
 struct Active {
     injection: Injection,
     phase: Phase,
-    /// Whether it still waits for a client to reach its point.
+    /// Whether the injection is still waiting for a client to reach its injection point (the named
+    /// step of an operation that triggers it).
     awaiting_point: bool,
-    /// When the contenders make their last round of acquires before healing.
+    /// When to start the last round before healing. In a round, an extra client in each agent tries
+    /// to acquire the locks in use.
     last_round: Option<Moment>,
 }
 
@@ -212,7 +214,8 @@ impl Injector {
         if let Some(Hit { target, workers }) = self.fault.hit().filter(|_| !*awaiting_point) {
             (injection.target, injection.workers) = (target, workers);
             if reached && matches!(proof, Ok(None)) {
-                // The proof may come only with the holder's release.
+                // Start a round now, because the proof may not come until the holder releases the
+                // lock.
                 rounds::ask(injection, Keys::Awaited, agents).await;
             }
         }

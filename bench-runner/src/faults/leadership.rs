@@ -57,7 +57,8 @@ pub(super) async fn successor(
     Ok(scene.testbed.leader(&others).await)
 }
 
-/// Commits a new marker through `server`; `None` if it cannot yet.
+/// Writes a unique test value (a marker) through `server` and returns it; `None` if the server
+/// cannot commit yet.
 pub(super) async fn commit(scene: &Scene<'_>, server: &str) -> Result<Option<String>> {
     let (backend, node) = scene.testbed.node(server)?;
     let marker = format!("marker-{}", Moment::now().0);
@@ -65,7 +66,8 @@ pub(super) async fn commit(scene: &Scene<'_>, server: &str) -> Result<Option<Str
     Ok(matches!(written, Ok(Ok(()))).then_some(marker))
 }
 
-/// Demotes a Redis master that was replaced. The sentinels would take about ten more seconds.
+/// Demotes a Redis master that was replaced, instead of waiting about ten more seconds for the
+/// sentinels to do it.
 pub(super) async fn demote(scene: &mut Scene<'_>) -> Result<()> {
     if has_master(scene.plan) {
         let (redis, _) = scene.replicated()?;

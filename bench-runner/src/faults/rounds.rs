@@ -1,5 +1,6 @@
-//! Schedules the contenders' rounds of acquires: whenever an injection may have freed a lock that
-//! is still in use.
+//! Decides when the contenders run. A *contender* is an extra client in each agent that tries to
+//! acquire the locks in use; a series of its attempts is a *round*. A round starts whenever an
+//! injection may have freed a lock whose holder is still working.
 
 use std::time::Duration;
 
@@ -11,10 +12,12 @@ use crate::faults::fault::Target;
 use crate::faults::network::{drop_subscriptions, partition};
 use crate::faults::{clock_jump, find};
 
-/// The last round starts this long before a fault is undone, by when a lease may have expired.
+/// The last round starts this long before a fault is healed: as late as possible, so that leases
+/// have had time to expire.
 const LEAD: Duration = Duration::from_millis(50);
 
-/// The offset of the last round into a fault of duration `lasts`, if it has such a round.
+/// The time from the start of a fault of duration `lasts` to its last round. `None` if the fault is
+/// too short, or makes the servers unavailable.
 pub(super) fn last(injection: &Injection, lasts: Duration) -> Option<Duration> {
     lasts.checked_sub(LEAD).filter(|after| !injection.away && *after >= LEAD)
 }
@@ -22,7 +25,8 @@ pub(super) fn last(injection: &Injection, lasts: Duration) -> Option<Duration> {
 /// Starts a round while `injection` is in effect.
 pub(super) async fn during(injection: &Injection, agents: &mut Agents) {
     if !injection.away || injection.fault == partition::ENTRY.name {
-        // After data loss, an awaited key may be free, and should be left to its waiters.
+        // A server that lost data may have freed an awaited key. Leave that key to its waiters, and
+        // try only the held ones.
         let of_process = find(&injection.fault).is_some_and(|it| it.target == Target::Process);
         round(injection, if of_process { Keys::Held } else { Keys::Awaited }, agents).await;
     } else if injection.back.is_some() {
@@ -40,7 +44,8 @@ pub(super) async fn after(injection: &Injection, lasted: Duration, agents: &mut 
 }
 
 async fn round(injection: &Injection, keys: Keys, agents: &mut Agents) {
-    // A contender's release would wake the waiter that missed its notification.
+    // Skip `drop-subscriptions`: a contender's release would wake the waiter that missed its
+    // notification, and hide the fault's effect.
     if injection.proof.is_some() && injection.fault != drop_subscriptions::ENTRY.name {
         ask(injection, keys, agents).await;
     }

@@ -55,7 +55,7 @@ shorter than the lease, but a holder that computes for most of its lease will ov
 ";
 
 /// The number of confirmed pauses that prove the fault.
-const SEEN: u64 = 3;
+const PAUSES_FOR_PROOF: u64 = 3;
 
 struct SlowClient {
     still: Duration,
@@ -98,20 +98,22 @@ impl Fault for SlowClient {
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let Some(victim) = &self.victim else { return Ok(None) };
-        let enough = victim.pauses.count.load(Ordering::Relaxed) >= SEEN;
-        Ok(enough
-            .then(|| format!("agent {} was paused {SEEN} times", scene.agents.id(victim.number))))
+        let enough = victim.pauses.count.load(Ordering::Relaxed) >= PAUSES_FOR_PROOF;
+        Ok(enough.then(|| {
+            format!("agent {} was paused {PAUSES_FOR_PROOF} times", scene.agents.id(victim.number))
+        }))
     }
 
     async fn lasted(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
         let Some(victim) = &self.victim else { return Ok(None) };
-        let stood = Duration::from_micros(victim.pauses.micros.load(Ordering::Relaxed));
+        let paused = Duration::from_micros(victim.pauses.micros.load(Ordering::Relaxed));
         let all = Moment::now().since(victim.since);
-        let meant = all.mul_f64(self.still.as_secs_f64() / (self.still + self.runs).as_secs_f64());
-        if stood < meant / 4 {
-            bail!("paused for only {stood:?} of {all:?}");
+        let intended =
+            all.mul_f64(self.still.as_secs_f64() / (self.still + self.runs).as_secs_f64());
+        if paused < intended / 4 {
+            bail!("paused for only {paused:?} of {all:?}");
         }
-        Ok(Some(format!("paused for {stood:?} of {all:?}")))
+        Ok(Some(format!("paused for {paused:?} of {all:?}")))
     }
 
     async fn heal(&mut self, _: &mut Scene<'_>) -> Result<()> {
@@ -131,8 +133,8 @@ async fn throttle(process: Process, (still, runs): (Duration, Duration), pauses:
         sleep(still).await;
         if process.stands_still() {
             pauses.count.fetch_add(1, Ordering::Relaxed);
-            let stood = u64::try_from(Moment::now().since(since).as_micros()).unwrap_or(u64::MAX);
-            pauses.micros.fetch_add(stood, Ordering::Relaxed);
+            let paused = u64::try_from(Moment::now().since(since).as_micros()).unwrap_or(u64::MAX);
+            pauses.micros.fetch_add(paused, Ordering::Relaxed);
         }
         if process.signal(Signal::SIGCONT).is_err() {
             return;

@@ -1,4 +1,4 @@
-//! The links that cross a partition of servers and agents into two sides.
+//! The proxied links that must be blocked to partition servers and agents into two sides.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,8 @@ use crate::os::process::Process;
 use crate::proxy::condition::{Condition, Door};
 
 pub(super) struct CutLinks {
-    /// Names of links, each with its condition without a fault.
+    /// The name of each server-to-server link, with its normal condition. `clients` has the same
+    /// for the links of agents.
     peers: Vec<(String, Condition)>,
     clients: Vec<(String, Condition)>,
 }
@@ -47,7 +48,8 @@ impl CutLinks {
         self.clients.iter().chain(&self.peers)
     }
 
-    /// Silences open connections and refuses new ones, or undoes that.
+    /// With `blocked`, holds back all traffic on open connections and refuses new ones. Otherwise
+    /// restores the links.
     pub(super) async fn set_blocked(&self, scene: &mut Scene<'_>, blocked: bool) -> Result<()> {
         let (_, supervisor) = scene.testbed.links();
         for (name, usual) in self.all() {
@@ -83,7 +85,8 @@ impl CutLinks {
     }
 }
 
-/// Fails if an agent or a server is connected to a server under test other than through its own link.
+/// Fails if an agent or a server is connected to a server under test other than through its own
+/// link.
 pub(super) fn check_no_bypass(scene: &mut Scene<'_>) -> Result<()> {
     let peers = &scene.testbed.links().0.peers.all;
     let between_servers: BTreeSet<u16> = peers.iter().map(|link| link.upstream).collect();

@@ -114,11 +114,11 @@ impl Fault for Delay {
     }
 
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let mut words = None;
+        let mut evidence = None;
         for (link, _) in self.links.look(scene).await? {
             let usual = link.echo.usual().unwrap_or_default();
             let (since, answer) = link.echo.outcome();
-            words = Some(match answer {
+            evidence = Some(match answer {
                 Some(Answer::Heard(after)) if after < self.by => {
                     bail!("a PING returned after only {after:?}")
                 }
@@ -129,7 +129,7 @@ impl Fault for Delay {
                 None => format!("a PING (normally {usual:?}) was still pending after {since:?}"),
             });
         }
-        Ok(words)
+        Ok(evidence)
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {

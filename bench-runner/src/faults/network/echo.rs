@@ -11,7 +11,8 @@ use tokio::time::timeout;
 use crate::network::ping::Pinger;
 use crate::network::redis_connection::PATIENCE;
 
-/// One probe connection through a link. Its methods never block, and dropping it closes it.
+/// The controller's test connection through one proxied link. Its methods never block, and dropping
+/// it closes the connection.
 #[derive(Debug)]
 pub struct Echo {
     connecting: JoinSet<Result<ProbeConnection>>,

@@ -1,4 +1,5 @@
-//! `isolate-leader`: the leader and some clients are partitioned from all other servers and clients.
+//! `isolate-leader`: the leader and some clients are partitioned from all other servers and
+//! clients.
 
 use std::time::Duration;
 
@@ -64,7 +65,7 @@ grant the lock (`split-grant`), unless the client waits for replicas.
 /// What `for: auto` adds to the lease: detection, an election and reconnection.
 pub(crate) const MARGIN: Duration = Duration::from_secs(5);
 
-/// Each poll opens connections to the servers.
+/// The time between polls. It is fairly long because each poll opens connections to the servers.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 struct IsolateLeader {
@@ -104,7 +105,8 @@ impl IsolateLeader {
         due
     }
 
-    /// Makes the cut, once there is a leader and a client has reached the point.
+    /// Partitions the network, once there is a leader and a client has reached the injection point
+    /// (if the fault has one).
     async fn cut(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         let caught = self.breakpoint.caught(scene);
         if caught.is_none() && (self.armed || !self.poll_is_due()) {
@@ -169,7 +171,7 @@ impl Fault for IsolateLeader {
         Ok(Hit { target: "the leader".to_owned(), workers: None })
     }
 
-    /// Sentinels retry a split vote after twelve seconds.
+    /// Long enough for several elections: sentinels retry a split vote only after twelve seconds.
     fn patience(&self) -> Duration {
         Duration::from_mins(1)
     }

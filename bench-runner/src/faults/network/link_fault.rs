@@ -1,5 +1,8 @@
-//! Shared steps of network faults: choosing the links, probing each with a PING, and restoring
-//! them.
+//! Shared steps of network faults: choosing the links (the proxies between an agent and a server),
+//! testing each with a PING, and restoring them.
+//!
+//! A fault with a `point` starts when the first client reaches that injection point, a named step
+//! of an operation.
 
 use std::time::Duration;
 
@@ -38,7 +41,7 @@ pub const AGENTS: FaultOption = FaultOption {
     meaning: "agents to affect: one, at random or the first to reach `point`, or all",
 };
 
-/// The option that says how many servers the links lead to.
+/// The option that selects the number of servers whose links are affected.
 pub(crate) const SERVERS: FaultOption = FaultOption {
     default: AUTO,
     takes: Takes::Word(&[AUTO, ONE, "minority", "majority", "all"]),
@@ -128,7 +131,7 @@ impl LinkFault {
                 target: format!("link of agent {} to {servers}", scene.agents.id(agent)),
                 ..Hit::agent(scene.agents, agent)
             },
-            None if self.one => Hit::nobody(),
+            None if self.one => Hit::pending(),
             None => Hit { target: format!("all links to {servers}"), workers: None },
         }
     }
@@ -143,7 +146,8 @@ impl LinkFault {
         Some(self.aimed.as_ref()?.0)
     }
 
-    /// Whether links are chosen, and are neither broken nor waiting for a point.
+    /// Whether the test connections are still being opened: links are chosen, the fault is not
+    /// applied yet, and no breakpoint is armed.
     pub(super) const fn is_connecting(&self) -> bool {
         !self.links.is_empty() && !self.broken && !self.breakpoint.is_racing()
     }
@@ -170,7 +174,8 @@ impl LinkFault {
     /// Applies `change` to the normal condition of each link and sends a PING through it, once all
     /// links have responded and a client has reached the point.
     ///
-    /// Returns whether an earlier call already did so. Fails if a link was down before the fault.
+    /// Meant to be polled: returns `true` only if an earlier call applied the change. Fails if a
+    /// link was down before the fault.
     pub async fn strike(
         &mut self,
         scene: &mut Scene<'_>,

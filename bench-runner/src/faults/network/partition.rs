@@ -131,7 +131,7 @@ impl Fault for Partition {
     }
 
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let mut words = None;
+        let mut evidence = None;
         for (link, _) in self.links.look(scene).await? {
             let usual = link.echo.usual().unwrap_or_default();
             let (since, answer) = link.echo.outcome();
@@ -140,14 +140,15 @@ impl Fault for Partition {
                     bail!("a PING returned after {after:?} during the partition")
                 }
                 Some(Answer::Broken) => {
-                    words = Some(format!("a PING (normally {usual:?}) failed"));
+                    evidence = Some(format!("a PING (normally {usual:?}) failed"));
                 }
                 None => {
-                    words = Some(format!("a PING (normally {usual:?}) had no reply for {since:?}"));
+                    evidence =
+                        Some(format!("a PING (normally {usual:?}) had no reply for {since:?}"));
                 }
             }
         }
-        Ok(words)
+        Ok(evidence)
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {

@@ -119,7 +119,7 @@ impl Failover {
         }
     }
 
-    /// A crash of the master with healthy replication.
+    /// Creates a failover that kills the master without cutting replication first.
     pub(crate) fn crash(fault: &plan::Fault) -> Self {
         Self { replication: HEALTHY.to_owned(), ..Self::of(fault) }
     }
@@ -237,9 +237,9 @@ impl Fault for Failover {
         }
         let promoted_at = *self.promoted_at.insert(Moment::now());
         let after = promoted_at.since(died).as_millis();
-        let heir = &replicated.master().server.name;
+        let new_master = &replicated.master().server.name;
         Ok(Some(format!(
-            "the master exited with {lost} unreplicated bytes, and {heir} was master after {after} ms"
+            "the master exited with {lost} unreplicated bytes, and {new_master} was master after {after} ms"
         )))
     }
 

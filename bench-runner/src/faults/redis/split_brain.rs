@@ -103,7 +103,7 @@ impl Fault for SplitBrain {
         if !replicated.is_announced().await? {
             return Ok(None);
         }
-        let heir = replicated.master().server.name.clone();
+        let new_master = replicated.master().server.name.clone();
         let former = replicated.former().context("no replica was promoted")?;
         let both = former.replication().await?.follows.is_none();
         self.split = Some(Moment::now());
@@ -111,7 +111,9 @@ impl Fault for SplitBrain {
         let name = &former.server.name;
         Ok(both.then(|| {
             let left = quantity(left, "connection");
-            format!("{name} and {heir} both reported the master role; closed {left} to {name}")
+            format!(
+                "{name} and {new_master} both reported the master role; closed {left} to {name}"
+            )
         }))
     }
 
