@@ -3,13 +3,13 @@
 use anyhow::{Context as _, Result, ensure};
 use strategies::strategy::ServerAddress;
 
-/// The same credentials, path and options with other `hosts`.
+/// Returns `address` with its hosts replaced by `hosts`, keeping the credentials, path and options.
 pub(crate) fn with_hosts(address: &ServerAddress, hosts: &str) -> ServerAddress {
     let (before, _, after) = split(address);
     ServerAddress::new(format!("{before}{hosts}{after}"))
 }
 
-/// What precedes the hosts, the hosts, and what follows them.
+/// Splits the URL into the part before the hosts, the hosts, and the rest.
 fn split(address: &ServerAddress) -> (&str, &str, &str) {
     let url = address.reveal();
     let start = url.rfind('@').map(|at| at + 1).or_else(|| Some(url.find("://")? + 3)).unwrap_or(0);

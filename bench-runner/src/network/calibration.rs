@@ -23,8 +23,8 @@ const SAMPLES: (usize, usize) = (201, 5);
 /// The time budget of a measurement. The minimum number of samples is taken regardless.
 const SAMPLING: Duration = Duration::from_millis(300);
 
-/// The most overhead to compensate for. Any more is due to a busy machine, not to the proxy and its
-/// timers.
+/// The largest proxy overhead that is subtracted from the delay. Anything above it is due to a busy
+/// machine, not to the proxy and its timers.
 const MAX_OVERHEAD: Duration = Duration::from_micros(250);
 
 /// The link condition that produces the latency of one [`Network`], with its measurements.
@@ -100,7 +100,8 @@ struct RoundTrips {
     median: Duration,
 }
 
-/// Measures PINGs on a new connection. A server that forbids PING replies just as fast.
+/// Measures PING round trips on a new connection. A permission error counts as a reply, because it
+/// arrives just as fast.
 async fn round_trips(address: &ServerAddress) -> Result<RoundTrips> {
     let mut pinger = Pinger::open(address).await?;
     let (most, fewest) = SAMPLES;

@@ -106,7 +106,8 @@ impl Links {
         Ok(links)
     }
 
-    /// Adds the links to the `servers` of one backend. If they `redirect` clients to each other, the links rewrite those addresses.
+    /// Adds the links to the `servers` of one backend. Set `redirect` if the servers send clients
+    /// to each other: the links then rewrite the announced addresses.
     pub(crate) async fn add(
         &mut self,
         supervisor: &mut SupervisorLink,
@@ -146,7 +147,8 @@ impl Links {
         Ok(())
     }
 
-    /// Adapters for one link to each of `servers`, which map every advertised port to these links.
+    /// Returns the proxy settings for one link to each of `servers`. They rewrite every announced
+    /// port to the port of the matching link.
     fn redirecting(&self, servers: &[(String, ServerAddress)]) -> Result<Vec<Adapter>> {
         let own = servers.iter().map(|_| free_port()).collect::<Result<Vec<_>, _>>()?;
         let mut ports = Vec::new();
@@ -264,12 +266,14 @@ impl AgentLinks<'_> {
         self.links.find(name, self.agent).map_or(real, Through::address).clone()
     }
 
-    /// `real` with each of its hosts replaced by the agent's link to it, if there are `links`.
+    /// Returns `real` with each host replaced by the agent's link to it, or unchanged without
+    /// `links`.
     pub(crate) fn route(links: Option<Self>, real: &ServerAddress) -> ServerAddress {
         let Some(Self { links, agent }) = links else { return real.clone() };
         let mut hosts = real.hosts().map(|host| {
             let mut own = links.all.keys().filter_map(|server| links.find(server, agent));
-            // Services on one host may all omit their port.
+            // Compare the scheme too: different services on one host look alike if their addresses
+            // omit the port.
             let link = own.find(|link| {
                 link.server.hosts().eq([host]) && real.scheme().starts_with(link.server.scheme())
             });

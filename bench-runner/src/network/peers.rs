@@ -20,7 +20,7 @@ pub struct PeerLinks {
 #[derive(Debug)]
 pub(crate) struct PeerLink {
     pub(crate) name: String,
-    /// The member that dials; `None` if all share the link.
+    /// The server that opens connections through this link; `None` if all servers share it.
     pub(crate) from: Option<String>,
     pub(crate) to: String,
     /// The real port of `to`.

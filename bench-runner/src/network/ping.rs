@@ -1,4 +1,5 @@
-//! The cheapest round trip of each protocol that a server can answer without its peers.
+//! A ping for each backend protocol: the cheapest request that a server can answer without
+//! contacting its peers.
 
 use std::time::Duration;
 
@@ -63,7 +64,8 @@ impl Pinger {
         })
     }
 
-    /// Waits, without a timeout, for a reply; `false` if the connection breaks. A permission error is a reply.
+    /// Sends a ping and waits for the reply, without a timeout. Returns `false` if the connection
+    /// breaks. A permission error counts as a reply.
     pub(crate) async fn ping(&mut self) -> bool {
         match self {
             Self::Redis(connection) => ask::<redis::Value>(connection, &["PING"])
