@@ -175,14 +175,16 @@ impl Supervisor {
         DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
         let log = File::options().create(true).append(true).open(&server.log)?;
         let mut command = Command::new(&server.program);
-        // Settings meant for the user's own servers would override or contradict the arguments.
+        // Remove variables meant for the user's own servers: they would override or contradict the
+        // arguments.
         let foreign = ["ETCD_", "PG", "JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS", "JDK_JAVA_OPTIONS"];
         for (name, _) in std::env::vars_os() {
             if foreign.iter().any(|it| name.to_string_lossy().starts_with(it)) {
                 command.env_remove(name);
             }
         }
-        // A JVM needs UTF-8 for such a path. Redis and PostgreSQL refuse a locale that is not installed.
+        // A JVM needs a UTF-8 locale for non-ASCII paths. Otherwise use `C`, because Redis and
+        // PostgreSQL refuse a locale that is not installed.
         command.env(
             "LC_ALL",
             if folder.as_os_str().is_ascii() && server.arguments.iter().all(|it| it.is_ascii()) {

@@ -22,7 +22,7 @@ pub enum Request {
     Status(u32),
     /// Kill this server and wait for it to exit.
     Stop(u32),
-    /// Open a link to a server.
+    /// Open a link (a TCP proxy) to a server.
     Open(LinkOrder),
     /// Open a link with protocol-specific settings.
     OpenWith(LinkOrder, Adapter),
@@ -45,15 +45,16 @@ pub enum Request {
 /// A server to start.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServerCommand {
-    /// Its folder below the supervisor's private one, created if it is not there; also its working directory.
+    /// Its working directory, relative to the supervisor's private folder. Created if missing.
     pub folder: String,
     /// The program.
     pub program: PathBuf,
-    /// Its arguments; no secrets, every user of the machine can see them.
+    /// Its arguments. They must not contain secrets, because every user of the machine can see
+    /// them.
     pub arguments: Vec<String>,
-    /// What is added to its environment; no secrets either.
+    /// Additional environment variables. They must not contain secrets either.
     pub environment: BTreeMap<String, PathBuf>,
-    /// Where its output goes; appended to.
+    /// The file to which its output is appended.
     pub log: PathBuf,
 }
 
