@@ -1,5 +1,5 @@
-//! Measures a worker's overhead per operation, from its start to its recorded end. Runs `lock-only` under `control-none`, which
-//! needs no network, to exclude the cost of the lock.
+//! Measures a worker's overhead per operation, from its start to its recorded end. Runs `lock-only`
+//! under `control-none`, which needs no network, so that the cost of the lock is excluded.
 
 use std::path::Path;
 use std::rc::Rc;
@@ -64,7 +64,7 @@ async fn session(recorder: Rc<Recorder>) -> Session {
 }
 
 /// The time to run `operations` sequential operations with a fresh history.
-async fn carry_out(operations: u64) -> Duration {
+async fn time_operations(operations: u64) -> Duration {
     let folder = tempfile::tempdir().expect("there is a temporary directory");
     let recorder = recorder(folder.path());
     let mut session = session(Rc::clone(&recorder)).await;
@@ -87,7 +87,7 @@ async fn carry_out(operations: u64) -> Duration {
 fn one_operation(criterion: &mut Criterion) {
     let runtime = Builder::new_current_thread().enable_all().build().expect("a runtime");
     criterion.bench_function("carry out and record one operation", |bencher| {
-        bencher.iter_custom(|operations| runtime.block_on(carry_out(operations)));
+        bencher.iter_custom(|operations| runtime.block_on(time_operations(operations)));
     });
 }
 

@@ -15,10 +15,10 @@
 
 pub mod caller;
 pub mod catalog;
-mod chance;
 mod compat;
 pub mod keys;
 pub mod op;
+mod op_hash;
 pub mod perform;
 mod range;
 pub mod register;

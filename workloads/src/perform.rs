@@ -36,7 +36,7 @@ pub async fn perform(
     session: &mut Session,
     cancel: Cancel<'_>,
 ) -> Outcome {
-    let mut finish = FinishGuard::begin(op, session.recorder(), session.marks);
+    let mut finish = FinishGuard::begin(op, session.recorder(), session.flags);
     if let Some(outcome) = run(workload, op, session, cancel).await {
         finish.outcome = outcome;
         finish.at = Some(finish.recorder.latest());
@@ -80,16 +80,17 @@ async fn run(
 struct FinishGuard<'a> {
     op: &'a Op,
     recorder: Rc<Recorder>,
-    /// [`flags`] of its session.
-    marks: u16,
+    /// The [`flags`] that the session sets on every event.
+    flags: u16,
     outcome: Outcome,
-    /// When it ended: the time of its last event, unless it has awaited something since.
+    /// When the operation completed: the time of its last event, or the current time if it has
+    /// awaited since. `None` if it did not complete.
     at: Option<Moment>,
 }
 
 impl<'a> FinishGuard<'a> {
-    fn begin(op: &'a Op, recorder: Rc<Recorder>, marks: u16) -> Self {
-        let finish = Self { op, recorder, marks, outcome: Outcome::Cancelled, at: None };
+    fn begin(op: &'a Op, recorder: Rc<Recorder>, flags: u16) -> Self {
+        let finish = Self { op, recorder, flags, outcome: Outcome::Cancelled, at: None };
         finish.record(op.taken, EventKind::Start, (op.intended, op.released));
         finish
     }
@@ -101,7 +102,7 @@ impl<'a> FinishGuard<'a> {
             Attempt::Retry(_) => flags::RETRY,
             Attempt::Double => flags::DOUBLE,
         };
-        let flags = attempt | self.marks;
+        let flags = attempt | self.flags;
         self.recorder.record(Event { at, op, key, kind, outcome, flags, arg, seq });
     }
 }

@@ -1,10 +1,11 @@
-//! A signal that every worker of an instance can wait for, cheaper than a channel for each operation.
+//! A stop signal that all workers on one thread can wait for. It is cheaper than creating a channel
+//! for each operation.
 
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
 use std::task::{Context, Poll, Waker};
 
-/// A one-shot signal, used only on the thread of its instance. Each worker waits in its own slot.
+/// A one-shot signal, used on a single thread. Each worker waits in its own slot.
 #[derive(Debug)]
 pub struct Stop {
     raised: Cell<bool>,
@@ -29,7 +30,8 @@ impl Stop {
         wakers.into_iter().flatten().for_each(Waker::wake);
     }
 
-    /// Ready once raised; otherwise `cx` is woken then. One waiter per slot.
+    /// Returns `Ready` if the signal is raised; otherwise registers `cx` to be woken when it is.
+    /// One waiter per slot.
     pub fn poll(&self, slot: u32, cx: &mut Context<'_>) -> Poll<()> {
         if self.raised.get() {
             return Poll::Ready(());

@@ -1,4 +1,5 @@
-//! The settings and services that the clients of an instance share.
+//! The settings and services that the clients of an instance (one simulated application process)
+//! share.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -34,11 +35,11 @@ pub struct Terms {
 pub struct Surroundings {
     /// The lock settings and client behaviour.
     pub terms: Rc<Terms>,
-    /// Records their events.
+    /// Records the clients' events.
     pub recorder: Rc<Recorder>,
     /// The connection to the protected resource; `None` for a workload without one.
     pub register: Option<Register>,
-    /// Notified when a client reaches an injection point.
+    /// Notified when a client reaches a fault injection point.
     pub probe: Rc<dyn Probe>,
     /// The timer for all sleeps.
     pub timer: Rc<Timer>,

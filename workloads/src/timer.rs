@@ -73,7 +73,8 @@ impl Alarm {
     }
 }
 
-/// One alarm for all sleepers of an instance, so that 5,000 workers need one file descriptor.
+/// Shares one alarm among all sleeping tasks of a thread, so that 5,000 workers need one file
+/// descriptor.
 #[derive(Debug)]
 pub struct Timer {
     alarm: Alarm,
@@ -97,8 +98,8 @@ impl Timer {
         Ok(Rc::new(Self { alarm: Alarm::new()?, sleepers: RefCell::default() }))
     }
 
-    /// Wakes sleepers at their deadlines. Run it as a task of the instance. It returns only if the
-    /// kernel timer fails.
+    /// Wakes sleepers at their deadlines. Run it as a task on the sleepers' thread. It returns only
+    /// if the kernel timer fails.
     pub async fn drive(self: Rc<Self>) -> io::Result<()> {
         poll_fn(|cx| self.poll_drive(cx)).await
     }
@@ -194,7 +195,7 @@ impl Drop for Sleeper<'_> {
         let Some(slot) = self.slot else { return };
         let mut sleepers = self.timer.sleepers.borrow_mut();
         if sleepers.slots[slot].take().is_none() {
-            // Already woken: its entry in the heap is gone.
+            // The sleeper was woken, so no heap entry refers to the slot and it can be reused.
             sleepers.free.push(slot);
         }
     }

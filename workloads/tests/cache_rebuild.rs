@@ -15,7 +15,7 @@ fn trial(strategy: &str, options: Value) -> Trial<'_> {
     Trial { strategy, workload: "cache-rebuild", options, ..Trial::default() }
 }
 
-/// The options with which controls run.
+/// Options under which a missing lock causes violations.
 fn exposed() -> Value {
     let entry = workloads::catalog::find("cache-rebuild").unwrap();
     (entry.build)(&Value::Null).unwrap().exposed()

@@ -9,7 +9,7 @@ use test_servers::RedisServer;
 use workloads::register::guard::Guard;
 
 use crate::support::verdict::{findings, findings_of};
-use crate::support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
+use crate::support::{Trial, assert_all_valid, assert_totals_match, left_after_clearing, run};
 
 /// Eight clients and a limit of three.
 fn trial(strategy: &str) -> Trial<'_> {
@@ -24,7 +24,7 @@ const PERMITS: results::history::trial::Check =
 fn without_a_lock_the_limit_is_exceeded() {
     let redis = RedisServer::start(&[]);
     let outcomes = run(&redis, &trial("control-none"));
-    assert_conserved(&outcomes);
+    assert_totals_match(&outcomes);
     for finding in [findings(&outcomes), findings_of(&outcomes, &[PERMITS])].concat() {
         assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
         assert!(!finding.violations[0].evidence.is_empty());
@@ -36,8 +36,8 @@ fn there_are_never_more_holders_than_permits() {
     for strategy in ["control-in-process", "control-witness"] {
         let redis = RedisServer::start(&[]);
         let outcomes = run(&redis, &trial(strategy));
-        assert_conserved(&outcomes);
-        assert_cleared(&outcomes);
+        assert_totals_match(&outcomes);
+        assert_all_valid(&outcomes);
         let finding = &findings_of(&outcomes, &[PERMITS])[0];
         assert_eq!(finding.verdict, Verdict::Valid, "{strategy}: {finding:?}");
         assert!(outcomes.of(Outcome::Granted) > 50, "{strategy}: {:?}", outcomes.tally);
@@ -50,8 +50,8 @@ fn atomic_guard_needs_no_lock() {
     let guard = Guard::Atomic;
     let length = Duration::from_millis(700);
     let outcomes = run(&redis, &Trial { guard, length, ..trial("no-lock") });
-    assert_conserved(&outcomes);
-    assert_cleared(&outcomes);
+    assert_totals_match(&outcomes);
+    assert_all_valid(&outcomes);
     assert!(outcomes.of(Outcome::Granted) > 50, "{:?}", outcomes.tally);
 }
 

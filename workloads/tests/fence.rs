@@ -13,10 +13,11 @@ use workloads::register::guard::Guard;
 use workloads::register::{Fence, Register, RegisterSetup, Step};
 
 use crate::support::verdict::findings;
-use crate::support::{Outcomes, Trial, assert_conserved, left_after_clearing, run, runtime};
+use crate::support::{Outcomes, Trial, assert_totals_match, left_after_clearing, run, runtime};
 
-/// Work of 30 ms under a lease of 20 ms.
-fn outlived(workload: &str) -> Option<Value> {
+/// Options for 30 ms of work, which outlasts the 20 ms lease. `None` if the workload does not
+/// support fencing.
+fn slow_options(workload: &str) -> Option<Value> {
     Some(match workload {
         "seckill" => json!({ "stock": 5, "work": "30ms" }),
         "serial-number" | "order-states" | "transfer" => json!({ "work": "30ms" }),
@@ -31,7 +32,7 @@ fn trial(workload: &str, guard: Guard) -> Trial<'_> {
     Trial {
         strategy: "redis-lua-fenced",
         workload,
-        options: outlived(workload).expect("it has a register"),
+        options: slow_options(workload).expect("it has a register"),
         guard,
         lease: Duration::from_millis(20),
         length: Duration::from_millis(1_500),
@@ -46,7 +47,7 @@ fn stale_rejections(outcomes: &Outcomes) -> Vec<&Event> {
 #[test]
 fn fencing_is_supported_by_exactly_the_tested_workloads() {
     for entry in WORKLOADS {
-        let Some(options) = outlived(entry.name) else {
+        let Some(options) = slow_options(entry.name) else {
             let workload = (entry.build)(&Value::Null).expect("it has defaults");
             let answer = workload.supports(Guard::Fence);
             assert!(answer.is_err(), "{} has a fence that nobody tries", entry.name);
@@ -59,10 +60,10 @@ fn fencing_is_supported_by_exactly_the_tested_workloads() {
 
 #[test]
 fn fencing_rejects_stale_holders_and_prevents_anomalies() {
-    for entry in WORKLOADS.iter().filter(|entry| outlived(entry.name).is_some()) {
+    for entry in WORKLOADS.iter().filter(|entry| slow_options(entry.name).is_some()) {
         let redis = RedisServer::start(&[]);
         let outcomes = run(&redis, &trial(entry.name, Guard::Fence));
-        assert_conserved(&outcomes);
+        assert_totals_match(&outcomes);
         assert!(!stale_rejections(&outcomes).is_empty(), "{}: nobody came late", entry.name);
         assert!(outcomes.of(Outcome::Granted) > 0, "{}", entry.name);
         // Fencing protects the resource, but cannot prevent duplicate rebuilds.
@@ -100,9 +101,9 @@ fn without_a_guard_no_access_is_rejected() {
 /// A resource with a single value, protected by fencing.
 async fn register(redis: &RedisServer) -> (Register, Step) {
     let setup = RegisterSetup { witness: ServerAddress::new(redis.url()), prefix: "f".into() };
-    let place = "local function leave() redis.call('INCR', P .. ':left') end ";
+    let helpers = "local function leave() redis.call('INCR', P .. ':left') end ";
     let put = "redis.call('SET', P .. ':value', ARGV[2]) return answer(true, false, 0, arg(2), 0)";
-    (Register::connect(&setup).await.expect("the witness answers"), Step::fenced(place, &[put]))
+    (Register::connect(&setup).await.expect("the witness answers"), Step::fenced(helpers, &[put]))
 }
 
 #[test]

@@ -9,14 +9,14 @@ use test_servers::RedisServer;
 use workloads::register::guard::Guard;
 
 use crate::support::verdict::{aftermath, findings};
-use crate::support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
+use crate::support::{Trial, assert_all_valid, assert_totals_match, left_after_clearing, run};
 
 #[test]
 fn without_a_lock_orders_are_paid_twice() {
     let redis = RedisServer::start(&[]);
     let trial = Trial { strategy: "control-none", workload: "order-states", ..Trial::default() };
     let outcomes = run(&redis, &trial);
-    assert_conserved(&outcomes);
+    assert_totals_match(&outcomes);
     let finding = &findings(&outcomes)[0];
     assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
     let (_, current) = finding.violations[0].what.split_once("it was already ").unwrap();
@@ -25,14 +25,14 @@ fn without_a_lock_orders_are_paid_twice() {
 }
 
 #[test]
-fn under_a_lock_every_step_follows_the_one_before() {
+fn under_a_lock_no_transition_starts_from_a_stale_state() {
     for strategy in ["control-in-process", "redis-lua"] {
         let redis = RedisServer::start(&[]);
         let options = json!({ "orders": 2, "work": "100us" });
         let trial = Trial { strategy, workload: "order-states", options, ..Trial::default() };
         let outcomes = run(&redis, &trial);
-        assert_conserved(&outcomes);
-        assert_cleared(&outcomes);
+        assert_totals_match(&outcomes);
+        assert_all_valid(&outcomes);
         assert!(outcomes.of(Outcome::Refused) > 0, "{strategy} turned nobody away");
         let files = aftermath(&outcomes).orders.expect("a register");
         let steps: Vec<_> = files.iter().flat_map(|file| &file.transitions).collect();
@@ -55,8 +55,8 @@ fn cas_and_atomic_guards_need_no_lock() {
             ..Trial::default()
         };
         let outcomes = run(&redis, &trial);
-        assert_conserved(&outcomes);
-        assert_cleared(&outcomes);
+        assert_totals_match(&outcomes);
+        assert_all_valid(&outcomes);
         assert!(outcomes.of(Outcome::Granted) > 50, "{guard:?}: {:?}", outcomes.tally);
     }
 }

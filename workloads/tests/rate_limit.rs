@@ -18,7 +18,7 @@ fn trial(strategy: &str, options: Value) -> Trial<'_> {
     Trial { strategy, workload: "rate-limit", options, ..Trial::default() }
 }
 
-/// The options with which controls run.
+/// Options under which a missing lock causes violations.
 fn exposed(algorithm: &str) -> Value {
     let entry = workloads::catalog::find("rate-limit").unwrap();
     (entry.build)(&json!({ "algorithm": algorithm })).unwrap().exposed()
@@ -28,7 +28,7 @@ fn verdict(outcomes: &Outcomes) -> Verdict {
     findings(outcomes)[0].verdict
 }
 
-fn let_in(outcomes: &Outcomes) -> usize {
+fn admitted(outcomes: &Outcomes) -> usize {
     aftermath(outcomes).admissions.unwrap().iter().map(|set| set.admitted.len()).sum()
 }
 
@@ -50,7 +50,7 @@ fn under_a_lock_the_limit_holds() {
             assert_eq!(verdict(&outcomes), Verdict::Valid, "{strategy} {algorithm}");
             assert!(outcomes.of(Outcome::Refused) > 0, "{strategy} {algorithm}: nobody refused");
             // The limit is four per 100 ms, for one second.
-            assert!(let_in(&outcomes) > 10, "{strategy} {algorithm}: {}", let_in(&outcomes));
+            assert!(admitted(&outcomes) > 10, "{strategy} {algorithm}: {}", admitted(&outcomes));
         }
     }
 }
@@ -63,7 +63,7 @@ fn cas_and_atomic_guards_need_no_lock() {
             let redis = RedisServer::start(&[]);
             let outcomes = run(&redis, &trial);
             assert_eq!(verdict(&outcomes), Verdict::Valid, "{algorithm} {guard:?}");
-            assert!(let_in(&outcomes) > 10, "{algorithm} {guard:?}: {}", let_in(&outcomes));
+            assert!(admitted(&outcomes) > 10, "{algorithm} {guard:?}: {}", admitted(&outcomes));
         }
     }
 }
@@ -74,8 +74,8 @@ fn under_a_lock_no_request_is_rejected_below_the_limit() {
         let redis = RedisServer::start(&[]);
         let outcomes = run(&redis, &trial("control-in-process", exposed(algorithm)));
         let facts = facts();
-        let figures = results::check::collector::MetricsCollector::new(&facts).unwrap();
-        let admission = figures.finish(&history(&outcomes)).0.admission.unwrap();
+        let collector = results::check::collector::MetricsCollector::new(&facts).unwrap();
+        let admission = collector.finish(&history(&outcomes)).0.admission.unwrap();
         assert_eq!(admission.wrongly_refused, Some(0), "{algorithm}: {admission:?}");
         assert!(admission.refused > 0 && admission.admitted > 0, "{algorithm}: {admission:?}");
     }
@@ -102,9 +102,9 @@ fn expiring_lock_admits_one_request_per_window() {
         let redis = RedisServer::start(&[]);
         let outcomes = run(&redis, &trial(strategy, lapse()));
         assert_eq!(verdict(&outcomes), Verdict::Valid, "{strategy}");
-        let let_in = let_in(&outcomes);
+        let admitted = admitted(&outcomes);
         // Two users, each admitted once per 50 ms, for one second.
-        assert!((10..=42).contains(&let_in), "{strategy}: {let_in}");
+        assert!((10..=42).contains(&admitted), "{strategy}: {admitted}");
         assert!(outcomes.of(Outcome::Denied) > 100, "{strategy}: {:?}", outcomes.tally);
         let of = |kind| outcomes.events.iter().filter(|event| event.kind == kind).count();
         assert_eq!(of(EventKind::ReleaseCall), 0, "{strategy}: nothing is given back");

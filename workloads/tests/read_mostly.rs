@@ -9,7 +9,7 @@ use test_servers::RedisServer;
 use workloads::register::guard::Guard;
 
 use crate::support::verdict::{aftermath, findings};
-use crate::support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
+use crate::support::{Trial, assert_all_valid, assert_totals_match, left_after_clearing, run};
 
 /// A trial in which half of the operations are writes.
 fn trial(strategy: &str) -> Trial<'_> {
@@ -21,7 +21,7 @@ fn trial(strategy: &str) -> Trial<'_> {
 fn without_a_lock_reads_are_torn_and_updates_are_lost() {
     let redis = RedisServer::start(&[]);
     let outcomes = run(&redis, &trial("control-none"));
-    assert_conserved(&outcomes);
+    assert_totals_match(&outcomes);
     let finding = &findings(&outcomes)[0];
     assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
     assert!(finding.violations[0].what.contains("was overwritten"), "{finding:?}");
@@ -36,8 +36,8 @@ fn under_a_lock_readers_see_one_revision() {
     {
         let redis = RedisServer::start(&[]);
         let outcomes = run(&redis, &trial(strategy));
-        assert_conserved(&outcomes);
-        assert_cleared(&outcomes);
+        assert_totals_match(&outcomes);
+        assert_all_valid(&outcomes);
         let documents = aftermath(&outcomes).documents.expect("a register");
         assert!(documents[0].torn.is_empty(), "{strategy}");
         assert!(documents[0].revisions.len() > 20, "{strategy}");
@@ -55,8 +55,8 @@ fn cas_and_atomic_guards_need_no_lock() {
         let redis = RedisServer::start(&[]);
         let length = Duration::from_millis(700);
         let outcomes = run(&redis, &Trial { guard, length, ..trial("no-lock") });
-        assert_conserved(&outcomes);
-        assert_cleared(&outcomes);
+        assert_totals_match(&outcomes);
+        assert_all_valid(&outcomes);
         let documents = aftermath(&outcomes).documents.expect("a register");
         assert!(documents[0].torn.is_empty(), "{guard:?}");
         assert!(outcomes.of(Outcome::Granted) > 20, "{guard:?}: {:?}", outcomes.tally);

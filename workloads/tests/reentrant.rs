@@ -9,7 +9,7 @@ use serde_json::json;
 use test_servers::RedisServer;
 
 use crate::support::verdict::findings_of;
-use crate::support::{Outcomes, Trial, assert_conserved, run};
+use crate::support::{Outcomes, Trial, assert_totals_match, run};
 
 fn trial(strategy: &str) -> Trial<'_> {
     let options = json!({ "work": "1ms" });
@@ -28,7 +28,7 @@ fn reentrant_lock_grants_nested_acquires() {
     for strategy in ["control-in-process", "control-witness", "redisson-lock"] {
         let redis = RedisServer::start(&[]);
         let outcomes = run(&redis, &trial(strategy));
-        assert_conserved(&outcomes);
+        assert_totals_match(&outcomes);
         let answers = answers(&outcomes);
         assert!(answers.len() > 20, "{strategy}: {:?}", outcomes.tally);
         assert!(answers.iter().all(|event| event.outcome == StepOutcome::Ok), "{strategy}");
@@ -43,10 +43,10 @@ fn non_reentrant_lock_blocks_its_holder_until_the_lease_expires() {
     // A single client, so that no other acquires the lock when its lease expires.
     let lease = Duration::from_millis(100);
     let outcomes = run(&redis, &Trial { workers: 1, lease, ..trial("redis-lua") });
-    assert_conserved(&outcomes);
+    assert_totals_match(&outcomes);
     let answers = answers(&outcomes);
     assert!(!answers.is_empty(), "{:?}", outcomes.tally);
-    let own = |answer: &Event| {
+    let outer_lease_end = |answer: &Event| {
         let mut first = outcomes.events.iter().filter(|event| {
             event.op == answer.op
                 && event.kind == EventKind::AcquireReturn
@@ -56,7 +56,10 @@ fn non_reentrant_lock_blocks_its_holder_until_the_lease_expires() {
     };
     for answer in answers.iter().filter(|answer| answer.outcome == StepOutcome::Ok) {
         // The server starts the lease after the client does, but counts in whole milliseconds.
-        assert!(answer.at + 1_000_000 > own(answer), "let in before its own lease was over");
+        assert!(
+            answer.at + 1_000_000 > outer_lease_end(answer),
+            "let in before its own lease was over"
+        );
     }
     assert!(outcomes.of(Outcome::Granted) > 0, "{:?}", outcomes.tally);
 }

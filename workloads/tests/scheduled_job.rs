@@ -9,7 +9,7 @@ use test_servers::RedisServer;
 use workloads::register::guard::Guard;
 
 use crate::support::verdict::{aftermath, findings};
-use crate::support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
+use crate::support::{Trial, assert_all_valid, assert_totals_match, left_after_clearing, run};
 
 #[test]
 fn without_a_lock_a_tick_runs_twice() {
@@ -18,7 +18,7 @@ fn without_a_lock_a_tick_runs_twice() {
     let trial =
         Trial { strategy: "control-none", workload: "scheduled-job", options, ..Trial::default() };
     let outcomes = run(&redis, &trial);
-    assert_conserved(&outcomes);
+    assert_totals_match(&outcomes);
     let finding = &findings(&outcomes)[0];
     assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
     assert!(finding.violations[0].what.contains("at the same time"), "{finding:?}");
@@ -32,11 +32,12 @@ fn under_a_lock_every_tick_runs_once() {
         let options = json!({ "jobs": 2, "every": "20ms", "work": "1ms" });
         let trial = Trial { strategy, workload: "scheduled-job", options, ..Trial::default() };
         let outcomes = run(&redis, &trial);
-        assert_conserved(&outcomes);
-        assert_cleared(&outcomes);
+        assert_totals_match(&outcomes);
+        assert_all_valid(&outcomes);
         assert!(outcomes.of(Outcome::Refused) > 0, "{strategy} turned nobody away");
         for job in aftermath(&outcomes).jobs.expect("a register") {
-            // Runs that were cancelled at the end of the trial have no effect, and others may begin the same tick.
+            // Runs that were cancelled at the end of the trial have no effect, and others may begin
+            // the same tick.
             let ticks = job.runs.iter().filter(|run| run.ended.is_some()).map(|run| run.tick);
             let ticks: Vec<u64> = ticks.collect();
             assert!(ticks.len() > 5, "{strategy}: {ticks:?}");
@@ -58,8 +59,8 @@ fn cas_and_atomic_guards_need_no_lock() {
             ..Trial::default()
         };
         let outcomes = run(&redis, &trial);
-        assert_conserved(&outcomes);
-        assert_cleared(&outcomes);
+        assert_totals_match(&outcomes);
+        assert_all_valid(&outcomes);
         assert!(outcomes.of(Outcome::Granted) > 5, "{guard:?}: {:?}", outcomes.tally);
     }
 }

@@ -10,7 +10,7 @@ use test_servers::RedisServer;
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
-use crate::support::{Outcomes, Trial, assert_conserved, left_after_clearing, run};
+use crate::support::{Outcomes, Trial, assert_totals_match, left_after_clearing, run};
 
 fn pools(outcomes: &Outcomes) -> Vec<Pool> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
@@ -31,7 +31,8 @@ fn anomalies(pools: &[Pool]) -> (i64, i64) {
     })
 }
 
-/// Each write that was confirmed is an order, and each order was written.
+/// Asserts that every confirmed write stored an order, and that every order comes from a confirmed
+/// write or one with an unknown outcome.
 fn assert_orders_are_the_writes(outcomes: &Outcomes, pools: &[Pool]) {
     let written: HashSet<OpId> = outcomes
         .events
@@ -50,7 +51,7 @@ fn assert_orders_are_the_writes(outcomes: &Outcomes, pools: &[Pool]) {
 fn without_a_lock_units_are_sold_twice() {
     let redis = RedisServer::start(&[]);
     let outcomes = run(&redis, &Trial { strategy: "control-none", ..Trial::default() });
-    assert_conserved(&outcomes);
+    assert_totals_match(&outcomes);
     let pools = pools(&outcomes);
     assert_orders_are_the_writes(&outcomes, &pools);
     let (oversold, lost) = anomalies(&pools);
@@ -68,7 +69,7 @@ fn under_a_lock_every_unit_is_sold_once() {
             ..Trial::default()
         };
         let outcomes = run(&redis, &trial);
-        assert_conserved(&outcomes);
+        assert_totals_match(&outcomes);
         let pools = pools(&outcomes);
         assert_orders_are_the_writes(&outcomes, &pools);
         assert_eq!(anomalies(&pools), (0, 0), "{strategy}");
@@ -91,7 +92,7 @@ fn cas_and_atomic_guards_need_no_lock() {
             ..Trial::default()
         };
         let outcomes = run(&redis, &trial);
-        assert_conserved(&outcomes);
+        assert_totals_match(&outcomes);
         let pools = pools(&outcomes);
         assert_orders_are_the_writes(&outcomes, &pools);
         assert_eq!(anomalies(&pools), (0, 0), "{guard:?}");
@@ -127,7 +128,7 @@ fn cancelled_operation_releases_its_lock() {
         ..Trial::default()
     };
     let outcomes = run(&redis, &trial);
-    assert_conserved(&outcomes);
+    assert_totals_match(&outcomes);
     assert_eq!(outcomes.of(Outcome::Cancelled), 2);
     let granted = outcomes
         .events

@@ -1,4 +1,4 @@
-//! Serial numbers from a real register, under real strategies.
+//! The `serial-number` workload on a real resource store, under real locks.
 
 use std::time::Duration;
 
@@ -10,18 +10,18 @@ use test_servers::RedisServer;
 use workloads::register::guard::Guard;
 
 use crate::support::verdict::{aftermath, findings, history};
-use crate::support::{Trial, assert_cleared, assert_conserved, left_after_clearing, run};
+use crate::support::{Trial, assert_all_valid, assert_totals_match, left_after_clearing, run};
 
 fn numbers(series: &Series) -> Vec<u64> {
     series.issued.iter().map(|used| used.number).collect()
 }
 
 #[test]
-fn without_a_lock_numbers_come_twice() {
+fn without_a_lock_numbers_are_duplicated() {
     let redis = RedisServer::start(&[]);
     let trial = Trial { strategy: "control-none", workload: "serial-number", ..Trial::default() };
     let outcomes = run(&redis, &trial);
-    assert_conserved(&outcomes);
+    assert_totals_match(&outcomes);
     let finding = &findings(&outcomes)[0];
     assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
     assert!(finding.violations[0].what.contains("allocated twice or used out of order"));
@@ -35,7 +35,7 @@ fn under_a_lock_numbers_rise_by_one() {
         let options = json!({ "series": 2, "work": "100us" });
         let trial = Trial { strategy, workload: "serial-number", options, ..Trial::default() };
         let outcomes = run(&redis, &trial);
-        assert_conserved(&outcomes);
+        assert_totals_match(&outcomes);
         let history = history(&outcomes);
         let serials = history.aftermath.serials.as_ref().expect("a register");
         assert_eq!(serials.len(), 2);
@@ -46,12 +46,12 @@ fn under_a_lock_numbers_rise_by_one() {
             let missing = series.drawn.iter().filter(|drawn| !used.contains(&drawn.number));
             assert!(missing.map(|drawn| drawn.op).all(|op| history.interrupted(op)));
         }
-        assert_cleared(&outcomes);
+        assert_all_valid(&outcomes);
     }
 }
 
 #[test]
-fn guards_of_the_register_need_no_lock() {
+fn cas_and_atomic_guards_need_no_lock() {
     for guard in [Guard::Cas, Guard::Atomic] {
         let redis = RedisServer::start(&[]);
         let trial = Trial {
@@ -63,8 +63,8 @@ fn guards_of_the_register_need_no_lock() {
             ..Trial::default()
         };
         let outcomes = run(&redis, &trial);
-        assert_conserved(&outcomes);
-        assert_cleared(&outcomes);
+        assert_totals_match(&outcomes);
+        assert_all_valid(&outcomes);
         let serials = aftermath(&outcomes).serials.expect("a register");
         let used = numbers(&serials[0]);
         assert_eq!(used, (1..=used.len() as u64).collect::<Vec<_>>(), "{guard:?}");
@@ -81,7 +81,7 @@ fn nothing_is_left_after_clearing() {
 }
 
 #[test]
-fn a_witness_that_lost_its_data_fails_instead_of_starting_again() {
+fn steps_fail_after_the_resource_store_loses_its_data() {
     use workloads::register::{Register, Step};
 
     let redis = RedisServer::start(&[]);

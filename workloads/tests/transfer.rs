@@ -11,7 +11,9 @@ use test_servers::RedisServer;
 use workloads::register::guard::Guard;
 
 use crate::support::verdict::{aftermath, findings, history};
-use crate::support::{Outcomes, Trial, assert_cleared, assert_conserved, left_after_clearing, run};
+use crate::support::{
+    Outcomes, Trial, assert_all_valid, assert_totals_match, left_after_clearing, run,
+};
 
 #[test]
 fn without_a_lock_balances_are_overwritten() {
@@ -20,7 +22,7 @@ fn without_a_lock_balances_are_overwritten() {
     let trial =
         Trial { strategy: "control-none", workload: "transfer", options, ..Trial::default() };
     let outcomes = run(&redis, &trial);
-    assert_conserved(&outcomes);
+    assert_totals_match(&outcomes);
     let finding = &findings(&outcomes)[0];
     assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
     assert!(finding.violations[0].what.contains("and wrote"), "{finding:?}");
@@ -28,14 +30,14 @@ fn without_a_lock_balances_are_overwritten() {
 }
 
 #[test]
-fn under_two_locks_the_sum_holds() {
+fn under_two_locks_the_total_balance_is_conserved() {
     for strategy in ["control-in-process", "redis-lua", "control-flock", "control-witness"] {
         let redis = RedisServer::start(&[]);
         let options = json!({ "accounts": 5, "work": "100us" });
         let trial = Trial { strategy, workload: "transfer", options, ..Trial::default() };
         let outcomes = run(&redis, &trial);
-        assert_conserved(&outcomes);
-        assert_cleared(&outcomes);
+        assert_totals_match(&outcomes);
+        assert_all_valid(&outcomes);
         assert!(outcomes.of(Outcome::Granted) > 20, "{strategy}: {:?}", outcomes.tally);
         assert_two_holds_each(&outcomes);
         if outcomes.of(Outcome::Cancelled) + outcomes.of(Outcome::Unknown) == 0 {
@@ -45,7 +47,8 @@ fn under_two_locks_the_sum_holds() {
     }
 }
 
-/// Each transfer that was made held two different locks, and no two holds of a lock overlap.
+/// Asserts that each completed transfer held two different locks, and that no two holds of a lock
+/// overlap.
 fn assert_two_holds_each(outcomes: &Outcomes) {
     let history = history(outcomes);
     let mut keys = HashMap::<OpId, Vec<u32>>::new();
@@ -76,8 +79,8 @@ fn cas_guard_needs_no_lock() {
         ..Trial::default()
     };
     let outcomes = run(&redis, &trial);
-    assert_conserved(&outcomes);
-    assert_cleared(&outcomes);
+    assert_totals_match(&outcomes);
+    assert_all_valid(&outcomes);
     assert!(outcomes.of(Outcome::Granted) > 50, "{:?}", outcomes.tally);
 }
 
@@ -102,7 +105,7 @@ fn cancelled_transfer_releases_both_locks() {
         ..Trial::default()
     };
     let outcomes = run(&redis, &trial);
-    assert_conserved(&outcomes);
+    assert_totals_match(&outcomes);
     assert_eq!(outcomes.of(Outcome::Cancelled), 2);
     let of = |kind| {
         let ok = move |event: &&results::history::event::Event| {

@@ -1,4 +1,5 @@
-//! `cache-rebuild`: a read-through cache with many readers, only one of which should rebuild an expired value.
+//! `cache-rebuild`: a read-through cache with many readers, only one of which should rebuild an
+//! expired value.
 
 use std::time::Duration;
 
@@ -20,11 +21,10 @@ use crate::register::{RegisterError, RegisterSetup};
 use crate::session::{Held, Session, Standing};
 use crate::workload::{Entry, Pick, Workload};
 
-mod shelf;
+mod resource;
 
-use shelf::STEPS;
+use resource::STEPS;
 
-/// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "cache-rebuild",
     summary: "a read-through cache: on a miss, lock, re-read, rebuild and write",
@@ -147,18 +147,18 @@ impl Workload for CacheRebuild {
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        shelf::open(setup).await
+        resource::open(setup).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
-        let look = match session.look(op, &STEPS.look, &[i64::from(op.key)]).await {
-            Ok(look) => look,
+        let precheck = match session.look(op, &STEPS.precheck, &[i64::from(op.key)]).await {
+            Ok(precheck) => precheck,
             Err(outcome) => return outcome,
         };
-        if look.applied {
+        if precheck.applied {
             return Outcome::Granted;
         }
-        let epoch = look.value;
+        let epoch = precheck.value;
         let expired = epoch > 0 && self.options.others == Others::Stale;
         let asked = if expired { session.try_acquire(op).await } else { session.acquire(op).await };
         let held = match asked {
@@ -176,12 +176,12 @@ impl Workload for CacheRebuild {
         setup: &RegisterSetup,
         keys: &[u32],
     ) -> Result<Aftermath, RegisterError> {
-        let cache = shelf::entries(setup, keys).await?;
+        let cache = resource::entries(setup, keys).await?;
         Ok(Aftermath { cache: Some(cache), ..Aftermath::default() })
     }
 
     async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
-        shelf::clear(setup, keys).await
+        resource::clear(setup, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {
@@ -194,7 +194,8 @@ impl Workload for CacheRebuild {
 }
 
 impl CacheRebuild {
-    /// Rereads, rebuilds and writes the value. `Err` holds the outcome of the operation.
+    /// Rereads, rebuilds and writes the value. If a resource access fails, `Err` holds the outcome
+    /// of the operation.
     async fn rebuild(
         &self,
         [key, epoch]: [i64; 2],
@@ -210,11 +211,11 @@ impl CacheRebuild {
             return Ok(());
         }
         let write = match session.guard() {
-            Guard::Cas => &STEPS.exchange,
+            Guard::Cas => &STEPS.cas,
             _ => &STEPS.put,
         };
         let fresh = i64::try_from(self.options.expire_after.0.as_micros()).unwrap_or(i64::MAX);
-        // The value is served even if the write is rejected, which means that the cache has a newer one.
+        // A rejected write means that the cache has a newer value, so the request is still served.
         session.write(held, write, &[key, epoch, fresh]).await.map(|_| ())
     }
 }

@@ -23,11 +23,10 @@ use crate::register::{RegisterError, RegisterSetup};
 use crate::session::{Held, Session, Standing};
 use crate::workload::{Demand, Entry, Pick, Workload};
 
-mod doors;
+mod resource;
 
-use doors::STEPS;
+use resource::STEPS;
 
-/// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "concurrency-limit",
     summary: "a concurrency limit: acquire a permit, use the resource, release the permit",
@@ -68,7 +67,7 @@ losses are still reported, because some locks never recover them.
 ";
 
 /// The retry delay after the resource itself rejects a client.
-const AGAIN: Duration = Duration::from_millis(1);
+const RETRY_DELAY: Duration = Duration::from_millis(1);
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
@@ -84,11 +83,11 @@ struct Options {
 
 impl Default for Options {
     fn default() -> Self {
-        Self { resources: 1, limit: FOUR, work: Period::millis(1) }
+        Self { resources: 1, limit: DEFAULT_LIMIT, work: Period::millis(1) }
     }
 }
 
-const FOUR: NonZeroU32 = NonZeroU32::new(4).expect("four is not zero");
+const DEFAULT_LIMIT: NonZeroU32 = NonZeroU32::new(4).expect("four is not zero");
 
 struct ConcurrencyLimit {
     options: Options,
@@ -144,7 +143,7 @@ impl Workload for ConcurrencyLimit {
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        doors::open(setup).await
+        resource::open(setup).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
@@ -168,7 +167,7 @@ impl Workload for ConcurrencyLimit {
     }
 
     async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
-        doors::clear(setup, keys).await
+        resource::clear(setup, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {
@@ -181,7 +180,8 @@ impl Workload for ConcurrencyLimit {
 }
 
 impl ConcurrencyLimit {
-    /// Enters the resource, works and leaves. `Ok` and `Err` both hold the outcome of the operation.
+    /// Enters the resource, works and leaves. `Ok` and `Err` both hold the operation's outcome;
+    /// `Err` means that a resource access ended it early.
     async fn visit(
         &self,
         resource: i64,
@@ -190,22 +190,23 @@ impl ConcurrencyLimit {
     ) -> Result<Outcome, Outcome> {
         if session.guard() == Guard::Atomic {
             let limit = i64::from(self.options.limit.get());
-            let give_up = Moment::now() + session.patience();
-            while !session.write(held, &STEPS.squeeze, &[resource, limit]).await?.applied {
-                if Moment::now() >= give_up {
+            let deadline = Moment::now() + session.patience();
+            while !session.write(held, &STEPS.enter_below_limit, &[resource, limit]).await?.applied
+            {
+                if Moment::now() >= deadline {
                     return Ok(Outcome::Denied);
                 }
-                session.work(AGAIN).await;
+                session.work(RETRY_DELAY).await;
             }
         } else {
-            session.read(held, &STEPS.come, &[resource]).await?;
+            session.read(held, &STEPS.enter, &[resource]).await?;
         }
         session.work(self.options.work.0).await;
         if session.check(held) == Standing::Gone {
-            session.leave(held, &STEPS.go, &[resource]).await;
+            session.leave(held, &STEPS.leave, &[resource]).await;
             return Ok(Outcome::Granted);
         }
-        session.write(held, &STEPS.go, &[resource]).await?;
+        session.write(held, &STEPS.leave, &[resource]).await?;
         Ok(Outcome::Granted)
     }
 }

@@ -14,7 +14,7 @@ use strategies::options;
 use strategies::strategy::OptionError;
 use strategies::units::Period;
 
-use crate::keys::lot;
+use crate::keys::random_fraction;
 use crate::op::Op;
 use crate::range::within;
 use crate::register::guard::Guard;
@@ -26,7 +26,6 @@ mod documents;
 
 use documents::STEPS;
 
-/// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "read-mostly",
     summary: "documents with many readers and few writers: measures read sharing and writer starvation",
@@ -160,7 +159,7 @@ impl Workload for ReadMostly {
         };
         let document = i64::from(op.key);
         let done = match session.guard() {
-            Guard::Atomic => self.at_once(document, reads, &held, session).await,
+            Guard::Atomic => self.access_atomically(document, reads, &held, session).await,
             _ if reads => self.read(document, &held, session).await,
             _ => self.write(document, &held, session).await,
         };
@@ -190,11 +189,12 @@ impl Workload for ReadMostly {
     }
 }
 
-/// In these methods, `Ok` and `Err` both hold the outcome of the operation.
+/// In these methods, `Ok` and `Err` both hold the operation's outcome; `Err` means that a resource
+/// access ended it early.
 impl ReadMostly {
     /// Whether `op` only reads.
     fn reads(&self, op: OpId) -> bool {
-        lot(0, op.0) < self.options.reads
+        random_fraction(0, op.0) < self.options.reads
     }
 
     /// Reads the whole document. Under compare-and-set, retries after a concurrent write.
@@ -204,22 +204,22 @@ impl ReadMostly {
         held: &Held,
         session: &Session,
     ) -> Result<Outcome, Outcome> {
-        let give_up = Moment::now() + session.patience();
+        let deadline = Moment::now() + session.patience();
         loop {
-            let seen = session.read(held, &STEPS.open, &[document]).await?.value;
+            let seen = session.read(held, &STEPS.read, &[document]).await?.value;
             session.work(self.options.work.0).await;
             if session.check(held) == Standing::Gone {
                 session.leave(held, &STEPS.leave, &[document]).await;
                 return Ok(Outcome::Granted);
             }
             if session.guard() != Guard::Cas {
-                session.read_again(held, &STEPS.finish, &[document, seen]).await?;
+                session.read_again(held, &STEPS.reread, &[document, seen]).await?;
                 return Ok(Outcome::Granted);
             }
             if session.read_again(held, &STEPS.compare, &[document, seen]).await?.applied {
                 return Ok(Outcome::Granted);
             }
-            if Moment::now() >= give_up {
+            if Moment::now() >= deadline {
                 return Ok(Outcome::Denied);
             }
         }
@@ -232,10 +232,10 @@ impl ReadMostly {
         held: &Held,
         session: &Session,
     ) -> Result<Outcome, Outcome> {
-        let step = if session.guard() == Guard::Cas { &STEPS.exchange } else { &STEPS.put };
-        let give_up = Moment::now() + session.patience();
+        let step = if session.guard() == Guard::Cas { &STEPS.cas } else { &STEPS.put };
+        let deadline = Moment::now() + session.patience();
         loop {
-            let seen = session.read(held, &STEPS.open, &[document]).await?.value;
+            let seen = session.read(held, &STEPS.read, &[document]).await?.value;
             session.work(self.options.work.0).await;
             if session.check(held) == Standing::Gone {
                 session.leave(held, &STEPS.leave, &[document]).await;
@@ -244,14 +244,14 @@ impl ReadMostly {
             if session.write(held, step, &[document, seen]).await?.applied {
                 return Ok(Outcome::Granted);
             }
-            if Moment::now() >= give_up {
+            if Moment::now() >= deadline {
                 return Ok(Outcome::Denied);
             }
         }
     }
 
     /// Works, then accesses the document in one atomic step.
-    async fn at_once(
+    async fn access_atomically(
         &self,
         document: i64,
         reads: bool,
@@ -260,9 +260,9 @@ impl ReadMostly {
     ) -> Result<Outcome, Outcome> {
         session.work(self.options.work.0).await;
         if reads {
-            session.read(held, &STEPS.glance, &[document]).await?;
+            session.read(held, &STEPS.atomic_read, &[document]).await?;
         } else {
-            session.write(held, &STEPS.take, &[document]).await?;
+            session.write(held, &STEPS.atomic_write, &[document]).await?;
         }
         Ok(Outcome::Granted)
     }

@@ -19,7 +19,6 @@ use crate::register::{RegisterError, RegisterSetup};
 use crate::session::Session;
 use crate::workload::{Entry, Pick, Workload};
 
-/// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "reentrant",
     summary: "acquire the lock again while holding it, to test reentrancy",

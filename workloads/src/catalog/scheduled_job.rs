@@ -20,11 +20,10 @@ use crate::register::{RegisterError, RegisterSetup};
 use crate::session::{Held, Session, Standing};
 use crate::workload::{Entry, Pick, Workload};
 
-mod timetable;
+mod resource;
 
-use timetable::STEPS;
+use resource::STEPS;
 
-/// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "scheduled-job",
     summary: "a job that must run once per tick: lock, read the completion marker, work, mark it done",
@@ -138,13 +137,13 @@ impl Workload for ScheduledJob {
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        timetable::open(setup).await
+        resource::open(setup).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
-        let due = [i64::from(op.key), self.tick(op)];
-        match session.look(op, &STEPS.look, &due).await {
-            Ok(look) if look.value >= due[1] => return Outcome::Refused,
+        let job_and_tick = [i64::from(op.key), self.tick(op)];
+        match session.look(op, &STEPS.precheck, &job_and_tick).await {
+            Ok(precheck) if precheck.value >= job_and_tick[1] => return Outcome::Refused,
             Ok(_) => {}
             Err(outcome) => return outcome,
         }
@@ -153,8 +152,8 @@ impl Workload for ScheduledJob {
             Err(outcome) => return outcome,
         };
         let ran = match session.guard() {
-            Guard::Atomic => self.claim(due, &held, session).await,
-            _ => self.run(due, &held, session).await,
+            Guard::Atomic => self.claim(job_and_tick, &held, session).await,
+            _ => self.run(job_and_tick, &held, session).await,
         };
         session.release(held).await;
         ran.unwrap_or_else(|outcome| outcome)
@@ -165,12 +164,12 @@ impl Workload for ScheduledJob {
         setup: &RegisterSetup,
         keys: &[u32],
     ) -> Result<Aftermath, RegisterError> {
-        let jobs = timetable::jobs(setup, keys).await?;
+        let jobs = resource::jobs(setup, keys).await?;
         Ok(Aftermath { jobs: Some(jobs), ..Aftermath::default() })
     }
 
     async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
-        timetable::clear(setup, keys).await
+        resource::clear(setup, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {
@@ -189,15 +188,16 @@ impl ScheduledJob {
         i64::try_from(tick).unwrap_or(i64::MAX)
     }
 
-    /// Reads, works and writes. `Ok` and `Err` both hold the outcome of the operation.
+    /// Reads, works and writes. `Ok` and `Err` both hold the operation's outcome; `Err` means that
+    /// a resource access ended it early.
     async fn run(
         &self,
         [job, tick]: [i64; 2],
         held: &Held,
         session: &Session,
     ) -> Result<Outcome, Outcome> {
-        let mark = session.read(held, &STEPS.read, &[job, tick]).await?.value;
-        if mark >= tick {
+        let last_tick = session.read(held, &STEPS.read, &[job, tick]).await?.value;
+        if last_tick >= tick {
             return Ok(Outcome::Refused);
         }
         session.work(self.options.work.0).await;
@@ -206,21 +206,22 @@ impl ScheduledJob {
             return Ok(Outcome::Granted);
         }
         let write = match session.guard() {
-            Guard::Cas => &STEPS.exchange,
+            Guard::Cas => &STEPS.cas,
             _ => &STEPS.put,
         };
-        let took_effect = session.write(held, write, &[job, tick, mark]).await?.applied;
+        let took_effect = session.write(held, write, &[job, tick, last_tick]).await?.applied;
         Ok(if took_effect { Outcome::Granted } else { Outcome::Refused })
     }
 
-    /// Claims the tick, then works. `Ok` and `Err` both hold the outcome of the operation.
+    /// Claims the tick, then works. `Ok` and `Err` both hold the operation's outcome; `Err` means
+    /// that a resource access ended it early.
     async fn claim(
         &self,
-        due: [i64; 2],
+        job_and_tick: [i64; 2],
         held: &Held,
         session: &Session,
     ) -> Result<Outcome, Outcome> {
-        if !session.write(held, &STEPS.claim, &due).await?.applied {
+        if !session.write(held, &STEPS.claim, &job_and_tick).await?.applied {
             return Ok(Outcome::Refused);
         }
         session.work(self.options.work.0).await;

@@ -25,7 +25,6 @@ mod counter;
 
 use counter::STEPS;
 
-/// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "serial-number",
     summary: "a sequence generator: lock, read, work, allocate the next number, use it",
@@ -141,9 +140,9 @@ impl Workload for SerialNumber {
         };
         let series = i64::from(op.key);
         let numbered = match session.guard() {
-            Guard::Atomic => self.take(series, &held, session).await,
-            Guard::Cas => self.exchange(series, &held, session).await,
-            _ => self.draw(series, &held, session).await,
+            Guard::Atomic => self.allocate_atomically(series, &held, session).await,
+            Guard::Cas => self.allocate_with_cas(series, &held, session).await,
+            _ => self.allocate(series, &held, session).await,
         };
         session.release(held).await;
         numbered.unwrap_or_else(|outcome| outcome)
@@ -171,10 +170,16 @@ impl Workload for SerialNumber {
     }
 }
 
-/// In these methods, `Ok` and `Err` both hold the outcome of the operation.
+/// In these methods, `Ok` and `Err` both hold the operation's outcome; `Err` means that a resource
+/// access ended it early.
 impl SerialNumber {
     /// Reads the counter, works, writes the next number and then uses it.
-    async fn draw(&self, series: i64, held: &Held, session: &Session) -> Result<Outcome, Outcome> {
+    async fn allocate(
+        &self,
+        series: i64,
+        held: &Held,
+        session: &Session,
+    ) -> Result<Outcome, Outcome> {
         let last = session.read(held, &STEPS.read, &[series]).await?.value;
         session.work(self.options.work.0).await;
         if session.check(held) == Standing::Gone {
@@ -187,18 +192,19 @@ impl SerialNumber {
             return Ok(Outcome::Unknown);
         }
         let used = session.write(held, &STEPS.issue, &[series, number]).await;
-        // The number is already allocated, so the operation has taken effect even if using the number failed.
+        // The number is already allocated, so the operation has taken effect even if using the
+        // number failed.
         Ok(used.map_or(Outcome::Unknown, |_| Outcome::Granted))
     }
 
     /// Reads and works, then writes and uses the number in one step, retrying after a conflict.
-    async fn exchange(
+    async fn allocate_with_cas(
         &self,
         series: i64,
         held: &Held,
         session: &Session,
     ) -> Result<Outcome, Outcome> {
-        let give_up = Moment::now() + session.patience();
+        let deadline = Moment::now() + session.patience();
         loop {
             let last = session.read(held, &STEPS.read, &[series]).await?.value;
             session.work(self.options.work.0).await;
@@ -206,10 +212,10 @@ impl SerialNumber {
                 session.leave(held, &STEPS.leave, &[series]).await;
                 return Ok(Outcome::Granted);
             }
-            if session.write(held, &STEPS.exchange, &[series, last]).await?.applied {
+            if session.write(held, &STEPS.cas, &[series, last]).await?.applied {
                 return Ok(Outcome::Granted);
             }
-            if Moment::now() >= give_up {
+            if Moment::now() >= deadline {
                 session.leave(held, &STEPS.leave, &[series]).await;
                 return Ok(Outcome::Denied);
             }
@@ -217,9 +223,14 @@ impl SerialNumber {
     }
 
     /// Works, then allocates and uses the number in one atomic step.
-    async fn take(&self, series: i64, held: &Held, session: &Session) -> Result<Outcome, Outcome> {
+    async fn allocate_atomically(
+        &self,
+        series: i64,
+        held: &Held,
+        session: &Session,
+    ) -> Result<Outcome, Outcome> {
         session.work(self.options.work.0).await;
-        session.write(held, &STEPS.take, &[series]).await?;
+        session.write(held, &STEPS.atomic, &[series]).await?;
         Ok(Outcome::Granted)
     }
 }

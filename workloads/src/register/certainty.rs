@@ -1,4 +1,5 @@
-//! Maps the certainty of a failure to the outcomes that a history records.
+//! Maps the certainty of a failed request (not applied, or unknown) to the outcomes that a history
+//! records.
 
 use results::history::event::{Outcome, StepOutcome};
 use strategies::lock::Certainty;
@@ -12,7 +13,7 @@ pub(crate) const fn outcome(certainty: Certainty) -> StepOutcome {
 }
 
 /// The outcome of an operation whose step failed.
-pub(crate) const fn ending(certainty: Certainty) -> Outcome {
+pub(crate) const fn op_outcome(certainty: Certainty) -> Outcome {
     match certainty {
         Certainty::NotApplied => Outcome::Error,
         Certainty::Unknown => Outcome::Unknown,

@@ -1,4 +1,5 @@
-//! Helpers for resources that keep ledgers: lists of records, written by steps and read by the oracle.
+//! Helpers for resources that keep ledgers: lists of records, which steps (Lua scripts) append to
+//! in Redis. They are read after the trial to check the workload's invariants.
 
 use redis::pipe;
 
@@ -15,8 +16,9 @@ pub(crate) async fn load(register: &Register, steps: &[&Step]) -> Result<(), Reg
     Ok(())
 }
 
-/// Loads `steps` and allows them to initialize keys. A resource store that loses its data also loses this permission, so its
-/// steps fail instead of starting again from the initial values.
+/// Loads `steps` and sets the key `open`, without which they may not initialize keys. If Redis
+/// loses its data, it also loses `open`, so the steps fail instead of starting again from the
+/// initial values.
 pub(crate) async fn open(setup: &RegisterSetup, steps: &[&Step]) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
     load(&register, steps).await?;
@@ -49,17 +51,17 @@ pub(crate) async fn records<const N: usize>(
     register: &Register,
     keys: impl IntoIterator<Item = String>,
 ) -> Result<Vec<Vec<[u64; N]>>, RegisterError> {
-    let mut books = Vec::new();
+    let mut ledgers = Vec::new();
     for batch in batches(keys, register.batch) {
         let mut pipe = pipe();
         for key in batch {
             pipe.lrange(format!("{}:{key}", register.prefix()), 0, -1);
         }
-        for book in register.query::<Vec<Vec<u64>>>(&pipe).await? {
-            books.push(book.as_chunks::<N>().0.to_vec());
+        for list in register.query::<Vec<Vec<u64>>>(&pipe).await? {
+            ledgers.push(list.as_chunks::<N>().0.to_vec());
         }
     }
-    Ok(books)
+    Ok(ledgers)
 }
 
 /// Deletes `keys` (without the prefix).
@@ -74,7 +76,8 @@ pub(crate) async fn unlink(
     Ok(())
 }
 
-/// Deletes each of `kinds` for each of `keys`, and the keys shared by the whole resource.
+/// Deletes `<kind>:<key>` for every combination of `kinds` and `keys`, and the keys shared by the
+/// whole resource.
 pub(crate) async fn clear(
     register: &Register,
     kinds: &[&str],

@@ -1,8 +1,9 @@
-//! The resource that a lock protects, and the steps that access it. It lives in the resource store and is deliberately unsafe
-//! under concurrent access.
+//! The resource that a lock protects (the "register"), and the steps that access it. It is
+//! deliberately unsafe under concurrent access. It lives in the resource store (the "witness"), a
+//! Redis server that is separate from the lock's server.
 //!
-//! A step is a small Lua script. The resource store runs it atomically and increments a sequence number in it, so sequence
-//! numbers order all steps of a trial independently of client clocks.
+//! A step is a small Lua script. The resource store runs it atomically and gives it the next
+//! sequence number, so sequence numbers order all steps of a trial independently of client clocks.
 
 pub(crate) mod certainty;
 pub mod guard;
@@ -18,19 +19,19 @@ use strategies::redis::client::link::{RedisLink, Transport};
 use strategies::redis::client::script::Script;
 use strategies::strategy::ServerAddress;
 
-/// The commands that every resource needs, to run steps, track operations in the critical section and clean up. `SCRIPT|LOAD` is
-/// a command with its subcommand.
+/// The commands that every resource needs, to run steps, track operations in the critical section
+/// and clean up. `SCRIPT|LOAD` is a command with its subcommand.
 pub const COMMANDS: &[&str] =
     &["EVALSHA", "EVAL", "SCRIPT|LOAD", "INCR", "SADD", "SREM", "SCARD", "UNLINK"];
 
-/// Additional commands for a resource that keeps ledgers, which are lists.
+/// Additional commands for a resource that logs its operations in Redis lists.
 pub const BOOK_COMMANDS: &[&str] = &["RPUSH", "LRANGE"];
 
 /// Additional commands for a resource that checks fencing tokens.
 pub const FENCE_COMMANDS: &[&str] = &["GET", "SET"];
 
 /// The most commands in one pipeline. Each pipeline has its own timeout.
-const PIPELINE: usize = 64;
+const MAX_PIPELINE: usize = 64;
 
 /// The location of a trial's resource: the resource store, and a prefix unique to the trial.
 #[derive(Debug, Clone)]
@@ -41,7 +42,8 @@ pub struct RegisterSetup {
     pub prefix: String,
 }
 
-/// A failure to run a step on the resource. A rejection by the resource-side protection is a reply, not an error.
+/// A failure to run a step on the resource. A rejection by the resource-side protection is a reply,
+/// not an error.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("the resource store (witness) failed: {0}")]
 pub struct RegisterError(LockError);
@@ -68,30 +70,33 @@ impl RegisterError {
     }
 }
 
-/// One step on the resource: a script whose first key is the prefix, and which returns an [`Answer`].
+/// One step on the resource: a script whose first key is the prefix, and which returns an
+/// [`Answer`].
 #[derive(Debug)]
 pub struct Step {
     script: Script,
 }
 
 impl Step {
-    /// Builds a step from script fragments, which may use `P` (prefix), `seq` (the number of this step), `now()` (microseconds
-    /// on the resource store's clock), `arg(n)` (the n-th argument as a number) and `stored(key, initial)` (the number at `key`,
-    /// and whether this step has just initialized it).
+    /// Builds a step from script fragments, which may use `P` (prefix), `seq` (the number of this
+    /// step), `now()` (microseconds on the resource store's clock), `arg(n)` (the n-th argument as
+    /// a number) and `stored(key, initial)` (the number at `key`, and whether this step has just
+    /// initialized it).
     ///
-    /// The script ends with `return answer(applied, left, others, value, round)`. Its text is never freed, so create each step
-    /// once per process.
+    /// The script ends with `return answer(applied, left, others, value, round)`. Its text is never
+    /// freed, so create each step once per process.
     pub fn new(pieces: &[&str]) -> Self {
         let source: &'static str =
             Box::leak((PROLOGUE.to_owned() + &pieces.concat()).into_boxed_str());
         Self { script: Script::new(source) }
     }
 
-    /// Builds a step that reads or writes the protected data. If the access carries a token, the resource records it as the
-    /// highest seen; if it has already seen a higher one, the step only leaves the critical section. `place` defines `leave()`,
-    /// and `pieces` are the rest, as in [`Step::new`].
-    pub fn fenced(place: &str, pieces: &[&str]) -> Self {
-        Self::new(&[&[place, FENCE], pieces].concat())
+    /// Builds a step that reads or writes the protected data. If the access carries a token, the
+    /// resource records it as the highest seen; if it has already seen a higher one, the step only
+    /// leaves the critical section. `helpers` is the fragment that defines `leave()`, and `pieces`
+    /// are the rest, as in [`Step::new`].
+    pub fn fenced(helpers: &str, pieces: &[&str]) -> Self {
+        Self::new(&[&[helpers, FENCE], pieces].concat())
     }
 }
 
@@ -151,7 +156,8 @@ pub struct Answer {
     pub others: u64,
     /// The value that was read or written.
     pub value: i64,
-    /// The round that it belongs to.
+    /// A second, workload-specific result, such as the round of a sale, an order number or a
+    /// timestamp.
     pub round: i64,
     /// Whether the resource rejected the access because it has seen a higher token.
     pub stale: bool,
@@ -179,7 +185,7 @@ impl Register {
         Ok(Self {
             link,
             prefix: setup.prefix.as_str().into(),
-            batch: batch_size(&setup.witness, PIPELINE),
+            batch: batch_size(&setup.witness, MAX_PIPELINE),
         })
     }
 
@@ -198,8 +204,9 @@ impl Register {
         self.link.load(&step.script).await.map_err(RegisterError)
     }
 
-    /// Runs `step` for the operation `op`. The script receives `op` as `ARGV[1]`, then `args`, then the token of `fence`, if
-    /// any. Calls `reloaded` if the resource store no longer had the script cached.
+    /// Runs `step` for the operation `op`. The script receives `op` as `ARGV[1]`, then `args`, then
+    /// the token of `fence`, if any. Calls `reloaded` if the resource store no longer had the
+    /// script cached.
     pub async fn take(
         &self,
         step: &Step,

@@ -1,5 +1,5 @@
 //! A client's accesses to the protected resource. Those under the lock are recorded as events, and
-//! carry its token if fencing is on.
+//! carry the lock's fencing token if fencing is on.
 
 use results::history::event::{EventKind, OpId, Outcome, StepOutcome, flags};
 use strategies::clock::Moment;
@@ -7,7 +7,7 @@ use strategies::probe::Point;
 
 use super::{Held, Session};
 use crate::op::Op;
-use crate::register::certainty::{ending, outcome};
+use crate::register::certainty::{op_outcome, outcome};
 use crate::register::guard::Guard;
 use crate::register::{Answer, Fence, RegisterError, Step};
 
@@ -19,7 +19,7 @@ impl Session {
             Ok(answer) => Ok(answer),
             Err(error) => {
                 self.around.recorder.error(error.class());
-                Err(ending(error.certainty()))
+                Err(op_outcome(error.certainty()))
             }
         }
     }
@@ -68,8 +68,8 @@ impl Session {
         Ok(answer)
     }
 
-    /// Writes and leaves the critical section, in one step. After a compare-and-set conflict, the
-    /// answer is not `applied`. Fails like [`Session::read`].
+    /// Runs a step that writes and, usually, leaves the critical section. After a compare-and-set
+    /// conflict, the answer is not `applied`. Fails like [`Session::read`].
     pub async fn write(&self, held: &Held, step: &Step, args: &[i64]) -> Result<Answer, Outcome> {
         self.around.probe.point(Point::BeforeWrite).await;
         let answer = match self.take(held.op, step, args, self.fence(held)).await {
@@ -139,6 +139,6 @@ impl Session {
     fn resource_failed(&self, held: &Held, kind: EventKind, error: &RegisterError) -> Outcome {
         self.around.recorder.error(error.class());
         self.record(held, kind, outcome(error.certainty()), (0, 0));
-        ending(error.certainty())
+        op_outcome(error.certainty())
     }
 }

@@ -1,4 +1,5 @@
-//! The keys that the workers of a process hold or wait for. Its contender chooses from them.
+//! The keys that the workers of a process hold or wait for. During a fault, the process's contender
+//! (an extra client that tests whether the fault has freed a lock) tries to acquire these keys.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -10,17 +11,17 @@ use strategies::clock::Moment;
 pub struct Interest {
     /// Index of the lock key.
     pub key: u32,
-    /// Whether the worker holds it.
+    /// Whether the worker holds the key, as opposed to waiting for it.
     pub held: bool,
-    /// When it acquired the key, or began to wait.
+    /// When the worker acquired the key, or began to wait.
     pub since: Moment,
 }
 
 /// One worker's entry in [`Interests`].
 #[derive(Debug, Clone, Default)]
-pub(super) struct Seat(Arc<Mutex<Option<Interest>>>);
+pub(super) struct Slot(Arc<Mutex<Option<Interest>>>);
 
-impl Seat {
+impl Slot {
     /// Replaces the entry with a key and whether it is held.
     pub(super) fn set(&self, interest: Option<(u32, bool)>) {
         *lock(&self.0) = interest.map(|(key, held)| Interest { key, held, since: Moment::now() });
@@ -29,16 +30,16 @@ impl Seat {
 
 /// The interests of all workers of a process, shared by its threads.
 #[derive(Debug, Clone, Default)]
-pub struct Interests(Arc<Mutex<Vec<Seat>>>);
+pub struct Interests(Arc<Mutex<Vec<Slot>>>);
 
 impl Interests {
-    pub(super) fn seat(&self) -> Seat {
-        lock(&self.0).push_mut(Seat::default()).clone()
+    pub(super) fn add_slot(&self) -> Slot {
+        lock(&self.0).push_mut(Slot::default()).clone()
     }
 
     /// The current interest of each worker that has one.
     pub fn current(&self) -> Vec<Interest> {
-        lock(&self.0).iter().filter_map(|seat| *lock(&seat.0)).collect()
+        lock(&self.0).iter().filter_map(|slot| *lock(&slot.0)).collect()
     }
 }
 

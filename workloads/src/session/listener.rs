@@ -1,4 +1,5 @@
-//! Records what a strategy reports through its probe as events of the current operation.
+//! Implements `Probe`, the callbacks through which a lock reports its internal activity, and
+//! records those reports as events of the current operation.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -22,7 +23,8 @@ pub struct Listener {
 }
 
 impl Listener {
-    /// Creates a probe that records into `recorder`, and checks `trap` at each injection point.
+    /// Creates a probe that records into `recorder`, and checks the breakpoint `trap` at each fault
+    /// injection point.
     pub fn new(recorder: Rc<Recorder>, trap: Arc<Trap>) -> Self {
         Self { recorder, trap }
     }

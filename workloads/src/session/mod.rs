@@ -20,9 +20,9 @@ use strategies::probe::Point;
 
 use crate::caller::Caller;
 use crate::op::Op;
-use crate::register::certainty::{ending, outcome};
+use crate::register::certainty::{op_outcome, outcome};
 use crate::register::guard::Guard;
-use crate::session::interest::{Interests, Seat};
+use crate::session::interest::{Interests, Slot};
 use crate::session::recorder::Recorder;
 use crate::surroundings::{Surroundings, Terms};
 
@@ -36,8 +36,8 @@ const RELEASE_TIMEOUT: Duration = Duration::from_millis(500);
 pub struct Held {
     op: OpId,
     key: u32,
-    /// [`flags`] of all its events.
-    marks: u16,
+    /// The [`flags`] set on every event of this hold.
+    flags: u16,
 }
 
 /// The result of checking a lease.
@@ -54,18 +54,18 @@ pub enum Standing {
 struct Taken {
     key: u32,
     lease: Lease,
-    /// [`flags`] of all its events.
-    marks: u16,
+    /// The [`flags`] set on every event of this hold.
+    flags: u16,
     /// Whether it is deliberately left to expire instead of being released.
     lapses: bool,
 }
 
 /// The parameters of one acquire.
-struct Wish {
+struct AcquireParams {
     key: u32,
     mode: Mode,
-    /// [`flags`] of all its events.
-    marks: u16,
+    /// The [`flags`] set on every event of the resulting hold.
+    flags: u16,
     patience: Duration,
     lease: LeasePolicy,
     /// Whether the lock is left to expire instead of being released.
@@ -82,10 +82,10 @@ pub struct Session {
     name: Option<(u32, Rc<str>)>,
     /// The key of the acquire or release in flight, and the kind of event that will complete it.
     in_flight: Option<(u32, EventKind)>,
-    /// [`flags`] of all its events.
-    pub(crate) marks: u16,
-    /// Where it publishes the key that it holds or waits for.
-    seat: Option<Seat>,
+    /// The [`flags`] set on every event of this session.
+    pub(crate) flags: u16,
+    /// Where the session publishes the key that it holds or waits for.
+    slot: Option<Slot>,
 }
 
 impl Session {
@@ -97,31 +97,32 @@ impl Session {
             taken: Vec::new(),
             name: None,
             in_flight: None,
-            marks: 0,
-            seat: None,
+            flags: 0,
+            slot: None,
         }
     }
 
-    /// A contender: it never waits for a lock, and its events are marked as not being part of the load.
+    /// Creates a session for a contender: an extra client that tests whether a fault has freed a
+    /// lock. It never waits, and its events are flagged as not being part of the load.
     pub fn contender(client: Box<dyn LockClient>, around: Surroundings) -> Self {
         let terms = Rc::new(Terms { patience: Duration::ZERO, ..Terms::clone(&around.terms) });
-        Self { marks: flags::CONTENDER, ..Self::new(client, Surroundings { terms, ..around }) }
+        Self { flags: flags::CONTENDER, ..Self::new(client, Surroundings { terms, ..around }) }
     }
 
-    /// From now on, publishes in `interests` the key that it holds or waits for.
+    /// Makes the session publish in `interests` the key that it holds or waits for.
     pub fn join(&mut self, interests: &Interests) {
-        self.seat = Some(interests.seat());
+        self.slot = Some(interests.add_slot());
     }
 
     /// Publishes the `awaited` key, or else the most recently acquired one.
-    fn show(&self, awaited: Option<u32>) {
-        if let Some(seat) = &self.seat {
+    fn publish_interest(&self, awaited: Option<u32>) {
+        if let Some(slot) = &self.slot {
             let held = self.taken.last().map(|taken| (taken.key, true));
-            seat.set(awaited.map(|key| (key, false)).or(held));
+            slot.set(awaited.map(|key| (key, false)).or(held));
         }
     }
 
-    /// The recorder of the instance.
+    /// The recorder shared by all workers on this thread.
     pub(crate) fn recorder(&self) -> Rc<Recorder> {
         Rc::clone(&self.around.recorder)
     }
@@ -139,13 +140,13 @@ impl Session {
     /// Acquires the lock of `op`. An error is the outcome with which the operation must end:
     /// denied, error or unknown.
     pub async fn acquire(&mut self, op: &Op) -> Result<Held, Outcome> {
-        self.ask(op, self.wish(op.key)).await
+        self.ask(op, self.params(op.key)).await
     }
 
     /// Acquires the lock `key` for `op`. Any locks that `op` already holds must have lower keys, to
     /// avoid deadlock. Fails like [`Session::acquire`].
     pub async fn acquire_key(&mut self, op: &Op, key: u32) -> Result<Held, Outcome> {
-        self.ask(op, self.wish(key)).await
+        self.ask(op, self.params(key)).await
     }
 
     /// Tries once to acquire the lock of `op` with a fixed lease of `length`, ignoring the timeout
@@ -154,39 +155,39 @@ impl Session {
     /// The lock is never released. Call [`Session::let_lapse`] to record that this is intended.
     pub async fn acquire_to_lapse(&mut self, op: &Op, length: Duration) -> Result<Held, Outcome> {
         let (patience, lease) = (Duration::ZERO, LeasePolicy::Fixed(length));
-        self.ask(op, Wish { patience, lease, lapses: true, ..self.wish(op.key) }).await
+        self.ask(op, AcquireParams { patience, lease, lapses: true, ..self.params(op.key) }).await
     }
 
     /// Tries once to acquire the lock, ignoring the acquire timeout, for an operation that can
     /// proceed without it. Fails like [`Session::acquire`].
     pub async fn try_acquire(&mut self, op: &Op) -> Result<Held, Outcome> {
-        let (marks, patience) = (flags::OPTIONAL, Duration::ZERO);
-        self.ask(op, Wish { marks, patience, ..self.wish(op.key) }).await
+        let (flags, patience) = (flags::OPTIONAL, Duration::ZERO);
+        self.ask(op, AcquireParams { flags, patience, ..self.params(op.key) }).await
     }
 
     /// The default parameters for acquiring `key`.
-    fn wish(&self, key: u32) -> Wish {
+    fn params(&self, key: u32) -> AcquireParams {
         let Terms { patience, lease, .. } = *self.around.terms;
-        Wish { key, mode: Mode::Exclusive, marks: 0, patience, lease, lapses: false }
+        AcquireParams { key, mode: Mode::Exclusive, flags: 0, patience, lease, lapses: false }
     }
 
-    async fn ask(&mut self, op: &Op, wish: Wish) -> Result<Held, Outcome> {
-        let Wish { key, mode, marks, patience, lease, lapses } = wish;
-        let held = Held { op: op.id, key, marks };
+    async fn ask(&mut self, op: &Op, params: AcquireParams) -> Result<Held, Outcome> {
+        let AcquireParams { key, mode, flags, patience, lease, lapses } = params;
+        let held = Held { op: op.id, key, flags };
         let request = AcquireRequest { key: self.name(key), mode, patience, lease };
-        self.around.recorder.turn_to(key);
+        self.around.recorder.set_current_key(key);
         self.in_flight = Some((key, EventKind::AcquireReturn));
         let asked = self.around.recorder.latest();
         self.record_at(asked, &held, (EventKind::AcquireCall, StepOutcome::Ok, 0), (0, 0));
-        self.show(Some(key));
+        self.publish_interest(Some(key));
         let acquired = self.client.acquire(&request).await;
         self.in_flight = None;
-        self.show(None);
+        self.publish_interest(None);
         match acquired {
             Ok(Acquisition::Granted(lease)) => {
-                self.taken.push(Taken { key, lease, marks, lapses });
+                self.taken.push(Taken { key, lease, flags, lapses });
                 self.record_grant(&held, asked, request.lease);
-                self.show(None);
+                self.publish_interest(None);
                 self.around.probe.point(Point::AfterGrant).await;
                 Ok(held)
             }
@@ -197,7 +198,7 @@ impl Session {
             Err(error) => {
                 let failed = self.lock_failed("acquire", &error);
                 self.record(&held, EventKind::AcquireReturn, failed, (0, 0));
-                Err(ending(error.certainty()))
+                Err(op_outcome(error.certainty()))
             }
         }
     }
@@ -291,9 +292,9 @@ impl Session {
 
     async fn release_held(&mut self, held: &Held) {
         let Some(Taken { key, lease, .. }) = self.remove_held(held.key) else { return };
-        self.around.recorder.turn_to(key);
+        self.around.recorder.set_current_key(key);
         self.in_flight = Some((key, EventKind::ReleaseReturn));
-        self.show(None);
+        self.publish_interest(None);
         self.record_loss(held, &lease);
         self.record(held, EventKind::ReleaseCall, StepOutcome::Ok, (0, 0));
         let released = self.client.release(lease).await;
@@ -301,11 +302,11 @@ impl Session {
         match released {
             Ok(release) => {
                 let code = report(release) as u64;
-                // Other readers, or the caller's outer hold, remain by design.
+                // A shared or nested release leaves the lock held by design, so it is not flagged.
                 let leftover = self.around.recorder.still_held.take()
-                    && held.marks & (flags::SHARED | flags::AGAIN) == 0;
-                let marks = if leftover { flags::STILL_HELD } else { 0 };
-                let step = (EventKind::ReleaseReturn, StepOutcome::Ok, marks);
+                    && held.flags & (flags::SHARED | flags::AGAIN) == 0;
+                let flags = if leftover { flags::STILL_HELD } else { 0 };
+                let step = (EventKind::ReleaseReturn, StepOutcome::Ok, flags);
                 self.record_at(Moment::now(), held, step, (code, 0));
             }
             Err(error) => {
@@ -330,8 +331,8 @@ impl Session {
     }
 
     async fn release_all(&mut self, op: &Op) {
-        while let Some(Taken { key, marks, lapses, .. }) = self.taken.last() {
-            let (held, lapses) = (Held { op: op.id, key: *key, marks: *marks }, *lapses);
+        while let Some(Taken { key, flags, lapses, .. }) = self.taken.last() {
+            let (held, lapses) = (Held { op: op.id, key: *key, flags: *flags }, *lapses);
             if lapses {
                 self.let_lapse(held);
             } else {
@@ -342,7 +343,7 @@ impl Session {
 
     fn record_unanswered(&mut self, op: &Op) {
         if let Some((key, left)) = self.in_flight.take() {
-            self.record(&Held { op: op.id, key, marks: 0 }, left, StepOutcome::Info, (0, 0));
+            self.record(&Held { op: op.id, key, flags: 0 }, left, StepOutcome::Info, (0, 0));
         }
     }
 
@@ -361,20 +362,20 @@ impl Session {
         &self,
         at: Moment,
         held: &Held,
-        (kind, outcome, marks): (EventKind, StepOutcome, u16),
+        (kind, outcome, flags): (EventKind, StepOutcome, u16),
         facts: (u64, u64),
     ) {
-        let careful = self.around.terms.caller != Caller::Naive;
+        let checks_lease = self.around.terms.caller != Caller::Naive;
         self.around.recorder.record(Event {
             at: at.0,
             op: held.op,
             key: held.key,
             kind,
             outcome,
-            flags: self.marks
-                | held.marks
-                | marks
-                | if careful { flags::CHECKING_CALLER } else { 0 },
+            flags: self.flags
+                | held.flags
+                | flags
+                | if checks_lease { flags::CHECKING_CALLER } else { 0 },
             arg: facts.0,
             seq: facts.1,
         });

@@ -5,26 +5,26 @@ use std::num::NonZeroU32;
 use results::history::event::{Outcome, flags};
 use strategies::lock::Mode;
 
-use super::{Held, Session, Wish};
+use super::{AcquireParams, Held, Session};
 use crate::op::Op;
 
 impl Session {
     /// Acquires the lock of `op` for reading: shared if the lock supports that, otherwise
     /// exclusive. Fails like [`Session::acquire`].
     pub async fn acquire_to_read(&mut self, op: &Op) -> Result<Held, Outcome> {
-        let (mode, marks) = if self.around.terms.readers {
+        let (mode, flags) = if self.around.terms.readers {
             (Mode::Shared, flags::READER | flags::SHARED)
         } else {
             (Mode::Exclusive, flags::READER)
         };
-        self.ask(op, Wish { mode, marks, ..self.wish(op.key) }).await
+        self.ask(op, AcquireParams { mode, flags, ..self.params(op.key) }).await
     }
 
     /// Acquires one permit of the semaphore of `op`, which has `of` permits. Fails like
     /// [`Session::acquire`].
     pub async fn acquire_permit(&mut self, op: &Op, of: NonZeroU32) -> Result<Held, Outcome> {
-        let (mode, marks) = (Mode::Permit { of }, flags::PERMIT);
-        self.ask(op, Wish { mode, marks, ..self.wish(op.key) }).await
+        let (mode, flags) = (Mode::Permit { of }, flags::PERMIT);
+        self.ask(op, AcquireParams { mode, flags, ..self.params(op.key) }).await
     }
 
     /// Reentrantly acquires the lock that `op` already holds. Release the inner hold before the
@@ -33,6 +33,6 @@ impl Session {
     /// Fails like [`Session::acquire`]. A lock that is not reentrant denies it after the acquire
     /// timeout.
     pub async fn acquire_again(&mut self, op: &Op) -> Result<Held, Outcome> {
-        self.ask(op, Wish { marks: flags::AGAIN, ..self.wish(op.key) }).await
+        self.ask(op, AcquireParams { flags: flags::AGAIN, ..self.params(op.key) }).await
     }
 }

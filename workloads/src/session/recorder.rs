@@ -1,4 +1,5 @@
-//! Records the history of one instance, and keeps its running totals.
+//! Records the event history of one instance (a simulated application process: one thread with
+//! several workers), and keeps its running totals.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -59,7 +60,8 @@ impl Gauge {
     }
 }
 
-/// Adds one to a counter that only this thread writes; a plain load and store, no locked instruction.
+/// Increments a counter. Only this thread writes it, so a plain load and store can replace a locked
+/// instruction.
 fn count(counter: &AtomicU64) {
     counter.store(counter.load(Ordering::Relaxed) + 1, Ordering::Relaxed);
 }
@@ -77,9 +79,9 @@ pub struct Tally {
     pub request_errors: RequestErrors,
     /// How often a script of the lock or the resource store had to be reloaded.
     pub scripts_reloaded: u64,
-    /// Requests of the lock to Redis or PostgreSQL.
+    /// The number of requests that the lock sent to Redis or PostgreSQL.
     pub requests: u64,
-    /// What woke waiters before they acquired a lock.
+    /// How often waiters were woken before acquiring a lock, by cause.
     pub wake_ups: WakeUps,
 }
 
@@ -98,7 +100,8 @@ pub struct Recorder {
     current: Cell<Option<(OpId, u32)>>,
     /// The cached current time, if the clock was read since the running task last awaited.
     latest: Cell<Option<Moment>>,
-    /// Set by the strategy just before a release returns, and taken by the session right after.
+    /// Whether the lock is still held after a release. The lock sets this just before the release
+    /// returns, and the session reads and resets it right after.
     pub(crate) still_held: Cell<bool>,
 }
 
@@ -186,7 +189,7 @@ impl Recorder {
     }
 
     /// Attributes the running operation's further events to the lock `key`.
-    pub(crate) fn turn_to(&self, key: u32) {
+    pub(crate) fn set_current_key(&self, key: u32) {
         self.current.set(self.current.get().map(|(op, _)| (op, key)));
     }
 

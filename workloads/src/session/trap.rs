@@ -1,5 +1,5 @@
-//! A breakpoint at a named injection point: the first client to reach it pauses or kills its whole
-//! process.
+//! A breakpoint at a fault injection point, such as just before a write: the first client to reach
+//! it pauses or kills its whole process.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
@@ -27,7 +27,8 @@ pub struct Trap {
     set: AtomicU8,
     /// The breakpoint does not fire after this time, because nothing would resume the process.
     end: AtomicU64,
-    /// If other processes have the same trap: the file that only one of them can rename, and its new name.
+    /// Set if several processes have the same breakpoint and only one may fire: a token file and
+    /// this process's new name for it. The process that renames the file first wins.
     token: Mutex<Option<(PathBuf, PathBuf)>>,
 }
 
@@ -56,7 +57,9 @@ impl Trap {
         self.set.store(code(point, snap), Ordering::Relaxed);
     }
 
-    /// Sets it at `point` in a race with other agents: it stops this `agent` only if it can rename `token` to its [`claim_of`].
+    /// Sets a pausing breakpoint at `point` that fires in only one of several load processes
+    /// (agents). It pauses this `agent` only if it is the first to rename the file `token`, to the
+    /// name from [`claim_of`].
     pub fn race(&self, point: Point, token: &Path, agent: u32) {
         *self.token() = Some((token.to_owned(), claim_of(token, agent)));
         self.set.store(code(point, Snap::Stop), Ordering::Relaxed);
@@ -98,7 +101,7 @@ impl Trap {
     }
 }
 
-/// The name that `token` has once `agent` has won the race for it.
+/// The name that the file `token` has once `agent` has won the race for it.
 pub fn claim_of(token: &Path, agent: u32) -> PathBuf {
     token.with_extension(agent.to_string())
 }
@@ -113,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_point_and_snap_has_its_own_code() {
+    fn every_point_and_action_has_a_unique_code() {
         let mut codes: Vec<u8> = Point::ALL
             .into_iter()
             .flat_map(|point| [code(point, Snap::Stop), code(point, Snap::Kill)])

@@ -80,7 +80,7 @@ impl Outcomes {
 }
 
 /// Asserts that each operation starts and ends once, and that the totals match the history.
-pub(crate) fn assert_conserved(outcomes: &Outcomes) {
+pub(crate) fn assert_totals_match(outcomes: &Outcomes) {
     let of = |kind| outcomes.events.iter().filter(move |event| event.kind == kind);
     let started: HashSet<OpId> = of(EventKind::Start).map(|event| event.op).collect();
     let mut ends = HashMap::<u64, u64>::new();
@@ -96,7 +96,7 @@ pub(crate) fn assert_conserved(outcomes: &Outcomes) {
 
 /// Asserts that all the workload's checkers return `valid`, which requires opportunities for a
 /// violation.
-pub(crate) fn assert_cleared(outcomes: &Outcomes) {
+pub(crate) fn assert_all_valid(outcomes: &Outcomes) {
     for finding in verdict::findings(outcomes) {
         assert_eq!(finding.verdict, Verdict::Valid, "{finding:?}");
     }

@@ -2,7 +2,7 @@
 
 use results::history::event::OpId;
 
-use crate::chance::chance;
+use crate::op_hash::op_hash;
 
 /// The state names, indexed by their number in the resource store. A new order has the first.
 pub(super) const STATES: [&str; 5] = ["created", "paid", "shipped", "received", "cancelled"];
@@ -28,7 +28,7 @@ pub(super) enum Action {
 impl Action {
     /// The action that `op` takes on an order in `state`; `None` if the state is final.
     pub(super) fn wanted(state: i64, op: OpId) -> Option<Self> {
-        let cancels = chance(op).is_multiple_of(CANCEL_ONE_IN);
+        let cancels = op_hash(op).is_multiple_of(CANCEL_ONE_IN);
         match state {
             CREATED | PAID if cancels => Some(Self::Cancel),
             CREATED => Some(Self::Pay),
@@ -38,7 +38,8 @@ impl Action {
         }
     }
 
-    /// The states in which it is allowed. A single state is listed twice.
+    /// The states in which this action is allowed. The scripts always take two, so a single state
+    /// is listed twice.
     pub(super) const fn from(self) -> [i64; 2] {
         match self {
             Self::Pay => [CREATED, CREATED],
@@ -48,7 +49,7 @@ impl Action {
         }
     }
 
-    /// The state to which it leads.
+    /// The state after this action.
     pub(super) const fn to(self) -> i64 {
         match self {
             Self::Pay => PAID,

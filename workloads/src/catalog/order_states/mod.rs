@@ -1,4 +1,5 @@
-//! `order-states`: clients compete to advance the state of an order, in a resource that accepts any transition.
+//! `order-states`: clients compete to advance the state of an order, in a resource that accepts any
+//! transition.
 
 use std::time::Duration;
 
@@ -22,12 +23,11 @@ use crate::session::{Held, Session, Standing};
 use crate::workload::{Entry, Pick, Workload};
 
 mod action;
-mod files;
+mod resource;
 
 use action::Action;
-use files::STEPS;
+use resource::STEPS;
 
-/// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "order-states",
     summary: "an order state machine (pay, ship, receive, cancel): lock, read the state, work, write the next",
@@ -137,23 +137,23 @@ impl Workload for OrderStates {
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        files::open(setup).await
+        resource::open(setup).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
         let file = i64::from(op.key);
-        let look = match session.look(op, &STEPS.look, &[file]).await {
-            Ok(look) => look,
+        let precheck = match session.look(op, &STEPS.precheck, &[file]).await {
+            Ok(precheck) => precheck,
             Err(outcome) => return outcome,
         };
-        let Some(action) = Action::wanted(look.value, op.id) else { return Outcome::Refused };
+        let Some(action) = Action::wanted(precheck.value, op.id) else { return Outcome::Refused };
         let held = match session.acquire(op).await {
             Ok(held) => held,
             Err(outcome) => return outcome,
         };
-        let order = [file, look.round];
+        let order = [file, precheck.round];
         let stepped = match session.guard() {
-            Guard::Atomic => self.step(order, action, &held, session).await,
+            Guard::Atomic => self.advance_atomically(order, action, &held, session).await,
             _ => self.advance(order, action, &held, session).await,
         };
         session.release(held).await;
@@ -165,12 +165,12 @@ impl Workload for OrderStates {
         setup: &RegisterSetup,
         keys: &[u32],
     ) -> Result<Aftermath, RegisterError> {
-        let orders = files::books(setup, keys).await?;
+        let orders = resource::order_files(setup, keys).await?;
         Ok(Aftermath { orders: Some(orders), ..Aftermath::default() })
     }
 
     async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
-        files::clear(setup, keys).await
+        resource::clear(setup, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {
@@ -182,7 +182,8 @@ impl Workload for OrderStates {
     }
 }
 
-/// In these methods, `Ok` and `Err` both hold the outcome of the operation.
+/// In these methods, `Ok` and `Err` both hold the operation's outcome; `Err` means that a resource
+/// access ended it early.
 impl OrderStates {
     /// Reads, works and writes, retrying after a conflict.
     async fn advance(
@@ -192,9 +193,9 @@ impl OrderStates {
         held: &Held,
         session: &Session,
     ) -> Result<Outcome, Outcome> {
-        let give_up = Moment::now() + session.patience();
+        let deadline = Moment::now() + session.patience();
         let write = match session.guard() {
-            Guard::Cas => &STEPS.exchange,
+            Guard::Cas => &STEPS.cas,
             _ => &STEPS.put,
         };
         let [one, other] = action.from();
@@ -212,7 +213,7 @@ impl OrderStates {
             if session.write(held, write, &change).await?.applied {
                 return Ok(Outcome::Granted);
             }
-            if Moment::now() >= give_up {
+            if Moment::now() >= deadline {
                 session.leave(held, &STEPS.leave, &[file, order]).await;
                 return Ok(Outcome::Denied);
             }
@@ -220,7 +221,7 @@ impl OrderStates {
     }
 
     /// Works, then checks and advances the state in one atomic step.
-    async fn step(
+    async fn advance_atomically(
         &self,
         [file, order]: [i64; 2],
         action: Action,
@@ -230,7 +231,7 @@ impl OrderStates {
         session.work(self.options.work.0).await;
         let [one, other] = action.from();
         let change = [file, order, one, other, action.to()];
-        let taken = session.write(held, &STEPS.step, &change).await?;
+        let taken = session.write(held, &STEPS.atomic, &change).await?;
         Ok(if taken.applied { Outcome::Granted } else { Outcome::Refused })
     }
 }

@@ -1,9 +1,11 @@
-//! The rate limiter resource: its keys, its steps and its final state.
+//! The rate limiter resource: its Redis keys, the steps (atomic Lua scripts) that access them, and
+//! the code that reads the final state.
 //!
-//! Keys, all under the trial's prefix: `seq` (number of the last step), `last` (the last timestamp), `setback` (exists if the
-//! clock ever went backwards), and per user `log` (admitted operations by timestamp), `state` (hash: `window` and `n` of a fixed
-//! window, or `level` and `since` of a bucket), `refused` (timestamps), `present` (operations in the critical section), `fence`
-//! (the highest token).
+//! Keys, all under the trial's prefix: `seq` (sequence number of the last step run), `last` (the
+//! last timestamp), `setback` (exists if the clock ever went backwards), and per user `log`
+//! (admitted operations by timestamp), `state` (hash: `window` and `n` of a fixed window, or
+//! `level` and `since` of a bucket), `refused` (timestamps), `present` (operations in the critical
+//! section), `fence` (the highest fencing token seen).
 
 use std::sync::LazyLock;
 
@@ -15,20 +17,24 @@ use results::history::event::OpId;
 use super::settings::{Mode, Options};
 use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 
-/// The steps on the resource. `ARGV[1]` is the operation, followed by the user, limit, window and step-specific arguments.
+/// The Lua scripts that access the resource. `ARGV[1]` is the operation id, followed by the user,
+/// limit, window and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
-    /// Enters the critical section, takes a timestamp and checks for capacity; leaves if there is none. Returns the observed
-    /// value, and the timestamp in `round`.
+    /// Enters the critical section, takes a timestamp and checks for capacity; leaves if there is
+    /// none. Returns the observed usage (the algorithm's `load`) in `value`, and the timestamp in
+    /// `round`.
     pub(super) check: Step,
-    /// Takes the observed value and its timestamp. Admits the request unconditionally and leaves the critical section.
+    /// Takes the observed value and its timestamp. Admits the request unconditionally and leaves
+    /// the critical section.
     pub(super) put: Step,
     /// Like `put` if the observed value is unchanged; otherwise rejects the write.
-    pub(super) exchange: Step,
-    /// Takes a timestamp from the clock, and admits the request if there is capacity; otherwise rejects it.
-    pub(super) take: Step,
-    /// Records a request that the lock admitted.
-    pub(super) note: Step,
+    pub(super) cas: Step,
+    /// Takes a timestamp from the clock, and admits the request if there is capacity; otherwise
+    /// rejects it.
+    pub(super) atomic: Step,
+    /// Records an admission in `mode: lapse`, where acquiring the lock is the only check.
+    pub(super) record: Step,
     /// Leaves the critical section.
     pub(super) leave: Step,
 }
@@ -48,21 +54,21 @@ pub(super) fn steps(algorithm: Algorithm) -> &'static Steps {
 impl Steps {
     fn of(algorithm: &str) -> Self {
         Self {
-            check: Step::fenced(PLACE, &[algorithm, STAMP, CHECK]),
-            put: Step::fenced(PLACE, &[algorithm, PUT]),
-            exchange: Step::new(&[PLACE, algorithm, EXCHANGE, PUT]),
-            take: Step::new(&[PLACE, algorithm, STAMP, TAKE]),
-            note: Step::new(&[PLACE, STAMP, NOTE]),
-            leave: Step::new(&[PLACE, LEAVE]),
+            check: Step::fenced(HELPERS, &[algorithm, STAMP, CHECK]),
+            put: Step::fenced(HELPERS, &[algorithm, PUT]),
+            cas: Step::new(&[HELPERS, algorithm, CAS, PUT]),
+            atomic: Step::new(&[HELPERS, algorithm, STAMP, ATOMIC]),
+            record: Step::new(&[HELPERS, STAMP, RECORD]),
+            leave: Step::new(&[HELPERS, LEAVE]),
         }
     }
 
     fn all(&self) -> [&Step; 6] {
-        [&self.check, &self.put, &self.exchange, &self.take, &self.note, &self.leave]
+        [&self.check, &self.put, &self.cas, &self.atomic, &self.record, &self.leave]
     }
 }
 
-const PLACE: &str = r"
+const HELPERS: &str = r"
 local function key(kind) return P .. ':' .. kind .. ':' .. ARGV[2] end
 local limit, window = arg(3), arg(4)
 local state = key('state')
@@ -79,7 +85,11 @@ if stamp < tonumber(redis.call('GET', P .. ':last') or '0') then redis.call('SET
 redis.call('SET', P .. ':last', whole(stamp))
 ";
 
-/// `load`: the number of admissions in the timestamp's window. A window counts as full once a later one has started.
+/// Each algorithm defines the Lua functions `load` (the state at a timestamp), `room` (whether that
+/// state admits a request) and `store` (updates it after an admission).
+///
+/// Here `load` is the number of admissions in the timestamp's window. A window counts as full once
+/// a later one has started.
 const FIXED_WINDOW: &str = r"
 local function load(at)
   local kept = redis.call('HMGET', state, 'window', 'n')
@@ -93,7 +103,8 @@ local function store(seen, at)
 end
 ";
 
-/// `load`: the number of admissions since one window before the timestamp. `let_in` writes the log.
+/// `load` is the number of admissions since one window before the timestamp. `store` is empty
+/// because `let_in` already writes the log.
 const SLIDING_LOG: &str = r"
 local function load(at)
   return redis.call('ZCOUNT', key('log'), '(' .. whole(at - window), '+inf')
@@ -102,7 +113,7 @@ local function room(seen) return seen < limit end
 local function store() end
 ";
 
-/// `load`: tokens multiplied by the window length, as an integer.
+/// `load` is the number of tokens multiplied by the window length, which keeps it an integer.
 const TOKEN_BUCKET: &str = r"
 local function load(at)
   local kept = redis.call('HMGET', state, 'level', 'since')
@@ -127,7 +138,7 @@ end
 return answer(free, not free, others, seen, stamp)
 ";
 
-const EXCHANGE: &str = r"
+const CAS: &str = r"
 if load(arg(6)) ~= arg(5) then return answer(false, false, 0, arg(5), arg(6)) end
 ";
 
@@ -138,7 +149,7 @@ leave()
 return answer(true, true, 0, arg(5), arg(6))
 ";
 
-const TAKE: &str = r"
+const ATOMIC: &str = r"
 local seen = load(stamp)
 if not room(seen) then
   turn_away(stamp)
@@ -149,7 +160,7 @@ let_in(stamp)
 return answer(true, false, 0, seen, stamp)
 ";
 
-const NOTE: &str = r"
+const RECORD: &str = r"
 let_in(stamp)
 return answer(true, false, 0, 0, stamp)
 ";
@@ -159,7 +170,7 @@ leave()
 return answer(true, true, 0, 0, 0)
 ";
 
-/// Loads the steps into the resource store. An unused limiter has no keys.
+/// Loads the steps into Redis. An unused limiter has no keys.
 pub(super) async fn open(setup: &RegisterSetup, options: &Options) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
     for step in steps(options.algorithm).all() {
@@ -169,7 +180,7 @@ pub(super) async fn open(setup: &RegisterSetup, options: &Options) -> Result<(),
 }
 
 /// The admitted operations with their timestamps, and the timestamps of the rejections.
-type Found = (Vec<(u64, f64)>, Vec<u64>);
+type Replies = (Vec<(u64, f64)>, Vec<u64>);
 
 /// Reads the decisions for each user, omitting users without requests.
 pub(super) async fn admissions(
@@ -190,9 +201,9 @@ pub(super) async fn admissions(
         // Two replies per user, in request order.
         let answers = register.query::<Vec<Value>>(&pipe).await?;
         for (user, two) in users.iter().zip(answers.chunks(2)) {
-            let found: Found = register.read(&Value::Array(two.to_vec()))?;
-            if !found.0.is_empty() || !found.1.is_empty() {
-                admissions.push(of_user(*user, found, options, set_back));
+            let replies: Replies = register.read(&Value::Array(two.to_vec()))?;
+            if !replies.0.is_empty() || !replies.1.is_empty() {
+                admissions.push(of_user(*user, replies, options, set_back));
             }
         }
     }
@@ -201,7 +212,7 @@ pub(super) async fn admissions(
 
 fn of_user(
     user: u32,
-    (log, refused): Found,
+    (log, refused): Replies,
     options: &Options,
     clock_set_back: bool,
 ) -> Admissions {
@@ -237,7 +248,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn who_has_seen_a_window_that_is_over_is_not_let_into_it() {
+    async fn cas_rejects_a_stale_decision_from_an_earlier_window() {
         const WINDOW: i64 = 1_000;
         let server = RedisServer::start(&[]);
         let setup =
@@ -246,16 +257,17 @@ mod tests {
         for algorithm in [Algorithm::Fixed, Algorithm::SlidingLog, Algorithm::TokenBucket] {
             server.ask::<()>(&["FLUSHALL"]);
             let empty = if algorithm == Algorithm::TokenBucket { WINDOW } else { 0 };
-            let lets_in = async |op: u64, stamp: i64| {
+            let admits = async |op: u64, stamp: i64| {
                 let (user, limit) = (0, 1);
                 let decision = [user, limit, WINDOW, empty, stamp];
-                let exchange = &steps(algorithm).exchange;
-                register.take(exchange, (op, &decision), None, || ()).await.unwrap().applied
+                let cas = &steps(algorithm).cas;
+                register.take(cas, (op, &decision), None, || ()).await.unwrap().applied
             };
-            // Both requests saw capacity, one at the end of a window and one at the start of the next.
-            assert!(lets_in(1, 8 * WINDOW + 1).await, "{algorithm:?}");
-            assert!(!lets_in(2, 8 * WINDOW - 1).await, "{algorithm:?}");
-            assert!(!lets_in(3, 8 * WINDOW + 2).await, "{algorithm:?}: one is the limit");
+            // Both requests saw capacity, one at the end of a window and one at the start of the
+            // next.
+            assert!(admits(1, 8 * WINDOW + 1).await, "{algorithm:?}");
+            assert!(!admits(2, 8 * WINDOW - 1).await, "{algorithm:?}");
+            assert!(!admits(3, 8 * WINDOW + 2).await, "{algorithm:?}: one is the limit");
         }
     }
 }

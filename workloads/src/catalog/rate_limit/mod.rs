@@ -1,4 +1,5 @@
-//! `rate-limit`: a per-user rate limit, enforced by check-then-act or by a lock that is left to expire.
+//! `rate-limit`: a per-user rate limit, enforced by check-then-act or by a lock that is left to
+//! expire.
 
 use std::time::Duration;
 
@@ -24,7 +25,6 @@ mod settings;
 use limiter::Steps;
 use settings::{Mode, Options};
 
-/// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "rate-limit",
     summary: "a rate limiter: lock the user, check the count, work, admit; or use the lock itself as the limit",
@@ -120,7 +120,7 @@ impl Workload for RateLimit {
     }
 
     fn work(&self) -> Duration {
-        // If the lock itself enforces the limit, no work runs under it.
+        // In `mode: lapse` the configured lease is ignored, so no work is validated against it.
         if self.lapses() { Duration::ZERO } else { self.options.work.0 }
     }
 
@@ -147,14 +147,14 @@ impl Workload for RateLimit {
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
         if self.lapses() {
-            return self.claim(op, session).await.unwrap_or_else(|outcome| outcome);
+            return self.admit_by_lease(op, session).await.unwrap_or_else(|outcome| outcome);
         }
         let held = match session.acquire(op).await {
             Ok(held) => held,
             Err(outcome) => return outcome,
         };
         let decided = match session.guard() {
-            Guard::Atomic => self.decide(op, &held, session).await,
+            Guard::Atomic => self.admit_atomically(op, &held, session).await,
             _ => self.admit(op, &held, session).await,
         };
         session.release(held).await;
@@ -184,13 +184,14 @@ impl Workload for RateLimit {
 }
 
 impl RateLimit {
-    /// Checks, works and admits, retrying after a conflict. `Ok` and `Err` both hold the outcome of the operation.
+    /// Checks, works and admits, retrying after a conflict. `Ok` and `Err` both hold the
+    /// operation's outcome; `Err` means that a resource access ended it early.
     async fn admit(&self, op: &Op, held: &Held, session: &Session) -> Result<Outcome, Outcome> {
-        let give_up = Moment::now() + session.patience();
+        let deadline = Moment::now() + session.patience();
         let steps = self.steps();
-        let user = self.user(op);
+        let user = self.step_args(op);
         let write = match session.guard() {
-            Guard::Cas => &steps.exchange,
+            Guard::Cas => &steps.cas,
             _ => &steps.put,
         };
         loop {
@@ -208,7 +209,7 @@ impl RateLimit {
             if session.write(held, write, &decision).await?.applied {
                 return Ok(Outcome::Granted);
             }
-            if Moment::now() >= give_up {
+            if Moment::now() >= deadline {
                 session.leave(held, &steps.leave, &[user, limit, window]).await;
                 return Ok(Outcome::Denied);
             }
@@ -216,19 +217,24 @@ impl RateLimit {
     }
 
     /// Works, then checks and admits in one atomic step.
-    async fn decide(&self, op: &Op, held: &Held, session: &Session) -> Result<Outcome, Outcome> {
+    async fn admit_atomically(
+        &self,
+        op: &Op,
+        held: &Held,
+        session: &Session,
+    ) -> Result<Outcome, Outcome> {
         session.work(self.options.work.0).await;
-        let decided = session.write(held, &self.steps().take, &self.user(op)).await?;
+        let decided = session.write(held, &self.steps().atomic, &self.step_args(op)).await?;
         Ok(if decided.applied { Outcome::Granted } else { Outcome::Refused })
     }
 
     /// Acquires the lock for one window and lets it expire.
-    async fn claim(&self, op: &Op, session: &mut Session) -> Result<Outcome, Outcome> {
+    async fn admit_by_lease(&self, op: &Op, session: &mut Session) -> Result<Outcome, Outcome> {
         let held = session.acquire_to_lapse(op, self.options.window.0).await?;
         session.work(self.options.work.0).await;
         let mut admitted = Ok(Outcome::Granted);
         if session.check(&held) == Standing::Good {
-            let written = session.write(&held, &self.steps().note, &self.user(op)).await;
+            let written = session.write(&held, &self.steps().record, &self.step_args(op)).await;
             admitted = written.map(|_| Outcome::Granted);
         }
         session.let_lapse(held);
@@ -240,7 +246,7 @@ impl RateLimit {
     }
 
     /// The arguments common to all steps: user, limit and window.
-    fn user(&self, op: &Op) -> [i64; 3] {
+    fn step_args(&self, op: &Op) -> [i64; 3] {
         let window = i64::try_from(self.options.window_us()).unwrap_or(i64::MAX);
         [i64::from(op.key), i64::from(self.options.limit), window]
     }

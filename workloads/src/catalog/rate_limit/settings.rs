@@ -9,9 +9,10 @@ use strategies::strategy::OptionError;
 use strategies::units::Period;
 
 /// The minimum window. A shorter one would be shorter than a round trip.
-const SHORTEST: Duration = Duration::from_millis(1);
-/// The maximum window. Up to this length, a script counts a limit of 100,000 exactly.
-const LONGEST: Duration = Duration::from_hours(24);
+const MIN_WINDOW: Duration = Duration::from_millis(1);
+/// The maximum window. The token bucket stores limit x window in microseconds, which must stay
+/// exact as a Lua number for limits up to 100,000.
+const MAX_WINDOW: Duration = Duration::from_hours(24);
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
@@ -71,7 +72,7 @@ impl Options {
     pub(super) fn validate(&self) -> Result<(), OptionError> {
         let invalid =
             |path: &str, message: String| Err(OptionError { path: path.to_owned(), message });
-        if !(SHORTEST..=LONGEST).contains(&self.window.0) {
+        if !(MIN_WINDOW..=MAX_WINDOW).contains(&self.window.0) {
             return invalid("window", format!("{} is not between 1ms and 24h", self.window));
         }
         if self.mode == Mode::Lapse && self.limit != 1 {

@@ -1,4 +1,5 @@
-//! The lock keys of a sale: one for each segment of each item, numbered in that order.
+//! The lock keys of a sale. An item's stock can be split into segments, each with its own lock key.
+//! Keys are numbered by item, then by segment.
 
 use std::sync::Arc;
 
@@ -51,14 +52,16 @@ impl Layout {
         self.first_keys.last().copied().unwrap_or(0)
     }
 
-    /// The item of `key`, which of its segments that is, and how many it has.
+    /// The item of `key`, the index of the segment within that item, and the item's number of
+    /// segments.
     fn locate(&self, key: u32) -> (usize, u32, u32) {
         let items = &self.first_keys[..self.first_keys.len() - 1];
         let item = items.partition_point(|first| *first <= key) - 1;
         (item, key - items[item], self.first_keys[item + 1] - items[item])
     }
 
-    /// The units under `key` in each round. The segments of an item add up to its stock.
+    /// The initial stock of the segment `key`, restored for each round of the sale. The segments of
+    /// an item add up to the item's stock.
     pub(super) fn stock(&self, key: u32) -> u32 {
         let (_, segment, count) = self.locate(key);
         self.stock / count + u32::from(segment < self.stock % count)

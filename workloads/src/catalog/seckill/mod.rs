@@ -1,4 +1,5 @@
-//! `seckill`: a flash sale with many buyers, little stock, and a resource that does not prevent overselling.
+//! `seckill`: a flash sale with many buyers, little stock, and a resource that does not prevent
+//! overselling.
 
 use std::time::Duration;
 
@@ -11,7 +12,7 @@ use strategies::clock::Moment;
 use strategies::options;
 use strategies::strategy::OptionError;
 
-use crate::keys::{KeyPicker, lot};
+use crate::keys::{KeyPicker, random_fraction};
 use crate::op::{Attempt, Op};
 use crate::range::within;
 use crate::register::guard::Guard;
@@ -27,7 +28,6 @@ use layout::Layout;
 use sale::STEPS;
 use settings::{Choice, Options};
 
-/// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "seckill",
     summary: "a flash sale: check the stock, lock, read, work, write, append the order",
@@ -90,15 +90,17 @@ pre-check.
 | `duplicates` | `0` | fraction of buyers who submit their order twice, from 0 to 1 |
 ";
 
-/// A seed salt that makes the random draws for double clicks independent of all other draws.
-const CLICKS: u64 = 0x636c_6963_6b73;
+/// A seed salt that makes the choice of duplicate submissions independent of all other random
+/// choices.
+const DUPLICATE_SALT: u64 = 0x636c_6963_6b73;
 
 struct Seckill {
     options: Options,
     layout: Layout,
 }
 
-/// The buyer's order number. It equals the arrival number, which is below 2^63.
+/// The buyer's order number. It equals the arrival number, which retries and duplicate submissions
+/// share and which is below 2^63.
 fn order_of(op: &Op) -> i64 {
     i64::try_from(op.arrival).unwrap_or(i64::MAX)
 }
@@ -162,21 +164,21 @@ impl Workload for Seckill {
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
         let rounds = self.options.rounds.0.unwrap_or(0);
-        let shop = [op.key, rounds, self.layout.stock(op.key)].map(i64::from);
-        let look = match session.look(op, &STEPS.look, &shop).await {
-            Ok(look) => look,
+        let args = [op.key, rounds, self.layout.stock(op.key)].map(i64::from);
+        let precheck = match session.look(op, &STEPS.precheck, &args).await {
+            Ok(precheck) => precheck,
             Err(outcome) => return outcome,
         };
-        if look.value <= 0 {
+        if precheck.value <= 0 {
             return Outcome::Refused;
         }
         let held = match session.acquire(op).await {
             Ok(held) => held,
             Err(outcome) => return outcome,
         };
-        let pool = [i64::from(op.key), look.round, order_of(op)];
+        let pool = [i64::from(op.key), precheck.round, order_of(op)];
         let bought = match session.guard() {
-            Guard::Atomic => self.take(pool, &held, session).await,
+            Guard::Atomic => self.buy_atomically(pool, &held, session).await,
             _ => self.buy(pool, &held, session).await,
         };
         session.release(held).await;
@@ -197,8 +199,9 @@ impl Workload for Seckill {
     }
 
     fn doubles(&self, arrival: u64, seed: u64) -> bool {
-        // Use a different seed than for the keys; otherwise all double clicks would be for the same item.
-        lot(seed ^ CLICKS, arrival) < self.options.duplicates
+        // Use a different seed than for the keys; otherwise all duplicate submissions would be for
+        // the same item.
+        random_fraction(seed ^ DUPLICATE_SALT, arrival) < self.options.duplicates
     }
 
     fn again(&self, op: &Op, outcome: Outcome) -> Option<Duration> {
@@ -207,8 +210,8 @@ impl Workload for Seckill {
             Attempt::Retry(tries) => tries,
             Attempt::Double => return None,
         };
-        let impatient = outcome == Outcome::Denied && tries < self.options.retries;
-        impatient.then_some(self.options.retry_pause.0)
+        let may_retry = outcome == Outcome::Denied && tries < self.options.retries;
+        may_retry.then_some(self.options.retry_pause.0)
     }
 
     fn commands(&self) -> &'static [&'static str] {
@@ -221,7 +224,8 @@ impl Workload for Seckill {
 }
 
 impl Seckill {
-    /// Reads, works and writes, retrying after a conflict. `Ok` and `Err` both hold the outcome of the operation.
+    /// Reads, works and writes, retrying after a conflict. `Ok` and `Err` both hold the operation's
+    /// outcome; `Err` means that a resource access ended it early.
     async fn buy(
         &self,
         pool: [i64; 3],
@@ -229,9 +233,9 @@ impl Seckill {
         session: &Session,
     ) -> Result<Outcome, Outcome> {
         let [item, round, order] = pool;
-        let give_up = Moment::now() + session.patience();
+        let deadline = Moment::now() + session.patience();
         let write = match session.guard() {
-            Guard::Cas => &STEPS.exchange,
+            Guard::Cas => &STEPS.cas,
             _ => &STEPS.put,
         };
         loop {
@@ -247,7 +251,7 @@ impl Seckill {
             if session.write(held, write, &[item, round, order, seen]).await?.applied {
                 return Ok(Outcome::Granted);
             }
-            if Moment::now() >= give_up {
+            if Moment::now() >= deadline {
                 session.leave(held, &STEPS.leave, &pool).await;
                 return Ok(Outcome::Denied);
             }
@@ -255,14 +259,14 @@ impl Seckill {
     }
 
     /// Works, then checks and decrements the stock in one atomic step.
-    async fn take(
+    async fn buy_atomically(
         &self,
         pool: [i64; 3],
         held: &Held,
         session: &Session,
     ) -> Result<Outcome, Outcome> {
         session.work(self.options.work.0).await;
-        let taken = session.write(held, &STEPS.take, &pool).await?;
+        let taken = session.write(held, &STEPS.atomic, &pool).await?;
         Ok(if taken.applied { Outcome::Granted } else { Outcome::Refused })
     }
 }

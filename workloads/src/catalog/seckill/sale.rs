@@ -1,10 +1,16 @@
-//! The flash sale resource: its keys, its steps and its final state.
+//! The flash sale resource: its Redis keys, the steps (atomic Lua scripts) that access them, and
+//! the code that reads the final state.
 //!
-//! Keys, all under the trial's prefix: `seq` (number of the last step), `round:<item>` (the open round), `stock:<item>:<round>`,
-//! `orders:<item>:<round>` (operation ids, each followed by a colon and its order number), `numbers:<item>:<round>` (the set of
-//! those order numbers), `pool:<item>:<round>` (hash: `first` and `out`, the times of the first stock check and of selling out
-//! in microseconds on the resource store's clock; `turned`, set once a buyer is rejected), `present:<item>` (operations in the
-//! critical section), `fence:<item>` (the highest token). Here an item is a lock key, so each segment counts as one.
+//! An item is sold in rounds: when it sells out, the next round opens with full stock. A pool is
+//! the stock and orders of one item in one round.
+//!
+//! Keys, all under the trial's prefix: `seq` (sequence number of the last step run), `round:<item>`
+//! (the open round), `stock:<item>:<round>`, `orders:<item>:<round>` (operation ids, each followed
+//! by a colon and its order number), `numbers:<item>:<round>` (the set of those order numbers),
+//! `pool:<item>:<round>` (hash: `first` and `out`, the times of the first stock check and of
+//! selling out in microseconds on the resource store's clock; `turned`, set once a buyer is
+//! rejected), `present:<item>` (operations in the critical section), `fence:<item>` (the highest
+//! fencing token seen). Here an item is a lock key, so each segment counts as one.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -16,43 +22,45 @@ use results::history::event::OpId;
 use super::layout::Layout;
 use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 
-/// The steps on the resource. `ARGV[1]` is the operation, followed by the item, the round and step-specific arguments.
+/// The Lua scripts that access the resource. `ARGV[1]` is the operation id, followed by the item,
+/// the round and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
-    /// Takes an item, the number of rounds (0: no limit) and the initial stock. Returns the open round and its stock. If that is
-    /// sold out, rejects the buyer and opens the next round.
-    pub(super) look: Step,
-    /// Takes an item, a round and an order. Enters the critical section and reads the stock. Leaves and returns 0 if the item is
-    /// sold out or the order already exists.
+    /// Takes an item, the number of rounds (0: no limit) and the initial stock. Returns the open
+    /// round and its stock. If that is sold out, rejects the buyer and opens the next round.
+    pub(super) precheck: Step,
+    /// Takes an item, a round and an order. Enters the critical section and reads the stock. Leaves
+    /// and returns 0 if the item is sold out or the order already exists.
     pub(super) read: Step,
-    /// Takes an item, a round, an order and the stock that was read. Writes that stock minus one unconditionally and leaves the
-    /// critical section.
+    /// Takes an item, a round, an order and the stock that was read. Writes that stock minus one
+    /// unconditionally and leaves the critical section.
     pub(super) put: Step,
     /// Like `put` if the stock is unchanged; otherwise rejects the write.
-    pub(super) exchange: Step,
-    /// Takes an item, a round and an order. Sells one unit if it is in stock and the order is new; otherwise rejects the order.
-    pub(super) take: Step,
+    pub(super) cas: Step,
+    /// Takes an item, a round and an order. Sells one unit if it is in stock and the order is new;
+    /// otherwise rejects the order.
+    pub(super) atomic: Step,
     /// Takes an item, a round and an order. Leaves the critical section.
     pub(super) leave: Step,
 }
 
-/// The steps, whose scripts depend on no option.
+/// The scripts do not depend on the workload options, so they are built once per process.
 pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| Steps {
-    look: Step::new(&[LOOK]),
-    read: Step::fenced(PLACE, &[READ]),
-    put: Step::fenced(PLACE, &[SELL, PUT]),
-    exchange: Step::new(&[PLACE, SELL, EXCHANGE, PUT]),
-    take: Step::new(&[PLACE, SELL, TAKE]),
-    leave: Step::new(&[PLACE, LEAVE]),
+    precheck: Step::new(&[PRECHECK]),
+    read: Step::fenced(HELPERS, &[READ]),
+    put: Step::fenced(HELPERS, &[SELL, PUT]),
+    cas: Step::new(&[HELPERS, SELL, CAS, PUT]),
+    atomic: Step::new(&[HELPERS, SELL, ATOMIC]),
+    leave: Step::new(&[HELPERS, LEAVE]),
 });
 
 impl Steps {
     fn all(&self) -> [&Step; 6] {
-        [&self.look, &self.read, &self.put, &self.exchange, &self.take, &self.leave]
+        [&self.precheck, &self.read, &self.put, &self.cas, &self.atomic, &self.leave]
     }
 }
 
-const LOOK: &str = r"
+const PRECHECK: &str = r"
 local item = ARGV[2]
 local rounds = arg(3)
 local round, new = stored(P .. ':round:' .. item, 1)
@@ -70,7 +78,7 @@ end
 return answer(true, false, 0, stock, round)
 ";
 
-const PLACE: &str = r"
+const HELPERS: &str = r"
 local place = ARGV[2] .. ':' .. ARGV[3]
 local round = arg(3)
 local stock = P .. ':stock:' .. place
@@ -100,7 +108,7 @@ local function sold(rest)
 end
 ";
 
-const EXCHANGE: &str = r"
+const CAS: &str = r"
 local current = tonumber(redis.call('GET', stock))
 if current ~= arg(5) then return answer(false, false, 0, current, round) end
 ";
@@ -113,7 +121,7 @@ leave()
 return answer(true, true, 0, rest, round)
 ";
 
-const TAKE: &str = r"
+const ATOMIC: &str = r"
 if tonumber(redis.call('GET', stock)) <= 0 then
   redis.call('HSET', pool, 'turned', '1')
   return answer(false, false, 0, 0, round)
@@ -129,15 +137,15 @@ leave()
 return answer(true, true, 0, 0, round)
 ";
 
-/// Opens the resource. Each key is initialized by its first step.
+/// Loads the steps into Redis and allows them to initialize each key on first use.
 pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
     ledger::open(setup, &STEPS.all()).await
 }
 
 /// The replies for one pool: its stock, its orders and its `pool` hash.
-type Found = (Option<i64>, Vec<String>, HashMap<String, String>);
+type Replies = (Option<i64>, Vec<String>, HashMap<String, String>);
 
-/// Reads all pools.
+/// Reads the pool of every round that was opened for `items`.
 pub(super) async fn pools(
     setup: &RegisterSetup,
     layout: &Layout,
@@ -145,24 +153,24 @@ pub(super) async fn pools(
 ) -> Result<Vec<Pool>, RegisterError> {
     let register = Register::connect(setup).await?;
     let mut pools = Vec::new();
-    for places in register.batches(&places(&register, items).await?, 3) {
+    for item_rounds in register.batches(&item_rounds(&register, items).await?, 3) {
         let mut pipe = pipe();
-        for place in places {
-            ask(&mut pipe, register.prefix(), *place);
+        for item_round in item_rounds {
+            request_pool(&mut pipe, register.prefix(), *item_round);
         }
         // Three replies per pool, in request order.
         let mut answers = register.query::<Vec<Value>>(&pipe).await?.into_iter();
-        for place in places {
+        for item_round in item_rounds {
             let three: Vec<_> = answers.by_ref().take(3).collect();
-            let found: Found = register.read(&Value::Array(three))?;
-            pools.push(pool(*place, found, layout));
+            let replies: Replies = register.read(&Value::Array(three))?;
+            pools.push(pool(*item_round, replies, layout));
         }
     }
     Ok(pools)
 }
 
-/// All items with all rounds that were opened.
-async fn places(register: &Register, items: &[u32]) -> Result<Vec<(u32, u32)>, RegisterError> {
+/// The `(item, round)` pair of every round that was opened for `items`.
+async fn item_rounds(register: &Register, items: &[u32]) -> Result<Vec<(u32, u32)>, RegisterError> {
     let rounds = ledger::numbers(register, ledger::names("round", items)).await?;
     let of = |(&item, rounds): (&u32, Option<i64>)| {
         (1..=rounds.and_then(|it| it.try_into().ok()).unwrap_or(0)).map(move |round| (item, round))
@@ -170,14 +178,14 @@ async fn places(register: &Register, items: &[u32]) -> Result<Vec<(u32, u32)>, R
     Ok(items.iter().zip(rounds).flat_map(of).collect())
 }
 
-fn ask(pipe: &mut Pipeline, prefix: &str, (item, round): (u32, u32)) {
+fn request_pool(pipe: &mut Pipeline, prefix: &str, (item, round): (u32, u32)) {
     pipe.get(format!("{prefix}:stock:{item}:{round}"));
     pipe.lrange(format!("{prefix}:orders:{item}:{round}"), 0, -1);
     pipe.hgetall(format!("{prefix}:pool:{item}:{round}"));
 }
 
-fn pool((item, round): (u32, u32), (stock, orders, notes): Found, layout: &Layout) -> Pool {
-    let (takings, orders) = orders.iter().filter_map(|order| taking(order)).unzip();
+fn pool((item, round): (u32, u32), (stock, orders, notes): Replies, layout: &Layout) -> Pool {
+    let (takings, orders) = orders.iter().filter_map(|order| parse_order(order)).unzip();
     let micros = |note: &str| notes.get(note).and_then(|text| text.parse::<u64>().ok());
     Pool {
         name: format!("{}, round {round}", layout.name(item)),
@@ -195,7 +203,7 @@ fn pool((item, round): (u32, u32), (stock, orders, notes): Found, layout: &Layou
 }
 
 /// Parses the operation id and the order number of a sold unit.
-fn taking(text: &str) -> Option<(OpId, u64)> {
+fn parse_order(text: &str) -> Option<(OpId, u64)> {
     let (op, order) = text.split_once(':')?;
     Some((OpId(op.parse().ok()?), order.parse().ok()?))
 }
@@ -206,7 +214,8 @@ pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), Reg
     let kinds = |(item, round)| {
         ["stock", "orders", "numbers", "pool"].map(|kind| format!("{kind}:{item}:{round}"))
     };
-    ledger::unlink(&register, places(&register, keys).await?.into_iter().flat_map(kinds)).await?;
+    ledger::unlink(&register, item_rounds(&register, keys).await?.into_iter().flat_map(kinds))
+        .await?;
     // Delete the rounds last, because the key names above are derived from them.
     ledger::clear(&register, &["present", "fence", "round"], keys).await
 }

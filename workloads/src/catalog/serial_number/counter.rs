@@ -1,8 +1,10 @@
-//! The serial number resource: its keys, its steps and its final state.
+//! The serial number resource: its Redis keys, the steps (atomic Lua scripts) that access them, and
+//! the code that reads the final state.
 //!
-//! Keys, all under the trial's prefix: `seq` (number of the last step), `last:<series>` (the last number), `drawn:<series>` and
-//! `issued:<series>` (flat lists of number and operation id), `present:<series>` (operations in the critical section),
-//! `fence:<series>` (the highest token).
+//! Keys, all under the trial's prefix: `seq` (sequence number of the last step run),
+//! `last:<series>` (the last number), `drawn:<series>` and `issued:<series>` (flat lists of number
+//! and operation id), `present:<series>` (operations in the critical section), `fence:<series>`
+//! (the highest fencing token seen).
 
 use std::sync::LazyLock;
 
@@ -12,7 +14,8 @@ use results::history::event::OpId;
 use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
-/// The steps on the resource. `ARGV[1]` is the operation, followed by the series and step-specific arguments.
+/// The Lua scripts that access the resource. `ARGV[1]` is the operation id, followed by the series
+/// and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
     /// Takes a series. Enters the critical section and reads the last number.
@@ -21,32 +24,35 @@ pub(super) struct Steps {
     pub(super) put: Step,
     /// Takes a series and an allocated number. Uses the number and leaves the critical section.
     pub(super) issue: Step,
-    /// Takes a series and the number that was read. If that is unchanged, allocates and uses the next number and leaves the
-    /// critical section; otherwise rejects the write.
-    pub(super) exchange: Step,
+    /// Takes a series and the number that was read. If that is unchanged, allocates and uses the
+    /// next number and leaves the critical section; otherwise rejects the write.
+    pub(super) cas: Step,
     /// Takes a series. Allocates and uses the next number atomically.
-    pub(super) take: Step,
+    pub(super) atomic: Step,
     /// Takes a series. Leaves the critical section.
     pub(super) leave: Step,
 }
 
-/// The steps, whose scripts depend on no option.
+/// The scripts do not depend on the workload options, so they are built once per process.
 pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| Steps {
-    read: Step::fenced(PLACE, &[READ]),
-    put: Step::fenced(PLACE, &["draw(arg(3) + 1) return answer(true, false, 0, arg(3) + 1, 0)"]),
-    issue: Step::fenced(PLACE, &["issue(arg(3)) leave() return answer(true, true, 0, arg(3), 0)"]),
-    exchange: Step::new(&[PLACE, EXCHANGE]),
-    take: Step::new(&[PLACE, TAKE]),
-    leave: Step::new(&[PLACE, "leave() return answer(true, true, 0, 0, 0)"]),
+    read: Step::fenced(HELPERS, &[READ]),
+    put: Step::fenced(HELPERS, &["draw(arg(3) + 1) return answer(true, false, 0, arg(3) + 1, 0)"]),
+    issue: Step::fenced(
+        HELPERS,
+        &["issue(arg(3)) leave() return answer(true, true, 0, arg(3), 0)"],
+    ),
+    cas: Step::new(&[HELPERS, CAS]),
+    atomic: Step::new(&[HELPERS, ATOMIC]),
+    leave: Step::new(&[HELPERS, "leave() return answer(true, true, 0, 0, 0)"]),
 });
 
 impl Steps {
     fn all(&self) -> [&Step; 6] {
-        [&self.read, &self.put, &self.issue, &self.exchange, &self.take, &self.leave]
+        [&self.read, &self.put, &self.issue, &self.cas, &self.atomic, &self.leave]
     }
 }
 
-const PLACE: &str = r"
+const HELPERS: &str = r"
 local last = P .. ':last:' .. ARGV[2]
 local present = P .. ':present:' .. ARGV[2]
 local function note(book, number)
@@ -66,7 +72,7 @@ redis.call('SADD', present, ARGV[1])
 return answer(true, false, redis.call('SCARD', present) - 1, seen, 0)
 ";
 
-const EXCHANGE: &str = r"
+const CAS: &str = r"
 local current = stored(last, 0)
 if current ~= arg(3) then return answer(false, false, 0, current, 0) end
 draw(current + 1)
@@ -75,27 +81,27 @@ leave()
 return answer(true, true, 0, current + 1, 0)
 ";
 
-const TAKE: &str = r"
+const ATOMIC: &str = r"
 local number = stored(last, 0) + 1
 draw(number)
 issue(number)
 return answer(true, false, 0, number, 0)
 ";
 
-/// Opens the resource. Each key is initialized by its first step.
+/// Loads the steps into Redis and allows them to initialize each key on first use.
 pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
     ledger::open(setup, &STEPS.all()).await
 }
 
-/// Reads all series.
+/// Reads the allocated and the used numbers of each of `series`.
 pub(super) async fn serials(
     setup: &RegisterSetup,
     series: &[u32],
 ) -> Result<Vec<Series>, RegisterError> {
     let register = Register::connect(setup).await?;
-    let book = |name| ledger::names(name, series);
-    let drawn = ledger::records::<2>(&register, book("drawn")).await?;
-    let issued = ledger::records::<2>(&register, book("issued")).await?;
+    let names_of = |name| ledger::names(name, series);
+    let drawn = ledger::records::<2>(&register, names_of("drawn")).await?;
+    let issued = ledger::records::<2>(&register, names_of("issued")).await?;
     let serials = series.iter().copied().zip(drawn.into_iter().zip(issued));
     let of = |(key, (drawn, issued))| Series {
         name: format!("series {key}"),

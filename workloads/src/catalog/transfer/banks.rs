@@ -1,8 +1,10 @@
-//! The two bank resources for transfers: their keys, their steps and their final state.
+//! The two bank resources for transfers: their Redis keys, the steps (atomic Lua scripts) that
+//! access them, and the code that reads the final state.
 //!
-//! Keys, all under the trial's prefix: `seq` (number of the last step); for each account at its bank, `0` or `1`:
-//! `<bank>:balance:<account>`, `<bank>:moves:<account>` (flat list of operation id, balance read and balance written),
-//! `<bank>:present:<account>` (operations in the critical section); `fence:<account>` (the highest token of its lock).
+//! Keys, all under the trial's prefix: `seq` (sequence number of the last step run); for each
+//! account at its bank, `0` or `1`: `<bank>:balance:<account>`, `<bank>:moves:<account>` (flat list
+//! of operation id, balance read and balance written), `<bank>:present:<account>` (operations in
+//! the critical section); `fence:<account>` (the highest fencing token seen).
 
 use std::sync::LazyLock;
 
@@ -15,38 +17,39 @@ use crate::register::{Register, RegisterError, RegisterSetup, Step};
 /// The initial balance of every account.
 const BALANCE: i64 = 1_000;
 
-/// The steps on the resources. `ARGV[1]` is the operation, followed by the bank, the account and step-specific arguments.
+/// The Lua scripts that access the resource. `ARGV[1]` is the operation id, followed by the bank,
+/// the account and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
     /// Takes a bank and an account. Enters the critical section and reads the balance.
     pub(super) read: Step,
-    /// Takes a bank, an account, the balance that was read and a new one. Writes unconditionally and leaves the critical
-    /// section.
+    /// Takes a bank, an account, the balance that was read and a new one. Writes unconditionally
+    /// and leaves the critical section.
     pub(super) put: Step,
     /// Like `put` if the balance is unchanged; otherwise rejects the write.
-    pub(super) exchange: Step,
+    pub(super) cas: Step,
     /// Takes a bank and an account. Leaves the critical section.
     pub(super) leave: Step,
 }
 
-/// The steps, whose scripts depend on no option.
+/// The scripts do not depend on the workload options, so they are built once per process.
 pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| {
-    let place = &format!("local initial = {BALANCE}{PLACE}");
+    let helpers = &format!("local initial = {BALANCE}{HELPERS}");
     Steps {
-        read: Step::fenced(place, &[READ]),
-        put: Step::fenced(place, &[PUT]),
-        exchange: Step::new(&[place, EXCHANGE, PUT]),
-        leave: Step::new(&[place, "leave() return answer(true, true, 0, 0, 0)"]),
+        read: Step::fenced(helpers, &[READ]),
+        put: Step::fenced(helpers, &[PUT]),
+        cas: Step::new(&[helpers, CAS, PUT]),
+        leave: Step::new(&[helpers, "leave() return answer(true, true, 0, 0, 0)"]),
     }
 });
 
 impl Steps {
     fn all(&self) -> [&Step; 4] {
-        [&self.read, &self.put, &self.exchange, &self.leave]
+        [&self.read, &self.put, &self.cas, &self.leave]
     }
 }
 
-const PLACE: &str = r"
+const HELPERS: &str = r"
 local bank = P .. ':' .. ARGV[2]
 local balance = bank .. ':balance:' .. ARGV[3]
 local present = bank .. ':present:' .. ARGV[3]
@@ -59,7 +62,7 @@ redis.call('SADD', present, ARGV[1])
 return answer(true, false, redis.call('SCARD', present) - 1, seen, 0)
 ";
 
-const EXCHANGE: &str = r"
+const CAS: &str = r"
 local current = stored(balance, initial)
 if current ~= arg(4) then return answer(false, false, 0, current, 0) end
 ";
@@ -71,17 +74,17 @@ leave()
 return answer(true, true, 0, arg(5), 0)
 ";
 
-/// The keys `kind` of all accounts.
+/// The key `<bank>:<kind>:<account>` of each of `accounts`.
 fn keys(kind: &'static str, accounts: &[u32]) -> impl Iterator<Item = String> {
     accounts.iter().map(move |account| format!("{}:{kind}:{account}", account % 2))
 }
 
-/// Opens the resource. Each key is initialized by its first step.
+/// Loads the steps into Redis and allows them to initialize each key on first use.
 pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
     ledger::open(setup, &STEPS.all()).await
 }
 
-/// Reads all accounts.
+/// Reads the final balance and the writes of each of `accounts`.
 pub(super) async fn accounts(
     setup: &RegisterSetup,
     accounts: &[u32],
@@ -94,12 +97,12 @@ pub(super) async fn accounts(
         key,
         initial: BALANCE,
         balance: balance.unwrap_or(BALANCE),
-        moves: moves.into_iter().map(step).collect(),
+        moves: moves.into_iter().map(to_move).collect(),
     };
     Ok(accounts.iter().copied().zip(balances.into_iter().zip(moves)).map(of).collect())
 }
 
-fn step([op, seen, left]: [u64; 3]) -> Move {
+fn to_move([op, seen, left]: [u64; 3]) -> Move {
     let signed = |amount| i64::try_from(amount).unwrap_or(i64::MAX);
     Move { op: OpId(op), seen: signed(seen), left: signed(left) }
 }

@@ -27,7 +27,6 @@ mod order;
 use banks::STEPS;
 use order::Order;
 
-/// The entry in the catalogue.
 pub(super) static ENTRY: Entry = Entry {
     name: "transfer",
     summary: "money transfers between two banks, under two locks acquired in key order",
@@ -145,7 +144,7 @@ impl Workload for Transfer {
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
         let order = Order::of(op, self.options.accounts);
-        let [lower, higher] = order.in_order();
+        let [lower, higher] = order.lock_order();
         let first = match session.acquire_key(op, lower).await {
             Ok(held) => held,
             Err(outcome) => return outcome,
@@ -159,14 +158,15 @@ impl Workload for Transfer {
         };
         let [payer, receiver] =
             if lower == order.payer { [&first, &second] } else { [&second, &first] };
-        let way = Way { order, payer, receiver };
+        let locked = LockedTransfer { order, payer, receiver };
         let moved = match session.guard() {
-            Guard::Cas => self.exchange(&way, session).await,
-            _ => self.put(&way, session).await,
+            Guard::Cas => self.put_with_cas(&locked, session).await,
+            _ => self.put(&locked, session).await,
         };
         if moved.is_err() && session.guard() == Guard::Fence {
-            // After a rejection at one bank, the operation may still be in the other bank's critical section.
-            way.leave(session).await;
+            // After a rejection at one bank, the operation may still be in the other bank's
+            // critical section.
+            locked.leave(session).await;
         }
         session.release(second).await;
         session.release(first).await;
@@ -196,13 +196,13 @@ impl Workload for Transfer {
 }
 
 /// A transfer that holds both its locks.
-struct Way<'a> {
+struct LockedTransfer<'a> {
     order: Order,
     payer: &'a Held,
     receiver: &'a Held,
 }
 
-impl Way<'_> {
+impl LockedTransfer<'_> {
     /// Checks both leases.
     fn check(&self, session: &Session) -> Standing {
         match (session.check(self.payer), session.check(self.receiver)) {
@@ -211,66 +211,85 @@ impl Way<'_> {
         }
     }
 
-    /// Leaves both sections without a write.
+    /// Leaves the critical sections of both accounts without writing.
     async fn leave(&self, session: &Session) {
-        session.leave(self.payer, &STEPS.leave, &place(self.order.payer)).await;
-        session.leave(self.receiver, &STEPS.leave, &place(self.order.receiver)).await;
+        session.leave(self.payer, &STEPS.leave, &location(self.order.payer)).await;
+        session.leave(self.receiver, &STEPS.leave, &location(self.order.receiver)).await;
     }
 }
 
-/// In these methods, `Ok` and `Err` both hold the outcome of the operation.
+/// In these methods, `Ok` and `Err` both hold the operation's outcome; `Err` means that a resource
+/// access ended it early.
 impl Transfer {
     /// Reads both balances, works, then writes them one after the other.
-    async fn put(&self, way: &Way<'_>, session: &Session) -> Result<Outcome, Outcome> {
-        let Way { order, payer, receiver } = way;
-        let paid = session.read(payer, &STEPS.read, &place(order.payer)).await?.value;
-        let received = session.read(receiver, &STEPS.read, &place(order.receiver)).await?.value;
-        if let Some(ended) = self.prepared(way, paid, session).await {
+    async fn put(
+        &self,
+        locked: &LockedTransfer<'_>,
+        session: &Session,
+    ) -> Result<Outcome, Outcome> {
+        let LockedTransfer { order, payer, receiver } = locked;
+        let payer_balance = session.read(payer, &STEPS.read, &location(order.payer)).await?.value;
+        let receiver_balance =
+            session.read(receiver, &STEPS.read, &location(order.receiver)).await?.value;
+        if let Some(ended) = self.prepare_debit(locked, payer_balance, session).await {
             return Ok(ended);
         }
-        let less = change(order.payer, paid, -order.amount);
-        session.write(payer, &STEPS.put, &less).await?;
-        if way.check(session) == Standing::Gone {
-            session.leave(receiver, &STEPS.leave, &place(order.receiver)).await;
+        let debit = change(order.payer, payer_balance, -order.amount);
+        session.write(payer, &STEPS.put, &debit).await?;
+        if locked.check(session) == Standing::Gone {
+            session.leave(receiver, &STEPS.leave, &location(order.receiver)).await;
             return Ok(Outcome::Unknown);
         }
-        let more = change(order.receiver, received, order.amount);
-        let written = session.write(receiver, &STEPS.put, &more).await;
-        // The payer is already debited, so the operation has taken effect even if the credit failed.
+        let credit = change(order.receiver, receiver_balance, order.amount);
+        let written = session.write(receiver, &STEPS.put, &credit).await;
+        // The payer is already debited, so the operation has taken effect even if the credit
+        // failed.
         Ok(written.map_or(Outcome::Unknown, |_| Outcome::Granted))
     }
 
     /// Debits the payer, then credits the receiver, retrying each after a conflict.
-    async fn exchange(&self, way: &Way<'_>, session: &Session) -> Result<Outcome, Outcome> {
-        let Way { order, payer, .. } = way;
-        let give_up = Moment::now() + session.patience();
+    async fn put_with_cas(
+        &self,
+        locked: &LockedTransfer<'_>,
+        session: &Session,
+    ) -> Result<Outcome, Outcome> {
+        let LockedTransfer { order, payer, .. } = locked;
+        let deadline = Moment::now() + session.patience();
         loop {
-            let paid = session.read(payer, &STEPS.read, &place(order.payer)).await?.value;
-            if let Some(ended) = self.prepared(way, paid, session).await {
+            let payer_balance =
+                session.read(payer, &STEPS.read, &location(order.payer)).await?.value;
+            if let Some(ended) = self.prepare_debit(locked, payer_balance, session).await {
                 return Ok(ended);
             }
-            let less = change(order.payer, paid, -order.amount);
-            if session.write(payer, &STEPS.exchange, &less).await?.applied {
+            let debit = change(order.payer, payer_balance, -order.amount);
+            if session.write(payer, &STEPS.cas, &debit).await?.applied {
                 break;
             }
-            if Moment::now() >= give_up {
-                way.leave(session).await;
+            if Moment::now() >= deadline {
+                locked.leave(session).await;
                 return Ok(Outcome::Denied);
             }
         }
-        // The payer is already debited, so no later failure leaves the operation without effect.
-        Ok(receive(way, session).await.unwrap_or(Outcome::Unknown))
+        // The payer is already debited, so a failed credit makes the outcome unknown, not an error
+        // without effect.
+        Ok(credit_with_cas(locked, session).await.unwrap_or(Outcome::Unknown))
     }
 
-    /// Checks for sufficient funds, works and checks the leases. Returns the outcome if the operation ends here.
-    async fn prepared(&self, way: &Way<'_>, paid: i64, session: &Session) -> Option<Outcome> {
-        if paid < way.order.amount {
-            way.leave(session).await;
+    /// Checks for sufficient funds, works and checks the leases. Returns the outcome if the
+    /// operation ends here.
+    async fn prepare_debit(
+        &self,
+        locked: &LockedTransfer<'_>,
+        payer_balance: i64,
+        session: &Session,
+    ) -> Option<Outcome> {
+        if payer_balance < locked.order.amount {
+            locked.leave(session).await;
             return Some(Outcome::Refused);
         }
         session.work(self.options.work.0).await;
-        if way.check(session) == Standing::Gone {
-            way.leave(session).await;
+        if locked.check(session) == Standing::Gone {
+            locked.leave(session).await;
             return Some(Outcome::Granted);
         }
         None
@@ -278,28 +297,32 @@ impl Transfer {
 }
 
 /// Reads and writes the receiver's balance, retrying until there is no conflict.
-async fn receive(way: &Way<'_>, session: &Session) -> Result<Outcome, Outcome> {
-    let Way { order, receiver, .. } = way;
+async fn credit_with_cas(
+    locked: &LockedTransfer<'_>,
+    session: &Session,
+) -> Result<Outcome, Outcome> {
+    let LockedTransfer { order, receiver, .. } = locked;
     loop {
-        let received = session.read(receiver, &STEPS.read, &place(order.receiver)).await?.value;
-        if way.check(session) == Standing::Gone {
-            session.leave(receiver, &STEPS.leave, &place(order.receiver)).await;
+        let receiver_balance =
+            session.read(receiver, &STEPS.read, &location(order.receiver)).await?.value;
+        if locked.check(session) == Standing::Gone {
+            session.leave(receiver, &STEPS.leave, &location(order.receiver)).await;
             return Ok(Outcome::Unknown);
         }
-        let more = change(order.receiver, received, order.amount);
-        if session.write(receiver, &STEPS.exchange, &more).await?.applied {
+        let credit = change(order.receiver, receiver_balance, order.amount);
+        if session.write(receiver, &STEPS.cas, &credit).await?.applied {
             return Ok(Outcome::Granted);
         }
     }
 }
 
 /// The location of an account: its bank and number.
-fn place(account: u32) -> [i64; 2] {
+fn location(account: u32) -> [i64; 2] {
     [i64::from(account % 2), i64::from(account)]
 }
 
 /// The arguments of a write: the location, the balance that was read and the new balance.
 fn change(account: u32, seen: i64, by: i64) -> [i64; 4] {
-    let [bank, account] = place(account);
+    let [bank, account] = location(account);
     [bank, account, seen, seen + by]
 }

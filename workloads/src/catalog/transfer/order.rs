@@ -1,7 +1,7 @@
 //! The accounts and amount of a transfer, derived deterministically from its operation.
 
-use crate::chance::chance;
 use crate::op::Op;
+use crate::op_hash::op_hash;
 
 /// The maximum amount of one transfer.
 const MAX_AMOUNT: u64 = 10;
@@ -20,18 +20,17 @@ pub(super) struct Order {
 impl Order {
     /// Derives the transfer of `op`, given the total number of `accounts`.
     pub(super) fn of(op: &Op, accounts: u32) -> Self {
-        let chance = chance(op.id);
+        let hash = op_hash(op.id);
         let bank = 1 - op.key % 2;
         let bank_accounts = u64::from((accounts + 1 - bank) / 2);
-        let place =
-            u32::try_from(chance % bank_accounts).expect("less than the number of accounts");
+        let index = u32::try_from(hash % bank_accounts).expect("less than the number of accounts");
         let amount =
-            i64::try_from(chance / bank_accounts % MAX_AMOUNT).expect("less than the most") + 1;
-        Self { payer: op.key, receiver: 2 * place + bank, amount }
+            i64::try_from(hash / bank_accounts % MAX_AMOUNT).expect("less than the most") + 1;
+        Self { payer: op.key, receiver: 2 * index + bank, amount }
     }
 
-    /// The keys of its locks, the lower first.
-    pub(super) fn in_order(self) -> [u32; 2] {
+    /// The lock keys of both accounts in acquisition order: the lower first, to avoid deadlock.
+    pub(super) fn lock_order(self) -> [u32; 2] {
         [self.payer.min(self.receiver), self.payer.max(self.receiver)]
     }
 }
@@ -58,7 +57,7 @@ mod tests {
                 assert_eq!(order.payer, key);
                 assert!(order.receiver < accounts && order.receiver % 2 != key % 2, "{order:?}");
                 assert!((1..=10).contains(&order.amount), "{order:?}");
-                assert!(order.in_order()[0] < order.in_order()[1]);
+                assert!(order.lock_order()[0] < order.lock_order()[1]);
             }
         }
     }

@@ -1,9 +1,14 @@
-//! The cache resource: its keys, its steps and its final state.
+//! The cache resource: its Redis keys, the steps (atomic Lua scripts) that access them, and the
+//! code that reads the final state.
 //!
-//! Keys, all under the trial's prefix: `seq` (number of the last step), and per cached value `value` (hash: `epoch`, and `until`
-//! in microseconds on the resource store's clock), `missed` (hash: misses by epoch), `began` (a line per rebuild: operation,
-//! epoch, step), `ended` (hash: a line per operation: step, whether it was written, whether it overwrote a newer value),
-//! `present` (operations in the critical section), `fence` (the highest token).
+//! An epoch is the version number of a cached value.
+//!
+//! Keys, all under the trial's prefix: `seq` (sequence number of the last step run), and per cached
+//! value `value` (hash: `epoch`, and `until`, the expiry time in microseconds on the resource
+//! store's clock), `missed` (hash: misses by epoch), `began` (a line per rebuild: operation, epoch,
+//! step), `ended` (hash: a line per operation: step, whether it was written, whether it overwrote a
+//! newer value), `present` (operations in the critical section), `fence` (the highest fencing token
+//! seen).
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -14,37 +19,41 @@ use results::history::event::OpId;
 
 use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 
-/// The steps on the resource. `ARGV[1]` is the operation, followed by the key, the epoch and step-specific arguments.
+/// The Lua scripts that access the resource. `ARGV[1]` is the operation id, followed by the key,
+/// the epoch and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
-    /// Takes a key. Returns its epoch, with `applied` set if the value is fresh. Records a miss otherwise.
-    pub(super) look: Step,
-    /// Takes a key and the missed epoch. Enters the critical section and begins a rebuild, or leaves if a newer value exists.
+    /// Takes a key. Returns its epoch, with `applied` set if the value is fresh. Records a miss
+    /// otherwise.
+    pub(super) precheck: Step,
+    /// Takes a key and the missed epoch. Enters the critical section and begins a rebuild, or
+    /// leaves if a newer value exists.
     pub(super) read: Step,
-    /// Takes a key, an epoch and a TTL. Writes the next version unconditionally and leaves the critical section.
+    /// Takes a key, an epoch and a TTL. Writes the next version unconditionally and leaves the
+    /// critical section.
     pub(super) put: Step,
     /// Like `put` if the epoch is unchanged; otherwise rejects the write and leaves.
-    pub(super) exchange: Step,
+    pub(super) cas: Step,
     /// Takes a key and an epoch. Abandons the rebuild and leaves the critical section.
     pub(super) leave: Step,
 }
 
-/// The steps, whose scripts depend on no option.
+/// The scripts do not depend on the workload options, so they are built once per process.
 pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| Steps {
-    look: Step::new(&[PLACE, LOOK]),
-    read: Step::fenced(PLACE, &[READ]),
-    put: Step::fenced(PLACE, &[PUT]),
-    exchange: Step::new(&[PLACE, EXCHANGE, PUT]),
-    leave: Step::new(&[PLACE, LEAVE]),
+    precheck: Step::new(&[HELPERS, PRECHECK]),
+    read: Step::fenced(HELPERS, &[READ]),
+    put: Step::fenced(HELPERS, &[PUT]),
+    cas: Step::new(&[HELPERS, CAS, PUT]),
+    leave: Step::new(&[HELPERS, LEAVE]),
 });
 
 impl Steps {
     fn all(&self) -> [&Step; 5] {
-        [&self.look, &self.read, &self.put, &self.exchange, &self.leave]
+        [&self.precheck, &self.read, &self.put, &self.cas, &self.leave]
     }
 }
 
-const PLACE: &str = r"
+const HELPERS: &str = r"
 local function key(kind) return P .. ':' .. kind .. ':' .. ARGV[2] end
 local epoch = tonumber(redis.call('HGET', key('value'), 'epoch') or '0')
 local function leave(written, overwrote)
@@ -53,7 +62,7 @@ local function leave(written, overwrote)
 end
 ";
 
-const LOOK: &str = r"
+const PRECHECK: &str = r"
 local fresh = tonumber(redis.call('HGET', key('value'), 'until') or '0') > tonumber(now())
 if not fresh then redis.call('HINCRBY', key('missed'), epoch, 1) end
 return answer(fresh, false, 0, epoch, epoch)
@@ -71,7 +80,7 @@ end
 return answer(not newer, newer, others, epoch, epoch)
 ";
 
-const EXCHANGE: &str = r"
+const CAS: &str = r"
 if epoch ~= arg(3) then
   leave()
   return answer(false, true, 0, epoch, epoch)
@@ -91,7 +100,7 @@ leave()
 return answer(true, true, 0, epoch, epoch)
 ";
 
-/// Loads the steps into the resource store. An empty cache has no keys.
+/// Loads the steps into Redis. An empty cache has no keys.
 pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
     for step in STEPS.all() {
@@ -101,7 +110,7 @@ pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
 }
 
 /// The replies for one value: started rebuilds, their results, and misses by epoch.
-type Found = (Vec<String>, HashMap<u64, String>, HashMap<u64, u64>);
+type Replies = (Vec<String>, HashMap<u64, String>, HashMap<u64, u64>);
 
 /// Reads the rebuilds of each value, omitting values that were never requested.
 pub(super) async fn entries(
@@ -121,16 +130,16 @@ pub(super) async fn entries(
         // Three replies per value, in request order.
         let answers = register.query::<Vec<Value>>(&pipe).await?;
         for (key, three) in keys.iter().zip(answers.chunks(3)) {
-            let found: Found = register.read(&Value::Array(three.to_vec()))?;
-            if !found.0.is_empty() {
-                entries.push(entry(*key, &found));
+            let replies: Replies = register.read(&Value::Array(three.to_vec()))?;
+            if !replies.0.is_empty() {
+                entries.push(entry(*key, &replies));
             }
         }
     }
     Ok(entries)
 }
 
-fn entry(key: u32, (began, ended, missed): &Found) -> CacheEntry {
+fn entry(key: u32, (began, ended, missed): &Replies) -> CacheEntry {
     let rebuild = |line: &String| {
         let [op, epoch, began] = numbers(line);
         let end = ended.get(&op).map(|line| numbers(line));

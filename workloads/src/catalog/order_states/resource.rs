@@ -1,8 +1,14 @@
-//! The order resource: its keys, its steps and its final state.
+//! The order resource: its Redis keys, the steps (atomic Lua scripts) that access them, and the
+//! code that reads the final state.
 //!
-//! Keys, all under the trial's prefix: `seq` (number of the last step), `open:<file>` (number of the open order),
-//! `states:<file>` (hash: the state of each order), `log:<file>` (flat list with the order, old state, new state and operation
-//! id of each transition), `present:<file>` (operations in the critical section), `fence:<file>` (the highest token).
+//! An order file is the sequence of orders under one lock key. It has one open order at a time; the
+//! next one opens when that is received or cancelled.
+//!
+//! Keys, all under the trial's prefix: `seq` (sequence number of the last step run), `open:<file>`
+//! (number of the file's open order), `states:<file>` (hash: the state of each order), `log:<file>`
+//! (flat list with the order, old state, new state and operation id of each transition),
+//! `present:<file>` (operations in the critical section), `fence:<file>` (the highest fencing token
+//! seen).
 
 use std::sync::LazyLock;
 
@@ -13,40 +19,45 @@ use super::action::STATES;
 use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
-/// The steps on the resource. `ARGV[1]` is the operation, followed by the file, the order and step-specific arguments.
+/// The Lua scripts that access the resource. `ARGV[1]` is the operation id, followed by the order
+/// file (the lock key), the order and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
-    /// Takes a file. Returns the number and state of its open order, first opening the next order if the current one is final.
-    pub(super) look: Step,
-    /// Takes a file, an order and two states. Enters the critical section and reads the state; leaves if it matches neither.
+    /// Takes an order file. Returns the number and state of its open order, first opening the next
+    /// order if the current one is final.
+    pub(super) precheck: Step,
+    /// Takes an order file, an order and two states. Enters the critical section and reads the
+    /// state; leaves if it matches neither.
     pub(super) read: Step,
-    /// Takes a file, an order, the state that was read and a new state. Writes unconditionally and leaves the critical section.
+    /// Takes an order file, an order, the state that was read and a new state. Writes
+    /// unconditionally and leaves the critical section.
     pub(super) put: Step,
     /// Like `put` if the state is unchanged; otherwise rejects the write.
-    pub(super) exchange: Step,
-    /// Takes a file, an order, two expected states and a new state. Writes if either one matches; otherwise rejects the write.
-    pub(super) step: Step,
-    /// Takes a file and an order. Leaves the critical section.
+    pub(super) cas: Step,
+    /// Takes an order file, an order, two expected states and a new state. Writes if either one
+    /// matches; otherwise rejects the write.
+    pub(super) atomic: Step,
+    /// Takes an order file and an order. Leaves the critical section.
     pub(super) leave: Step,
 }
 
-/// The steps, whose scripts depend on no option.
+/// The scripts do not depend on the workload options, so they are built once per process.
 pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| Steps {
-    look: Step::new(&[PLACE, LOOK]),
-    read: Step::fenced(PLACE, &[READ]),
-    put: Step::fenced(PLACE, &["return move(ARGV[4], ARGV[5])"]),
-    exchange: Step::new(&[PLACE, EXCHANGE]),
-    step: Step::new(&[PLACE, STEP]),
-    leave: Step::new(&[PLACE, "leave() return answer(true, true, 0, 0, arg(3))"]),
+    precheck: Step::new(&[HELPERS, PRECHECK]),
+    read: Step::fenced(HELPERS, &[READ]),
+    put: Step::fenced(HELPERS, &["return move(ARGV[4], ARGV[5])"]),
+    cas: Step::new(&[HELPERS, CAS]),
+    atomic: Step::new(&[HELPERS, ATOMIC]),
+    leave: Step::new(&[HELPERS, "leave() return answer(true, true, 0, 0, arg(3))"]),
 });
 
 impl Steps {
     fn all(&self) -> [&Step; 6] {
-        [&self.look, &self.read, &self.put, &self.exchange, &self.step, &self.leave]
+        [&self.precheck, &self.read, &self.put, &self.cas, &self.atomic, &self.leave]
     }
 }
 
-const PLACE: &str = r"
+const HELPERS: &str = r"
 local states = P .. ':states:' .. ARGV[2]
 local present = P .. ':present:' .. ARGV[2]
 local function state() return tonumber(redis.call('HGET', states, ARGV[3])) end
@@ -59,8 +70,9 @@ local function move(from, to)
 end
 ";
 
-/// States 3 and above are final. Order 0 is a placeholder.
-const LOOK: &str = r"
+/// States 3 (received) and 4 (cancelled) are final. Order 0 does not exist and is treated as final,
+/// so the first call opens order 1.
+const PRECHECK: &str = r"
 local open = P .. ':open:' .. ARGV[2]
 local order = stored(open, 0)
 local current = tonumber(redis.call('HGET', states, order) or '3')
@@ -85,25 +97,25 @@ end
 return answer(true, not allowed, others, seen, arg(3))
 ";
 
-const EXCHANGE: &str = r"
+const CAS: &str = r"
 local current = state()
 if current ~= arg(4) then return answer(false, false, 0, current, arg(3)) end
 return move(ARGV[4], ARGV[5])
 ";
 
-const STEP: &str = r"
+const ATOMIC: &str = r"
 local current = state()
 if current ~= arg(4) and current ~= arg(5) then return answer(false, false, 0, current, arg(3)) end
 return move(string.format('%d', current), ARGV[6])
 ";
 
-/// Opens the resource. Each key is initialized by its first step.
+/// Loads the steps into Redis and allows them to initialize each key on first use.
 pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
     ledger::open(setup, &STEPS.all()).await
 }
 
-/// Reads all files.
-pub(super) async fn books(
+/// Reads the transition log of each order file in `files`.
+pub(super) async fn order_files(
     setup: &RegisterSetup,
     files: &[u32],
 ) -> Result<Vec<OrderFile>, RegisterError> {

@@ -1,8 +1,10 @@
-//! The scheduled job resource: its keys, its steps and its final state.
+//! The scheduled job resource: its Redis keys, the steps (atomic Lua scripts) that access them, and
+//! the code that reads the final state.
 //!
-//! Keys, all under the trial's prefix: `seq` (number of the last step), `mark:<job>` (the last completed tick), `begun:<job>`
-//! and `ended:<job>` (flat lists of tick, operation id and step number), `present:<job>` (operations in the critical section),
-//! `fence:<job>` (the highest token).
+//! Keys, all under the trial's prefix: `seq` (sequence number of the last step run), `mark:<job>`
+//! (the last completed tick), `begun:<job>` and `ended:<job>` (flat lists of tick, operation id and
+//! step number), `present:<job>` (operations in the critical section), `fence:<job>` (the highest
+//! fencing token seen).
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -13,40 +15,45 @@ use results::history::event::OpId;
 use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
-/// The steps on the resource. `ARGV[1]` is the operation, followed by the job, the tick and step-specific arguments.
+/// The Lua scripts that access the resource. `ARGV[1]` is the operation id, followed by the job,
+/// the tick and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
-    /// Takes a job and a tick. Reads the mark without the lock.
-    pub(super) look: Step,
-    /// Takes a job and a tick. Enters the critical section, reads the mark and begins a run, or leaves if the tick is complete.
+    /// Takes a job and a tick. Reads the last completed tick without the lock.
+    pub(super) precheck: Step,
+    /// Takes a job and a tick. Enters the critical section, reads the last completed tick and
+    /// begins a run, or leaves if the tick is complete.
     pub(super) read: Step,
-    /// Takes a job and a tick. Commits the run, marks the tick complete unconditionally and leaves the critical section.
+    /// Takes a job and a tick. Commits the run, marks the tick complete unconditionally and leaves
+    /// the critical section.
     pub(super) put: Step,
-    /// Also takes the mark that was read. Like `put` if the mark is unchanged; otherwise rejects the write and leaves.
-    pub(super) exchange: Step,
-    /// Takes a job and a tick. Begins and ends a run atomically, or is rejected if the tick is complete.
+    /// Also takes the last completed tick that was read. Like `put` if that is unchanged; otherwise
+    /// rejects the write and leaves.
+    pub(super) cas: Step,
+    /// Takes a job and a tick. Begins and ends a run atomically, or is rejected if the tick is
+    /// complete.
     pub(super) claim: Step,
     /// Takes a job and a tick. Leaves the critical section.
     pub(super) leave: Step,
 }
 
-/// The steps, whose scripts depend on no option.
+/// The scripts do not depend on the workload options, so they are built once per process.
 pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| Steps {
-    look: Step::new(&[PLACE, "return answer(true, false, 0, done(), tick)"]),
-    read: Step::fenced(PLACE, &[READ]),
-    put: Step::fenced(PLACE, &["finish() leave() return answer(true, true, 0, tick, tick)"]),
-    exchange: Step::new(&[PLACE, EXCHANGE]),
-    claim: Step::new(&[PLACE, CLAIM]),
-    leave: Step::new(&[PLACE, "leave() return answer(true, true, 0, 0, tick)"]),
+    precheck: Step::new(&[HELPERS, "return answer(true, false, 0, done(), tick)"]),
+    read: Step::fenced(HELPERS, &[READ]),
+    put: Step::fenced(HELPERS, &["finish() leave() return answer(true, true, 0, tick, tick)"]),
+    cas: Step::new(&[HELPERS, CAS]),
+    claim: Step::new(&[HELPERS, CLAIM]),
+    leave: Step::new(&[HELPERS, "leave() return answer(true, true, 0, 0, tick)"]),
 });
 
 impl Steps {
     fn all(&self) -> [&Step; 6] {
-        [&self.look, &self.read, &self.put, &self.exchange, &self.claim, &self.leave]
+        [&self.precheck, &self.read, &self.put, &self.cas, &self.claim, &self.leave]
     }
 }
 
-const PLACE: &str = r"
+const HELPERS: &str = r"
 local tick = arg(3)
 local mark = P .. ':mark:' .. ARGV[2]
 local present = P .. ':present:' .. ARGV[2]
@@ -70,7 +77,7 @@ note('begun')
 return answer(true, false, others, seen, tick)
 ";
 
-const EXCHANGE: &str = r"
+const CAS: &str = r"
 leave()
 local current = done()
 if current ~= arg(4) then return answer(false, true, 0, current, tick) end
@@ -86,17 +93,17 @@ finish()
 return answer(true, false, 0, tick, tick)
 ";
 
-/// Opens the resource. Each key is initialized by its first step.
+/// Loads the steps into Redis and allows them to initialize each key on first use.
 pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
     ledger::open(setup, &STEPS.all()).await
 }
 
-/// Reads all jobs.
+/// Reads the runs of each of `jobs`.
 pub(super) async fn jobs(setup: &RegisterSetup, jobs: &[u32]) -> Result<Vec<Job>, RegisterError> {
     let register = Register::connect(setup).await?;
-    let book = |name| ledger::names(name, jobs);
-    let begun = ledger::records::<3>(&register, book("begun")).await?;
-    let ended = ledger::records::<3>(&register, book("ended")).await?;
+    let names_of = |name| ledger::names(name, jobs);
+    let begun = ledger::records::<3>(&register, names_of("begun")).await?;
+    let ended = ledger::records::<3>(&register, names_of("ended")).await?;
     let jobs = jobs.iter().copied().zip(begun.into_iter().zip(ended));
     let of =
         |(key, (begun, ended))| Job { name: format!("job {key}"), key, runs: runs(begun, ended) };
