@@ -173,7 +173,7 @@ Runs are read in the order given. `lockbench list gates` lists the metrics.")]
         /// Check the servers of this scenario instead, without sending load.
         scenario: Option<PathBuf>,
     },
-    /// `Diagnose` without a scenario.
+    /// Equivalent to `Diagnose` without a scenario. Not parsed from the command line.
     #[command(skip)]
     Doctor,
     /// Generates load; started by `lockbench run`.
@@ -190,7 +190,7 @@ Runs are read in the order given. `lockbench list gates` lists the metrics.")]
     },
 }
 
-/// What `run` takes.
+/// The arguments of `lockbench run`.
 #[derive(Debug, Clone, Args)]
 pub struct RunArgs {
     /// The scenario file, or - for standard input.
@@ -218,7 +218,7 @@ pub struct RunArgs {
     pub quiet: bool,
 }
 
-/// What `plan` takes.
+/// The arguments of `lockbench plan`.
 #[derive(Debug, Clone, Args)]
 pub struct PlanArgs {
     /// The scenario file, or - for standard input.
@@ -242,7 +242,7 @@ pub enum PlanFormat {
     Needs,
 }
 
-/// What `clean` takes.
+/// The arguments of `lockbench clean`.
 #[derive(Debug, Clone, Args)]
 pub struct CleanArgs {
     /// The directory of the run.
@@ -252,7 +252,7 @@ pub struct CleanArgs {
     pub scenario: Option<PathBuf>,
 }
 
-/// What `selftest` takes.
+/// The arguments of `lockbench selftest`.
 #[derive(Debug, Clone, Args)]
 pub struct SelftestArgs {
     /// Output format.
@@ -272,7 +272,7 @@ pub enum SelftestFormat {
     Json,
 }
 
-/// What `list` takes.
+/// The arguments of `lockbench list`.
 #[derive(Debug, Clone, Args)]
 pub struct ListArgs {
     /// List only this kind.
@@ -280,7 +280,7 @@ pub struct ListArgs {
     pub kind: Option<Kind>,
 }
 
-/// What `explain` takes.
+/// The arguments of `lockbench explain`.
 #[derive(Debug, Clone, Args)]
 pub struct ExplainArgs {
     /// A name from `lockbench list`, or a gate metric.
@@ -288,7 +288,7 @@ pub struct ExplainArgs {
     pub name: Vec<String>,
 }
 
-/// What `init` takes.
+/// The arguments of `lockbench init`.
 #[derive(Debug, Clone, Args)]
 pub struct InitArgs {
     /// The file to create.
@@ -299,7 +299,7 @@ pub struct InitArgs {
     pub from: Option<String>,
 }
 
-/// What `completions` takes.
+/// The arguments of `lockbench completions`.
 #[derive(Debug, Clone, Args)]
 pub struct CompletionsArgs {
     /// The shell.

@@ -1,4 +1,5 @@
-//! Usage errors other than scenario validation errors (exit code 2).
+//! Reads and plans the scenario of a command, and reports an unreadable or invalid one as a usage
+//! error (exit code 2).
 
 use std::path::Path;
 
@@ -14,18 +15,20 @@ use crate::scenario::syntax::characters::root_causes;
 use crate::scenario::syntax::diagnostic::Source;
 use crate::store::saved_run::SavedRun;
 
-/// Plans the scenario at `path`, without checking driver prerequisites. Prints validation errors to standard error, and returns
-/// [`Misuse`] if the file is unreadable or invalid.
+/// Plans the scenario at `path`, without checking driver prerequisites. Prints validation errors to
+/// standard error, and returns [`Misuse`] if the file is unreadable or invalid.
 pub fn plan_of(path: &Path) -> anyhow::Result<Plan> {
     planned(&open(path, &variable)?)
 }
 
-/// Returns the plan of a runnable scenario together with its text, because a pipe can be read only once.
+/// Plans the scenario at `path` and checks driver prerequisites. Also returns the scenario text,
+/// because `path` may be a pipe, which can be read only once.
 pub fn read(path: &Path) -> anyhow::Result<(Plan, Source)> {
     read_with(path, &variable, None)
 }
 
-/// Like `read`, with the given variables and the `resumed` run, if any.
+/// Like `read`, but takes variables from `environment`. `resumed` is the directory of the run being
+/// resumed, if any.
 pub(super) fn read_with(
     path: &Path,
     environment: Environment<'_>,

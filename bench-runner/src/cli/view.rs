@@ -1,4 +1,6 @@
-//! `--lang`, `--details`, `--allow-exec` and `--hosts`. They are not fields of the argument structs, which programs construct.
+//! The flags `--lang`, `--details`, `--allow-exec`, `--hosts` and those for NATS. They are defined
+//! apart from the argument structs, because adding a field to those public structs would break code
+//! that constructs them.
 
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
@@ -55,13 +57,14 @@ pub(super) fn broker() -> Vec<Arg> {
     BrokerArgs::augment_args(clap::Command::new("")).get_arguments().cloned().collect()
 }
 
-/// Where and with what rights `run` and `capacity` execute.
+/// The flags that say where `run` and `capacity` generate load, and whether the scenario may run
+/// its own code.
 #[derive(Default)]
 pub(crate) struct Launch {
     pub(super) allow_exec: bool,
     pub(super) hosts: Option<u32>,
     pub(super) broker: Option<BrokerArgs>,
-    /// The broker's flags as typed, except those with a secret.
+    /// The NATS flags as typed, except those whose value may contain a secret.
     pub(super) broker_flags: Vec<String>,
 }
 

@@ -24,17 +24,18 @@ struct SavedResult {
     result: TrialResult,
 }
 
-/// Prints or draws the violation that `which` selects. Prints the list if it selects none and there are several.
+/// Prints or draws the violation that `which` selects. Lists the violations instead if `which` is
+/// `List`, or if it is `None` and there are several.
 ///
 /// # Errors
 ///
-/// [`Misuse`] if there is no such cell, trial or violation, or its history is gone.
+/// [`Misuse`] if there is no such cell, trial or violation, or the trial's history was deleted.
 pub fn show(
     run: &SavedRun,
     args: &HistoryArgs,
     which: Option<WhichViolation>,
 ) -> anyhow::Result<()> {
-    let trials = judged(run, args)?;
+    let trials = load_results(run, args)?;
     let with_violations = trials.iter().filter(|trial| trial.result.violations().next().is_some());
     let with_violations: Vec<&SavedResult> = with_violations.collect();
     let Some(first) = with_violations.first() else { return Err(none_found(run, args).into()) };
@@ -51,16 +52,16 @@ pub fn show(
 }
 
 /// Loads the trial that `--trial` selects, or else all trials of the cell.
-fn judged(run: &SavedRun, args: &HistoryArgs) -> anyhow::Result<Vec<SavedResult>> {
+fn load_results(run: &SavedRun, args: &HistoryArgs) -> anyhow::Result<Vec<SavedResult>> {
     let trials = match args.trial {
         Some(trial) => vec![run.trial(&args.cell, trial)?],
-        // `trial` fails for an unknown cell.
+        // Load the first trial with `run.trial`, so that an unknown cell is reported as an error.
         None => [run.trial(&args.cell, 1)?]
             .into_iter()
             .chain(run.trials_of(&args.cell)?.into_iter().skip(1))
             .collect(),
     };
-    let judged = trials.into_iter().map(|trial| {
+    let results = trials.into_iter().map(|trial| {
         if !trial.folder.join(RESULT_FILE).exists() {
             return Err(Misuse(format!(
                 "trial {} of `{}` has not been checked yet: lockbench judge {}",
@@ -72,7 +73,7 @@ fn judged(run: &SavedRun, args: &HistoryArgs) -> anyhow::Result<Vec<SavedResult>
         }
         Ok(SavedResult { result: checked_trial::load_result(&trial.folder)?, trial })
     });
-    judged.collect()
+    results.collect()
 }
 
 /// The error for a selection without violations. It names the cells that have some.
@@ -102,17 +103,17 @@ fn none_found(run: &SavedRun, args: &HistoryArgs) -> Misuse {
 /// The violations of `trials` that have saved details, one per line.
 fn list(args: &HistoryArgs, trials: &[&SavedResult]) -> String {
     let mut text = format!("violations of {}\n", args.cell);
-    for judged in trials {
-        let found = judged.result.findings.iter().filter(|finding| finding.count > 0);
+    for saved in trials {
+        let found = saved.result.findings.iter().filter(|finding| finding.count > 0);
         let counts: Vec<String> = found
             .map(|finding| {
-                let counted = judged.trial.facts.counted.contains(&finding.kind);
+                let counted = saved.trial.facts.counted.contains(&finding.kind);
                 let aside = if counted { "" } else { " (not counted)" };
                 format!("{} {}{aside}", finding.count, finding.kind.name())
             })
             .collect();
-        push(&mut text, format_args!("trial {}: {}\n", judged.result.trial, counts.join(", ")));
-        for (number, violation) in judged.result.violations() {
+        push(&mut text, format_args!("trial {}: {}\n", saved.result.trial, counts.join(", ")));
+        for (number, violation) in saved.result.violations() {
             let words = trace_text::headline(violation);
             push(&mut text, format_args!("  --violation {number:<2}  {words}\n"));
         }
@@ -130,10 +131,10 @@ fn list(args: &HistoryArgs, trials: &[&SavedResult]) -> String {
 fn show_one(
     run: &SavedRun,
     args: &HistoryArgs,
-    judged: &SavedResult,
+    saved: &SavedResult,
     number: u32,
 ) -> anyhow::Result<()> {
-    let SavedResult { trial, result } = judged;
+    let SavedResult { trial, result } = saved;
     let found = result.violations().find(|(known, _)| *known == number);
     let Some((_, violation)) = found else {
         let known = result.violations().count();

@@ -1,4 +1,4 @@
-//! Which violation `lockbench history` is asked for.
+//! The `--violation` argument of `lockbench history`.
 
 use std::str::FromStr;
 

@@ -6,7 +6,7 @@ use clap::Args;
 
 use crate::scenario::syntax::values::MOST_PER_SECOND;
 
-/// What `capacity` takes.
+/// The arguments of `lockbench capacity`.
 #[derive(Debug, Args)]
 pub struct CapacityArgs {
     /// The scenario file. It needs `slo.response`.

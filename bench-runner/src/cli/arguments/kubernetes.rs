@@ -7,7 +7,7 @@ use clap::builder::NonEmptyStringValueParser;
 
 use crate::cli::view::host_count;
 
-/// What `kubernetes` takes.
+/// The arguments of `lockbench kubernetes`.
 #[derive(Debug, Args)]
 pub struct KubernetesArgs {
     /// The scenario file, with credentials as `${VARIABLES}`.

@@ -13,7 +13,7 @@ pub struct RunPath {
     pub run: PathBuf,
 }
 
-/// What `gate` takes.
+/// The arguments of `lockbench gate`.
 #[derive(Debug, Clone, Args)]
 pub struct GateArgs {
     /// The directory of the run, such as runs/latest.
@@ -23,7 +23,7 @@ pub struct GateArgs {
     pub baseline: Option<String>,
 }
 
-/// What `report` takes.
+/// The arguments of `lockbench report`.
 #[derive(Debug, Clone, Args)]
 pub struct ReportArgs {
     /// The directory of the run, such as runs/latest.
@@ -33,7 +33,7 @@ pub struct ReportArgs {
     pub format: String,
 }
 
-/// What `compare` takes.
+/// The arguments of `lockbench compare`.
 #[derive(Debug, Clone, Args)]
 pub struct CompareArgs {
     /// The directory of the base run.
@@ -65,7 +65,7 @@ pub enum CompareFormat {
     Html,
 }
 
-/// What `trend` takes.
+/// The arguments of `lockbench trend`.
 #[derive(Debug, Clone, Args)]
 pub struct TrendArgs {
     /// The metric, as named in gates: served, slo-attainment, response.p99, cost.commands, ...
@@ -89,7 +89,7 @@ pub enum TrendFormat {
     Json,
 }
 
-/// What `history` takes.
+/// The arguments of `lockbench history`.
 #[derive(Debug, Clone, Args)]
 pub struct HistoryArgs {
     /// The directory of the run, such as runs/latest.

@@ -1,4 +1,4 @@
-//! `lockbench capacity`.
+//! `lockbench capacity`: searches for the highest arrival rate that meets the SLO.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,9 @@ use crate::planning::selection::select;
 use crate::run::capacity::plan::convert;
 use crate::store::saved_run::SavedRun;
 
+/// The default of `--probe`: how long each tested rate is measured.
 const PROBE_US: f64 = 1.5e6;
+/// The default of `--pause`: the client pause that the suggested lease allows for.
 const PAUSE_US: f64 = 1e6;
 
 pub(crate) fn run(

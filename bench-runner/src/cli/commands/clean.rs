@@ -30,22 +30,27 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
         }
     };
     let saved = SavedRun::open(directory.path())?;
-    let kept = directory.path().join(SCENARIO_FILE);
-    let text = std::fs::read_to_string(&kept).unwrap_or_default();
+    let saved_scenario = directory.path().join(SCENARIO_FILE);
+    let text = std::fs::read_to_string(&saved_scenario).unwrap_or_default();
     let plan = if args.scenario.is_none() && (text.is_empty() || text.contains("***")) {
-        // Masking may have damaged it.
+        // Masking the credentials may have made the saved scenario invalid. If so, fall back to
+        // `plan.json`.
         let intact = Plan::from_scenario(&Scenario::parse("", &text, &variable)).ok();
-        match intact.and_then(|plan| as_run(plan, &saved, &directory).ok()) {
+        match intact.and_then(|plan| narrow_to_run(plan, &saved, &directory).ok()) {
             Some(plan) => plan,
             None => restore::plan(saved.plan(), &text).map_err(|error| {
                 Misuse(format!(
                     "neither {} nor its plan.json is usable: {error:#}; pass the original file with --scenario",
-                    kept.display()
+                    saved_scenario.display()
                 ))
             })?,
         }
     } else {
-        as_run(plan_of(args.scenario.as_ref().unwrap_or(&kept))?, &saved, &directory)?
+        narrow_to_run(
+            plan_of(args.scenario.as_ref().unwrap_or(&saved_scenario))?,
+            &saved,
+            &directory,
+        )?
     };
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let cleaned = runtime.block_on(clean(&directory, &plan))?;
@@ -57,8 +62,13 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
     Ok(Exit::Pass)
 }
 
-/// Narrows `plan` to what the `saved` run executed. Fails if the plan belongs to a different scenario.
-fn as_run(mut plan: Plan, saved: &SavedRun, directory: &RunDirectory) -> anyhow::Result<Plan> {
+/// Narrows `plan` to what the `saved` run executed. Fails if the plan belongs to a different
+/// scenario.
+fn narrow_to_run(
+    mut plan: Plan,
+    saved: &SavedRun,
+    directory: &RunDirectory,
+) -> anyhow::Result<Plan> {
     if let Some(settings) = Settings::of(&saved.plan()["effective"]) {
         convert(&mut plan, settings)?;
     }

@@ -35,7 +35,7 @@ pub(crate) fn run_with(args: &CompareArgs, view: View) -> anyhow::Result<Exit> {
         }
     };
     if !comparison.differences.is_empty() && !args.anyway {
-        return Err(refusal(&comparison).into());
+        return Err(not_comparable(&comparison).into());
     }
     print(&rendered(&comparison, args.format, view.lang)?)?;
     if !comparison.trusted {
@@ -66,19 +66,19 @@ fn variant<'r>(run: &'r RunResult, name: &str) -> Result<&'r str, Misuse> {
     Err(Misuse(format!("{} has no variant `{name}`; {hint}", run.run)))
 }
 
-fn refusal(comparison: &Comparison) -> Misuse {
-    let mut words = format!(
+fn not_comparable(comparison: &Comparison) -> Misuse {
+    let mut message = format!(
         "{} and {} are not comparable, so a change cannot be attributed to a single cause:",
         comparison.base.run, comparison.candidate.run
     );
     for difference in &comparison.differences {
-        words.push_str("\n  ");
-        words.push_str(difference);
+        message.push_str("\n  ");
+        message.push_str(difference);
     }
-    words.push_str(
+    message.push_str(
         "\ncompare variants of one run, or pass --anyway to compare these runs regardless",
     );
-    Misuse(words)
+    Misuse(message)
 }
 
 fn rendered(comparison: &Comparison, format: CompareFormat, lang: Lang) -> anyhow::Result<String> {

@@ -17,13 +17,14 @@ use crate::run::disk::{free, usual_folder};
 use crate::run::environment::clock_step_back;
 use crate::run::limits::open_files;
 
-/// Disk that the quickstart's histories need.
+/// The disk space, in bytes, that the quickstart's histories need.
 const DISK_NEEDED: u64 = 2 << 30;
 
 /// Open files that the quickstart needs.
 const FILES_NEEDED: u64 = 512;
 
-/// If the clock steps back further than this between cores, overlaps are hard to prove.
+/// Warn if the monotonic clock differs by more than this between cores, because shorter overlaps of
+/// lock holds then cannot be proven.
 const CLOCK_BOUND_NS: u64 = 1_000;
 
 /// The result of one check.
@@ -39,9 +40,9 @@ enum State {
     /// Usable, but it may affect results.
     Warning,
     /// The quickstart cannot run.
-    Lacking,
+    MissingRequired,
     /// Missing, but only some strategies need it.
-    Absent,
+    MissingOptional,
 }
 
 /// Prints the result of each check. Passes if the quickstart can run.
@@ -53,19 +54,19 @@ pub fn run() -> anyhow::Result<Exit> {
         let mark = match finding.state {
             State::Good => "ok     ",
             State::Warning => "warning",
-            State::Lacking => "lacking",
-            State::Absent => "absent ",
+            State::MissingRequired => "lacking",
+            State::MissingOptional => "absent ",
         };
         text.extend([mark, "  ", &finding.what, "\n"]);
     }
-    let lacking = findings.iter().any(|finding| finding.state == State::Lacking);
-    text.push_str(if lacking {
+    let blocked = findings.iter().any(|finding| finding.state == State::MissingRequired);
+    text.push_str(if blocked {
         "\nthe quickstart cannot run yet\n"
     } else {
         "\nthe quickstart can run: lockbench init --from quickstart quickstart.yaml && lockbench run quickstart.yaml\n"
     });
     print(&text)?;
-    Ok(if lacking { Exit::Environment } else { Exit::Pass })
+    Ok(if blocked { Exit::Environment } else { Exit::Pass })
 }
 
 impl Finding {
@@ -77,14 +78,14 @@ impl Finding {
 fn redis() -> Finding {
     let Ok(program) = managed_redis::find() else {
         return Finding::new(
-            State::Lacking,
+            State::MissingRequired,
             format!("neither redis-server nor valkey-server is on PATH; {REMEDY}"),
         );
     };
     match version(&program) {
         Some(version) => Finding::new(State::Good, format!("{}: {version}", program.display())),
         None => Finding::new(
-            State::Lacking,
+            State::MissingRequired,
             format!("{} does not report its version; {REMEDY}", program.display()),
         ),
     }
@@ -103,7 +104,7 @@ fn files() -> Finding {
             format!("open files: {soft}, may be raised to {hard} (one or two per worker)"),
         ),
         Ok((_, hard)) => Finding::new(
-            State::Lacking,
+            State::MissingRequired,
             format!(
                 "open files: {hard} at most, {FILES_NEEDED} needed; `ulimit -Hn {FILES_NEEDED}` as root, or LimitNOFILE="
             ),
@@ -163,14 +164,15 @@ fn clock() -> Finding {
     }
 }
 
-/// Checks that the server program of a service is installed. Only some strategies need it.
+/// Checks that the server program of a backend other than Redis is installed. Only some strategies
+/// need it.
 fn service(entry: &Entry) -> Finding {
     let name = entry.kind.name();
     match (entry.program)() {
         Ok(program) => Finding::new(State::Good, format!("{name}: {}", program.display())),
         Err(failure) => {
             let why = format!("{name} is unavailable (needed only for its strategies)");
-            Finding::new(State::Absent, format!("{why}: {failure}"))
+            Finding::new(State::MissingOptional, format!("{why}: {failure}"))
         }
     }
 }

@@ -1,4 +1,4 @@
-//! `lockbench gate`: the gates of a saved run, evaluated again.
+//! `lockbench gate`: re-evaluates the gates (pass/fail thresholds) of a saved run.
 
 use results::gate::weakness::weakness;
 use results::run::{GateOutcome, GateResult, RunResult};
@@ -16,7 +16,8 @@ use crate::run::rejudging::completed;
 use crate::store::saved_run::SavedRun;
 use crate::text::push;
 
-/// Prints the outcome of every gate of the run; an untrusted run is exit 3, whatever its gates say.
+/// Prints the outcome of every gate. Exits with code 3, regardless of the gates, if the run's
+/// measurements cannot be trusted.
 pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     let run = SavedRun::open(&args.run)?;
     let mut result = completed(&run)?;
@@ -53,8 +54,8 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     Ok(judging::exit(&result))
 }
 
-/// Rejects a directory whose plan.json and run.json come from different runs: the gates of one do not apply to the
-/// other.
+/// Rejects a directory whose plan.json and run.json come from different runs: the gates of one do
+/// not apply to the other.
 fn ensure_same_run(run: &SavedRun, result: &RunResult) -> Result<(), Misuse> {
     // Skip the check if either file lacks its scenario; the gates then have no data.
     let is_recorded = |scenario: &&Value| scenario.as_object().is_some_and(|keys| !keys.is_empty());

@@ -12,10 +12,10 @@ use crate::exit::Exit;
 use crate::os::terminal::note;
 use crate::scenario::builtin;
 
-/// The default scenario: every key with its meaning.
+/// The default starter scenario, which documents every key in comments.
 pub const FIRST: &str = include_str!("../../../../scenarios/first.yaml");
 
-/// Writes a scenario to the path that was asked for; never overwrites.
+/// Writes a scenario to the given path. Never overwrites a file.
 pub fn run(args: &InitArgs, quiet: bool) -> anyhow::Result<Exit> {
     let text = args.from.as_deref().map_or(Ok(FIRST), builtin::find)?;
     let path = shell(args.path.display());
@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn every_example_plans_as_it_stands() {
+    fn every_commented_example_is_valid() {
         for begin in [
             "- constant:",
             "sweep:",

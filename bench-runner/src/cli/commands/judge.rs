@@ -12,7 +12,7 @@ use crate::run::rejudging::rejudge;
 use crate::store::run_directory::RUN_FILE;
 use crate::store::saved_run::SavedRun;
 
-/// Rewrites or recreates run.json and the results of the trials, and prints the matrix.
+/// Rewrites or recreates run.json and the results of the trials, and prints the results table.
 pub fn run(args: &RunPath) -> anyhow::Result<Exit> {
     run_with(args, View::default())
 }

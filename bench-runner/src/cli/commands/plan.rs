@@ -44,7 +44,8 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
         return plan.parts().iter().try_fold(Exit::Pass, |_, (_, part)| acl(part));
     }
     respect_ceilings(&plan, &source)?;
-    // Reports localise these warnings, so they are not part of a saved plan.
+    // These warnings are added here, not during planning: reports generate them in their own
+    // language, so a saved plan must not contain them.
     let weak = plan.gates.iter().filter_map(|rule| weakness(rule, &plan.effective, Lang::En));
     plan.warnings.extend(weak);
     plan.warnings.extend(ceilings::warnings(&plan));
@@ -88,7 +89,7 @@ fn acl(plan: &Plan) -> anyhow::Result<Exit> {
     Ok(Exit::Pass)
 }
 
-/// The part of the duration that is clean-up, if it matters.
+/// A line that says how much of the run time is clean-up; `None` if that is under a second.
 fn cleanup(plan: &Plan) -> Option<String> {
     let time = whole_seconds(Some(plan.cleanup()).filter(|it| it.as_secs() > 0)?);
     Some(format!("that includes about {time} to check and delete the keys that are used"))
@@ -162,7 +163,7 @@ fn text(plan: &Plan) -> String {
     text
 }
 
-/// The requirements of `plan`, named as `scripts/setup` expects them.
+/// The servers and toolchains that `plan` needs, named as `scripts/setup` expects them.
 fn needs(plan: &Plan) -> BTreeSet<&'static str> {
     let mut names = BTreeSet::new();
     for (_, part) in plan.parts() {

@@ -1,4 +1,4 @@
-//! `lockbench run`.
+//! `lockbench run`: plans a scenario and executes it.
 
 use anyhow::{Context, anyhow};
 use results::report::commands::INVOCATION;
@@ -35,7 +35,7 @@ pub fn run(args: &RunArgs) -> anyhow::Result<Exit> {
 pub(crate) fn run_with(args: &RunArgs, view: View, launch: &Launch) -> anyhow::Result<Exit> {
     let (mut plan, source) = read_with(&args.scenario, &variable, args.resume.as_deref())?;
     if let Some(trial) = args.trial {
-        must_have(&plan, trial)?;
+        check_trial_number(&plan, trial)?;
     }
     if let Some(pattern) = asked_for(args) {
         selection::select(&mut plan, &pattern).map_err(Misuse)?;
@@ -46,7 +46,8 @@ pub(crate) fn run_with(args: &RunArgs, view: View, launch: &Launch) -> anyhow::R
     start(plan, &source, args, view, launch)
 }
 
-/// Checks baselines and ceilings, and runs `plan`.
+/// Runs `plan`, after checking that its baseline runs exist and that it stays within the load
+/// limits (ceilings) of external servers.
 pub(super) fn start(
     mut plan: Plan,
     source: &Source,
@@ -102,7 +103,7 @@ pub(super) fn start(
         loudness: if args.quiet { Loudness::Quiet } else { Loudness::Normal },
         program: std::env::current_exe().context("cannot locate the lockbench executable")?,
     };
-    match carry_out(order, view, broker) {
+    match execute_blocking(order, view, broker) {
         Ok(exit) => Ok(exit),
         Err(Failure { exit, error }) => {
             terminal::error(&error);
@@ -112,7 +113,7 @@ pub(super) fn start(
 }
 
 /// Rejects a trial number that no run of `plan` can reach.
-fn must_have(plan: &Plan, trial: u32) -> Result<(), Misuse> {
+fn check_trial_number(plan: &Plan, trial: u32) -> Result<(), Misuse> {
     // A suspected regression is confirmed with a second set of trials of the same size.
     let second = if plan.second_look().is_zero() { 0 } else { plan.trials.saturating_mul(2) };
     let last = plan.trials.max(plan.repeat.unwrap_or_default()).max(second);
@@ -122,8 +123,13 @@ fn must_have(plan: &Plan, trial: u32) -> Result<(), Misuse> {
     Err(Misuse(format!("there is no trial {trial} of this scenario, only 1 to {last}")))
 }
 
-/// Runs on the current thread only, because agents and servers are tied to its lifetime.
-fn carry_out(order: Order<'_>, view: View, broker: Option<&BrokerArgs>) -> Result<Exit, Failure> {
+/// Executes the run on the current thread, because child processes are killed when the thread that
+/// started them ends.
+fn execute_blocking(
+    order: Order<'_>,
+    view: View,
+    broker: Option<&BrokerArgs>,
+) -> Result<Exit, Failure> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let done = runtime.block_on(async {
         let mut listeners = JoinSet::new();

@@ -37,7 +37,8 @@ use crate::trial::progress::{Display, Loudness};
 use crate::trial::schedule::Job;
 use crate::trial::{self, Stage};
 
-/// Runs every broken lock, injected harness defect and control, and prints the score.
+/// Runs every case (broken locks, correct locks and injected harness defects), and prints the
+/// score.
 pub fn run(args: &SelftestArgs, quiet: bool) -> anyhow::Result<Exit> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let loudness = if quiet { Loudness::Quiet } else { Loudness::Normal };
@@ -47,7 +48,7 @@ pub fn run(args: &SelftestArgs, quiet: bool) -> anyhow::Result<Exit> {
         let signals = Signals::listen(&mut listeners)?;
         let mut abort = signals.clone();
         tokio::select! {
-            lines = Box::pin(all(&folder, args.seed, loudness, signals)) => lines,
+            lines = Box::pin(run_all(&folder, args.seed, loudness, signals)) => lines,
             exit = abort.abort() => Err(Failure { exit, error: anyhow!("aborted") }),
         }
     });
@@ -100,7 +101,7 @@ fn temp_folder() -> PathBuf {
     std::env::temp_dir().join(name)
 }
 
-async fn all(
+async fn run_all(
     folder: &Path,
     seed: u64,
     loudness: Loudness,
@@ -109,9 +110,9 @@ async fn all(
     fs::create_dir(folder).with_context(|| format!("could not create {}", folder.display()))?;
     let cases = [locks::cases(), faulted::cases()].concat();
     let cells: Vec<Cell> = cases.iter().map(LockCase::cell).collect();
-    let subjects: Vec<(About, LockCase)> = subjects();
-    let subject_cells: Vec<Cell> = subjects.iter().map(|(_, case)| case.cell()).collect();
-    let plan = plan(seed, [cells.clone(), subject_cells.clone()].concat());
+    let baselines: Vec<(About, LockCase)> = baselines();
+    let baseline_cells: Vec<Cell> = baselines.iter().map(|(_, case)| case.cell()).collect();
+    let plan = plan(seed, [cells.clone(), baseline_cells.clone()].concat());
     limits::raise_open_files(&plan)?;
     let directory = RunDirectory::create(Some(folder), "selftest", "lockbench-selftest")?;
     directory.write_json("plan.json", &plan)?;
@@ -127,7 +128,7 @@ async fn all(
         connections: limits::most_connections(&plan),
     };
     let testbed = Testbed::start(setup).await?;
-    let runs: Vec<&LockCase> = cases.iter().chain(subjects.iter().map(|(_, case)| case)).collect();
+    let runs: Vec<&LockCase> = cases.iter().chain(baselines.iter().map(|(_, case)| case)).collect();
     let display = Display::new(loudness, runs.len(), runs.iter().map(|case| length(case)).sum());
     let stage = Stage {
         directory: &directory,
@@ -139,17 +140,17 @@ async fn all(
         neighbour: None,
         clock_step_back_ns: clock_step_back().unwrap_or(0),
     };
-    let mut bench = Bench { stage, seed, number: 0, before: Duration::ZERO };
+    let mut runner = Runner { stage, seed, number: 0, previous_length: Duration::ZERO };
     let mut lines = Vec::new();
     for (case, cell) in cases.iter().zip(&cells) {
-        lines.push(bench.lock(case, cell).await?);
+        lines.push(runner.lock(case, cell).await?);
     }
     let mut recorded = BTreeMap::new();
-    for ((about, case), cell) in subjects.iter().zip(&subject_cells) {
-        bench.trial(case, cell).await?;
+    for ((about, case), cell) in baselines.iter().zip(&baseline_cells) {
+        runner.trial(case, cell).await?;
         recorded.insert(*about, Evidence::read(&directory.trial(&case.name, 1))?);
     }
-    let Stage { testbed, display, .. } = bench.stage;
+    let Stage { testbed, display, .. } = runner.stage;
     display.end();
     testbed.end().await;
     lines.extend(inject_defects(&recorded, &directory.path().join("lies"))?);
@@ -157,14 +158,14 @@ async fn all(
 }
 
 /// State shared by the trials of a selftest.
-struct Bench<'a> {
+struct Runner<'a> {
     stage: Stage<'a>,
     seed: u64,
     number: u32,
-    before: Duration,
+    previous_length: Duration,
 }
 
-impl Bench<'_> {
+impl Runner<'_> {
     /// Runs and checks one lock, and compares the verdict with the expected one.
     async fn lock(&mut self, case: &LockCase, cell: &Cell) -> Result<Line, Failure> {
         let began = Moment::now();
@@ -185,8 +186,8 @@ impl Bench<'_> {
 
     /// Runs one trial of a lock and saves its histories.
     async fn trial(&mut self, case: &LockCase, cell: &Cell) -> Result<(), Failure> {
-        self.stage.display.begin(case.name.clone(), self.before);
-        self.before = length(case);
+        self.stage.display.begin(case.name.clone(), self.previous_length);
+        self.previous_length = length(case);
         if let Some(exit) = self.stage.signals.exit() {
             return Err(Failure { exit, error: anyhow!("interrupted before {}", case.name) });
         }
@@ -215,8 +216,9 @@ fn length(case: &LockCase) -> Duration {
     case.shape.measure + OVERHEAD
 }
 
-/// The cases whose recordings the harness defects are injected into.
-fn subjects() -> Vec<(About, LockCase)> {
+/// The cases that are run only to record histories, into which the harness defects are then
+/// injected.
+fn baselines() -> Vec<(About, LockCase)> {
     let case = |name: &str, strategy, workload, shape| LockCase {
         name: name.to_owned(),
         workload,
@@ -227,12 +229,12 @@ fn subjects() -> Vec<(About, LockCase)> {
         options: serde_json::json!({ "hold": hold }),
     };
     let two_agents = Shape { agents: 2, workers: 4, ..Shape::CONTENDED };
-    let impatient = Shape { patience: Duration::from_millis(2), ..Shape::CONTENDED };
+    let short_timeout = Shape { patience: Duration::from_millis(2), ..Shape::CONTENDED };
     vec![
         (About::Guilty, case("about-guilty", "control-none", seckill(1), Shape::CONTENDED)),
         (About::Clean, case("about-clean", "redis-lua", seckill(2), two_agents)),
         (About::Long, case("about-long", "control-in-process", lock_only("0ms"), Shape::CONTENDED)),
-        (About::Denied, case("about-denied", "redis-lua", lock_only("10ms"), impatient)),
+        (About::Denied, case("about-denied", "redis-lua", lock_only("10ms"), short_timeout)),
         (About::Paused, faulted::paused()),
     ]
 }

@@ -19,12 +19,12 @@ pub fn pages() -> Vec<Page> {
     ]
 }
 
-const MADE: &str = "<!-- Generated from the code. Regenerate with `UPDATE=1 cargo test -p bench-runner --test runner_tests docs::`. -->";
+const GENERATED_NOTICE: &str = "<!-- Generated from the code. Regenerate with `UPDATE=1 cargo test -p bench-runner --test runner_tests docs::`. -->";
 
 fn scenario() -> String {
     let mut text = format!(
         "# The scenario file\n\n\
-         {MADE}\n\n\
+         {GENERATED_NOTICE}\n\n\
          A scenario is one YAML file. Only `name`, `strategies` and `workloads` are required.\n\
          `lockbench init` creates a commented example, `lockbench plan FILE` previews the run, and `lockbench schema` prints a JSON Schema for editors.\n\n\
          Values need a unit: `250ms`, `1m 30s`, `800/s`. A duration marked *multiple* may also be `1.5x lease` or `2x work`.\n\
@@ -84,7 +84,7 @@ fn catalogue(kind: Kind) -> String {
         Kind::Faults => ("Faults", of(kind)),
         _ => ("Workloads", of(kind)),
     };
-    let mut text = format!("# {title}\n\n{MADE}\n");
+    let mut text = format!("# {title}\n\n{GENERATED_NOTICE}\n");
     for word in &words {
         text.push_str(&page(word));
     }
@@ -102,7 +102,7 @@ fn page(word: &Word) -> String {
     if !word.text.trim().is_empty() {
         push(&mut text, format_args!("\n{}\n", word.text.trim()));
     }
-    // Some pages describe their options themselves.
+    // Skip the generated table if the page has its own.
     if !word.text.contains("| option |") {
         text.push_str(&options(&word.options));
     }

@@ -27,9 +27,9 @@ pub struct Word {
     pub kind: Kind,
     /// The name.
     pub name: String,
-    /// One line.
+    /// A one-line summary.
     pub summary: String,
-    /// Facts in short lines, such as what a strategy claims.
+    /// Facts in short lines, such as the guarantees that a strategy claims.
     pub facts: Vec<String>,
     /// Prose (Markdown).
     pub text: String,
@@ -38,8 +38,8 @@ pub struct Word {
 }
 
 impl Word {
-    /// Whether `name` refers to this entry. A column also matches with hyphens for spaces, or by one part of a heading
-    /// with `/`.
+    /// Whether `name` refers to this entry. A column also matches with hyphens for spaces, or by
+    /// one part of a heading with `/`.
     fn matches_name(&self, name: &str) -> bool {
         let loose = |text: &str| text.to_lowercase().replace('-', " ");
         let part = |part: &str| part.len() > 1 && loose(part) == loose(name);
@@ -47,7 +47,7 @@ impl Word {
             || self.kind == Kind::Columns && (part(&self.name) || self.name.split('/').any(part))
     }
 
-    /// Its page as text.
+    /// Renders the entry as plain text for `lockbench explain`.
     pub fn page(&self) -> String {
         let mut page = format!("{} ({})\n{}\n", self.name, singular(self.kind), self.summary);
         for fact in &self.facts {
@@ -56,7 +56,7 @@ impl Word {
         if !self.text.trim().is_empty() {
             push(&mut page, format_args!("\n{}\n", self.text.trim()));
         }
-        // Some pages describe their options themselves.
+        // Skip the generated list if the page has its own table of options.
         if !self.options.is_empty() && !self.text.contains("| option |") {
             page.push_str("\noptions\n");
             let width = self.options.iter().map(|it| it.path.len()).max().unwrap_or_default();
@@ -99,8 +99,8 @@ pub fn all() -> Vec<Word> {
     Kind::ALL.into_iter().flat_map(of).collect()
 }
 
-/// The entries called `name`, which may be of several kinds. A percentile is found under its latency metric, and a
-/// column under each part of its heading.
+/// The entries called `name`, which may be of several kinds. A percentile is found under its
+/// latency metric, and a column under each part of its heading.
 pub fn find(name: &str) -> Vec<Word> {
     let name = explained_as(name).filter(|_| !is_word(name)).unwrap_or(name);
     all().into_iter().filter(|word| word.matches_name(name)).collect()

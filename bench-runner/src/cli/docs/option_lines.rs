@@ -1,11 +1,12 @@
-//! The options of a block, line by line, as its JSON Schema describes them.
+//! Turns the JSON Schema of a strategy's or workload's options into documentation, one line per
+//! option.
 
 use serde_json::Value;
 
-/// One option of a block.
+/// The documentation of one option.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OptionLine {
-    /// Dotted path inside the block.
+    /// The option's name, as a dotted path if it is nested.
     pub path: String,
     /// The type of its value.
     pub form: String,
@@ -15,7 +16,7 @@ pub struct OptionLine {
     pub meaning: String,
 }
 
-/// The options that a JSON Schema describes, nested blocks as dotted paths.
+/// The options that a JSON Schema describes. Nested options are named by dotted paths.
 pub fn options(schema: &Value) -> Vec<OptionLine> {
     let mut lines = Vec::new();
     collect(schema, schema, "", &mut lines, 0);
@@ -53,7 +54,8 @@ fn resolve<'v>(root: &'v Value, schema: &'v Value) -> &'v Value {
     target.unwrap_or(schema)
 }
 
-/// Describes one alternative of a union. Its nested keys have no line of their own, so they are shown inline.
+/// Describes one alternative of a union. Its nested keys have no line of their own, so they are
+/// shown inline.
 fn spelled(root: &Value, schema: &Value) -> String {
     let Some(keys) = resolve(root, schema).get("properties").and_then(Value::as_object) else {
         return form(root, schema);

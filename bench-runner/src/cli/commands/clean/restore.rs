@@ -1,4 +1,5 @@
-//! Rebuilds from `plan.json` as much of a plan as clean-up needs, for a run whose saved scenario is unusable.
+//! Rebuilds from `plan.json` as much of a plan as clean-up needs, for a run whose saved scenario is
+//! unusable.
 
 use anyhow::{Context as _, Result};
 use itertools::Itertools;
@@ -12,8 +13,9 @@ use crate::plan::{Backends, Ceiling, Cell, Control, Keep, Plan, RedisBackend, Se
 use crate::scenario::Scenario;
 use crate::scenario::backends::WantedBackends;
 
-/// The plan that was `saved`, without its managed servers.
-/// Its addresses have no credentials, so they come from the `backends` of the `damaged` scenario, as far as those parse.
+/// Rebuilds the plan from the `saved` JSON, with only its external servers. Saved addresses have no
+/// credentials, so these are taken from the `backends` block of the `damaged` scenario text, as far
+/// as that block parses.
 pub(super) fn plan(saved: &Value, damaged: &str) -> Result<Plan> {
     let known = addresses(damaged);
     let list = |name: &str| saved[name].as_array().into_iter().flatten();

@@ -1,4 +1,5 @@
-//! `lockbench doctor SCENARIO`: the preflight of every backend, without load.
+//! `lockbench doctor SCENARIO`: checks that every server of the scenario is usable, without sending
+//! load.
 
 use std::collections::BTreeMap;
 use std::path::Path;

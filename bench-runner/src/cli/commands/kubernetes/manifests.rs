@@ -16,17 +16,17 @@ use crate::scenario::syntax::yaml;
 const NATS_IMAGE: &str = "nats:2.11.9-alpine";
 /// Where every pod mounts the certificate for NATS.
 const TLS: &str = "/lockbench/nats";
-/// The user in the Dockerfile, and its home.
+/// The user id that the Dockerfile sets. `HOME` is that user's home directory.
 const USER: u32 = 65532;
 const HOME: &str = "/lockbench/home";
 
 pub(super) struct Manifests<'a> {
     pub(super) args: &'a KubernetesArgs,
     pub(super) plan: &'a Plan,
-    /// Its text, without secrets.
+    /// The scenario text, without secrets.
     pub(super) scenario: String,
     pub(super) variables: BTreeSet<String>,
-    /// The paths of its TLS files, and of driver configurations with secrets.
+    /// The paths of the scenario's TLS files, and of driver configurations with secrets.
     pub(super) files: Vec<String>,
     /// The paths and texts of the other driver configurations.
     pub(super) configs: Vec<(String, String)>,
@@ -59,7 +59,7 @@ impl Manifests<'_> {
         Ok(yaml)
     }
 
-    /// A comment with the commands that create the Secrets.
+    /// A YAML comment with the commands that create the Secrets.
     fn secrets(&self) -> String {
         let keys = [
             ("nats", "--from-file=ca.crt --from-file=tls.crt --from-file=tls.key".to_owned()),

@@ -1,4 +1,5 @@
-//! `lockbench kubernetes`: validates a scenario as its pod will, and prints the manifests.
+//! `lockbench kubernetes`: validates a scenario as the controller pod will, and prints the
+//! manifests.
 
 mod manifests;
 
@@ -23,7 +24,8 @@ use crate::scenario::syntax::secrets::{self, Findings};
 
 pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
     let variables = RefCell::new(BTreeSet::new());
-    // The values may exist only in the cluster. A stand-in passes as an address, a password or a port.
+    // A variable may be set only in the cluster, so an unset one gets a placeholder that is valid
+    // as an address, a password or a port.
     let environment = |name: &str| {
         variables
             .borrow_mut()
