@@ -1,4 +1,5 @@
-//! One lock case of the selftest: what to run, and the expected result.
+//! One lock case of the selftest: what to run, and the expected result. A violation is "counted" if
+//! its kind decides the verdict of the case. An agent is a load-generating process.
 
 use std::time::Duration;
 
@@ -54,7 +55,7 @@ pub struct Shape {
     pub work: Duration,
     /// The think time between two operations of a worker.
     pub think: Duration,
-    /// Agents, with one instance each.
+    /// The number of agents, each simulating one application instance.
     pub agents: u32,
     /// Workers per agent.
     pub workers: u32,
@@ -100,7 +101,7 @@ pub struct LockCase {
 }
 
 impl LockCase {
-    /// Converts the case to a plan cell.
+    /// Converts the case to a cell, the unit that the runner executes.
     pub fn cell(&self) -> Cell {
         let Shape { lease, renewed, patience, work, think, agents, workers, measure } = self.shape;
         let point = Point {
@@ -119,8 +120,8 @@ impl LockCase {
         cell(&point, (strategy, self.workload.clone()), json!({}), None)
     }
 
-    /// Returns whether `checked` of `cell` is the expected result, and a description of the
-    /// actual one.
+    /// Compares `checked`, the result of running `cell`, with the expected result. Returns whether
+    /// they match, and a description of the actual result.
     pub fn compare(&self, cell: &Cell, checked: &CheckedTrial) -> (bool, String) {
         let findings = &checked.result.findings;
         let counted = |found: &&Finding| cell.counted.contains(&found.kind);

@@ -1,4 +1,5 @@
-//! Pauses or kills agents while a trial runs. Only children of this process are affected.
+//! Pauses or kills agents (load-generating processes) while a trial runs. Only children of this
+//! process are affected.
 
 use std::convert::Infallible;
 use std::fs;

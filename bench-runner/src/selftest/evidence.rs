@@ -20,9 +20,9 @@ use crate::store::run_directory::{read_json, write_json};
 pub struct Evidence {
     /// The trial's metadata.
     pub facts: TrialFacts,
-    /// The state after quiescence.
+    /// The state of the locks and the protected resource after all operations ended.
     pub aftermath: Aftermath,
-    /// The histories, in the order of the facts.
+    /// The history files, in the order in which `facts` lists them.
     pub histories: Vec<Recording>,
 }
 
@@ -50,7 +50,7 @@ impl Evidence {
         self.histories.iter_mut().flat_map(|recording| &mut recording.events)
     }
 
-    /// Writes it into `folder`, which must not exist yet.
+    /// Writes the trial into `folder`, which must not exist yet.
     pub fn write(&self, folder: &Path) -> Result<()> {
         fs::create_dir(folder).with_context(|| format!("could not create {}", folder.display()))?;
         write_json(&folder.join(TRIAL_FILE), &self.facts)?;

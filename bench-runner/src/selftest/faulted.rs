@@ -1,5 +1,6 @@
 //! Selftest cases with faults: defects that a fault must expose, locks that must tolerate it, and
-//! faults that must yield no verdict.
+//! faults that never trigger and so must give the verdict `unknown`. An agent is a load-generating
+//! process.
 
 use std::time::Duration;
 
@@ -28,7 +29,7 @@ const TWO_AGENTS: Shape = Shape {
 };
 
 /// Work long enough for another client to acquire the lock before it ends, even on a busy machine.
-const ROOM_FOR_ANOTHER: Shape = Shape { work: ms(25), ..TWO_AGENTS };
+const MEDIUM_WORK: Shape = Shape { work: ms(25), ..TWO_AGENTS };
 
 /// Work long enough that the holder is still working when its server has restarted.
 const LONG_WORK: Shape =
@@ -38,12 +39,12 @@ const LONG_WORK: Shape =
 const LONG_LEASE: Shape = Shape { lease: ms(5_000), ..TWO_AGENTS };
 
 /// A lease shorter than the timeouts of two unresponsive nodes together.
-const SHORT: Shape = Shape { lease: ms(450), measure: ms(6_500), ..TWO_AGENTS };
+const SHORT_LEASE: Shape = Shape { lease: ms(450), measure: ms(6_500), ..TWO_AGENTS };
 
 /// Three agents, so that two still contend after one is killed.
 const THREE_AGENTS: Shape = Shape { agents: 3, ..TWO_AGENTS };
 
-/// Every lock that is run under a fault, in the order of the table.
+/// All cases with a fault, in the order of the result table.
 pub fn cases() -> Vec<LockCase> {
     [on_one_server(), on_a_quorum()].concat()
 }
@@ -86,7 +87,7 @@ fn on_one_server() -> Vec<LockCase> {
         ),
         case(
             "paused-between-get-and-del",
-            ("redis-owner-check", ROOM_FOR_ANOTHER),
+            ("redis-owner-check", MEDIUM_WORK),
             pause(Point::BetweenGetAndDel),
             overlap,
         ),
@@ -121,11 +122,11 @@ fn on_one_server() -> Vec<LockCase> {
 
 /// Two of five nodes either pause until the lease is used up, or restart and lose a held lock.
 fn on_a_quorum() -> Vec<LockCase> {
-    let late = |strategy, answer| LockCase {
-        options: one_by_one(),
+    let slow_nodes = |strategy, answer| LockCase {
+        options: sequential_options(),
         ..case(
             &format!("{strategy}-with-slow-nodes"),
-            (strategy, SHORT),
+            (strategy, SHORT_LEASE),
             minority(fault("pause-server", ms(5_500), None)),
             answer,
         )
@@ -133,7 +134,7 @@ fn on_a_quorum() -> Vec<LockCase> {
     // Two clients that start together may split the nodes between them. The winner's second
     // acquisition is uncontended, because the other client retries rarely, so it gets all five
     // nodes. The fault is injected only after that.
-    let forgotten = |strategy, answer| LockCase {
+    let restarted_nodes = |strategy, answer| LockCase {
         options: json!({ "retry": { "fixed": "170ms" } }),
         ..case(
             &format!("{strategy}-with-forgetful-nodes"),
@@ -143,15 +144,15 @@ fn on_a_quorum() -> Vec<LockCase> {
         )
     };
     vec![
-        late("mutant-never-late", Answer::Caught(ViolationKind::GrantBornDead)),
-        late("redlock", Answer::Unharmed),
-        forgotten("mutant-two-of-five", Answer::Caught(ViolationKind::MutualExclusion)),
-        forgotten("redlock", Answer::Unharmed),
+        slow_nodes("mutant-never-late", Answer::Caught(ViolationKind::GrantBornDead)),
+        slow_nodes("redlock", Answer::Unharmed),
+        restarted_nodes("mutant-two-of-five", Answer::Caught(ViolationKind::MutualExclusion)),
+        restarted_nodes("redlock", Answer::Unharmed),
     ]
 }
 
 /// Contacts the nodes of a quorum sequentially, so that two unresponsive ones use up a short lease.
-fn one_by_one() -> Value {
+fn sequential_options() -> Value {
     json!({ "fan-out": "sequential", "node-timeout": "250ms", "retry": { "fixed": "1ms" } })
 }
 
@@ -203,8 +204,8 @@ mod tests {
             assert!(entry.points || cell.faults[0].point.is_none(), "{}", case.name);
             assert!(!cell.faults[0].due(case.shape.measure).is_empty(), "{}", case.name);
             if let Answer::Caught(kind) = case.answer {
-                let looked = sense::checks(&cell).iter().any(|check| sense::kind(check) == kind);
-                assert!(looked, "{} is not checked for {}", case.name, kind.name());
+                let checked = sense::checks(&cell).iter().any(|check| sense::kind(check) == kind);
+                assert!(checked, "{} is not checked for {}", case.name, kind.name());
             }
         }
     }

@@ -1,6 +1,6 @@
-//! Injected harness defects. Each corrupts a recording as a broken harness would, and must be
-//! exposed by the checkers, the consistency checks or a known result. An undetected defect is a gap
-//! in lockbench itself.
+//! Injected harness defects ("lies"). Each corrupts a recorded trial as a broken harness would, and
+//! must be exposed by the checkers, the consistency checks or a known result. An undetected defect
+//! is a gap in lockbench itself.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -23,7 +23,7 @@ pub enum About {
     Clean,
     /// A long run of a correct lock.
     Long,
-    /// A correct lock that clients do not wait for, so that most acquires are denied.
+    /// A correct lock with a very short acquire timeout, so that most acquires are denied.
     Denied,
     /// A correct lock whose clients are paused periodically.
     Paused,
@@ -44,11 +44,11 @@ pub struct Lie {
 
 /// Every injected defect, in the order of the result table.
 pub static LIES: &[&Lie] = &[
-    &ALWAYS_ALONE,
+    &HIDES_CONCURRENCY,
     &STOPPED_CLOCK,
     &LOSES_STEPS,
     &LOSES_EXITS,
-    &POSSIBLE_HOLDS,
+    &WIDENS_HOLDS,
     &TOUCHING,
     &MICROSECONDS,
     &DROPS_RECORDS,
@@ -56,12 +56,12 @@ pub static LIES: &[&Lie] = &[
     &CLIPS,
     &MISCOUNTS,
     &DENIALS_AS_SUCCESS,
-    &NOTHING_SEEN,
+    &NO_ACQUISITIONS,
     &WRONG_VICTIM,
     &FALSE_KILL_REPORT,
 ];
 
-static ALWAYS_ALONE: Lie = Lie {
+static HIDES_CONCURRENCY: Lie = Lie {
     name: "witness-always-alone",
     what: "the resource store hides concurrent clients and alters its records to match",
     about: About::Guilty,
@@ -117,7 +117,7 @@ static LOSES_EXITS: Lie = Lie {
     },
 };
 
-static POSSIBLE_HOLDS: Lie = Lie {
+static WIDENS_HOLDS: Lie = Lie {
     name: "possible-for-definite",
     what: "holds are measured from the acquire call to the release reply",
     about: About::Clean,
@@ -156,7 +156,7 @@ static TOUCHING: Lie = Lie {
         // must not.
         let touching = stretched(&evidence, 0);
         let checked = touching.judge(&folder.with_extension("touching"))?;
-        if !checked.is_ok_and(|judged| exclusion_is(&judged, Verdict::Valid)) {
+        if !checked.is_ok_and(|checked| exclusion_is(&checked, Verdict::Valid)) {
             return Ok(None);
         }
         detected(
@@ -210,8 +210,8 @@ static CLIPS: Lie = Lie {
     tell: |mut evidence, folder| {
         let last = evidence.events().filter(|event| event.kind == EventKind::ReleaseReturn).last();
         last.context("nothing was released")?.at += TEN_MINUTES;
-        let Ok(judged) = evidence.judge(folder)? else { return Ok(None) };
-        let found = judged.result.figures.latencies.values().find(|points| {
+        let Ok(checked) = evidence.judge(folder)? else { return Ok(None) };
+        let found = checked.result.figures.latencies.values().find(|points| {
             points.clipped == 1 && points.max.is_some_and(|max| max * 1e3 >= TEN_MINUTES as f64)
         });
         Ok(found.map(|_| "counted as clipped, with its exact length".to_owned()))
@@ -223,8 +223,8 @@ static MISCOUNTS: Lie = Lie {
     what: "the saved result reports one more sample than its histograms contain",
     about: About::Clean,
     tell: |evidence, folder| {
-        let Ok(judged) = evidence.judge(folder)? else { return Ok(None) };
-        checked_trial::save(folder, &judged)?;
+        let Ok(checked) = evidence.judge(folder)? else { return Ok(None) };
+        checked_trial::save(folder, &checked)?;
         let path = folder.join(RESULT_FILE);
         let mut result: Value = read_json(&path)?;
         let latencies = result["figures"]["latencies"].as_object_mut();
@@ -252,7 +252,7 @@ static DENIALS_AS_SUCCESS: Lie = Lie {
     },
 };
 
-static NOTHING_SEEN: Lie = Lie {
+static NO_ACQUISITIONS: Lie = Lie {
     name: "zero-exposures",
     what: "no acquisition was recorded, so the verdict must not be valid",
     about: About::Clean,
@@ -267,8 +267,8 @@ static NOTHING_SEEN: Lie = Lie {
                 }
             }
         }
-        let Ok(judged) = evidence.judge(folder)? else { return Ok(None) };
-        let vacuous = exclusion_is(&judged, Verdict::Unknown);
+        let Ok(checked) = evidence.judge(folder)? else { return Ok(None) };
+        let vacuous = exclusion_is(&checked, Verdict::Unknown);
         Ok(vacuous.then(|| "exclusion unknown".to_owned()))
     },
 };
@@ -285,9 +285,9 @@ static WRONG_VICTIM: Lie = Lie {
                 (*first, *last) = (other(*first), other(*last));
             }
         }
-        let Ok(judged) = evidence.judge(folder)? else { return Ok(None) };
-        let mut doubts = judged.result.findings.into_iter().filter_map(|found| found.reason);
-        Ok(doubts.find(|doubt| doubt.contains("recorded events while reported as paused")))
+        let Ok(checked) = evidence.judge(folder)? else { return Ok(None) };
+        let mut reasons = checked.result.findings.into_iter().filter_map(|found| found.reason);
+        Ok(reasons.find(|reason| reason.contains("recorded events while reported as paused")))
     },
 };
 
@@ -298,8 +298,8 @@ static FALSE_KILL_REPORT: Lie = Lie {
     tell: |mut evidence, folder| {
         let slow = evidence.facts.agents.last_mut().context("the trial has no agent")?;
         (slow.obituary, slow.finished) = (Some("was killed by SIGKILL".to_owned()), None);
-        let judged = evidence.judge(folder)?;
-        Ok(judged.map_or_else(|error| Some(error.to_string()), |judged| judged.result.partial))
+        let checked = evidence.judge(folder)?;
+        Ok(checked.map_or_else(|error| Some(error.to_string()), |checked| checked.result.partial))
     },
 };
 
@@ -317,21 +317,21 @@ fn is_grant(event: &Event) -> bool {
 }
 
 /// Whether the verdict on mutual exclusion is `verdict`.
-fn exclusion_is(judged: &CheckedTrial, verdict: Verdict) -> bool {
-    let mut findings = judged.result.findings.iter();
+fn exclusion_is(checked: &CheckedTrial, verdict: Verdict) -> bool {
+    let mut findings = checked.result.findings.iter();
     findings.any(|found| found.kind == ViolationKind::MutualExclusion && found.verdict == verdict)
 }
 
 /// The checker's message if the records are inconsistent or unreadable.
 fn inconsistency(evidence: &Evidence, folder: &Path) -> Result<Option<String>> {
-    let judged = evidence.judge(folder)?;
-    Ok(judged.map_or_else(|error| Some(error.to_string()), |judged| judged.result.imbalance))
+    let checked = evidence.judge(folder)?;
+    Ok(checked.map_or_else(|error| Some(error.to_string()), |checked| checked.result.imbalance))
 }
 
 /// Describes the violations of `kind`, if the checker detects any.
 fn detected(evidence: &Evidence, folder: &Path, kind: ViolationKind) -> Result<Option<String>> {
-    let Ok(judged) = evidence.judge(folder)? else { return Ok(None) };
-    let found = judged
+    let Ok(checked) = evidence.judge(folder)? else { return Ok(None) };
+    let found = checked
         .result
         .findings
         .into_iter()

@@ -1,5 +1,6 @@
-//! The lock cases of the selftest. Every mutant must be detected, and every control must pass,
-//! except the one that does no locking.
+//! The selftest cases that need no fault from the fault catalogue. The checkers must detect every
+//! mutant (a deliberately broken lock) and `control-none`, which does no locking. Correct locks
+//! must pass. An agent is a load-generating process.
 
 use std::time::Duration;
 
@@ -16,12 +17,12 @@ const fn ms(millis: u64) -> Duration {
 }
 
 /// Work that outlives its lease.
-const OUTLIVED: Shape =
+const WORK_EXCEEDS_LEASE: Shape =
     Shape { lease: ms(20), patience: ms(300), work: ms(30), ..Shape::CONTENDED };
 
 /// Work that ends just before its lease, so that a client that stalls before deleting the key
 /// deletes the next holder's lock.
-const LATE: Shape = Shape {
+const LATE_RELEASE: Shape = Shape {
     lease: ms(40),
     patience: ms(500),
     work: ms(35),
@@ -33,7 +34,7 @@ const LATE: Shape = Shape {
 const LONG_WORK: Shape = Shape { work: ms(20), ..Shape::CONTENDED };
 
 /// A short lease, and an acquire timeout long enough to outlast it.
-const FORGOTTEN: Shape =
+const SHORT_LEASE: Shape =
     Shape { lease: ms(100), patience: ms(600), workers: 4, measure: ms(1_200), ..Shape::CONTENDED };
 
 /// A lock that is often free while a waiter sleeps.
@@ -47,7 +48,7 @@ const OFTEN_FREE: Shape = Shape {
 };
 
 /// A lease shorter than the acquire timeout.
-const WAITED_OUT: Shape = Shape {
+const TIMEOUT_EXCEEDS_LEASE: Shape = Shape {
     lease: Duration::from_secs(1),
     patience: Duration::from_secs(2),
     workers: 4,
@@ -67,7 +68,7 @@ const OVERTAKEN: Shape = Shape { agents: 2, workers: 8, measure: ms(1_500), ..Sh
 /// Agents are paused and resumed, too briefly for a lease to expire.
 const STOPPED: Shape = TWO_AGENTS;
 
-/// One of three agents dies, and its lock is free again after its lease.
+/// One of three agents dies, and any lock that it held is freed when the lease expires.
 const KILLED: Shape =
     Shape { lease: ms(2_000), agents: 3, workers: 3, measure: ms(4_000), ..Shape::CONTENDED };
 
@@ -93,9 +94,9 @@ const RENEWED_IN_TIME: Shape = Shape {
 };
 
 /// No contention.
-const ALONE: Shape = Shape { workers: 1, measure: ms(2_000), ..Shape::CONTENDED };
+const UNCONTENDED: Shape = Shape { workers: 1, measure: ms(2_000), ..Shape::CONTENDED };
 
-/// Every lock that is run, in the order of the table.
+/// All cases of this module, in the order of the result table.
 pub fn cases() -> Vec<LockCase> {
     let mut all = broken_locks();
     all.extend(correct_locks());
@@ -139,17 +140,19 @@ fn broken_locks() -> Vec<LockCase> {
 /// fault.
 fn shape_for(mutant: &str) -> Option<Shape> {
     Some(match mutant {
-        "mutant-plain-del" | "mutant-shared-owner" | "mutant-silent-expiry" => OUTLIVED,
-        "mutant-get-then-del" | "sketch-held-by-me-then-unlock" => LATE,
+        "mutant-plain-del" | "mutant-shared-owner" | "mutant-silent-expiry" => WORK_EXCEEDS_LEASE,
+        "mutant-get-then-del" | "sketch-held-by-me-then-unlock" => LATE_RELEASE,
         "mutant-lease-too-short" | "sketch-releases-anyway" => LONG_WORK,
         "mutant-token-before-grant" => OVERTAKEN,
-        "mutant-no-ttl" | "mutant-lease-too-long" => FORGOTTEN,
-        "mutant-timeout-keeps-lock" => Shape { patience: ms(50), lease: ms(2_000), ..WAITED_OUT },
+        "mutant-no-ttl" | "mutant-lease-too-long" => SHORT_LEASE,
+        "mutant-timeout-keeps-lock" => {
+            Shape { patience: ms(50), lease: ms(2_000), ..TIMEOUT_EXCEEDS_LEASE }
+        }
         "mutant-release-always-succeeds" => {
-            Shape { workers: 2, work: ms(100), lease: ms(50), think: ms(200), ..LATE }
+            Shape { workers: 2, work: ms(100), lease: ms(50), think: ms(200), ..LATE_RELEASE }
         }
         "mutant-sleepy-waiter" => OFTEN_FREE,
-        "sketch-never-tells-its-value" => WAITED_OUT,
+        "sketch-never-tells-its-value" => TIMEOUT_EXCEEDS_LEASE,
         "mutant-watchdog-asks-for-a-stranger" => Shape { lease: ms(200), work: ms(600), ..RENEWED },
         "mutant-never-late" | "mutant-two-of-five" => return None,
         _ => Shape::CONTENDED,
@@ -174,7 +177,7 @@ fn correct_locks() -> Vec<LockCase> {
     };
     let alone = LockCase {
         name: "nobody-competes".to_owned(),
-        ..plain("redis-lua", ALONE, Answer::Undecided)
+        ..plain("redis-lua", UNCONTENDED, Answer::Undecided)
     };
     let shared = |strategy: &'static str, workload: Chosen| LockCase {
         name: format!("{strategy}-{}", workload.name),
@@ -219,7 +222,7 @@ pub fn plain(strategy: &'static str, shape: Shape, answer: Answer) -> LockCase {
 }
 
 /// Gives polling locks a short retry interval, so that no waiter sleeps through a trial. Locks that
-/// use notifications have no such option.
+/// use notifications have no such option and keep their defaults.
 fn options_of(strategy: &str) -> Value {
     let entry = strategies::catalog::roster::find(strategy);
     let polls = entry.is_some_and(|entry| {
@@ -266,8 +269,9 @@ mod tests {
             let cell = case.cell();
             if let Answer::Caught(kind) = case.answer {
                 let checks = crate::planning::sense::checks(&cell);
-                let looked = checks.iter().any(|check| crate::planning::sense::kind(check) == kind);
-                assert!(looked, "{} is not checked for {}", case.name, kind.name());
+                let checked =
+                    checks.iter().any(|check| crate::planning::sense::kind(check) == kind);
+                assert!(checked, "{} is not checked for {}", case.name, kind.name());
             }
         }
     }

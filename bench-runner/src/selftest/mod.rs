@@ -8,6 +8,6 @@ pub mod faulted;
 pub mod lies;
 pub mod locks;
 
-// Released paths.
+// Keeps the path of released versions compiling.
 #[doc(hidden)]
 pub use crate::store::selftest_score as score;
