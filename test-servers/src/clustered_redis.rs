@@ -3,7 +3,8 @@
 use crate::redis_server::RedisServer;
 use crate::wait::eventually;
 
-/// Two masters without replicas: the first has every slot until a test moves one. Killed when dropped.
+/// Two masters without replicas: the first has every slot until a test moves one. Killed when
+/// dropped.
 #[derive(Debug)]
 pub struct ClusteredRedis {
     /// The master that starts with all slots.

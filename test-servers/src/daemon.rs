@@ -1,4 +1,4 @@
-//! Any other server, such as a proxy or a Sentinel.
+//! Runs a server that has no fixture of its own, such as a proxy or a Sentinel.
 
 use std::net::TcpStream;
 use std::os::unix::process::CommandExt;
@@ -10,7 +10,7 @@ use crate::folder::new_folder;
 use crate::process::Process;
 use crate::wait::eventually;
 
-/// Killed when dropped.
+/// A server process that is killed when dropped.
 #[derive(Debug)]
 pub struct Daemon {
     _process: Process,
@@ -19,8 +19,8 @@ pub struct Daemon {
 }
 
 impl Daemon {
-    /// Runs `command` in a directory with a file named `config`, and waits until it listens. `PORT`
-    /// is replaced in both.
+    /// Runs `command` in a directory with a file named `config`, and waits until it listens. The
+    /// file contains `config`. `PORT` is replaced with a free port in both `command` and `config`.
     pub fn start(command: &str, config: &str) -> Self {
         let (folder, port) = (new_folder(), server_setup::port::free_port().unwrap());
         let [command, config] = [command, config].map(|it| it.replace("PORT", &port.to_string()));

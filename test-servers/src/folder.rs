@@ -27,8 +27,8 @@ fn owner(folder: &str) -> Option<u32> {
     folder.strip_prefix(NAME)?.split_once('-')?.0.parse().ok()
 }
 
-fn is_running(program: u32) -> bool {
-    Path::new("/proc").join(program.to_string()).exists()
+fn is_running(pid: u32) -> bool {
+    Path::new("/proc").join(pid.to_string()).exists()
 }
 
 #[cfg(test)]

@@ -23,10 +23,12 @@ impl Drop for Slot {
     }
 }
 
-/// Waits until the calling test may start JVMs. It keeps its slot until it ends; further calls return at once.
+/// Waits until the calling test may start JVMs. It keeps its slot until it ends; further calls
+/// return at once.
 pub fn reserve_jvm_slot() {
     thread_local!(static SLOT: Slot = Slot::acquire());
-    // A test's thread is named after its path. Helper threads are exempt: they could deadlock with their own test.
+    // A test's thread is named after its path. Helper threads are exempt: they could deadlock with
+    // their own test.
     if thread::current().name().is_some_and(|name| name.contains("::")) {
         SLOT.with(|_| ());
     }

@@ -79,8 +79,8 @@ impl PostgresServer {
         static SHARED: OnceLock<PostgresServer> = OnceLock::new();
         SHARED.get_or_init(|| {
             let (sender, receiver) = channel();
-            // A server quits with the thread that started it, and test threads end before the
-            // process does.
+            // A server quits with the thread that started it, so start it on a thread that outlives
+            // the tests.
             std::thread::spawn(move || {
                 sender.send(Self::start()).unwrap();
                 loop {
@@ -146,7 +146,7 @@ impl PostgresServer {
     /// Like `ask`, but returns server and connection errors.
     pub fn try_ask(&self, database: &str, query: &str) -> Result<Vec<String>, Error> {
         let url = self.url(database);
-        // On a thread of its own, since the caller may be in a runtime already.
+        // Query on a separate thread, since the caller may be in a runtime already.
         std::thread::scope(|scope| scope.spawn(|| first_column(&url, query)).join().unwrap())
     }
 }

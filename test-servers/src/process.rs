@@ -8,7 +8,7 @@ use nix::unistd::Pid;
 use server_setup::tether::tie;
 use tempfile::TempDir;
 
-/// Ends when it is dropped, or when the thread that started it ends.
+/// A child process that is stopped when this is dropped, or when the thread that started it ends.
 #[derive(Debug)]
 pub(crate) struct Process {
     command: Command,

@@ -31,7 +31,7 @@ impl RedisServer {
         Self::start(&["--cluster-enabled", "yes", "--cluster-port", &bus_port])
     }
 
-    /// As [`RedisServer::start`], in a folder that exists.
+    /// Like [`RedisServer::start`], but in an existing folder.
     pub fn start_in(folder: TempDir, arguments: &[&str]) -> Self {
         Self::launch(folder, free_port(), arguments)
     }
@@ -73,7 +73,8 @@ impl RedisServer {
         self.process.stop();
     }
 
-    /// Any reply counts: a server that requires a password or is still loading is also up.
+    /// Whether the server is up. Any reply counts: a server that requires a password or is still
+    /// loading is also up.
     fn answers(&self) -> bool {
         match try_ask::<String>(&self.url(), &["PING"]) {
             Ok(_) => true,
@@ -136,8 +137,9 @@ impl RedisServer {
         self.ask::<String>(&["CLIENT", "LIST"]).lines().count() - 1
     }
 
-    /// Calls of each command since the last [`RedisServer::forget_calls`], such as `evalsha=1 set=1`, without those
-    /// of the test itself.
+    /// Calls of each command since the last [`RedisServer::forget_calls`], such as
+    /// `evalsha=1 set=1`, excluding `INFO`, `CONFIG`, `CLIENT` and `PING`, which the test itself
+    /// sends.
     pub fn calls(&self) -> String {
         let from_client = |name: &str| {
             !["info", "config", "client", "ping"].iter().any(|own| name.starts_with(own))

@@ -6,16 +6,16 @@ use std::time::{Duration, Instant};
 /// The default timeout of waits in tests.
 pub const PATIENCE: Duration = Duration::from_mins(1);
 
-/// Waits for a condition.
+/// Polls `condition` until it holds. Panics after the default timeout, naming `what`.
 pub fn eventually(what: &str, condition: impl FnMut() -> bool) {
     within(PATIENCE, what, condition);
 }
 
-/// Waits for a condition, with the timeout `patience`.
+/// Polls `condition` until it holds. Panics after the timeout `patience`, naming `what`.
 pub fn within(patience: Duration, what: &str, mut condition: impl FnMut() -> bool) {
-    let give_up = Instant::now() + patience;
+    let deadline = Instant::now() + patience;
     while !condition() {
-        assert!(Instant::now() < give_up, "waited in vain until {what}");
+        assert!(Instant::now() < deadline, "waited in vain until {what}");
         std::thread::sleep(Duration::from_millis(10));
     }
 }

@@ -14,10 +14,10 @@ use crate::wait::eventually;
 use crate::zookeeper_server::ZooKeeperServer;
 
 /// The default `tickTime`.
-const STOCK: Duration = Duration::from_secs(2);
+const DEFAULT_TICK: Duration = Duration::from_secs(2);
 
 /// The timeout of the tests' own sessions, long enough to survive stalls on a busy machine.
-const SESSION: Duration = Duration::from_secs(40);
+const SESSION_TIMEOUT: Duration = Duration::from_secs(40);
 
 /// A set of `zookeeper` servers with synced logs, available while a majority is up. Killed on drop.
 #[derive(Debug)]
@@ -26,25 +26,27 @@ pub struct ZooKeeperEnsemble {
 }
 
 impl ZooKeeperEnsemble {
-    /// One server with the default tick that does not delete empty containers, so only the test lists or deletes nodes.
+    /// One server with the default tick. It does not delete empty container nodes, so only the test
+    /// lists or deletes nodes.
     pub fn single() -> Self {
         let flags = &["-Dznode.container.checkIntervalMs=2000000000"];
-        Self::with(1, &Config { tick: STOCK, flags, ..Config::default() })
+        Self::with(1, &Config { tick: DEFAULT_TICK, flags, ..Config::default() })
     }
 
-    /// One server that checks for empty containers continuously instead of once a minute.
+    /// One server that deletes empty container nodes every 100 ms instead of once a minute.
     pub fn tidy() -> Self {
         let flags = &["-Dznode.container.checkIntervalMs=100"];
-        Self::with(1, &Config { tick: STOCK, flags, ..Config::default() })
+        Self::with(1, &Config { tick: DEFAULT_TICK, flags, ..Config::default() })
     }
 
     /// One server with this `maxClientCnxns`.
     pub fn with_connection_limit(limit: u32) -> Self {
         let lines = format!("maxClientCnxns={limit}\n");
-        Self::with(1, &Config { tick: STOCK, lines, ..Config::default() })
+        Self::with(1, &Config { tick: DEFAULT_TICK, lines, ..Config::default() })
     }
 
-    /// Starts `servers` servers. Sessions are checked once per `tick`, and the minimum session timeout is two ticks.
+    /// Starts `servers` servers. Sessions are checked once per `tick`, and the minimum session
+    /// timeout is two ticks.
     pub fn start(servers: usize, tick: Duration) -> Self {
         Self::with(servers, &Config { tick, ..Config::default() })
     }
@@ -59,12 +61,13 @@ impl ZooKeeperEnsemble {
         Self::with(servers, &Config { tick, flags, ..Config::default() })
     }
 
-    /// One server that also accepts TLS on the returned address, using `server.crt` and `server.key` in `certificates`.
+    /// One server that also accepts TLS on the returned address, using `server.crt` and
+    /// `server.key` in `certificates`.
     pub fn behind_tls(certificates: &Path) -> (Self, String) {
         Self::with_tls(certificates, "none")
     }
 
-    /// The same with this `ssl.clientAuth`.
+    /// Like `behind_tls`, with `ssl.clientAuth` set to `client_auth`.
     pub fn with_tls(certificates: &Path, client_auth: &str) -> (Self, String) {
         let [certificate, key] =
             ["server.crt", "server.key"].map(|name| fs::read(certificates.join(name)).unwrap());
@@ -79,7 +82,7 @@ impl ZooKeeperEnsemble {
              ssl.trustStore.location={}/ca.crt\nssl.trustStore.type=PEM\nssl.hostnameVerification=false\n",
             certificates.display()
         );
-        let started = Self::with(1, &Config { tick: STOCK, lines, ..Config::default() });
+        let started = Self::with(1, &Config { tick: DEFAULT_TICK, lines, ..Config::default() });
         (started, format!("127.0.0.1:{port}"))
     }
 
@@ -89,12 +92,14 @@ impl ZooKeeperEnsemble {
         ensemble
     }
 
-    /// One server shared by all tests of this binary, which must use distinct node names. It stops when the process exits.
+    /// One server shared by all tests of this binary, which must use distinct node names. It stops
+    /// when the process exits.
     pub fn shared() -> &'static Self {
         static SHARED: OnceLock<ZooKeeperEnsemble> = OnceLock::new();
         SHARED.get_or_init(|| {
             let (sender, receiver) = channel();
-            // Servers die with the thread that starts them, and test threads end before the process does.
+            // A server dies with the thread that started it, so start it on a thread that outlives
+            // the tests.
             std::thread::spawn(move || {
                 sender.send(Self::single()).unwrap();
                 loop {
@@ -105,7 +110,7 @@ impl ZooKeeperEnsemble {
         })
     }
 
-    /// Waits until each server that was not stopped serves clients.
+    /// Waits until every server serves clients. Panics if one of them is stopped.
     pub fn wait_for_all(&mut self) {
         eventually("all ZooKeeper servers serve", || {
             self.servers.iter_mut().all(ZooKeeperServer::serves)
@@ -169,7 +174,8 @@ impl ZooKeeperEnsemble {
         self.with_client(async |client| client.delete(path, None).await).unwrap();
     }
 
-    /// Runs `work` with a new session on a separate thread, because the caller may already be in a runtime.
+    /// Runs `work` with a new session on a separate thread, because the caller may already be in a
+    /// runtime.
     fn with_client<T: Send>(
         &self,
         work: impl AsyncFnOnce(&Client) -> Result<T, Error> + Send,
@@ -179,8 +185,10 @@ impl ZooKeeperEnsemble {
             let asked = scope.spawn(|| {
                 let mut builder = tokio::runtime::Builder::new_current_thread();
                 builder.enable_all().build().unwrap().block_on(async {
-                    let client =
-                        Client::connector().with_session_timeout(SESSION).connect(&at).await?;
+                    let client = Client::connector()
+                        .with_session_timeout(SESSION_TIMEOUT)
+                        .connect(&at)
+                        .await?;
                     let answer = work(&client).await;
                     let mut watcher = client.state_watcher();
                     drop(client);

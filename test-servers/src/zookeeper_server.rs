@@ -14,8 +14,9 @@ use crate::process::Process;
 /// The response timeout of a four-letter command.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// A starting server may accept a connection and never close it.
-const STARTUP_PROBE: Duration = Duration::from_secs(1);
+/// The timeout of a readiness check. It is short, because a starting server may accept a connection
+/// and never close it.
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A server of an ensemble; killed when dropped, or when the thread that started it ends.
 #[derive(Debug)]
@@ -28,7 +29,8 @@ impl ZooKeeperServer {
     /// Starts the servers of an ensemble, without waiting for them.
     pub(crate) fn start(count: usize, config: &Config) -> Vec<Self> {
         crate::reserve_jvm_slot();
-        // The maximum session timeout of a default server, regardless of the tick.
+        // Keep the default maximum session timeout of 40 s, which would otherwise scale with the
+        // tick.
         let config = Config {
             lines: format!("maxSessionTimeout=40000\n{}", config.lines),
             ..config.clone()
@@ -56,7 +58,7 @@ impl ZooKeeperServer {
     /// If its process has ended.
     pub(crate) fn serves(&mut self) -> bool {
         assert!(self.process.is_running(), "it was stopped");
-        self.try_ask("srvr", STARTUP_PROBE).is_some_and(|answer| answer.contains("Mode: "))
+        self.try_ask("srvr", STARTUP_TIMEOUT).is_some_and(|answer| answer.contains("Mode: "))
     }
 
     /// `leader`, `follower`, `observer` or `standalone`, or `None` while it is not serving.
