@@ -56,7 +56,7 @@ struct Side {
     /// The median handoff latency in microseconds, for each round.
     handoffs: Vec<f64>,
     grants: u64,
-    /// Acquisitions that followed one by another worker.
+    /// The number of acquisitions in which the lock passed to a different worker.
     changes: u64,
     request_counts: RequestCounts,
     /// CPU time of the clients and of the server, in microseconds.
@@ -108,8 +108,8 @@ fn spread(mut values: Vec<f64>) -> String {
 }
 
 /// The ratios of each lockbench round to the upstream round that followed it.
-fn ratio(ours: &[f64], theirs: &[f64]) -> String {
-    spread(ours.iter().zip(theirs).map(|(ours, theirs)| ours / theirs).collect())
+fn ratio(native: &[f64], upstream: &[f64]) -> String {
+    spread(native.iter().zip(upstream).map(|(native, upstream)| native / upstream).collect())
 }
 
 /// Runs one round of the upstream library.
@@ -145,20 +145,23 @@ fn compare(pair: &Pair<'_>, what: &str, clients: usize, keys: &[String], rounds:
     let load = Load::start(pair.strategy, &pair.endpoints, clients, keys);
     warm_up(|| round(&mut original, pair.kind, keys));
     load.round(ROUND);
-    let (mut ours, mut theirs) = (Side::default(), Side::default());
+    let (mut native, mut upstream) = (Side::default(), Side::default());
     for _ in 0..rounds {
-        ours.measure(pair, std::process::id(), || load.round(ROUND));
-        theirs.measure(pair, original.pid(), || round(&mut original, pair.kind, keys));
+        native.measure(pair, std::process::id(), || load.round(ROUND));
+        upstream.measure(pair, original.pid(), || round(&mut original, pair.kind, keys));
     }
     load.end();
     println!("{} and its original, {what}", pair.strategy);
-    println!("  ratio of grants/s: {} (asked: 1.5 at least)", ratio(&ours.rates, &theirs.rates));
+    println!(
+        "  ratio of grants/s: {} (asked: 1.5 at least)",
+        ratio(&native.rates, &upstream.rates)
+    );
     let one_lock = keys.iter().all(|key| *key == keys[0]);
     if one_lock {
-        let ratio = ratio(&ours.handoffs, &theirs.handoffs);
+        let ratio = ratio(&native.handoffs, &upstream.handoffs);
         println!("  ratio of hand-over p50: {ratio} (asked: 1.0 at most)");
     }
-    for (who, side) in [("ours", ours), ("original", theirs)] {
+    for (who, side) in [("ours", native), ("original", upstream)] {
         println!("  {who}:");
         println!("    commands per grant: {}", side.commands());
         if one_lock {

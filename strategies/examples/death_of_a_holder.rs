@@ -1,7 +1,9 @@
-//! Measures how long a ZooKeeper lock stays held after its holder terminates, for each kind of termination.
+//! Measures how long a ZooKeeper lock stays held after its holder terminates, for each kind of
+//! termination.
 //!
-//! `cargo run --release -p strategies --example death_of_a_holder` starts a server and alternates between the kinds. The session
-//! timeout is one second, and the server checks for expired sessions ten times a second.
+//! `cargo run --release -p strategies --example death_of_a_holder` starts a server and alternates
+//! between the kinds. The session timeout is one second, and the server checks for expired sessions
+//! ten times a second.
 
 #![allow(clippy::unwrap_used, reason = "an example gives up where a program would explain")]
 #![allow(clippy::print_stdout, reason = "it is a program")]
@@ -58,29 +60,30 @@ async fn take(client: &mut dyn LockClient, patience: Duration) -> bool {
 }
 
 #[derive(Clone, Copy)]
-enum Way {
+enum Termination {
     Close,
     Kill,
     ResetForGood,
     Reset,
 }
 
-/// Milliseconds from a holder's termination to the next acquisition. `None` if that takes more than three session timeouts.
-async fn end(way: Way, ensemble: &ZooKeeperEnsemble) -> Option<f64> {
+/// Milliseconds from a holder's termination to the next acquisition. `None` if that takes more than
+/// three session timeouts.
+async fn end(termination: Termination, ensemble: &ZooKeeperEnsemble) -> Option<f64> {
     let at = ensemble.connect_string();
     let (next_instance, mut next) = open(&at).await;
     let cable = Cable::to(ensemble.first().port());
     let ended;
     let mut alive = None;
-    match way {
-        Way::Close => {
+    match termination {
+        Termination::Close => {
             let (instance, mut client) = open(&at).await;
             assert!(take(&mut *client, Duration::ZERO).await);
             drop(client);
             ended = Instant::now();
             instance.close().await.unwrap();
         }
-        Way::Kill => {
+        Termination::Kill => {
             let me = std::env::current_exe().unwrap();
             let mut child = Command::new(me).arg(&at).stdout(Stdio::piped()).spawn().unwrap();
             let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
@@ -89,11 +92,11 @@ async fn end(way: Way, ensemble: &ZooKeeperEnsemble) -> Option<f64> {
             child.kill().unwrap();
             child.wait().unwrap();
         }
-        Way::Reset | Way::ResetForGood => {
+        Termination::Reset | Termination::ResetForGood => {
             let (instance, mut client) = open(&cable.address()).await;
             assert!(take(&mut *client, Duration::ZERO).await);
             alive = Some((instance, client));
-            if matches!(way, Way::ResetForGood) {
+            if matches!(termination, Termination::ResetForGood) {
                 cable.cut(Cut::Refused);
             }
             ended = Instant::now();
@@ -129,15 +132,15 @@ fn main() {
             return hold(&at).await;
         }
         let ensemble = ZooKeeperEnsemble::start(1, TICK);
-        for (way, words) in [
-            (Way::Close, "it closes its session"),
-            (Way::Kill, "its process is killed"),
-            (Way::ResetForGood, "its connection breaks, and it finds no other"),
-            (Way::Reset, "its connection breaks, and it connects again"),
+        for (termination, words) in [
+            (Termination::Close, "it closes its session"),
+            (Termination::Kill, "its process is killed"),
+            (Termination::ResetForGood, "its connection breaks, and it finds no other"),
+            (Termination::Reset, "its connection breaks, and it connects again"),
         ] {
             let mut took = Vec::new();
             for _ in 0..ROUNDS {
-                took.extend(end(way, &ensemble).await);
+                took.extend(end(termination, &ensemble).await);
             }
             took.sort_by(f64::total_cmp);
             match took.as_slice() {

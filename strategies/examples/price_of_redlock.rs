@@ -1,6 +1,8 @@
-//! Compares the cost of a Redlock acquisition with a single-server one: commands, and the latency of one uncontended client.
+//! Compares the cost of a Redlock acquisition with a single-server one: commands, and the latency
+//! of one uncontended client.
 //!
-//! `cargo run --release -p strategies --example price_of_redlock` starts six Redis servers on this host and alternates the locks.
+//! `cargo run --release -p strategies --example price_of_redlock` starts six Redis servers on this
+//! host and alternates the locks.
 
 #![allow(clippy::unwrap_used, reason = "an example gives up where a program would explain")]
 #![allow(clippy::print_stdout, reason = "it is a program")]
@@ -18,7 +20,7 @@ use test_servers::RedisServer;
 const ROUNDS: usize = 21;
 const GRANTS: u32 = 500;
 
-struct Rival {
+struct Candidate {
     name: &'static str,
     client: Box<dyn LockClient>,
     /// The median time of each round from acquire call to completed release, in microseconds.
@@ -26,17 +28,17 @@ struct Rival {
     commands: f64,
 }
 
-async fn rival(name: &'static str, options: &str, endpoints: &Endpoints) -> Rival {
+async fn candidate(name: &'static str, options: &str, endpoints: &Endpoints) -> Candidate {
     let strategy = find(name.split(' ').next().unwrap()).unwrap();
     let strategy = (strategy.build)(&serde_json::from_str(options).unwrap()).unwrap();
     let endpoints = endpoints.clone();
     let setup = InstanceSetup { endpoints, identity: name.into(), workers: 1, seed: 42 };
     let instance = strategy.open(&setup, Rc::new(Silent)).await.unwrap();
     let client = instance.client(0).await.unwrap();
-    Rival { name, client, medians: Vec::new(), commands: 0.0 }
+    Candidate { name, client, medians: Vec::new(), commands: 0.0 }
 }
 
-async fn round(rival: &mut Rival, servers: &[RedisServer]) {
+async fn round(candidate: &mut Candidate, servers: &[RedisServer]) {
     let request = AcquireRequest {
         key: "price".into(),
         mode: Mode::Exclusive,
@@ -49,15 +51,15 @@ async fn round(rival: &mut Rival, servers: &[RedisServer]) {
     let mut took = Vec::new();
     for _ in 0..GRANTS {
         let began = Instant::now();
-        let Acquisition::Granted(lease) = rival.client.acquire(&request).await.unwrap() else {
+        let Acquisition::Granted(lease) = candidate.client.acquire(&request).await.unwrap() else {
             panic!("nobody else wants it");
         };
-        rival.client.release(lease).await.unwrap();
+        candidate.client.release(lease).await.unwrap();
         took.push(began.elapsed().as_secs_f64() * 1e6);
     }
-    rival.medians.push(median(&mut took));
+    candidate.medians.push(median(&mut took));
     let sent = |server: &RedisServer| server.calls_of("set") + server.calls_of("evalsha");
-    rival.commands = servers.iter().map(sent).sum::<u64>() as f64 / f64::from(GRANTS);
+    candidate.commands = servers.iter().map(sent).sum::<u64>() as f64 / f64::from(GRANTS);
 }
 
 fn median(values: &mut [f64]) -> f64 {
@@ -75,18 +77,21 @@ async fn main() {
         ..Endpoints::default()
     };
     let sequential = json!({ "fan-out": "sequential" }).to_string();
-    let mut rivals = [
-        rival("redis-lua", "null", &endpoints).await,
-        rival("redlock (parallel)", "null", &endpoints).await,
-        rival("redlock (sequential)", &sequential, &endpoints).await,
+    let mut candidates = [
+        candidate("redis-lua", "null", &endpoints).await,
+        candidate("redlock (parallel)", "null", &endpoints).await,
+        candidate("redlock (sequential)", &sequential, &endpoints).await,
     ];
     for _ in 0..ROUNDS {
-        for rival in &mut rivals {
-            round(rival, &servers).await;
+        for candidate in &mut candidates {
+            round(candidate, &servers).await;
         }
     }
-    for rival in &mut rivals {
-        let median = median(&mut rival.medians);
-        println!("{:22} {:5.1} requests a grant, {median:6.1} us", rival.name, rival.commands);
+    for candidate in &mut candidates {
+        let median = median(&mut candidate.medians);
+        println!(
+            "{:22} {:5.1} requests a grant, {median:6.1} us",
+            candidate.name, candidate.commands
+        );
     }
 }

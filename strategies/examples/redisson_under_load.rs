@@ -1,7 +1,8 @@
 //! Four measurements of `redisson-lock` that take too long for tests.
 //!
-//! `cargo run --release -p strategies --example redisson_under_load [waiting|hand-overs|watchdog|names]` starts a Redis server on this
-//! host and runs one measurement, or all in sequence. `hand-overs 1000` stops after 1000 handoffs.
+//! `cargo run --release -p strategies --example redisson_under_load [waiting|hand-overs|watchdog|names]`
+//! starts a Redis server on this host and runs one measurement, or all in sequence.
+//! `hand-overs 1000` stops after 1000 handoffs.
 
 #![allow(clippy::unwrap_used, reason = "an example gives up where a program would explain")]
 #![allow(clippy::print_stdout, reason = "it is a program")]
@@ -24,12 +25,12 @@ use tokio::task::JoinSet;
 
 /// Counts the waiter wake-ups that the locks report, by cause.
 #[derive(Default)]
-struct Heard {
+struct WakeUps {
     message: Cell<u64>,
     lease_end: Cell<u64>,
 }
 
-impl Probe for Heard {
+impl Probe for WakeUps {
     fn woken(&self, by: WakeUp) {
         let count = if by == WakeUp::Message { &self.message } else { &self.lease_end };
         count.set(count.get() + 1);
@@ -37,7 +38,7 @@ impl Probe for Heard {
 }
 
 /// An instance with the maximum connection count of the upstream client library.
-async fn instance(server: &RedisServer, probe: &Rc<Heard>) -> Box<dyn LockInstance> {
+async fn instance(server: &RedisServer, probe: &Rc<WakeUps>) -> Box<dyn LockInstance> {
     let options = json!({ "connections": { "pool": 64 } });
     let strategy = (find("redisson-lock").unwrap().build)(&options).unwrap();
     let redis = Some(ServerAddress::new(server.url()));
@@ -66,7 +67,8 @@ fn commands(server: &RedisServer) -> u64 {
     line.unwrap().parse().unwrap()
 }
 
-/// Counts the keys and channels left on the server, excluding latches, which expire on their own.
+/// Counts the keys and channels left on the server, excluding Redisson's unlock latch keys, which
+/// expire on their own.
 async fn leftovers(server: &RedisServer) -> (usize, usize) {
     tokio::time::sleep(Duration::from_secs(1)).await;
     (server.keys().len(), server.ask::<Vec<String>>(&["PUBSUB", "CHANNELS"]).len())
@@ -76,7 +78,7 @@ async fn leftovers(server: &RedisServer) -> (usize, usize) {
 async fn waiting(server: &RedisServer) {
     const WAITERS: u32 = 100;
     const SECONDS: u32 = 10;
-    let heard = Rc::new(Heard::default());
+    let heard = Rc::new(WakeUps::default());
     let holders = instance(server, &heard).await;
     let mut holder = holders.client(0).await.unwrap();
     let lease = take(&mut *holder, &request("waited-for", 0, MINUTE)).await.unwrap();
@@ -105,11 +107,12 @@ async fn waiting(server: &RedisServer) {
     waiters.join_all().await;
 }
 
-/// 12 clients in 4 instances contend for each of 20 locks until `count` handoffs, with 10 ms of hold time and 10 ms of think
-/// time. Without think time, a client would reacquire before the woken waiter, and no handoff would occur.
+/// 12 clients in 4 instances contend for each of 20 locks until `count` handoffs, with 10 ms of
+/// hold time and 10 ms of think time. Without think time, a client would reacquire before the woken
+/// waiter, and no handoff would occur.
 async fn hand_overs(server: &RedisServer, count: u64) {
     const LOCKS: u32 = 20;
-    let (heard, began) = (Rc::new(Heard::default()), Instant::now());
+    let (heard, began) = (Rc::new(WakeUps::default()), Instant::now());
     let (mut workers, mut instances) = (JoinSet::new(), Vec::new());
     let waits = Rc::new(RefCell::new(Vec::new()));
     for _ in 0..4 {
@@ -145,7 +148,7 @@ async fn hand_overs(server: &RedisServer, count: u64) {
 /// 10,000 locks held by one instance for three leases of 30 s.
 async fn watchdog(server: &RedisServer) {
     const LOCKS: u32 = 10_000;
-    let heard = Rc::new(Heard::default());
+    let heard = Rc::new(WakeUps::default());
     let instance = instance(server, &heard).await;
     let mut client = instance.client(0).await.unwrap();
     let mut leases = Vec::new();
@@ -174,7 +177,7 @@ async fn watchdog(server: &RedisServer) {
 /// 300 held locks, each requested by one worker of an instance that can subscribe to 250 channels.
 async fn names(server: &RedisServer) {
     const NAMES: u32 = 300;
-    let heard = Rc::new(Heard::default());
+    let heard = Rc::new(WakeUps::default());
     let (holders, waiting) = (instance(server, &heard).await, instance(server, &heard).await);
     let mut holder = holders.client(0).await.unwrap();
     for round in 0..2 {

@@ -1,4 +1,5 @@
-//! How many watches contention leaves on a ZooKeeper server: `cargo run --release -p strategies --example zookeeper_watches`.
+//! How many watches contention leaves on a ZooKeeper server:
+//! `cargo run --release -p strategies --example zookeeper_watches`.
 
 #![allow(clippy::unwrap_used, reason = "an example gives up where a program would explain")]
 #![allow(clippy::print_stdout, reason = "it is a program")]
@@ -23,7 +24,8 @@ const WARM: &[&str] = &["-XX:TieredStopAtLevel=4"];
 /// The number of contended cycles, after which no watch may remain.
 const CYCLES: usize = 100_000;
 
-/// Counts the watches left on the server after clients have contended for one lock, while all are still connected.
+/// Counts the watches left on the server after clients have contended for one lock, while all are
+/// still connected.
 fn main() {
     let ensemble = ZooKeeperEnsemble::start_with(WARM, 1, Duration::from_secs(2));
     let url = format!("zookeeper://{}", ensemble.connect_string());

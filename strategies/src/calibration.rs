@@ -1,5 +1,5 @@
-//! Throughput of lockbench's clients relative to their upstream libraries, so that results for one
-//! are not mistaken for the other's.
+//! The throughput of lockbench's Rust clients relative to the upstream libraries that they imitate.
+//! It is reported so that a lockbench result is not mistaken for the upstream library's.
 
 use std::fmt::{self, Display, Formatter};
 

@@ -6,7 +6,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 
 use crate::lock::LockError;
 
-/// The concurrency limit, because a server's accept backlog is limited.
+/// Limits concurrent connection attempts, so that they do not overflow a server's accept backlog.
 const MAX_CONCURRENT: usize = 16;
 
 /// Calls `open` concurrently for each number in `range`, and returns the results in order.

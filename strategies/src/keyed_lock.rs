@@ -58,8 +58,8 @@ impl KeyState {
             if !turn.is_closed() && !self.admits(mode) {
                 return;
             }
-            let told = self.waiters.pop_front().is_some_and(|(_, turn)| turn.send(()).is_ok());
-            if told {
+            let notified = self.waiters.pop_front().is_some_and(|(_, turn)| turn.send(()).is_ok());
+            if notified {
                 self.enter(mode);
             }
         }
@@ -75,7 +75,7 @@ pub(crate) struct Held {
 
 impl Held {
     /// Whether this is an exclusive hold of `key`.
-    pub(crate) fn is_alone(&self, key: &str) -> bool {
+    pub(crate) fn is_exclusive(&self, key: &str) -> bool {
         &*self.key == key && self.mode == Mode::Exclusive
     }
 }
@@ -148,11 +148,11 @@ struct Waiting {
 
 impl Drop for Waiting {
     fn drop(&mut self) {
-        // No handoff can arrive after `close`, and an unclaimed one is passed on. Settle even
-        // without one, because this waiter may have been blocking those behind it.
+        // No handoff can arrive after `close`, and an unclaimed one is passed on. Call `settle`
+        // even without a handoff, because this waiter may have been blocking those behind it.
         self.turn.close();
-        let came = self.turn.try_recv().is_ok();
-        settle(&self.key, u32::from(came));
+        let handed_over = self.turn.try_recv().is_ok();
+        settle(&self.key, u32::from(handed_over));
     }
 }
 
@@ -187,10 +187,10 @@ mod tests {
             let read = || super::lock("readers", Mode::Shared, Duration::ZERO);
             let (one, two) = (read().await.unwrap(), read().await.unwrap());
             let mut writer = Box::pin(lock("readers", LONG));
-            assert!(futures_poll(writer.as_mut()).await.is_none());
+            assert!(poll_once(writer.as_mut()).await.is_none());
             assert!(read().await.is_none(), "a reader barged in");
             drop(one);
-            assert!(futures_poll(writer.as_mut()).await.is_none());
+            assert!(poll_once(writer.as_mut()).await.is_none());
             drop(two);
             drop(writer.await.unwrap());
             assert!(read().await.is_some());
@@ -202,9 +202,9 @@ mod tests {
         runtime().block_on(async {
             let reading = super::lock("gone-writer", Mode::Shared, LONG).await.unwrap();
             let mut writer = Box::pin(lock("gone-writer", LONG));
-            assert!(futures_poll(writer.as_mut()).await.is_none());
+            assert!(poll_once(writer.as_mut()).await.is_none());
             let mut reader = Box::pin(super::lock("gone-writer", Mode::Shared, LONG));
-            assert!(futures_poll(reader.as_mut()).await.is_none());
+            assert!(poll_once(reader.as_mut()).await.is_none());
             drop(writer);
             assert!(reader.await.is_some());
             drop(reading);
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn there_are_as_many_permits_as_were_asked_for() {
+    fn semaphore_admits_as_many_holders_as_permits() {
         runtime().block_on(async {
             let of = NonZeroU32::new(2).unwrap();
             let take = || super::lock("permits", Mode::Permit { of }, Duration::ZERO);
@@ -240,8 +240,8 @@ mod tests {
             let held = lock("passed-on", Duration::ZERO).await.unwrap();
             let mut first = Box::pin(lock("passed-on", LONG));
             let mut second = Box::pin(lock("passed-on", LONG));
-            assert!(futures_poll(first.as_mut()).await.is_none());
-            assert!(futures_poll(second.as_mut()).await.is_none());
+            assert!(poll_once(first.as_mut()).await.is_none());
+            assert!(poll_once(second.as_mut()).await.is_none());
             drop(held);
             drop(first);
             assert!(second.await.is_some());
@@ -254,7 +254,7 @@ mod tests {
         runtime().block_on(async {
             let held = lock("in-order", Duration::ZERO).await.unwrap();
             let mut first = Box::pin(lock("in-order", LONG));
-            assert!(futures_poll(first.as_mut()).await.is_none());
+            assert!(poll_once(first.as_mut()).await.is_none());
             drop(held);
             assert!(lock("in-order", Duration::ZERO).await.is_none(), "a newcomer barged in");
             assert!(first.await.is_some());
@@ -262,7 +262,7 @@ mod tests {
     }
 
     /// Polls once.
-    async fn futures_poll<F: Future>(mut future: std::pin::Pin<&mut F>) -> Option<F::Output> {
+    async fn poll_once<F: Future>(mut future: std::pin::Pin<&mut F>) -> Option<F::Output> {
         std::future::poll_fn(move |context| {
             std::task::Poll::Ready(match future.as_mut().poll(context) {
                 std::task::Poll::Ready(output) => Some(output),

@@ -50,10 +50,11 @@
 //!
 //! # What it does not do
 //!
-//! This crate prints nothing and measures nothing. It reads the clock only for leases, acquire
-//! timeouts and reconnect delays. It never executes a command twice and never hides an outage:
-//! every error is reported, and says whether the request may have taken effect. It does not depend
-//! on workloads or checkers.
+//! This crate prints nothing and measures nothing. It reads the clock only to drive the locks: for
+//! leases, timeouts, retry delays and rate limits. A request that may have taken effect is resent
+//! only as part of a lock's own algorithm, such as Redisson's retry when no replica acknowledges a
+//! write. No outage is hidden: every error is reported, and says whether the request may have taken
+//! effect. It does not depend on workloads or checkers.
 
 pub mod calibration;
 pub mod catalog;

@@ -118,7 +118,8 @@ pub struct Lease {
     pub valid_until: Moment,
     /// The number of extensions so far, for locks that limit it.
     pub(crate) extensions: u32,
-    /// Created on demand, because most locks cannot detect a lost lease.
+    /// The notice of a lost lease. It is created on demand, because most locks cannot detect a lost
+    /// lease.
     loss: OnceCell<LossNotice>,
 }
 
@@ -193,7 +194,8 @@ impl Lease {
         Self { loss: notice.into(), ..self }
     }
 
-    /// Whether the client has learned that the lease is gone. Never true for clients that cannot learn it.
+    /// Whether the client has learned that the lease is gone. Never true for clients that cannot
+    /// learn it.
     pub fn lost(&self) -> bool {
         self.lost_at().is_some()
     }
@@ -317,8 +319,8 @@ impl LockError {
         }
     }
 
-    /// A short name of the class, for counting: `unreachable`, `lost`, `refused`, `unexpected`, `no-quorum`,
-    /// `unsupported`, `driver`.
+    /// A short name of the class, for counting: `unreachable`, `lost`, `refused`, `unexpected`,
+    /// `no-quorum`, `unsupported`, `driver`.
     pub const fn class(&self) -> &'static str {
         match self {
             Self::Unreachable { .. } => "unreachable",

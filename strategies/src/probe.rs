@@ -1,4 +1,5 @@
-//! Hooks through which a strategy reports events that its return values cannot carry.
+//! The `Probe` trait: callbacks through which a strategy reports events that its return values
+//! cannot carry, and at which faults can be injected.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};

@@ -1,9 +1,11 @@
-//! What a strategy that runs in a driver tells the runner.
+//! Describes a driver, the separate process that runs a real lock library, so that the runner can
+//! build and start it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// A driver has hung if, when its client closes, a reply is overdue by this long.
+/// How long past its deadline a reply is awaited when a client closes. After that, the driver
+/// counts as hung.
 pub const GRACE: Duration = Duration::from_secs(10);
 
 /// How a driver is obtained.
@@ -41,7 +43,8 @@ pub struct Driver {
     pub renews: bool,
     /// Whether a release reports if it found the lock.
     pub verifies_release: bool,
-    /// Whether its server objects are known, and must expire.
+    /// Whether the lock's objects on the server are known and must expire, so that leaks can be
+    /// checked.
     pub no_leak: bool,
     /// Its additional environment variables. The runner expands `${NAME}` in their values.
     pub env: BTreeMap<String, String>,

@@ -1,4 +1,5 @@
-//! Counts the requests of locks to Redis and PostgreSQL, whose servers count commands and statements instead.
+//! Counts the requests that locks send to Redis and PostgreSQL. The servers' own statistics cannot
+//! be used, because they count commands and statements rather than requests.
 
 use std::cell::Cell;
 

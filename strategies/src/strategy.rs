@@ -29,7 +29,7 @@ pub enum BackendKind {
     RedisCluster,
     /// Several independent Redis servers.
     RedisQuorum,
-    /// The resource store.
+    /// The Redis server that stores the protected resource.
     Witness,
     /// A folder on this host.
     Folder,
@@ -58,7 +58,8 @@ impl BackendKind {
         }
     }
 
-    /// Whether it is a lock server under test, rather than infrastructure used by a control.
+    /// Whether it is a lock server under test, rather than infrastructure for a control (a strategy
+    /// with a known verdict).
     pub const fn under_test(self) -> bool {
         !matches!(self, Self::Witness | Self::Folder)
     }
@@ -87,9 +88,10 @@ pub struct Claims {
 pub enum Role {
     /// A real lock to evaluate.
     Lock,
-    /// The lock-free baseline (`no-lock`), which requires the guard `cas` or `atomic`.
+    /// The lock-free baseline (`no-lock`), which requires the resource to protect itself (`guard`
+    /// set to `cas` or `atomic`).
     NoLock,
-    /// A control with a known verdict.
+    /// A strategy whose verdict is known in advance, used to test the checkers.
     Control {
         /// Whether the checkers must detect violations.
         guilty: bool,
@@ -103,7 +105,7 @@ pub struct Endpoints {
     pub redis: Option<ServerAddress>,
     /// The independent Redis servers under test, in the order in which they were given.
     pub redis_quorum: Vec<ServerAddress>,
-    /// The resource store.
+    /// The Redis server that stores the protected resource.
     pub witness: Option<ServerAddress>,
     /// A private folder on this host.
     pub folder: Option<PathBuf>,
@@ -195,7 +197,8 @@ pub trait Strategy {
         0
     }
 
-    /// The shortest pause between the attempts of a waiter, for a library that polls and has no `retry` option.
+    /// The shortest pause between the attempts of a waiter, for a library that polls and has no
+    /// `retry` option.
     fn poll_interval(&self) -> Option<Duration> {
         None
     }
@@ -205,17 +208,19 @@ pub trait Strategy {
         None
     }
 
-    /// Whether the loss of any one of its servers makes the lock unavailable, although it has several.
+    /// Whether the loss of any one of its servers makes the lock unavailable, although it has
+    /// several.
     fn needs_every_server(&self) -> bool {
         false
     }
 
-    /// Its driver, if it runs in one. The socket of a running driver must then be in [`Endpoints::folder`].
+    /// The separate process (driver) that runs the lock, if there is one. The socket of a running
+    /// driver must then be in [`Endpoints::folder`].
     fn driver(&self) -> Option<&Driver> {
         None
     }
 
-    /// The fault points inside its own protocol.
+    /// The points inside its own protocol at which a crash or pause can be injected.
     fn points(&self) -> &'static [Point] {
         &[]
     }
@@ -239,7 +244,7 @@ pub trait Strategy {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct OptionError {
-    /// Path inside the option block, such as `retry.every`; empty for the block itself.
+    /// Path inside the option block, such as `retry.fixed`; empty for the block itself.
     pub path: String,
     /// A message for the author of the scenario.
     pub message: String,
@@ -276,7 +281,8 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// This entry with the claims that depend on the options of `strategy`.
+    /// A copy of this entry, updated with the guarantees that a driver declares for the options of
+    /// `strategy`.
     #[must_use]
     pub fn refined(&self, strategy: &dyn Strategy) -> Self {
         let Some(&Driver { tokens, renews, no_leak, .. }) = strategy.driver() else {

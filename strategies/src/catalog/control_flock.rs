@@ -1,4 +1,5 @@
-//! `control-flock`: flock(2) on one file per key, across the processes of a host.
+//! `control-flock`: flock(2) on one file per key, across the processes of a host. It is a control:
+//! a lock known to be correct, in which the checkers must find no violations.
 
 use std::fs::{File, OpenOptions};
 use std::path::{Path, PathBuf};
@@ -87,7 +88,7 @@ impl Strategy for FlockStrategy {
         let folder = setup.endpoints.folder.clone();
         let folder = folder
             .ok_or(LockError::Unsupported("no directory is configured for the lock files"))?;
-        Ok(Box::new(Open {
+        Ok(Box::new(FlockInstance {
             folder: folder.into(),
             identity: Rc::clone(&setup.identity),
             seed: setup.seed,
@@ -112,7 +113,7 @@ impl Strategy for FlockStrategy {
     }
 }
 
-struct Open {
+struct FlockInstance {
     folder: Rc<Path>,
     identity: Rc<str>,
     seed: u64,
@@ -120,9 +121,9 @@ struct Open {
 }
 
 #[async_trait(?Send)]
-impl LockInstance for Open {
+impl LockInstance for FlockInstance {
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
-        Ok(Box::new(Caller {
+        Ok(Box::new(FlockClient {
             folder: Rc::clone(&self.folder),
             owners: format!("{}:{worker}", self.identity),
             acquisitions: 0,
@@ -138,7 +139,7 @@ impl LockInstance for Open {
 
 /// Closing a file releases its lock, so dropping this client or killing its process releases all of
 /// them.
-struct Caller {
+struct FlockClient {
     folder: Rc<Path>,
     owners: String,
     acquisitions: u64,
@@ -146,7 +147,7 @@ struct Caller {
     held: Vec<(Rc<str>, Flock<File>)>,
 }
 
-impl Caller {
+impl FlockClient {
     fn failed(&self, reason: &dyn std::fmt::Display) -> LockError {
         LockError::Unreachable {
             server: self.folder.display().to_string(),
@@ -171,7 +172,7 @@ impl Caller {
 }
 
 #[async_trait(?Send)]
-impl LockClient for Caller {
+impl LockClient for FlockClient {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         if request.mode != Mode::Exclusive {
             return Err(LockError::Unsupported(

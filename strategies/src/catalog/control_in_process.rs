@@ -1,4 +1,5 @@
-//! `control-in-process`: a fair lock per key in the memory of one process.
+//! `control-in-process`: a fair lock per key in the memory of one process. It is a control: a lock
+//! known to be correct, in which the checkers must find no violations.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -60,7 +61,7 @@ impl Strategy for InProcess {
         setup: &InstanceSetup,
         _probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
-        Ok(Box::new(Open { identity: Rc::clone(&setup.identity) }))
+        Ok(Box::new(InProcessInstance { identity: Rc::clone(&setup.identity) }))
     }
 
     fn options(&self) -> Value {
@@ -85,15 +86,15 @@ impl Strategy for InProcess {
     }
 }
 
-struct Open {
+struct InProcessInstance {
     identity: Rc<str>,
 }
 
 #[async_trait(?Send)]
-impl LockInstance for Open {
+impl LockInstance for InProcessInstance {
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
         let owners = format!("{}:{worker}", self.identity);
-        Ok(Box::new(Caller { owners, acquisitions: 0, held: Vec::new() }))
+        Ok(Box::new(InProcessClient { owners, acquisitions: 0, held: Vec::new() }))
     }
 
     async fn close(self: Box<Self>) -> Result<(), LockError> {
@@ -102,17 +103,17 @@ impl LockInstance for Open {
 }
 
 /// Dropping the client releases its locks. A re-entered lock is released with its last hold.
-struct Caller {
+struct InProcessClient {
     owners: String,
     acquisitions: u64,
     held: Vec<(Rc<str>, Rc<Held>)>,
 }
 
 #[async_trait(?Send)]
-impl LockClient for Caller {
+impl LockClient for InProcessClient {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         let sent = Moment::now();
-        let own_hold = self.held.iter().find(|(_, held)| held.is_alone(&request.key));
+        let own_hold = self.held.iter().find(|(_, held)| held.is_exclusive(&request.key));
         let own_hold =
             own_hold.filter(|_| request.mode == Mode::Exclusive).map(|(_, held)| Rc::clone(held));
         let held = match own_hold {

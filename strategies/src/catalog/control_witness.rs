@@ -1,4 +1,6 @@
-//! `control-witness`: a lock held in the resource store itself.
+//! `control-witness`: a lock held in the Redis server that stores the protected resource (the
+//! `witness`). It is a control: a lock known to be correct, in which the checkers must find no
+//! violations.
 
 use std::time::Duration;
 
@@ -7,7 +9,7 @@ use crate::lock::{Extension, Lease, LockError, Mode, Modes, Release};
 use crate::options;
 use crate::redis::client::script::Script;
 use crate::redis::line::Line;
-use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire};
+use crate::redis::polling::{AcquireArgs, CLAIMS, PollingOptions, PollingStrategy, Wire};
 use crate::strategy::{BackendKind, Claims, Entry, Role};
 
 pub(super) const ENTRY: Entry = Entry {
@@ -76,15 +78,15 @@ impl Wire for OnWitness {
         vec![self.take.clone()]
     }
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
-        let mode = match ask.mode {
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
+        let mode = match args.mode {
             Mode::Exclusive => "alone",
             Mode::Shared => "shared",
             Mode::Permit { of } => &of.to_string(),
         };
         let sent = Moment::now();
-        let won = line.ask(&self.take, &ask.key, &[&ask.owner, mode]).await?;
-        Ok(won.then(|| Lease::endless(ask.key.clone(), ask.owner.clone(), sent)))
+        let won = line.ask(&self.take, &args.key, &[&args.owner, mode]).await?;
+        Ok(won.then(|| Lease::endless(args.key.clone(), args.owner.clone(), sent)))
     }
 
     /// The lock never expires, so this only checks that it is still held.

@@ -203,7 +203,7 @@ impl LockInstance for Instance {
             self.sessions.borrow()[0].clone()
         };
         let (shared, kv) = (Rc::clone(&self.shared), self.shared.client.kv_client());
-        Ok(Box::new(Caller { shared, slot, kv }))
+        Ok(Box::new(EtcdClient { shared, slot, kv }))
     }
 
     fn session_timeout(&self) -> Option<Duration> {
@@ -219,7 +219,7 @@ impl LockInstance for Instance {
     }
 }
 
-struct Caller {
+struct EtcdClient {
     shared: Rc<Shared>,
     slot: Slot,
     kv: KvClient,
@@ -250,12 +250,12 @@ impl KeyGuard {
 impl Drop for KeyGuard {
     fn drop(&mut self) {
         if let Some(key) = self.key.take() {
-            self.session.delete_aside(self.kv.clone(), key);
+            self.session.delete_in_background(self.kv.clone(), key);
         }
     }
 }
 
-impl Caller {
+impl EtcdClient {
     fn claim(&self, session: &Rc<EtcdSession>, key: &str) -> KeyGuard {
         let (session, kv) = (Rc::clone(session), self.kv.clone());
         KeyGuard { session, kv, key: Some(key.to_owned()) }
@@ -270,7 +270,7 @@ impl Caller {
             .and_then([write, oldest()])
             .or_else([TxnOp::get(key, None), oldest()]);
         let answer = self.shared.ask(async || self.kv.txn(transaction.clone()).await).await?;
-        place(&answer).ok_or_else(|| LockError::Unexpected {
+        parse_position(&answer).ok_or_else(|| LockError::Unexpected {
             server: self.shared.server.clone(),
             answer: format!("{answer:?}").chars().take(200).collect(),
         })
@@ -280,8 +280,8 @@ impl Caller {
     async fn wait(&mut self, queue: &str, created: i64) -> Result<(), LockError> {
         loop {
             let before = by_age(SortOrder::Descend).with_max_create_revision(created - 1);
-            let looking = async || self.kv.get(queue, Some(before.clone())).await;
-            let answer = self.shared.ask(looking).await?;
+            let read = async || self.kv.get(queue, Some(before.clone())).await;
+            let answer = self.shared.ask(read).await?;
             let Some(ahead) = answer.kvs().first() else { return Ok(()) };
             let seen = answer.header().map_or(0, ResponseHeader::revision);
             let key = String::from_utf8_lossy(ahead.key()).into_owned();
@@ -309,7 +309,7 @@ fn by_age(order: SortOrder) -> GetOptions {
 }
 
 /// Reads the queue position from the transaction's response. Returns `None` if it is malformed.
-fn place(answer: &TxnResponse) -> Option<Position> {
+fn parse_position(answer: &TxnResponse) -> Option<Position> {
     let answers = answer.op_responses();
     let [first, TxnOpResponse::Get(oldest)] = answers.as_slice() else { return None };
     let created = match first {
@@ -323,17 +323,17 @@ fn place(answer: &TxnResponse) -> Option<Position> {
 }
 
 #[async_trait(?Send)]
-impl LockClient for Caller {
+impl LockClient for EtcdClient {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         Modes::EXCLUSIVE.admit(request.mode)?;
         let began = Moment::now();
         let session = self.slot.live_session(&self.shared).await?;
         let queue = format!("{}/", request.key);
         let key = format!("{queue}{:x}", session.lease());
-        session.is_free_of(&key).await?;
+        session.wait_for_deletion(&key).await?;
         let claim = self.claim(&session, &key);
         let mut sent = Moment::now();
-        let place = match self.enqueue(&queue, &key, session.lease()).await {
+        let position = match self.enqueue(&queue, &key, session.lease()).await {
             Err(error) if error.certainty() == Certainty::NotApplied => {
                 claim.disarm();
                 if is_lease_gone(&error) {
@@ -343,26 +343,26 @@ impl LockClient for Caller {
             }
             placed => placed?,
         };
-        if place.ahead > 0 {
+        if position.ahead > 0 {
             let shared = Rc::clone(&self.shared);
             // The key is queued and may acquire the lock at any time, so errors have an unknown
             // outcome.
             let in_the_queue = |error: LockError| error.after_an_effect(&shared.server);
-            shared.probe.enqueued(place.ahead);
+            shared.probe.enqueued(position.ahead);
             let left = request.patience.saturating_sub(Moment::now().since(began));
-            let came = if left.is_zero() {
+            let waited = if left.is_zero() {
                 None
             } else {
-                timeout(left, self.wait(&queue, place.created)).await.ok()
+                timeout(left, self.wait(&queue, position.created)).await.ok()
             };
-            let Some(came) = came else {
+            let Some(waited) = waited else {
                 return self.delete(claim).await.map(|_| Acquisition::Denied);
             };
-            came.map_err(in_the_queue)?;
+            waited.map_err(in_the_queue)?;
             // The session may have expired during the wait, which deletes the key.
             sent = Moment::now();
-            let looking = async || self.kv.get(key.as_str(), None).await;
-            if shared.ask(looking).await.map_err(in_the_queue)?.kvs().is_empty() {
+            let read = async || self.kv.get(key.as_str(), None).await;
+            if shared.ask(read).await.map_err(in_the_queue)?.kvs().is_empty() {
                 claim.disarm();
                 let (server, reason) = (shared.server.clone(), EXPIRED.to_owned());
                 return Err(LockError::Refused { server, reason });
@@ -372,7 +372,7 @@ impl LockClient for Caller {
         claim.disarm();
         let lease = Lease::endless(Rc::clone(&request.key), key.into(), sent);
         let mut lease = lease.watched_by(session.loss().clone());
-        lease.token = u64::try_from(place.created).ok();
+        lease.token = u64::try_from(position.created).ok();
         Ok(Acquisition::Granted(lease))
     }
 

@@ -1,4 +1,5 @@
-//! `external`: your own lock, in any language.
+//! `external`: a user's own lock, in any language. It runs as a driver: a separate process that
+//! lockbench controls over a socket.
 
 use std::collections::BTreeMap;
 

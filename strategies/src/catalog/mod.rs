@@ -43,7 +43,7 @@ mod zookeeper_semaphore;
 
 use crate::strategy::Entry;
 
-/// The strategies that run in a driver.
+/// The strategies that run in a driver: a separate process that hosts a real client library.
 pub static DRIVERS: &[&Entry] = &[
     &java_redisson::ENTRY,
     &java_curator::ENTRY,

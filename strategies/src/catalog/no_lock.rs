@@ -67,7 +67,7 @@ impl Strategy for NoLock {
         setup: &InstanceSetup,
         _probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
-        Ok(Box::new(Open { identity: Rc::clone(&setup.identity) }))
+        Ok(Box::new(NoLockInstance { identity: Rc::clone(&setup.identity) }))
     }
 
     fn options(&self) -> Value {
@@ -87,12 +87,12 @@ impl Strategy for NoLock {
     }
 }
 
-struct Open {
+struct NoLockInstance {
     identity: Rc<str>,
 }
 
 #[async_trait(?Send)]
-impl LockInstance for Open {
+impl LockInstance for NoLockInstance {
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
         Ok(Box::new(NoLockClient { name: format!("{}:{worker}", self.identity).into() }))
     }

@@ -25,7 +25,6 @@ use crate::strategy::{
 };
 use crate::units::Period;
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "postgres-advisory-lock",
     summary: "PostgreSQL advisory lock at session or transaction level; waiters queue on the server",
@@ -171,9 +170,9 @@ impl Shared {
             }
             Ok(Err(error)) if error.code() == Some(&SqlState::TOO_MANY_CONNECTIONS) => format!(
                 "{}; raise max_connections or the CONNECTION LIMIT, or lower `clients`",
-                words(&error)
+                error_message(&error)
             ),
-            Ok(Err(error)) => words(&error),
+            Ok(Err(error)) => error_message(&error),
             Err(_) => format!("timed out after {} ms", patience.as_millis()),
         };
         // Without this delay, a rejected worker would retry immediately.
@@ -183,7 +182,7 @@ impl Shared {
 
     /// Converts an error that occurred after a request was sent.
     fn explain(&self, error: &Error) -> LockError {
-        let (server, reason) = (self.address.to_string(), words(error));
+        let (server, reason) = (self.address.to_string(), error_message(error));
         // A rejection by the server has an error code; anything else is a connection failure.
         match error.as_db_error() {
             Some(_) => LockError::Refused { server, reason },
@@ -193,7 +192,7 @@ impl Shared {
 }
 
 /// The error message, using the server's text if there is one.
-fn words(error: &Error) -> String {
+fn error_message(error: &Error) -> String {
     match (error.as_db_error(), diagnosis::io_cause(error)) {
         (Some(reply), _) => reply.message().to_owned(),
         (_, Some(io)) => diagnosis::explain(io).unwrap_or_else(|| format!("{error}: {io}")),
@@ -208,7 +207,7 @@ impl LockInstance for Instance {
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
         let session = self.0.open_session().await?;
         let owner = format!("worker {worker}").into();
-        Ok(Box::new(Caller { shared: Rc::clone(&self.0), session: Some(session), owner }))
+        Ok(Box::new(PostgresClient { shared: Rc::clone(&self.0), session: Some(session), owner }))
     }
 
     async fn close(self: Box<Self>) -> Result<(), LockError> {
@@ -217,14 +216,14 @@ impl LockInstance for Instance {
 }
 
 /// A worker with its own connection, which closes when the worker is dropped.
-struct Caller {
+struct PostgresClient {
     shared: Rc<Shared>,
     /// `None` while a reply is pending, so that a cancelled call leaves no connection in an unknown state.
     session: Option<PostgresSession>,
     owner: Rc<str>,
 }
 
-impl Caller {
+impl PostgresClient {
     /// Waits up to `patience` for the server's reply, and drops the connection on timeout.
     async fn ask<T>(
         &mut self,
@@ -247,7 +246,7 @@ impl Caller {
 }
 
 #[async_trait(?Send)]
-impl LockClient for Caller {
+impl LockClient for PostgresClient {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         Modes::EXCLUSIVE.admit(request.mode)?;
         let session = match self.session.take().filter(|last| last.loss().given().is_none()) {
@@ -279,11 +278,11 @@ impl LockClient for Caller {
         }
         let Some(session) = self.session.take() else { return Ok(Release::NotHeld) };
         let (key, level) = (number(&lease.key), self.shared.options.level);
-        let giving = async |session: &PostgresSession| match level {
-            Level::Session => session.give_back(key).await,
+        let releasing = async |session: &PostgresSession| match level {
+            Level::Session => session.release(key).await,
             Level::Transaction => session.end_transaction().await.map(|()| true),
         };
-        let held = self.ask(session, self.shared.options.response_timeout.0, giving).await?;
+        let held = self.ask(session, self.shared.options.response_timeout.0, releasing).await?;
         Ok(if held { Release::Removed } else { Release::NotHeld })
     }
 }
@@ -293,7 +292,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_become_the_numbers_that_others_compute_too() {
+    fn lock_number_is_the_fnv_1a_hash_of_the_name() {
         // Test vectors of the hash: http://www.isthe.com/chongo/tech/comp/fnv/
         assert_eq!(number(""), 0xcbf2_9ce4_8422_2325_u64.cast_signed());
         assert_eq!(number("foobar"), 0x8594_4171_f739_67e8_u64.cast_signed());

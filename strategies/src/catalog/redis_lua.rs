@@ -12,7 +12,7 @@ use crate::redis::client::link::RedisLink;
 use crate::redis::client::links::Connections;
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete, compare_and_expire, extend};
-use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
+use crate::redis::polling::{AcquireArgs, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
 use crate::retry::Retry;
 use crate::strategy::{BackendKind, Entry, Role};
 use crate::units::Period;
@@ -153,8 +153,8 @@ impl Wire for Lua {
         }
     }
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
-        set_nx(line, ask).await
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
+        set_nx(line, args).await
     }
 
     async fn extend(

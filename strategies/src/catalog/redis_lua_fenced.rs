@@ -7,7 +7,7 @@ use crate::lock::{Extension, Lease, LockError, Release};
 use crate::options;
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete, compare_and_expire, extend, millis};
-use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire};
+use crate::redis::polling::{AcquireArgs, CLAIMS, PollingOptions, PollingStrategy, Wire};
 use crate::strategy::{BackendKind, Claims, Entry, Role};
 
 pub(super) const ENTRY: Entry = Entry {
@@ -89,19 +89,19 @@ impl Wire for Fenced {
         vec![counter(key)]
     }
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
-        let (counter, milliseconds) = (counter(&ask.key), millis(ask.ttl).to_string());
-        let keys = [&*ask.key, &counter];
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
+        let (counter, milliseconds) = (counter(&args.key), millis(args.ttl).to_string());
+        let keys = [&*args.key, &counter];
         let reloaded = || line.probe.script_reloaded();
         let sent = Moment::now();
         let answer = line
             .link
-            .run(&self.set_and_incr, &keys, &[&ask.owner, &milliseconds], reloaded)
+            .run(&self.set_and_incr, &keys, &[&args.owner, &milliseconds], reloaded)
             .await?;
         match answer {
             redis::Value::Nil => Ok(None),
             redis::Value::Int(token) if token > 0 => {
-                let mut lease = Lease::new(ask.key.clone(), ask.owner.clone(), sent, ask.ttl);
+                let mut lease = Lease::new(args.key.clone(), args.owner.clone(), sent, args.ttl);
                 lease.token = Some(token.unsigned_abs());
                 Ok(Some(lease))
             }

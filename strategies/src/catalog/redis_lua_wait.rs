@@ -12,7 +12,7 @@ use crate::probe::Request;
 use crate::redis::client::links::Connections;
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete, compare_and_expire, extend, millis};
-use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
+use crate::redis::polling::{AcquireArgs, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
 use crate::retry::Retry;
 use crate::strategy::{BackendKind, Entry, OptionError, Role};
 use crate::units::Period;
@@ -152,7 +152,8 @@ impl Waited {
         // The write was already applied, so an error here has an unknown outcome.
         let replicas =
             waited.map_err(|error: LockError| error.after_an_effect(line.link.server()))?;
-        // A new connection may reach another master, whose replicas never saw the write.
+        // A new connection may reach another master, whose replicas never saw the write, so its
+        // acknowledgements do not count.
         Ok(if line.link.generation() == generation { replicas } else { 0 })
     }
 
@@ -174,10 +175,10 @@ impl Wire for Waited {
         vec![self.compare_and_delete.clone(), self.compare_and_expire.clone()]
     }
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
         let generation = line.link.generation();
-        let Some(lease) = set_nx(line, ask).await? else { return Ok(None) };
-        let replicas = self.confirmed(line, (&ask.key, generation)).await?;
+        let Some(lease) = set_nx(line, args).await? else { return Ok(None) };
+        let replicas = self.confirmed(line, (&args.key, generation)).await?;
         // Acknowledgements that arrive after the lease has expired do not count.
         let replicas = if Moment::now() < lease.valid_until { replicas } else { 0 };
         if replicas >= self.replicas {

@@ -6,7 +6,7 @@ use crate::lock::{Extension, Lease, LockError, Release};
 use crate::options;
 use crate::probe::Point;
 use crate::redis::line::Line;
-use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
+use crate::redis::polling::{AcquireArgs, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
 use crate::strategy::{BackendKind, Entry, Role};
 
 pub(super) const ENTRY: Entry = Entry {
@@ -48,8 +48,8 @@ impl Wire for OwnerCheck {
     const BACKEND: BackendKind = BackendKind::Redis;
     const POINTS: &'static [Point] = &[Point::BetweenGetAndDel];
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
-        set_nx(line, ask).await
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
+        set_nx(line, args).await
     }
 
     async fn extend(

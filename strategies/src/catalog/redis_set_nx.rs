@@ -6,7 +6,7 @@ use crate::clock::Moment;
 use crate::lock::{Extension, Lease, LockError, Release};
 use crate::options;
 use crate::redis::line::{Line, millis};
-use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
+use crate::redis::polling::{AcquireArgs, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
 use crate::strategy::{BackendKind, Entry, Role};
 
 pub(super) const ENTRY: Entry = Entry {
@@ -49,8 +49,8 @@ struct SetNx;
 impl Wire for SetNx {
     const BACKEND: BackendKind = BackendKind::Redis;
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
-        set_nx(line, ask).await
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
+        set_nx(line, args).await
     }
 
     async fn extend(

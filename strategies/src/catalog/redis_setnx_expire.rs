@@ -7,7 +7,7 @@ use crate::lock::{Extension, Lease, LockError, Release};
 use crate::options;
 use crate::probe::Point;
 use crate::redis::line::{Line, millis};
-use crate::redis::polling::{Ask, CLAIMS, PollingOptions, PollingStrategy, Wire};
+use crate::redis::polling::{AcquireArgs, CLAIMS, PollingOptions, PollingStrategy, Wire};
 use crate::strategy::{BackendKind, Entry, Role};
 
 pub(super) const ENTRY: Entry = Entry {
@@ -52,18 +52,18 @@ impl Wire for SetnxExpire {
     const BACKEND: BackendKind = BackendKind::Redis;
     const POINTS: &'static [Point] = &[Point::AfterSetnx];
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
         let sent = Moment::now();
-        if !line.done(redis::cmd("SETNX").arg(&*ask.key).arg(&*ask.owner)).await? {
+        if !line.done(redis::cmd("SETNX").arg(&*args.key).arg(&*args.owner)).await? {
             return Ok(None);
         }
         line.probe.point(Point::AfterSetnx).await;
         let expire_sent = Moment::now();
         // The reply is ignored, as in the historical pattern.
-        line.done(&expire(ask)).await.map_err(|error| perhaps_held(line, &error))?;
-        let mut lease = Lease::new(ask.key.clone(), ask.owner.clone(), sent, ask.ttl);
+        line.done(&expire(args)).await.map_err(|error| perhaps_held(line, &error))?;
+        let mut lease = Lease::new(args.key.clone(), args.owner.clone(), sent, args.ttl);
         // The TTL starts when EXPIRE executes, which is no earlier than when it was sent.
-        lease.valid_until = expire_sent + ask.ttl;
+        lease.valid_until = expire_sent + args.ttl;
         Ok(Some(lease))
     }
 
@@ -83,14 +83,14 @@ impl Wire for SetnxExpire {
 }
 
 /// Builds `EXPIRE`, or `PEXPIRE` if the lease is not a whole number of seconds.
-fn expire(ask: &Ask) -> redis::Cmd {
-    let milliseconds = millis(ask.ttl);
+fn expire(args: &AcquireArgs) -> redis::Cmd {
+    let milliseconds = millis(args.ttl);
     let (name, amount) = match milliseconds % 1000 {
         0 => ("EXPIRE", milliseconds / 1000),
         _ => ("PEXPIRE", milliseconds),
     };
     let mut command = redis::cmd(name);
-    command.arg(&*ask.key).arg(amount);
+    command.arg(&*args.key).arg(amount);
     command
 }
 

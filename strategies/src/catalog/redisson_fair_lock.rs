@@ -11,7 +11,7 @@ use crate::redis::client::script::Script;
 use crate::redis::line::millis;
 use crate::redis::redisson::call::Call;
 use crate::redis::redisson::hash_lock::{
-    Answer, Ask, GiveBack, PUBLISH, UNLOCKED, Waiting, Wire, given_back, taken,
+    AcquireArgs, Answer, PUBLISH, ReleaseArgs, UNLOCKED, Waiting, Wire, parse_release, taken,
 };
 use crate::redis::redisson::names;
 use crate::redis::redisson::own_options;
@@ -20,7 +20,6 @@ use crate::redis::redisson::wall_clock;
 use crate::strategy::{BackendKind, Claims, Entry, OptionError, Role, Strategy};
 use crate::units::Period;
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-fair-lock",
     summary: "Redisson's RFairLock: redisson-lock with a FIFO queue of waiters",
@@ -132,7 +131,8 @@ const TAKE: &str = "drop_late(ARGV[4]) \
      redis.call('RPUSH', KEYS[2], ARGV[2]) end \
      return ttl";
 
-/// Returns nil if it acquires the lock, otherwise 1 without enqueuing. The last two arguments are swapped in this script.
+/// Returns nil if it acquires the lock, otherwise 1 without enqueuing. Its last two arguments are
+/// in the opposite order from those of `TAKE`.
 const TRY: &str = "drop_late(ARGV[3]) \
      if take_if_first(ARGV[4]) then return nil end \
      return 1";
@@ -146,9 +146,10 @@ const GIVE_UP: &str = "local queue = redis.call('LRANGE', KEYS[1], 0, -1) \
      redis.call('ZREM', KEYS[2], ARGV[1]) \
      redis.call('LREM', KEYS[1], 0, ARGV[1])";
 
-/// Releases one hold and notifies the head of the queue. Returns the latched result for a repeated request, nil if another
-/// client holds the lock, 0 if a hold remains, 1 if none remains, and 2 if the lock did not exist.
-const GIVE_BACK: &str = "local function tell_next() \
+/// Releases one hold and notifies the head of the queue. Returns nil if another client holds the
+/// lock, 0 if a hold remains, 1 if none remains, and 2 if the lock did not exist. The result is
+/// saved in a temporary key (the latch), so a resent request gets the same reply.
+const RELEASE: &str = "local function tell_next() \
      local head = redis.call('LINDEX', KEYS[2], 0) \
      if head ~= false then redis.call(ARGV[5], KEYS[4] .. ':' .. head, ARGV[1]) end end \
      local before = redis.call('GET', KEYS[5]) \
@@ -171,7 +172,8 @@ const GIVE_BACK: &str = "local function tell_next() \
 /// The reply when the lock is free but another waiter is first.
 const NOT_YOUR_TURN: i64 = -2;
 
-/// How long such a waiter sleeps unless notified. It must poll, because the first waiter may have crashed and will then expire.
+/// How long a waiter sleeps after `NOT_YOUR_TURN`, unless notified. It must poll, because no
+/// notification is sent when the queue entry of a crashed first waiter expires.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// The reply to releasing an expired lock.
@@ -209,7 +211,7 @@ struct FairLock {
     take: Script,
     take_at_once: Script,
     give_up: Script,
-    give_back: Script,
+    release: Script,
 }
 
 impl FairLock {
@@ -219,14 +221,14 @@ impl FairLock {
             take: Script::new([DROP_LATE, TAKE_IF_FIRST, TAKE].concat()),
             take_at_once: Script::new([DROP_LATE, TAKE_IF_FIRST, TRY].concat()),
             give_up: Script::new(GIVE_UP),
-            give_back: Script::new([DROP_LATE, GIVE_BACK].concat()),
+            release: Script::new([DROP_LATE, RELEASE].concat()),
         }
     }
 
     /// How long a waiter may stay at the head of the queue, in milliseconds.
-    fn wait(&self, ask: &Ask) -> String {
+    fn wait(&self, args: &AcquireArgs) -> String {
         let without = self.options.fair_lock_wait_timeout.0;
-        millis(if ask.patience.is_zero() { without } else { ask.patience }).to_string()
+        millis(if args.patience.is_zero() { without } else { args.patience }).to_string()
     }
 
     /// How long a waiter sleeps when the lock is free but another waiter is first.
@@ -259,46 +261,49 @@ impl Wire for FairLock {
         vec![queue(key), timeouts(key)]
     }
 
-    /// The release script also gets the prefix of the waiters' channels as a key, which an ACL must allow.
+    /// Includes the prefix of the waiters' channels: the release script receives it in `KEYS`, so a
+    /// Redis ACL must allow it as a key.
     fn passing(&self, key: &str) -> Vec<String> {
         vec![names::latches(key), names::channel(key)]
     }
 
-    async fn take(&self, call: &Call<'_>, ask: &Ask) -> Result<Answer, LockError> {
-        let (queue, timeouts) = (queue(&ask.key), timeouts(&ask.key));
+    async fn take(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<Answer, LockError> {
+        let (queue, timeouts) = (queue(&args.key), timeouts(&args.key));
         let (milliseconds, wait, now) =
-            (ask.milliseconds(), self.wait(ask), wall_clock::now().to_string());
-        let (script, order) = if ask.is_plain_try() {
+            (args.milliseconds(), self.wait(args), wall_clock::now().to_string());
+        let (script, order) = if args.is_plain_try() {
             (&self.take_at_once, [&now, &wait])
         } else {
             (&self.take, [&wait, &now])
         };
-        let arguments = [&milliseconds, &*ask.owner, order[0], order[1]];
-        match call.run(script, &[&ask.key, &queue, &timeouts], &arguments).await? {
+        let arguments = [&milliseconds, &*args.owner, order[0], order[1]];
+        match call.run(script, &[&args.key, &queue, &timeouts], &arguments).await? {
             redis::Value::Nil => Ok(Answer::Granted { token: None }),
-            redis::Value::Int(NOT_YOUR_TURN) => Ok(Answer::Taken { for_now: Some(self.pause()) }),
+            redis::Value::Int(NOT_YOUR_TURN) => {
+                Ok(Answer::Taken { retry_after: Some(self.pause()) })
+            }
             answer => taken(call, &answer),
         }
     }
 
-    async fn give_up(&self, call: &Call<'_>, ask: &Ask) -> Result<(), LockError> {
-        if ask.is_plain_try() {
+    async fn give_up(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<(), LockError> {
+        if args.is_plain_try() {
             return Ok(());
         }
-        let keys = [&*queue(&ask.key), &timeouts(&ask.key)];
-        call.run::<redis::Value>(&self.give_up, &keys, &[&ask.owner, &self.wait(ask)]).await?;
+        let keys = [&*queue(&args.key), &timeouts(&args.key)];
+        call.run::<redis::Value>(&self.give_up, &keys, &[&args.owner, &self.wait(args)]).await?;
         Ok(())
     }
 
-    async fn give_back(&self, call: &Call<'_>, ask: &GiveBack<'_>) -> Result<Release, LockError> {
-        let (key, channel) = (&*ask.lease.key, names::channel(&ask.lease.key));
-        let keys = [key, &queue(key), &timeouts(key), &channel, ask.latch];
-        let (ttl, latch_ttl) = (ask.milliseconds(), ask.latch_milliseconds());
+    async fn release(&self, call: &Call<'_>, args: &ReleaseArgs<'_>) -> Result<Release, LockError> {
+        let (key, channel) = (&*args.lease.key, names::channel(&args.lease.key));
+        let keys = [key, &queue(key), &timeouts(key), &channel, args.latch];
+        let (ttl, latch_ttl) = (args.milliseconds(), args.latch_milliseconds());
         let now = wall_clock::now().to_string();
-        let arguments = [UNLOCKED, &ttl, &ask.lease.owner, &now, PUBLISH, &latch_ttl];
-        match call.run(&self.give_back, &keys, &arguments).await? {
+        let arguments = [UNLOCKED, &ttl, &args.lease.owner, &now, PUBLISH, &latch_ttl];
+        match call.run(&self.release, &keys, &arguments).await? {
             redis::Value::Int(EXPIRED) => Ok(Release::NotHeld),
-            answer => given_back(call, &answer),
+            answer => parse_release(call, &answer),
         }
     }
 }
@@ -312,14 +317,14 @@ mod tests {
     use super::*;
     use crate::lock::Mode;
 
-    fn ask(patience: Duration) -> Ask {
+    fn ask(patience: Duration) -> AcquireArgs {
         let (key, owner): (Rc<str>, Rc<str>) = ("key".into(), "owner".into());
         let ttl = Duration::from_secs(30);
-        Ask { key, owner, mode: Mode::Exclusive, ttl, patience, renewed: false }
+        AcquireArgs { key, owner, mode: Mode::Exclusive, ttl, patience, renewed: false }
     }
 
     #[test]
-    fn the_options_say_how_long_a_caller_without_patience_may_be_the_first() {
+    fn zero_acquire_timeout_uses_the_fair_lock_wait_timeout() {
         let wait = |block, patience| {
             let (_, own) = own_options::read(&block).unwrap();
             FairLock::new(own).wait(&ask(patience))

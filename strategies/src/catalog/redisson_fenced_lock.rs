@@ -5,7 +5,7 @@ use crate::options;
 use crate::redis::client::script::Script;
 use crate::redis::redisson::call::Call;
 use crate::redis::redisson::hash_lock::{
-    Answer, Ask, COMMANDS, GiveBack, ToldRelease, Waiting, Wire, taken_for,
+    AcquireArgs, Answer, COMMANDS, NotifyingRelease, ReleaseArgs, Waiting, Wire, taken_for,
 };
 use crate::redis::redisson::names;
 use crate::redis::redisson::options::RedissonOptions;
@@ -68,12 +68,12 @@ const TOKEN: &str = "redisson_lock_token";
 #[derive(Clone)]
 struct FencedLock {
     take: Script,
-    release: ToldRelease,
+    release: NotifyingRelease,
 }
 
 impl FencedLock {
     fn new() -> Self {
-        Self { take: Script::new(TAKE), release: ToldRelease::new() }
+        Self { take: Script::new(TAKE), release: NotifyingRelease::new() }
     }
 }
 
@@ -90,10 +90,10 @@ impl Wire for FencedLock {
         vec![names::prefixed(TOKEN, key)]
     }
 
-    async fn take(&self, call: &Call<'_>, ask: &Ask) -> Result<Answer, LockError> {
-        let counter = names::prefixed(TOKEN, &ask.key);
-        let arguments = [&*ask.milliseconds(), &*ask.owner];
-        let answer: Vec<i64> = call.run(&self.take, &[&ask.key, &counter], &arguments).await?;
+    async fn take(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<Answer, LockError> {
+        let counter = names::prefixed(TOKEN, &args.key);
+        let arguments = [&*args.milliseconds(), &*args.owner];
+        let answer: Vec<i64> = call.run(&self.take, &[&args.key, &counter], &arguments).await?;
         match *answer {
             [-1, token] if token > 0 => Ok(Answer::Granted { token: Some(token.unsigned_abs()) }),
             [ttl, -1] => Ok(taken_for(ttl)),
@@ -101,7 +101,7 @@ impl Wire for FencedLock {
         }
     }
 
-    async fn give_back(&self, call: &Call<'_>, ask: &GiveBack<'_>) -> Result<Release, LockError> {
-        self.release.send(call, ask).await
+    async fn release(&self, call: &Call<'_>, args: &ReleaseArgs<'_>) -> Result<Release, LockError> {
+        self.release.send(call, args).await
     }
 }

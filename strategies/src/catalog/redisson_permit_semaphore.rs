@@ -11,8 +11,10 @@ use crate::options;
 use crate::redis::client::script::Script;
 use crate::redis::line::millis;
 use crate::redis::redisson::call::Call;
-use crate::redis::redisson::channels::Tidings;
-use crate::redis::redisson::hash_lock::{Answer, Ask, Ending, GiveBack, PUBLISH, Waiting, Wire};
+use crate::redis::redisson::channels::MessageKind;
+use crate::redis::redisson::hash_lock::{
+    AcquireArgs, Answer, Ending, PUBLISH, ReleaseArgs, Waiting, Wire,
+};
 use crate::redis::redisson::names;
 use crate::redis::redisson::permits::{Permits, SemaphoreOptions, build, channel};
 use crate::redis::redisson::strategy::CLAIMS;
@@ -109,12 +111,12 @@ const ID_LENGTH: usize = 16;
 struct PermitSemaphore {
     permits: Permits,
     take: Script,
-    give_back: Script,
+    release: Script,
 }
 
 impl PermitSemaphore {
     fn new() -> Self {
-        Self { permits: Permits::new(), take: Script::new(TAKE), give_back: Script::new(RELEASE) }
+        Self { permits: Permits::new(), take: Script::new(TAKE), release: Script::new(RELEASE) }
     }
 }
 
@@ -128,7 +130,7 @@ impl Wire for PermitSemaphore {
 
     const LATCHED: bool = false;
 
-    const TIDINGS: Tidings = Tidings::Permits;
+    const MESSAGE_KIND: MessageKind = MessageKind::Permits;
 
     const MODES: Modes = Modes::PERMITS;
 
@@ -154,28 +156,28 @@ impl Wire for PermitSemaphore {
         Vec::new()
     }
 
-    async fn take(&self, call: &Call<'_>, ask: &Ask) -> Result<Answer, LockError> {
-        self.permits.lay_out(call, ask).await?;
+    async fn take(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<Answer, LockError> {
+        self.permits.initialize(call, args).await?;
         let now = wall_clock::now();
-        let ends = now.saturating_add_unsigned(millis(ask.ttl)).to_string();
-        let keys = [&*ask.key, &timeouts(&ask.key), &channel(&ask.key)];
-        let arguments = [ONE, &ends, &now.to_string(), NEVER, PUBLISH, &*ask.owner];
+        let ends = now.saturating_add_unsigned(millis(args.ttl)).to_string();
+        let keys = [&*args.key, &timeouts(&args.key), &channel(&args.key)];
+        let arguments = [ONE, &ends, &now.to_string(), NEVER, PUBLISH, &*args.owner];
         let answer: Option<String> = call.run(&self.take, &keys, &arguments).await?;
-        let Some(answer) = answer else { return Ok(Answer::Taken { for_now: None }) };
+        let Some(answer) = answer else { return Ok(Answer::Taken { retry_after: None }) };
         if answer == "OK" {
             return Ok(Answer::Granted { token: None });
         }
         let ends = answer.strip_prefix(':').and_then(|time| time.parse::<i64>().ok());
         let ends = ends.ok_or_else(|| call.link.unexpected(&redis::Value::SimpleString(answer)))?;
         let left = u64::try_from(ends - wall_clock::now()).unwrap_or(0);
-        Ok(Answer::Taken { for_now: Some(Duration::from_millis(left)) })
+        Ok(Answer::Taken { retry_after: Some(Duration::from_millis(left)) })
     }
 
-    async fn give_back(&self, call: &Call<'_>, ask: &GiveBack<'_>) -> Result<Release, LockError> {
-        let key = &*ask.lease.key;
+    async fn release(&self, call: &Call<'_>, args: &ReleaseArgs<'_>) -> Result<Release, LockError> {
+        let key = &*args.lease.key;
         let keys = [key, &channel(key), &timeouts(key)];
-        let arguments = [&*ask.lease.owner, ONE, &wall_clock::now().to_string(), PUBLISH];
-        match call.run(&self.give_back, &keys, &arguments).await? {
+        let arguments = [&*args.lease.owner, ONE, &wall_clock::now().to_string(), PUBLISH];
+        match call.run(&self.release, &keys, &arguments).await? {
             redis::Value::Int(1) => Ok(Release::Removed),
             redis::Value::Int(0) => Ok(Release::NotHeld),
             answer => Err(call.link.unexpected(&answer)),

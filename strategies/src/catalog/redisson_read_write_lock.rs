@@ -10,14 +10,13 @@ use crate::lock::{LockError, Mode, Modes, Release};
 use crate::redis::client::script::Script;
 use crate::redis::redisson::call::Call;
 use crate::redis::redisson::hash_lock::{
-    Answer, Ask, GiveBack, PUBLISH, UNLOCKED, Waiting, Wire, given_back, taken,
+    AcquireArgs, Answer, PUBLISH, ReleaseArgs, UNLOCKED, Waiting, Wire, parse_release, taken,
 };
 use crate::redis::redisson::names;
 use crate::redis::redisson::own_options;
 use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
 use crate::strategy::{BackendKind, Entry, OptionError, Role, Strategy};
 
-/// The entry of the catalogue.
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-read-write-lock",
     summary: "Redisson's RReadWriteLock: shared readers and exclusive writers; writers may starve",
@@ -108,8 +107,9 @@ const WRITE: &str = "local mode = redis.call('HGET', KEYS[1], 'mode') \
      return nil end \
      return redis.call('PTTL', KEYS[1])";
 
-/// Releases one read hold. Returns the latched result for a repeated request, nil if the caller is not a holder, 0 if the lock
-/// is still held, and 1 if it is free.
+/// Releases one read hold. Returns nil if the caller is not a holder, 0 if the lock is still held,
+/// and 1 if it is free. The result is saved in a temporary key (the latch), so a resent request
+/// gets the same reply.
 const STOP_READING: &str = "local before = redis.call('GET', KEYS[5]) \
      if before ~= false then return tonumber(before) end \
      local function answer(left) redis.call('SET', KEYS[5], left, 'PX', ARGV[4]) return left end \
@@ -135,7 +135,9 @@ const STOP_READING: &str = "local before = redis.call('GET', KEYS[5]) \
      redis.call(ARGV[3], KEYS[2], ARGV[1]) \
      return answer(1)";
 
-/// Releases one write hold, with the same replies. If the writer also holds a read lock, the lock is downgraded to read mode.
+/// Releases one write hold, with the same replies as `STOP_READING`. The script is incomplete, and
+/// ends inside the branch for a downgrade. If the writer also holds a read lock, the lock is
+/// downgraded to read mode.
 const STOP_WRITING: &str = "local before = redis.call('GET', KEYS[3]) \
      if before ~= false then return tonumber(before) end \
      local function answer(left) redis.call('SET', KEYS[3], left, 'PX', ARGV[5]) return left end \
@@ -152,16 +154,17 @@ const STOP_WRITING: &str = "local before = redis.call('GET', KEYS[3]) \
      if redis.call('HLEN', KEYS[1]) == 1 then redis.call('DEL', KEYS[1]) \
      else redis.call('HSET', KEYS[1], 'mode', 'read') ";
 
-/// The script ending with which a downgrade does not notify waiters.
-const IN_SILENCE: &str = "return answer(1) ";
+/// Appended to `STOP_WRITING` for `silent-downgrade`, so that a downgrade returns before waiters
+/// are notified.
+const RETURN_WITHOUT_NOTIFYING: &str = "return answer(1) ";
 
-/// The script ending that notifies all waiters.
-const TELL_ALL: &str = "end \
+/// The last part of the `STOP_WRITING` script, which notifies all waiters.
+const NOTIFY_ALL: &str = "end \
      redis.call(ARGV[4], KEYS[2], ARGV[1]) \
      return answer(1)";
 
 /// The message that a writer publishes on release: all waiters may proceed.
-const READ_ON: &str = "1";
+const WAKE_ALL: &str = "1";
 
 /// The suffix of a writer's id.
 const WRITER: &str = ":write";
@@ -189,12 +192,12 @@ struct ReadWriteLock {
 
 impl ReadWriteLock {
     fn new(options: ReadWriteOptions) -> Self {
-        let downgrade = if options.silent_downgrade { IN_SILENCE } else { "" };
+        let downgrade = if options.silent_downgrade { RETURN_WITHOUT_NOTIFYING } else { "" };
         Self {
             read: Script::new(READ),
             write: Script::new(WRITE),
             stop_reading: Script::new(STOP_READING),
-            stop_writing: Script::new([STOP_WRITING, downgrade, TELL_ALL].concat()),
+            stop_writing: Script::new([STOP_WRITING, downgrade, NOTIFY_ALL].concat()),
         }
     }
 }
@@ -204,7 +207,7 @@ fn channel(key: &str) -> String {
 }
 
 /// The key prefix of a reader's holds.
-fn holds(key: &str, reader: &str) -> String {
+fn hold_prefix(key: &str, reader: &str) -> String {
     names::suffixed(key, &format!("{reader}:rwlock_timeout"))
 }
 
@@ -223,18 +226,20 @@ impl Wire for ReadWriteLock {
     }
 
     fn passing(&self, key: &str) -> Vec<String> {
-        // Scripts also get the prefixes of the readers' keys as keys, which an ACL must allow.
-        let holds = holds(key, "*");
+        // The scripts receive the prefixes of the readers' keys in `KEYS`, so a Redis ACL must
+        // allow the prefixes too.
+        let holds = hold_prefix(key, "*");
         vec![names::latches(key), format!("{holds}:*"), holds, names::slot(key)]
     }
 
-    async fn take(&self, call: &Call<'_>, ask: &Ask) -> Result<Answer, LockError> {
-        let ttl = ask.milliseconds();
-        let answer = if ask.mode == Mode::Shared {
-            let (holds, writer) = (holds(&ask.key, &ask.owner), format!("{}{WRITER}", ask.owner));
-            call.run(&self.read, &[&ask.key, &holds], &[&ttl, &ask.owner, &writer]).await?
+    async fn take(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<Answer, LockError> {
+        let ttl = args.milliseconds();
+        let answer = if args.mode == Mode::Shared {
+            let (holds, writer) =
+                (hold_prefix(&args.key, &args.owner), format!("{}{WRITER}", args.owner));
+            call.run(&self.read, &[&args.key, &holds], &[&ttl, &args.owner, &writer]).await?
         } else {
-            call.run(&self.write, &[&ask.key], &[&ttl, &ask.owner]).await?
+            call.run(&self.write, &[&args.key], &[&ttl, &args.owner]).await?
         };
         match answer {
             redis::Value::Nil => Ok(Answer::Granted { token: None }),
@@ -242,16 +247,17 @@ impl Wire for ReadWriteLock {
         }
     }
 
-    async fn give_back(&self, call: &Call<'_>, ask: &GiveBack<'_>) -> Result<Release, LockError> {
-        let (key, owner, channel) = (&*ask.lease.key, &*ask.lease.owner, channel(&ask.lease.key));
-        let latch_ttl = ask.latch_milliseconds();
+    async fn release(&self, call: &Call<'_>, args: &ReleaseArgs<'_>) -> Result<Release, LockError> {
+        let (key, owner, channel) =
+            (&*args.lease.key, &*args.lease.owner, channel(&args.lease.key));
+        let latch_ttl = args.latch_milliseconds();
         let answer = if owner.ends_with(WRITER) {
-            let arguments = [READ_ON, &ask.milliseconds(), owner, PUBLISH, &latch_ttl];
-            call.run(&self.stop_writing, &[key, &channel, ask.latch], &arguments).await?
+            let arguments = [WAKE_ALL, &args.milliseconds(), owner, PUBLISH, &latch_ttl];
+            call.run(&self.stop_writing, &[key, &channel, args.latch], &arguments).await?
         } else {
-            let keys = [key, &channel, &holds(key, owner), &names::slot(key), ask.latch];
+            let keys = [key, &channel, &hold_prefix(key, owner), &names::slot(key), args.latch];
             call.run(&self.stop_reading, &keys, &[UNLOCKED, owner, PUBLISH, &latch_ttl]).await?
         };
-        given_back(call, &answer)
+        parse_release(call, &answer)
     }
 }

@@ -6,8 +6,10 @@ use crate::lock::{LockError, Modes, Release};
 use crate::options;
 use crate::redis::client::script::Script;
 use crate::redis::redisson::call::Call;
-use crate::redis::redisson::channels::Tidings;
-use crate::redis::redisson::hash_lock::{Answer, Ask, Ending, GiveBack, PUBLISH, Waiting, Wire};
+use crate::redis::redisson::channels::MessageKind;
+use crate::redis::redisson::hash_lock::{
+    AcquireArgs, Answer, Ending, PUBLISH, ReleaseArgs, Waiting, Wire,
+};
 use crate::redis::redisson::permits::{Permits, SemaphoreOptions, build, channel};
 use crate::redis::redisson::strategy::CLAIMS;
 use crate::strategy::{BackendKind, Claims, Entry, Role};
@@ -74,12 +76,12 @@ const ONE: &str = "1";
 struct Semaphore {
     permits: Permits,
     take: Script,
-    give_back: Script,
+    release: Script,
 }
 
 impl Semaphore {
     fn new() -> Self {
-        Self { permits: Permits::new(), take: Script::new(TAKE), give_back: Script::new(RELEASE) }
+        Self { permits: Permits::new(), take: Script::new(TAKE), release: Script::new(RELEASE) }
     }
 }
 
@@ -88,7 +90,7 @@ impl Wire for Semaphore {
 
     const LATCHED: bool = false;
 
-    const TIDINGS: Tidings = Tidings::Permits;
+    const MESSAGE_KIND: MessageKind = MessageKind::Permits;
 
     const MODES: Modes = Modes::PERMITS;
 
@@ -108,18 +110,18 @@ impl Wire for Semaphore {
         Vec::new()
     }
 
-    async fn take(&self, call: &Call<'_>, ask: &Ask) -> Result<Answer, LockError> {
-        self.permits.lay_out(call, ask).await?;
-        match call.run(&self.take, &[&ask.key], &[ONE]).await? {
+    async fn take(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<Answer, LockError> {
+        self.permits.initialize(call, args).await?;
+        match call.run(&self.take, &[&args.key], &[ONE]).await? {
             redis::Value::Int(1) => Ok(Answer::Granted { token: None }),
-            redis::Value::Int(0) => Ok(Answer::Taken { for_now: None }),
+            redis::Value::Int(0) => Ok(Answer::Taken { retry_after: None }),
             answer => Err(call.link.unexpected(&answer)),
         }
     }
 
-    async fn give_back(&self, call: &Call<'_>, ask: &GiveBack<'_>) -> Result<Release, LockError> {
-        let keys = [&*ask.lease.key, &channel(&ask.lease.key)];
-        call.run::<redis::Value>(&self.give_back, &keys, &[ONE, PUBLISH]).await?;
+    async fn release(&self, call: &Call<'_>, args: &ReleaseArgs<'_>) -> Result<Release, LockError> {
+        let keys = [&*args.lease.key, &channel(&args.lease.key)];
+        call.run::<redis::Value>(&self.release, &keys, &[ONE, PUBLISH]).await?;
         Ok(Release::Removed)
     }
 }

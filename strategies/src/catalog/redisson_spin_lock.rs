@@ -6,7 +6,9 @@ use crate::lock::{LockError, Release};
 use crate::options;
 use crate::redis::client::script::Script;
 use crate::redis::redisson::call::Call;
-use crate::redis::redisson::hash_lock::{Answer, Ask, GiveBack, Waiting, Wire, given_back, taken};
+use crate::redis::redisson::hash_lock::{
+    AcquireArgs, Answer, ReleaseArgs, Waiting, Wire, parse_release, taken,
+};
 use crate::redis::redisson::options::RedissonOptions;
 use crate::redis::redisson::spin;
 use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
@@ -67,7 +69,8 @@ const TAKE: &str = "if redis.call('EXISTS', KEYS[1]) == 0 then \
      return redis.call('PTTL', KEYS[1])";
 
 /// Releases one hold. Returns 0 if holds remain, 1 if none do, and nil if the caller is not the
-/// holder. A repeated request returns the result stored in the latch.
+/// holder. The result is saved in a temporary key (the latch), so a resent request gets the same
+/// reply.
 const RELEASE: &str = "local before = redis.call('GET', KEYS[2]) \
      if before ~= false then return tonumber(before) end \
      if redis.call('HEXISTS', KEYS[1], ARGV[2]) == 0 then return nil end \
@@ -82,12 +85,12 @@ const RELEASE: &str = "local before = redis.call('GET', KEYS[2]) \
 #[derive(Clone)]
 struct SpinLock {
     take: Script,
-    give_back: Script,
+    release: Script,
 }
 
 impl SpinLock {
     fn new() -> Self {
-        Self { take: Script::new(TAKE), give_back: Script::new(RELEASE) }
+        Self { take: Script::new(TAKE), release: Script::new(RELEASE) }
     }
 }
 
@@ -100,17 +103,17 @@ impl Wire for SpinLock {
         Some(spin::LONGEST)
     }
 
-    async fn take(&self, call: &Call<'_>, ask: &Ask) -> Result<Answer, LockError> {
-        let arguments = [&*ask.milliseconds(), &*ask.owner];
-        match call.run(&self.take, &[&ask.key], &arguments).await? {
+    async fn take(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<Answer, LockError> {
+        let arguments = [&*args.milliseconds(), &*args.owner];
+        match call.run(&self.take, &[&args.key], &arguments).await? {
             redis::Value::Nil => Ok(Answer::Granted { token: None }),
             answer => taken(call, &answer),
         }
     }
 
-    async fn give_back(&self, call: &Call<'_>, ask: &GiveBack<'_>) -> Result<Release, LockError> {
-        let arguments = [&*ask.milliseconds(), &*ask.lease.owner, &*ask.latch_milliseconds()];
-        let answer = call.run(&self.give_back, &[&ask.lease.key, ask.latch], &arguments).await?;
-        given_back(call, &answer)
+    async fn release(&self, call: &Call<'_>, args: &ReleaseArgs<'_>) -> Result<Release, LockError> {
+        let arguments = [&*args.milliseconds(), &*args.lease.owner, &*args.latch_milliseconds()];
+        let answer = call.run(&self.release, &[&args.lease.key, args.latch], &arguments).await?;
+        parse_release(call, &answer)
     }
 }

@@ -8,7 +8,7 @@ pub(super) const ENTRY: Entry = entry(
     "redlock",
     "the Redlock algorithm of the Redis documentation: a majority of independent servers",
     PAGE,
-    |block| build(block, Recipe::RIGHT),
+    |block| build(block, Recipe::CORRECT),
 );
 
 const PAGE: &str = "\

@@ -1,6 +1,6 @@
 //! `redlock-plain-del`: a RedLock that deletes other clients' keys after a failed attempt.
 
-use crate::redis::redlock::recipe::{Recipe, TakingBack};
+use crate::redis::redlock::recipe::{Recipe, Rollback};
 use crate::redis::redlock::{build, entry};
 use crate::strategy::Entry;
 
@@ -11,7 +11,7 @@ pub(super) const ENTRY: Entry = entry(
     |block| build(block, PLAIN_DEL),
 );
 
-const PLAIN_DEL: Recipe = Recipe { taking_back: TakingBack::Anybodys, ..Recipe::RIGHT };
+const PLAIN_DEL: Recipe = Recipe { rollback: Rollback::AnyKey, ..Recipe::CORRECT };
 
 const PAGE: &str = "\
 A negative control: RedLock that \"sends `DEL` to all nodes\" after a failed attempt, as some articles describe it.

@@ -1,6 +1,6 @@
 //! `redlock-sketch`: a RedLock from an article that uses the node timeout as the key's TTL.
 
-use crate::redis::redlock::recipe::{KeysLive, Recipe};
+use crate::redis::redlock::recipe::{KeyTtl, Recipe};
 use crate::redis::redlock::{build, entry};
 use crate::strategy::Entry;
 
@@ -11,7 +11,7 @@ pub(super) const ENTRY: Entry = entry(
     |block| build(block, SKETCH),
 );
 
-const SKETCH: Recipe = Recipe { keys_live: KeysLive::NodeTimeout, ..Recipe::RIGHT };
+const SKETCH: Recipe = Recipe { key_ttl: KeyTtl::NodeTimeout, ..Recipe::CORRECT };
 
 const PAGE: &str = "\
 A negative control: RedLock that passes the node timeout to `SET` instead of the lease.

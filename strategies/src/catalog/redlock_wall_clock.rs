@@ -1,6 +1,6 @@
 //! `redlock-wall-clock`: a RedLock that measures elapsed time with the wall clock.
 
-use crate::redis::redlock::recipe::{Recipe, Watch};
+use crate::redis::redlock::recipe::{Clock, Recipe};
 use crate::redis::redlock::{build, entry};
 use crate::strategy::Entry;
 
@@ -11,7 +11,7 @@ pub(super) const ENTRY: Entry = entry(
     |block| build(block, WALL_CLOCK),
 );
 
-const WALL_CLOCK: Recipe = Recipe { watch: Watch::Wall, ..Recipe::RIGHT };
+const WALL_CLOCK: Recipe = Recipe { clock: Clock::Wall, ..Recipe::CORRECT };
 
 const PAGE: &str = "\
 A negative control: RedLock that computes validity from the wall clock, as some libraries do.

@@ -4,10 +4,10 @@ use zookeeper_client::Error;
 
 use crate::options;
 use crate::strategy::{BackendKind, Entry, Role};
+use crate::zookeeper::context::{AcquireContext, Outcome};
 use crate::zookeeper::locks::{CLAIMS, Recipe, ZooKeeperStrategy};
 use crate::zookeeper::node::Number;
 use crate::zookeeper::options::SessionOptions;
-use crate::zookeeper::turn::{Outcome, Turn};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-herd",
@@ -54,18 +54,18 @@ struct Herd;
 impl Recipe for Herd {
     const REENTRANT: bool = true;
 
-    async fn take(&self, turn: &Turn<'_>) -> Result<Outcome, Error> {
-        let claim = turn.stake(turn.parent, KIND, Number::Next).await?;
+    async fn take(&self, context: &AcquireContext<'_>) -> Result<Outcome, Error> {
+        let claim = context.enqueue(context.parent, KIND, Number::Next).await?;
         loop {
-            let Some((view, watch)) = turn.look_and_watch(turn.parent, &[KIND]).await? else {
-                return Ok(Outcome::Displaced);
+            let Some((view, watch)) = context.list_and_watch(context.parent, &[KIND]).await? else {
+                return Ok(Outcome::NodeGone);
             };
             match view.queue.place(&claim.node.name) {
-                None => return Ok(Outcome::Displaced),
+                None => return Ok(Outcome::NodeGone),
                 Some(0) => return Ok(Outcome::First(claim, view.watched_by(watch))),
-                Some(place) => turn.waits_at(place),
+                Some(place) => context.report_position(place),
             }
-            if !turn.wait(watch).await {
+            if !context.wait(watch).await {
                 claim.give_up().await?;
                 return Ok(Outcome::Denied);
             }

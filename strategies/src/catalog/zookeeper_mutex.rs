@@ -5,9 +5,9 @@ use zookeeper_client::Error;
 use crate::calibration::Calibration;
 use crate::options;
 use crate::strategy::{BackendKind, Entry, Role};
+use crate::zookeeper::context::{AcquireContext, Outcome};
 use crate::zookeeper::locks::{CLAIMS, Recipe, ZooKeeperStrategy};
 use crate::zookeeper::options::SessionOptions;
-use crate::zookeeper::turn::{Outcome, Turn};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-mutex",
@@ -78,7 +78,7 @@ struct Mutex;
 impl Recipe for Mutex {
     const REENTRANT: bool = true;
 
-    async fn take(&self, turn: &Turn<'_>) -> Result<Outcome, Error> {
-        turn.lead(turn.parent, KIND, &[KIND]).await
+    async fn take(&self, context: &AcquireContext<'_>) -> Result<Outcome, Error> {
+        context.wait_until_first(context.parent, KIND, &[KIND]).await
     }
 }

@@ -5,10 +5,10 @@ use zookeeper_client::Error;
 use crate::lock::{Mode, Modes};
 use crate::options;
 use crate::strategy::{BackendKind, Entry, Role};
+use crate::zookeeper::context::{AcquireContext, Outcome};
 use crate::zookeeper::locks::{CLAIMS, Recipe, ZooKeeperStrategy};
 use crate::zookeeper::node::Number;
 use crate::zookeeper::options::SessionOptions;
-use crate::zookeeper::turn::{Outcome, Turn};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-read-write-lock",
@@ -61,27 +61,27 @@ impl Recipe for ReadWriteLock {
 
     const MODES: Modes = Modes::READ_WRITE;
 
-    async fn take(&self, turn: &Turn<'_>) -> Result<Outcome, Error> {
-        if turn.mode == Mode::Shared {
-            return read(turn).await;
+    async fn take(&self, context: &AcquireContext<'_>) -> Result<Outcome, Error> {
+        if context.mode == Mode::Shared {
+            return read(context).await;
         }
-        turn.lead(turn.parent, WRITE, &KINDS).await
+        context.wait_until_first(context.parent, WRITE, &KINDS).await
     }
 }
 
-async fn read(turn: &Turn<'_>) -> Result<Outcome, Error> {
-    let number = turn.alone.map_or(Number::Next, Number::Of);
-    let claim = turn.stake(turn.parent, READ, number).await?;
+async fn read(context: &AcquireContext<'_>) -> Result<Outcome, Error> {
+    let number = context.exclusive_node.map_or(Number::Next, Number::Of);
+    let claim = context.enqueue(context.parent, READ, number).await?;
     loop {
-        let view = turn.look(turn.parent, &KINDS).await?;
+        let view = context.list(context.parent, &KINDS).await?;
         let Some(place) = view.queue.place(&claim.node.name) else {
-            return Ok(Outcome::Displaced);
+            return Ok(Outcome::NodeGone);
         };
         let writer = view.queue.first(WRITE).filter(|writer| *writer < place);
-        let Some(writer) = writer.filter(|_| turn.alone.is_none()) else {
+        let Some(writer) = writer.filter(|_| context.exclusive_node.is_none()) else {
             return Ok(Outcome::First(claim, view));
         };
-        if !turn.passes(turn.parent, view.queue.at(writer), place).await? {
+        if !context.wait_for_node(context.parent, view.queue.at(writer), place).await? {
             claim.give_up().await?;
             return Ok(Outcome::Denied);
         }

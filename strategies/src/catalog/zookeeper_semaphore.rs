@@ -5,10 +5,10 @@ use zookeeper_client::Error;
 use crate::lock::{Mode, Modes};
 use crate::options;
 use crate::strategy::{BackendKind, Entry, Role};
+use crate::zookeeper::context::{AcquireContext, Outcome};
 use crate::zookeeper::locks::{CLAIMS, Recipe, ZooKeeperStrategy};
 use crate::zookeeper::node::Number;
 use crate::zookeeper::options::SessionOptions;
-use crate::zookeeper::turn::{Outcome, Turn};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-semaphore",
@@ -64,39 +64,39 @@ impl Recipe for Semaphore {
         vec![path.to_owned(), format!("{path}/locks"), format!("{path}/leases")]
     }
 
-    async fn take(&self, turn: &Turn<'_>) -> Result<Outcome, Error> {
-        let locks = format!("{}/locks", turn.parent);
-        let lock = match turn.lead(&locks, LOCK, &[LOCK]).await? {
+    async fn take(&self, context: &AcquireContext<'_>) -> Result<Outcome, Error> {
+        let locks = format!("{}/locks", context.parent);
+        let lock = match context.wait_until_first(&locks, LOCK, &[LOCK]).await? {
             Outcome::First(lock, _) => lock,
             out => return Ok(out),
         };
-        let outcome = lease(turn).await?;
+        let outcome = lease(context).await?;
         lock.give_up().await?;
         Ok(outcome)
     }
 }
 
 /// Acquires a permit, waiting if necessary. The caller must hold the internal lock.
-async fn lease(turn: &Turn<'_>) -> Result<Outcome, Error> {
-    let permits = match turn.mode {
+async fn lease(context: &AcquireContext<'_>) -> Result<Outcome, Error> {
+    let permits = match context.mode {
         Mode::Permit { of } => of.get() as usize,
         Mode::Exclusive | Mode::Shared => 1,
     };
-    let leases = format!("{}/leases", turn.parent);
-    let claim = turn.stake(&leases, LEASE, Number::Next).await?;
+    let leases = format!("{}/leases", context.parent);
+    let claim = context.enqueue(&leases, LEASE, Number::Next).await?;
     loop {
-        let Some((view, watch)) = turn.look_and_watch(&leases, &[LEASE]).await? else {
-            return Ok(Outcome::Displaced);
+        let Some((view, watch)) = context.list_and_watch(&leases, &[LEASE]).await? else {
+            return Ok(Outcome::NodeGone);
         };
         let taken = view.queue.len();
         if view.queue.place(&claim.node.name).is_none() {
-            return Ok(Outcome::Displaced);
+            return Ok(Outcome::NodeGone);
         }
         if taken <= permits {
             return Ok(Outcome::First(claim, view));
         }
-        turn.waits_at(taken - permits);
-        if !turn.wait(watch).await {
+        context.report_position(taken - permits);
+        if !context.wait(watch).await {
             claim.give_up().await?;
             return Ok(Outcome::Denied);
         }

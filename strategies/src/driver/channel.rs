@@ -1,4 +1,5 @@
-//! One connection to a driver, with one request in flight.
+//! One connection to a driver, the separate process that runs a lock library. It carries one
+//! request at a time.
 
 use std::path::Path;
 

@@ -1,4 +1,5 @@
-//! The instances and workers of a lock in a driver. Only this side reads the clock.
+//! Implements the lock traits by forwarding calls to a driver, the separate process that runs a
+//! lock library. All timestamps are taken here, not in the driver.
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::HashMap;
@@ -22,7 +23,8 @@ use crate::lock::{
 use crate::program::GRACE;
 use crate::strategy::InstanceSetup;
 
-/// A nested acquire that takes longer has waited for the lock.
+/// A nested acquire that takes longer than this is assumed to have waited for the lock instead of
+/// re-entering it.
 const REENTRY_MAX: Duration = Duration::from_millis(50);
 
 struct Shared {
@@ -35,11 +37,12 @@ struct Shared {
 }
 
 impl Shared {
-    /// The error for a reply that is no result of `op`.
+    /// Converts an error or an unexpected reply to `op`. A failure of the driver itself is also
+    /// saved in `failure`.
     fn error(&self, op: &str, reply: Result<Reply, LockError>) -> LockError {
         let safe = |text: &str| {
             let text = self.mask.apply(text);
-            // Later lines may quote a configuration file.
+            // Keep only the first line, because later ones may quote a configuration file.
             text.lines().next().unwrap_or_default().chars().take(300).collect()
         };
         let how = match reply {
@@ -118,7 +121,8 @@ impl LockInstance for Instance {
         self.session
     }
 
-    /// Waits for the calls that were cancelled, because only their replies show that the driver has not hung.
+    /// Waits for the calls that were cancelled, because only their replies show that the driver has
+    /// not hung.
     async fn close(mut self: Box<Self>) -> Result<(), LockError> {
         let hung =
             |what| LockError::Driver(format!("hung: {what} was {} s overdue", GRACE.as_secs()));
@@ -140,7 +144,7 @@ impl LockInstance for Instance {
 struct Worker {
     shared: Rc<Shared>,
     channel: Channel,
-    /// The id and the deadline of its latest acquire.
+    /// The id of this worker's latest acquire. `due` is that acquire's deadline.
     id: u64,
     due: Moment,
     /// For each key, the id and the call time of its holds, outermost first.
@@ -148,10 +152,11 @@ struct Worker {
 }
 
 impl Worker {
-    /// Makes the connection ready for a call: reads the reply to a cancelled one, and releases a late acquisition.
+    /// Makes the connection ready for a call: reads the reply to any cancelled call, and releases
+    /// the lock if that call acquired it.
     async fn settle(&mut self) -> Result<(), LockError> {
         if let Some(failure) = self.shared.failure.get() {
-            // A closed-loop worker would otherwise spin.
+            // Without this delay, a worker that retries immediately would spin.
             sleep(Duration::from_millis(50)).await;
             return Err(failure.clone());
         }
@@ -191,7 +196,9 @@ impl Worker {
             other => return Err(self.shared.error("acquire", other)),
         };
         let holds = self.held.entry(Rc::clone(&request.key)).or_default();
-        // Without a known lease end, a worker that waited out its own lease would seem to have held the lock throughout.
+        // This nested acquire succeeded only after the worker's outer lease had expired. Report it
+        // as denied: the history records no lease end for a driver, so the worker would otherwise
+        // seem to have held the lock throughout.
         if let (Some((_, outer)), LeasePolicy::Fixed(lease)) = (holds.first(), request.lease)
             && !request.patience.is_zero()
             && Moment::now() >= (*outer + lease).max(called + REENTRY_MAX.min(lease / 4))
@@ -199,7 +206,8 @@ impl Worker {
             return self.release(self.id).await.map(|_| Acquisition::Denied);
         }
         holds.push((self.id, called));
-        // A library does not say when its winning request was sent, so the end of the lease is unknown.
+        // A library does not say when its winning request was sent, so the end of the lease is
+        // unknown.
         let mut lease =
             Lease::endless(Rc::clone(&request.key), Rc::clone(&self.shared.identity), called);
         lease.token = token;

@@ -3,7 +3,8 @@
 
 use serde_json::Value;
 
-/// Starts a string that stands for a number. YAML text has no reason to start with a NUL.
+/// The prefix of a string that is to be sent as a number. It starts with a NUL, so that it does not
+/// collide with real option values.
 const MARK: &str = "\0number:";
 /// `MARK` as encoded in JSON, with the opening quote.
 const MARK_IN_JSON: &str = r#""\u0000number:"#;
@@ -17,7 +18,7 @@ pub(super) fn marked(options: &Value) -> Value {
         if text.parse::<serde_json::Number>().is_ok() {
             *value = format!("{MARK}{text}").into();
         } else if let Ok(number) = text.parse::<f64>() {
-            // JSON has no leading zeros.
+            // A spelling that is invalid in JSON, such as `01.10`, is sent by value instead.
             *value = number.into();
         }
     }

@@ -1,16 +1,19 @@
-//! Masks secrets in the log and the error messages of a driver, also where it has escaped them.
+//! Masks secrets in the log and the error messages of a driver, including their escaped and encoded
+//! forms.
 
 use std::ops::Range;
 
 use base64::Engine as _;
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE};
 
-/// The name, beside a driver's socket, of the JSON list of its secrets.
+/// The name of the JSON file that lists a driver's secrets. It is in the same directory as the
+/// driver's socket.
 pub const SECRETS: &str = "secrets";
 
-/// Three levels of quoting turn one backslash into eight.
+/// The most backslashes skipped before a character. Three levels of quoting turn one into eight.
 const BACKSLASHES_MAX: usize = 8;
-/// A shorter secret is left inside longer words, where masking would reveal it.
+/// A secret shorter than this is masked only as a whole word. Masking it inside a familiar word
+/// would let the reader guess it.
 const WORD_MIN: usize = 4;
 
 /// Replaces secrets with `***`.
@@ -63,10 +66,11 @@ impl std::fmt::Debug for Mask {
     }
 }
 
-/// Where the longest spelling of `secret` ends that begins at `start`.
+/// The end offset of the longest match of `secret`, literal or escaped, at offset `start` of
+/// `text`.
 fn end_of(secret: &[Letter], text: &str, start: usize) -> Option<usize> {
     let first = text.as_bytes()[start];
-    // Most positions end here, which keeps a busy log cheap.
+    // This fast path rejects most offsets, which keeps masking a large log cheap.
     if (first.is_ascii_alphanumeric() || first == b' ') && first != secret[0].0.as_bytes()[0] {
         return None;
     }
@@ -81,7 +85,8 @@ fn end_of(secret: &[Letter], text: &str, start: usize) -> Option<usize> {
 }
 
 impl Letter {
-    /// With the escapes of JSON, URLs, HTML, shells, SQL, and the string literals of Python, Java, Go and Rust.
+    /// Pairs `letter` with its escaped forms in JSON, URLs, HTML, shells, SQL, and the string
+    /// literals of Python, Java, Go and Rust.
     fn new(letter: char) -> Self {
         let (text, code) = (letter.to_string(), u32::from(letter));
         let bytes = |write: fn(u8) -> String| text.bytes().map(write).collect::<String>();
@@ -118,7 +123,8 @@ impl Letter {
         Self(text, escapes)
     }
 
-    /// Where each of its spellings ends that begins at `start`, after any backslashes.
+    /// The end offsets of all matches of this character, literal or escaped, at `start`. Leading
+    /// backslashes may be skipped.
     fn ends(&self, text: &[u8], start: usize) -> impl Iterator<Item = usize> {
         let backslashes = text[start..].iter().take(BACKSLASHES_MAX).take_while(|it| **it == b'\\');
         (start..=start + backslashes.count()).flat_map(move |at| {
@@ -132,7 +138,9 @@ impl Letter {
     }
 }
 
-/// `secret` in hexadecimal, and the Base64 digits that depend only on it, at each position in a longer text.
+/// The hexadecimal and Base64 forms of `secret`. Base64 depends on the offset in the encoded text,
+/// so there is a form for each of the three alignments, without the digits that depend on
+/// neighbouring bytes.
 fn encodings(secret: &str) -> Vec<String> {
     let hex = secret.bytes().map(|it| format!("{it:02x}")).collect::<Vec<_>>().concat();
     let mut all = vec![hex.to_uppercase(), hex];

@@ -1,4 +1,4 @@
-//! A strategy whose lock runs in a driver.
+//! A strategy whose lock runs in a driver: a separate process that hosts a real client library.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use crate::program::Driver;
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
 use crate::zookeeper::errors::diagnose;
 
-/// A driver shows neither its queue nor its wake-ups.
+/// A driver reports neither its queue nor its wake-ups, so it claims no ordering or liveness.
 pub(crate) const CLAIMS: Claims = Claims {
     mutual_exclusion: true,
     no_leak: true,
@@ -34,7 +34,7 @@ pub(crate) struct DriverStrategy {
     pub(crate) objects: Vec<String>,
     /// The option that configures the library with the scenario's lease, and its value.
     pub(crate) session: Option<(&'static str, Duration)>,
-    /// Connections that the library opens however few workers there are.
+    /// The number of connections that the library opens regardless of the number of workers.
     pub(crate) idle_connections: u32,
     pub(crate) poll_interval: Option<Duration>,
     pub(crate) options: Value,

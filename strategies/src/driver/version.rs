@@ -3,7 +3,8 @@
 use crate::program::{Library, Program};
 use crate::strategy::OptionError;
 
-/// The driver of `library` at `version`, which must name one release: no range, path or option.
+/// Returns the program that runs `library` at `version`. Fails unless `version` is one exact
+/// release, rather than a range, a path or a command-line option.
 pub(crate) fn library(library: Library, version: &str) -> Result<Program, OptionError> {
     let bare = version.strip_prefix('v').unwrap_or(version);
     let word = |part: &str| !part.is_empty() && part.bytes().all(|it| it.is_ascii_alphanumeric());

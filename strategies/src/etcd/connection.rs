@@ -6,7 +6,7 @@ use etcd_client::{Certificate, Client, ConnectOptions, Error, Identity, TlsOptio
 use tokio::time::{sleep, timeout};
 
 use crate::clock::Moment;
-use crate::etcd::errors::never_left;
+use crate::etcd::errors::never_sent;
 use crate::etcd::pacing::Paced;
 use crate::net::ceiling::Meter;
 use crate::net::tls;
@@ -73,12 +73,12 @@ pub async fn answer<T>(
     patience: Duration,
     mut request: impl AsyncFnMut() -> Result<T, Error>,
 ) -> Option<Result<T, Error>> {
-    let give_up = Moment::now() + patience;
+    let deadline = Moment::now() + patience;
     let [mut pause, longest] = RETRY_DELAYS;
     loop {
-        let left = give_up.since(Moment::now());
+        let left = deadline.since(Moment::now());
         match timeout(left, request()).await {
-            Ok(Err(error)) if pause < left && never_left(&error) => sleep(pause).await,
+            Ok(Err(error)) if pause < left && never_sent(&error) => sleep(pause).await,
             answered => return answered.ok(),
         }
         pause = longest.min(pause * 2);

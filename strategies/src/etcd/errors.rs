@@ -7,8 +7,8 @@ use etcd_client::Error;
 use crate::lock::LockError;
 use crate::net::diagnosis;
 
-/// The gRPC codes for a rejected request: invalid argument, not found, permission denied, resource exhausted, failed
-/// precondition, out of range, unimplemented, unauthenticated.
+/// The gRPC codes for a rejected request: invalid argument, not found, permission denied, resource
+/// exhausted, failed precondition, out of range, unimplemented, unauthenticated.
 const REFUSALS: [i32; 8] = [3, 5, 7, 8, 9, 11, 12, 16];
 
 /// Whether the server refused because it no longer knows the lease of a session.
@@ -17,7 +17,7 @@ pub(crate) fn is_lease_gone(error: &LockError) -> bool {
 }
 
 /// Whether the request was never sent, because the target member refused the connection.
-pub(crate) fn never_left(error: &Error) -> bool {
+pub(crate) fn never_sent(error: &Error) -> bool {
     io_cause(error).is_some_and(|error| error.kind() == io::ErrorKind::ConnectionRefused)
 }
 
@@ -35,7 +35,7 @@ pub fn io_cause(error: &Error) -> Option<&io::Error> {
 pub(crate) fn explain(server: &str, error: &Error) -> LockError {
     let (server, reason) = (server.to_owned(), words(error));
     match error {
-        error if never_left(error) => LockError::Unreachable { server, reason },
+        error if never_sent(error) => LockError::Unreachable { server, reason },
         Error::GRpcStatus(status) if REFUSALS.contains(&(status.code() as i32)) => {
             LockError::Refused { server, reason }
         }
@@ -58,7 +58,8 @@ pub fn words(error: &Error) -> String {
     }
 }
 
-/// Whether the server's `message` rejects credentials or a token. etcd 3.4 denies a watch permission once its token has expired.
+/// Whether the server's `message` rejects credentials or a token. etcd 3.4 denies a watch
+/// permission once its token has expired.
 pub fn is_auth_failure(message: &str) -> bool {
     [
         "invalid auth token",

@@ -2,7 +2,8 @@
 
 use std::hash::{BuildHasher as _, RandomState};
 
-/// A process id has at most 22 bits, so the lease id stays positive.
+/// The number of random bits below the process id. A process id has at most 22 bits, so the lease
+/// id stays positive.
 const RANDOM_BITS: u32 = 41;
 
 pub(super) fn next() -> i64 {

@@ -1,4 +1,5 @@
-//! A channel to etcd whose requests pass the meter of a ceiling. The client library opens its own sockets.
+//! A rate-limited gRPC channel to etcd. The client library opens its own sockets, so the rate
+//! limiter (`Meter`) is applied to gRPC messages instead of socket writes.
 
 use std::sync::Arc;
 
@@ -36,7 +37,8 @@ impl BalancedChannelBuilder for Paced {
     }
 }
 
-/// `body` with each of its gRPC messages admitted by `meter`: one for a call, and many for a stream such as the keep-alives.
+/// Delays each gRPC message of `body` until `meter` admits it. A unary call has one message, and a
+/// stream such as the keep-alives has many.
 fn paced(body: Body, meter: Arc<Meter>) -> Body {
     let messages = try_unfold((body, Bytes::new(), meter), async |(mut body, mut rest, meter)| {
         while rest.is_empty() {
@@ -44,7 +46,7 @@ fn paced(body: Body, meter: Arc<Meter>) -> Body {
             // A request has no trailers.
             rest = frame.into_data().unwrap_or_default();
         }
-        // A frame holds whole messages, each after a flag and its length.
+        // A frame holds whole messages, each prefixed with a 1-byte flag and a 4-byte length.
         let length = rest[1..].first_chunk().map_or(0, |it| u32::from_be_bytes(*it) as usize);
         let message = rest.split_to(rest.len().min(5 + length));
         let wait = meter.reserve(Moment::now(), !meter.is_own());

@@ -30,7 +30,7 @@ pub(crate) struct EtcdSession {
     ttl: Duration,
     leases: LeaseClient,
     server: String,
-    patience: Duration,
+    response_timeout: Duration,
     loss: LossNotice,
     pending_deletes: Rc<PendingDeletes>,
     probe: Rc<dyn Probe>,
@@ -46,12 +46,11 @@ struct PendingDeletes {
 
 impl EtcdSession {
     /// Opens a session that expires `ttl`, rounded up to whole seconds, after its last keep-alive.
-    /// `patience` is the response timeout.
     pub(crate) async fn open(
         client: &Client,
         server: &str,
         ttl: Duration,
-        patience: Duration,
+        response_timeout: Duration,
         probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {
         let mut leases = client.lease_client();
@@ -60,13 +59,13 @@ impl EtcdSession {
                 .grant(whole_seconds(ttl), Some(LeaseGrantOptions::new().with_id(lease_id::next())))
                 .await
         };
-        let granted = within(server, patience, granting).await?;
+        let granted = within(server, response_timeout, granting).await?;
         let session = Self {
             lease: granted.id(),
             ttl: Duration::from_secs(granted.ttl().unsigned_abs()),
             leases: leases.clone(),
             server: server.to_owned(),
-            patience,
+            response_timeout,
             loss: LossNotice::default(),
             pending_deletes: Rc::default(),
             probe: Rc::clone(&probe),
@@ -100,9 +99,9 @@ impl EtcdSession {
     }
 
     /// Deletes `key` in the background, retrying until that succeeds or the session ends.
-    pub(crate) fn delete_aside(&self, mut kv: KvClient, key: String) {
-        let (pending_deletes, loss, patience) =
-            (Rc::clone(&self.pending_deletes), self.loss.clone(), self.patience);
+    pub(crate) fn delete_in_background(&self, mut kv: KvClient, key: String) {
+        let (pending_deletes, loss, response_timeout) =
+            (Rc::clone(&self.pending_deletes), self.loss.clone(), self.response_timeout);
         pending_deletes.keys.borrow_mut().insert(key.clone());
         let (server, probe) = (self.server.clone(), Rc::clone(&self.probe));
         let mut tasks = self.tasks.borrow_mut();
@@ -110,7 +109,7 @@ impl EtcdSession {
         tasks.spawn_local(async move {
             let mut is_gone = async || {
                 let deleting = async || kv.delete(key.as_str(), None).await;
-                let deleted = within(&server, patience, deleting).await;
+                let deleted = within(&server, response_timeout, deleting).await;
                 Request::Cleanup.report(&*probe, &deleted);
                 deleted.is_ok()
             };
@@ -124,13 +123,13 @@ impl EtcdSession {
 
     /// Waits for any background deletion of `key` to complete. Fails with
     /// [`LockError::Unreachable`] after the response timeout.
-    pub(crate) async fn is_free_of(&self, key: &str) -> Result<(), LockError> {
+    pub(crate) async fn wait_for_deletion(&self, key: &str) -> Result<(), LockError> {
         let is_free = async {
             while self.pending_deletes.keys.borrow().contains(key) {
                 self.pending_deletes.changed.notified().await;
             }
         };
-        timeout(self.patience, is_free).await.map_err(|_| LockError::Unreachable {
+        timeout(self.response_timeout, is_free).await.map_err(|_| LockError::Unreachable {
             server: self.server.clone(),
             reason: "the previous queue entry has not been deleted yet".to_owned(),
         })
@@ -147,19 +146,19 @@ impl EtcdSession {
         self.loss.give();
         let mut leases = self.leases.clone();
         let revoking = async || leases.revoke(self.lease).await;
-        within(&self.server, self.patience, revoking).await.map(|_| ())
+        within(&self.server, self.response_timeout, revoking).await.map(|_| ())
     }
 }
 
-/// Runs `request` with the timeout `patience` and maps failures to a [`LockError`]. Retries only if
-/// the request was never sent.
+/// Runs `request` with a timeout and maps failures to a [`LockError`]. Retries only if the request
+/// was never sent.
 pub(crate) async fn within<T>(
     server: &str,
-    patience: Duration,
+    response_timeout: Duration,
     request: impl AsyncFnMut() -> Result<T, Error>,
 ) -> Result<T, LockError> {
-    let Some(answer) = answer(patience, request).await else {
-        let reason = format!("timed out after {} ms", patience.as_millis());
+    let Some(answer) = answer(response_timeout, request).await else {
+        let reason = format!("timed out after {} ms", response_timeout.as_millis());
         return Err(LockError::Lost { server: server.to_owned(), reason });
     };
     answer.map_err(|error| explain(server, &error))
@@ -173,7 +172,8 @@ fn whole_seconds(ttl: Duration) -> i64 {
 /// respond for `ttl`.
 async fn keep_alive(client: Client, lease: i64, ttl: Duration, report: impl Fn(&Error)) {
     let mut leases = client.lease_client();
-    // A stream keeps the auth token that it was opened with.
+    // A stream keeps the auth token that it was opened with, so an expired token must be refreshed
+    // and the stream reopened.
     let refreshed = async |error: &Error, limit| {
         words(error).contains("invalid auth token")
             && matches!(timeout(limit, client.refresh_token()).await, Ok(Ok(())))
@@ -215,7 +215,7 @@ async fn run_stream(
     last_answer: &mut Moment,
 ) -> Result<Ending, Error> {
     let mut ticks = tokio::time::interval(TICK);
-    // After a pause, each missed tick would send a keep-alive of its own.
+    // Do not catch up on ticks missed during a process pause: each would send a keep-alive.
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         tokio::select! {

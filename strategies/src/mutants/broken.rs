@@ -6,21 +6,21 @@ use redis::Value;
 
 use crate::clock::Moment;
 use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutants::mutant::{Mutant, build, pretender};
+use crate::mutants::mutant::{Mutant, build, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete, millis};
-use crate::redis::polling::{Ask, Wire};
+use crate::redis::polling::{AcquireArgs, Wire};
 use crate::strategy::BackendKind;
 
 pub(super) static IGNORES_NX: Mutant = Mutant {
-    entry: pretender("mutant-ignores-nx", "SET without NX: every acquire succeeds", |block| {
+    entry: mutant_entry("mutant-ignores-nx", "SET without NX: every acquire succeeds", |block| {
         build(block, Broken::new(AcquireDefect::IgnoresNx))
     }),
     shows: "mutual-exclusion",
 };
 
 pub(super) static GET_THEN_SET: Mutant = Mutant {
-    entry: pretender(
+    entry: mutant_entry(
         "mutant-get-then-set",
         "checks that the key is absent, then sets it non-atomically",
         |block| build(block, Broken::new(AcquireDefect::GetThenSet)),
@@ -29,7 +29,7 @@ pub(super) static GET_THEN_SET: Mutant = Mutant {
 };
 
 pub(super) static REENTRANT_FOR_ALL: Mutant = Mutant {
-    entry: pretender(
+    entry: mutant_entry(
         "mutant-reentrant-for-all",
         "treats any client's acquire as a re-entry",
         |block| build(block, Broken::new(AcquireDefect::CountsEveryone)),
@@ -38,7 +38,7 @@ pub(super) static REENTRANT_FOR_ALL: Mutant = Mutant {
 };
 
 pub(super) static LEASE_TOO_SHORT: Mutant = Mutant {
-    entry: pretender(
+    entry: mutant_entry(
         "mutant-lease-too-short",
         "passes seconds where milliseconds are expected",
         |block| build(block, Broken::new(AcquireDefect::SecondsAsMillis)),
@@ -74,26 +74,26 @@ impl Wire for Broken {
         vec![self.compare_and_delete.clone()]
     }
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
         let sent = Moment::now();
         let mut command = redis::cmd("SET");
-        command.arg(&*ask.key).arg(&*ask.owner);
+        command.arg(&*args.key).arg(&*args.owner);
         let won = match self.defect {
-            AcquireDefect::IgnoresNx => line.set(command.arg("PX").arg(millis(ask.ttl))).await?,
+            AcquireDefect::IgnoresNx => line.set(command.arg("PX").arg(millis(args.ttl))).await?,
             AcquireDefect::GetThenSet => {
-                let held: Value = line.link.query(redis::cmd("GET").arg(&*ask.key)).await?;
-                held == Value::Nil && line.set(command.arg("PX").arg(millis(ask.ttl))).await?
+                let held: Value = line.link.query(redis::cmd("GET").arg(&*args.key)).await?;
+                held == Value::Nil && line.set(command.arg("PX").arg(millis(args.ttl))).await?
             }
             AcquireDefect::CountsEveryone => {
-                let _: Value = line.link.query(redis::cmd("INCR").arg(&*ask.key)).await?;
+                let _: Value = line.link.query(redis::cmd("INCR").arg(&*args.key)).await?;
                 let mut expire = redis::cmd("PEXPIRE");
-                line.done(expire.arg(&*ask.key).arg(millis(ask.ttl))).await?
+                line.done(expire.arg(&*args.key).arg(millis(args.ttl))).await?
             }
             AcquireDefect::SecondsAsMillis => {
-                line.set(command.arg("NX").arg("PX").arg(ask.ttl.as_secs().max(1))).await?
+                line.set(command.arg("NX").arg("PX").arg(args.ttl.as_secs().max(1))).await?
             }
         };
-        Ok(won.then(|| Lease::new(ask.key.clone(), ask.owner.clone(), sent, ask.ttl)))
+        Ok(won.then(|| Lease::new(args.key.clone(), args.owner.clone(), sent, args.ttl)))
     }
 
     async fn extend(

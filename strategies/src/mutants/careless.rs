@@ -5,32 +5,34 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutants::mutant::{Mutant, build, pretender};
+use crate::mutants::mutant::{Mutant, build, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete};
-use crate::redis::polling::{Ask, Wire, set_nx};
+use crate::redis::polling::{AcquireArgs, Wire, set_nx};
 use crate::strategy::BackendKind;
 
 pub(super) static PLAIN_DEL: Mutant = Mutant {
-    entry: pretender("mutant-plain-del", "releases with DEL, without an owner check", |block| {
+    entry: mutant_entry("mutant-plain-del", "releases with DEL, without an owner check", |block| {
         build(block, Careless::new(ReleaseDefect::PlainDel))
     }),
     shows: "non-owner-release",
 };
 
 pub(super) static SHARED_OWNER: Mutant = Mutant {
-    entry: pretender("mutant-shared-owner", "all clients use the same owner value", |block| {
+    entry: mutant_entry("mutant-shared-owner", "all clients use the same owner value", |block| {
         build(block, Careless::new(ReleaseDefect::SharedOwner))
     }),
     shows: "non-owner-release",
 };
 
 pub(super) static GET_THEN_DEL: Mutant = Mutant {
-    entry: pretender("mutant-get-then-del", "compares the owner, pauses, and deletes", |block| {
-        build(block, Careless::new(ReleaseDefect::GetThenDel))
-    }),
-    // The release starts before the successor acquires, so the checker can prove only the
-    // consequence: a third client overlaps with the second.
+    entry: mutant_entry(
+        "mutant-get-then-del",
+        "compares the owner, pauses, and deletes",
+        |block| build(block, Careless::new(ReleaseDefect::GetThenDel)),
+    ),
+    // The release starts before the successor acquires, so the checker cannot prove a release by a
+    // non-owner, only its consequence: a third client overlaps with the second.
     shows: "mutual-exclusion",
 };
 
@@ -64,12 +66,12 @@ impl Wire for Careless {
         vec![self.compare_and_delete.clone()]
     }
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
         if let ReleaseDefect::SharedOwner = self.defect {
-            let shared = Ask { key: ask.key.clone(), owner: "me".into(), ..*ask };
+            let shared = AcquireArgs { key: args.key.clone(), owner: "me".into(), ..*args };
             return set_nx(line, &shared).await;
         }
-        set_nx(line, ask).await
+        set_nx(line, args).await
     }
 
     async fn extend(

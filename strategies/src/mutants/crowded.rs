@@ -6,21 +6,23 @@ use std::time::Duration;
 
 use crate::clock::Moment;
 use crate::lock::{Extension, Lease, LockError, Mode, Modes, Release};
-use crate::mutants::mutant::{Mutant, build, pretender};
+use crate::mutants::mutant::{Mutant, build, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, millis};
-use crate::redis::polling::{Ask, Wire};
+use crate::redis::polling::{AcquireArgs, Wire};
 use crate::strategy::BackendKind;
 
 pub(super) static READER_BESIDE_WRITER: Mutant = Mutant {
-    entry: pretender("mutant-reader-beside-writer", "readers do not check for a writer", |block| {
-        build(block, Readers { take: Script::new(READ_OR_WRITE) })
-    }),
+    entry: mutant_entry(
+        "mutant-reader-beside-writer",
+        "readers do not check for a writer",
+        |block| build(block, Readers { take: Script::new(READ_OR_WRITE) }),
+    ),
     shows: "reader-writer-overlap",
 };
 
 pub(super) static PERMIT_RETURNED_TWICE: Mutant = Mutant {
-    entry: pretender(
+    entry: mutant_entry(
         "mutant-permit-returned-twice",
         "resends a release whose reply is late",
         |block| build(block, Counter { take: Script::new(COUNT_UP), releases: Rc::default() }),
@@ -52,12 +54,12 @@ impl Wire for Readers {
         vec![self.take.clone()]
     }
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
-        let access = if ask.mode == Mode::Shared { "read" } else { "write" };
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
+        let access = if args.mode == Mode::Shared { "read" } else { "write" };
         let sent = Moment::now();
-        let arguments = [&*ask.owner, access, &millis(ask.ttl).to_string()];
-        let won = line.ask(&self.take, &ask.key, &arguments).await?;
-        Ok(won.then(|| Lease::new(ask.key.clone(), ask.owner.clone(), sent, ask.ttl)))
+        let arguments = [&*args.owner, access, &millis(args.ttl).to_string()];
+        let won = line.ask(&self.take, &args.key, &arguments).await?;
+        Ok(won.then(|| Lease::new(args.key.clone(), args.owner.clone(), sent, args.ttl)))
     }
 
     async fn extend(
@@ -89,12 +91,12 @@ impl Wire for Counter {
         vec![self.take.clone()]
     }
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
-        let permits = if let Mode::Permit { of } = ask.mode { of.get() } else { 1 };
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
+        let permits = if let Mode::Permit { of } = args.mode { of.get() } else { 1 };
         let sent = Moment::now();
-        let arguments = [permits.to_string(), millis(ask.ttl).to_string()];
-        let won = line.ask(&self.take, &ask.key, &arguments.each_ref().map(|it| &**it)).await?;
-        Ok(won.then(|| Lease::new(ask.key.clone(), ask.owner.clone(), sent, ask.ttl)))
+        let arguments = [permits.to_string(), millis(args.ttl).to_string()];
+        let won = line.ask(&self.take, &args.key, &arguments.each_ref().map(|it| &**it)).await?;
+        Ok(won.then(|| Lease::new(args.key.clone(), args.owner.clone(), sent, args.ttl)))
     }
 
     async fn extend(

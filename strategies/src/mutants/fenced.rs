@@ -5,18 +5,18 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutants::mutant::{Mutant, build, pretender};
+use crate::mutants::mutant::{Mutant, build, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete};
-use crate::redis::polling::{Ask, CLAIMS, Wire, set_nx};
+use crate::redis::polling::{AcquireArgs, CLAIMS, Wire, set_nx};
 use crate::strategy::{BackendKind, Claims, Entry};
 
 const TOKENS: Claims = Claims { tokens: true, ..CLAIMS };
 
-pub(super) static TOKEN_STANDS_STILL: Mutant = Mutant {
+pub(super) static CONSTANT_TOKEN: Mutant = Mutant {
     entry: Entry {
         claims: TOKENS,
-        ..pretender("mutant-token-stands-still", "issues the same token every time", |block| {
+        ..mutant_entry("mutant-token-stands-still", "issues the same token every time", |block| {
             build(block, Fenced::new(Draw::Never))
         })
     },
@@ -26,7 +26,7 @@ pub(super) static TOKEN_STANDS_STILL: Mutant = Mutant {
 pub(super) static TOKEN_BEFORE_GRANT: Mutant = Mutant {
     entry: Entry {
         claims: TOKENS,
-        ..pretender(
+        ..mutant_entry(
             "mutant-token-before-grant",
             "takes its token before acquiring, so other clients can overtake it",
             |block| build(block, Fenced::new(Draw::BeforeWaiting)),
@@ -57,14 +57,14 @@ impl Fenced {
     }
 
     /// Returns the token of this acquire, which stays the same across retries.
-    async fn token(&self, line: &Line<'_>, ask: &Ask) -> Result<u64, LockError> {
+    async fn token(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<u64, LockError> {
         let drawn = self.drawn.borrow().clone();
         match (self.draw, drawn) {
             (Draw::Never, _) => Ok(1),
-            (Draw::BeforeWaiting, Some((owner, token))) if owner == ask.owner => Ok(token),
+            (Draw::BeforeWaiting, Some((owner, token))) if owner == args.owner => Ok(token),
             (Draw::BeforeWaiting, _) => {
-                let token = line.link.query(redis::cmd("INCR").arg(counter(&ask.key))).await?;
-                self.drawn.replace(Some((Rc::clone(&ask.owner), token)));
+                let token = line.link.query(redis::cmd("INCR").arg(counter(&args.key))).await?;
+                self.drawn.replace(Some((Rc::clone(&args.owner), token)));
                 Ok(token)
             }
         }
@@ -91,9 +91,9 @@ impl Wire for Fenced {
         vec![self.compare_and_delete.clone()]
     }
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
-        let token = self.token(line, ask).await?;
-        let mut lease = set_nx(line, ask).await?;
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
+        let token = self.token(line, args).await?;
+        let mut lease = set_nx(line, args).await?;
         if let Some(lease) = &mut lease {
             lease.token = Some(token);
         }

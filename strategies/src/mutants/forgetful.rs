@@ -6,21 +6,21 @@ use std::time::Duration;
 
 use crate::clock::Moment;
 use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutants::mutant::{Mutant, build, pretender};
+use crate::mutants::mutant::{Mutant, build, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete, millis};
-use crate::redis::polling::{Ask, Wire};
+use crate::redis::polling::{AcquireArgs, Wire};
 use crate::strategy::BackendKind;
 
 pub(super) static NO_TTL: Mutant = Mutant {
-    entry: pretender("mutant-no-ttl", "no TTL, and a client that fails to release", |block| {
+    entry: mutant_entry("mutant-no-ttl", "no TTL, and a client that fails to release", |block| {
         build(block, Forgetful::new(Life::Endless))
     }),
     shows: "leak",
 };
 
 pub(super) static LEASE_TOO_LONG: Mutant = Mutant {
-    entry: pretender(
+    entry: mutant_entry(
         "mutant-lease-too-long",
         "passes milliseconds where seconds are expected",
         |block| build(block, Forgetful::new(Life::MillisAsSeconds)),
@@ -59,15 +59,15 @@ impl Wire for Forgetful {
         vec![self.compare_and_delete.clone()]
     }
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
         let mut command = redis::cmd("SET");
-        command.arg(&*ask.key).arg(&*ask.owner).arg("NX");
+        command.arg(&*args.key).arg(&*args.owner).arg("NX");
         if let Life::MillisAsSeconds = self.life {
-            command.arg("EX").arg(millis(ask.ttl));
+            command.arg("EX").arg(millis(args.ttl));
         }
         let sent = Moment::now();
         let won = line.set(&command).await?;
-        Ok(won.then(|| Lease::new(ask.key.clone(), ask.owner.clone(), sent, ask.ttl)))
+        Ok(won.then(|| Lease::new(args.key.clone(), args.owner.clone(), sent, args.ttl)))
     }
 
     async fn extend(

@@ -6,14 +6,14 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutants::mutant::{Mutant, build, pretender};
+use crate::mutants::mutant::{Mutant, build, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete};
-use crate::redis::polling::{Ask, CLAIMS, Wire, set_nx};
+use crate::redis::polling::{AcquireArgs, CLAIMS, Wire, set_nx};
 use crate::strategy::{BackendKind, Claims, Entry};
 
 pub(super) static TIMEOUT_KEEPS_LOCK: Mutant = Mutant {
-    entry: pretender(
+    entry: mutant_entry(
         "mutant-timeout-keeps-lock",
         "times out although it acquired the lock",
         |block| build(block, Misreporting::new(Defect::TimeoutKeepsLock)),
@@ -22,16 +22,18 @@ pub(super) static TIMEOUT_KEEPS_LOCK: Mutant = Mutant {
 };
 
 pub(super) static RELEASE_ALWAYS_SUCCEEDS: Mutant = Mutant {
-    entry: pretender("mutant-release-always-succeeds", "ignores the reply to a release", |block| {
-        build(block, Misreporting::new(Defect::ReleaseAlwaysSucceeds))
-    }),
+    entry: mutant_entry(
+        "mutant-release-always-succeeds",
+        "ignores the reply to a release",
+        |block| build(block, Misreporting::new(Defect::ReleaseAlwaysSucceeds)),
+    ),
     shows: "false-release",
 };
 
 pub(super) static QUEUE_IGNORED: Mutant = Mutant {
     entry: Entry {
         claims: Claims { fifo: true, ..CLAIMS },
-        ..pretender("mutant-queue-ignored", "enqueues waiters, serves in any order", |block| {
+        ..mutant_entry("mutant-queue-ignored", "enqueues waiters, serves in any order", |block| {
             build(block, Misreporting::new(Defect::QueueIgnored))
         })
     },
@@ -39,7 +41,7 @@ pub(super) static QUEUE_IGNORED: Mutant = Mutant {
 };
 
 pub(super) static SILENT_EXPIRY: Mutant = Mutant {
-    entry: pretender("mutant-silent-expiry", "hides that its lease expires", |block| {
+    entry: mutant_entry("mutant-silent-expiry", "hides that its lease expires", |block| {
         build(block, Misreporting::new(Defect::SilentExpiry))
     }),
     shows: "loss-unnoticed",
@@ -78,10 +80,10 @@ impl Misreporting {
 impl Wire for Misreporting {
     const BACKEND: BackendKind = BackendKind::Redis;
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
-        let Some(lease) = set_nx(line, ask).await? else {
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
+        let Some(lease) = set_nx(line, args).await? else {
             if self.defect == Defect::QueueIgnored
-                && self.queued.borrow_mut().insert(ask.owner.clone())
+                && self.queued.borrow_mut().insert(args.owner.clone())
             {
                 line.probe.enqueued(0);
             }

@@ -29,7 +29,7 @@ pub static MUTANTS: &[&Mutant] = &[
     &careless::GET_THEN_DEL,
     &crowded::READER_BESIDE_WRITER,
     &crowded::PERMIT_RETURNED_TWICE,
-    &fenced::TOKEN_STANDS_STILL,
+    &fenced::CONSTANT_TOKEN,
     &fenced::TOKEN_BEFORE_GRANT,
     &forgetful::NO_TTL,
     &forgetful::LEASE_TOO_LONG,
@@ -39,12 +39,12 @@ pub static MUTANTS: &[&Mutant] = &[
     &misreporting::QUEUE_IGNORED,
     &misreporting::SILENT_EXPIRY,
     &panics::PANICS,
-    &sketches::NEVER_TELLS_ITS_VALUE,
+    &sketches::OWNER_NOT_RETURNED,
     &sketches::RELEASES_ANYWAY,
     &sketches::HELD_BY_ME_THEN_UNLOCK,
     &quorums::TWO_OF_FIVE,
     &quorums::NEVER_LATE,
-    &watchdogs::ASKS_FOR_A_STRANGER,
+    &watchdogs::RENEWS_WRONG_OWNER,
 ];
 
 /// Looks up a mutant by name.

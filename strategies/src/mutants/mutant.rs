@@ -1,4 +1,5 @@
-//! The definition of a mutant: a catalogue entry and the violation that it must cause.
+//! The definition of a mutant (a deliberately broken lock): a catalogue entry and the violation
+//! that it must cause.
 
 use serde_json::Value;
 
@@ -17,7 +18,7 @@ pub struct Mutant {
 }
 
 /// The default entry of a mutant, which claims to be a correct polling lock on one Redis server.
-pub(crate) const fn pretender(
+pub(crate) const fn mutant_entry(
     name: &'static str,
     summary: &'static str,
     build: fn(&Value) -> Result<Box<dyn Strategy>, OptionError>,
@@ -53,7 +54,7 @@ pub(crate) const fn pretender(
     }
 }
 
-/// Builds a polling strategy from `wire` and the standard polling options.
+/// Builds a polling strategy from the lock's commands (`wire`) and the standard polling options.
 pub(crate) fn build<W: Wire>(block: &Value, wire: W) -> Result<Box<dyn Strategy>, OptionError> {
     let polling: PollingOptions = options::read(block)?;
     polling.validate()?;

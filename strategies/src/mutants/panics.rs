@@ -5,14 +5,14 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutants::mutant::{Mutant, build, pretender};
+use crate::mutants::mutant::{Mutant, build, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete};
-use crate::redis::polling::{Ask, Wire, set_nx};
+use crate::redis::polling::{AcquireArgs, Wire, set_nx};
 use crate::strategy::BackendKind;
 
 pub(super) static PANICS: Mutant = Mutant {
-    entry: pretender("mutant-panics", "panics in the middle of an acquire", |block| {
+    entry: mutant_entry("mutant-panics", "panics in the middle of an acquire", |block| {
         let wire = Panics { tries: Rc::default(), compare_and_delete: compare_and_delete() };
         build(block, wire)
     }),
@@ -35,10 +35,10 @@ impl Wire for Panics {
         vec![self.compare_and_delete.clone()]
     }
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
         self.tries.set(self.tries.get() + 1);
         assert!(self.tries.get() != PANIC_AT, "deliberately injected panic");
-        set_nx(line, ask).await
+        set_nx(line, args).await
     }
 
     async fn extend(

@@ -5,14 +5,14 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutants::mutant::{Mutant, build, pretender};
+use crate::mutants::mutant::{Mutant, build, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete};
-use crate::redis::polling::{Ask, Wire, set_nx};
+use crate::redis::polling::{AcquireArgs, Wire, set_nx};
 use crate::strategy::BackendKind;
 
-pub(super) static NEVER_TELLS_ITS_VALUE: Mutant = Mutant {
-    entry: pretender(
+pub(super) static OWNER_NOT_RETURNED: Mutant = Mutant {
+    entry: mutant_entry(
         "sketch-never-tells-its-value",
         "does not return its unique owner value, so the lock cannot be released",
         |block| build(block, Sketch::new(Defect::OwnerNotReturned)),
@@ -21,7 +21,7 @@ pub(super) static NEVER_TELLS_ITS_VALUE: Mutant = Mutant {
 };
 
 pub(super) static RELEASES_ANYWAY: Mutant = Mutant {
-    entry: pretender(
+    entry: mutant_entry(
         "sketch-releases-anyway",
         "unlocks in `finally` even if the acquire failed",
         |block| build(block, Sketch::new(Defect::ReleasesAnyway)),
@@ -30,7 +30,7 @@ pub(super) static RELEASES_ANYWAY: Mutant = Mutant {
 };
 
 pub(super) static HELD_BY_ME_THEN_UNLOCK: Mutant = Mutant {
-    entry: pretender(
+    entry: mutant_entry(
         "sketch-held-by-me-then-unlock",
         "checks ownership, then unlocks: check-then-act with an extra round trip",
         |block| build(block, Sketch::new(Defect::ChecksThenUnlocks)),
@@ -67,15 +67,15 @@ impl Wire for Sketch {
         vec![self.compare_and_delete.clone()]
     }
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
-        let taken = set_nx(line, ask).await?;
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
+        let taken = set_nx(line, args).await?;
         match (self.defect, taken) {
             (Defect::OwnerNotReturned, Some(mut lease)) => {
                 lease.owner = "null".into();
                 Ok(Some(lease))
             }
             (Defect::ReleasesAnyway, None) => {
-                line.done(redis::cmd("DEL").arg(&*ask.key)).await?;
+                line.done(redis::cmd("DEL").arg(&*args.key)).await?;
                 Ok(None)
             }
             (_, taken) => Ok(taken),

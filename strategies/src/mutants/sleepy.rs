@@ -7,18 +7,18 @@ use async_trait::async_trait;
 use serde_json::Value;
 
 use crate::lock::{Extension, Lease, LeasePolicy, LockError, LockInstance, Release};
-use crate::mutants::mutant::{Mutant, pretender};
+use crate::mutants::mutant::{Mutant, mutant_entry};
 use crate::options;
 use crate::probe::Probe;
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete};
-use crate::redis::polling::{Ask, PollingOptions, PollingStrategy, Wire, set_nx};
+use crate::redis::polling::{AcquireArgs, PollingOptions, PollingStrategy, Wire, set_nx};
 use crate::retry::Retry;
 use crate::strategy::{BackendKind, InstanceSetup, Strategy};
 use crate::units::Period;
 
 pub(super) static SLEEPY_WAITER: Mutant = Mutant {
-    entry: pretender(
+    entry: mutant_entry(
         "mutant-sleepy-waiter",
         "sleeps longer than its declared retry delay",
         |block| {
@@ -78,8 +78,8 @@ impl Wire for CorrectLock {
         vec![self.compare_and_delete.clone()]
     }
 
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
-        set_nx(line, ask).await
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
+        set_nx(line, args).await
     }
 
     async fn extend(

@@ -5,13 +5,15 @@ use crate::mutants::mutant::Mutant;
 use crate::options;
 use crate::redis::client::script::Script;
 use crate::redis::redisson::call::Call;
-use crate::redis::redisson::hash_lock::{Answer, Ask, COMMANDS, GiveBack, Waiting, Wire, taken};
+use crate::redis::redisson::hash_lock::{
+    AcquireArgs, Answer, COMMANDS, ReleaseArgs, Waiting, Wire, taken,
+};
 use crate::redis::redisson::names;
 use crate::redis::redisson::options::RedissonOptions;
 use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
 use crate::strategy::{BackendKind, Entry, Role};
 
-pub(super) static ASKS_FOR_A_STRANGER: Mutant = Mutant {
+pub(super) static RENEWS_WRONG_OWNER: Mutant = Mutant {
     entry: Entry {
         name: "mutant-watchdog-asks-for-a-stranger",
         summary: "acquires and renews the lock under different names",
@@ -44,12 +46,12 @@ const RELEASE: &str = "if redis.call('HEXISTS', KEYS[1], ARGV[1] .. '!') == 0 th
 #[derive(Clone)]
 struct Renamed {
     take: Script,
-    give_back: Script,
+    release: Script,
 }
 
 impl Renamed {
     fn new() -> Self {
-        Self { take: Script::new(TAKE), give_back: Script::new(RELEASE) }
+        Self { take: Script::new(TAKE), release: Script::new(RELEASE) }
     }
 }
 
@@ -58,17 +60,17 @@ impl Wire for Renamed {
         Waiting::Message(names::channel(key))
     }
 
-    async fn take(&self, call: &Call<'_>, ask: &Ask) -> Result<Answer, LockError> {
-        match call.run(&self.take, &[&ask.key], &[&ask.milliseconds(), &ask.owner]).await? {
+    async fn take(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<Answer, LockError> {
+        match call.run(&self.take, &[&args.key], &[&args.milliseconds(), &args.owner]).await? {
             redis::Value::Nil => Ok(Answer::Granted { token: None }),
             answer => taken(call, &answer),
         }
     }
 
-    async fn give_back(&self, call: &Call<'_>, ask: &GiveBack<'_>) -> Result<Release, LockError> {
-        let (key, owner) = (&*ask.lease.key, &*ask.lease.owner);
+    async fn release(&self, call: &Call<'_>, args: &ReleaseArgs<'_>) -> Result<Release, LockError> {
+        let (key, owner) = (&*args.lease.key, &*args.lease.owner);
         let keys = [key, &names::channel(key)];
-        let removed: u8 = call.run(&self.give_back, &keys, &[owner]).await?;
+        let removed: u8 = call.run(&self.release, &keys, &[owner]).await?;
         Ok(if removed == 1 { Release::Removed } else { Release::NotHeld })
     }
 }

@@ -1,4 +1,5 @@
-//! Server addresses. TLS files and Sentinel credentials are URL options, so that one string reaches the agents.
+//! Server addresses. TLS files and Sentinel credentials are URL options, so that a single string
+//! carries all connection settings to the load processes.
 
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
@@ -11,7 +12,8 @@ pub const SENTINEL: &str = "redis-sentinel://";
 /// URL prefix for a Redis Cluster, followed by its seed nodes.
 pub const CLUSTER: &str = "redis-cluster://";
 
-/// The URL of a server, or of several that serve together: `zookeeper://user:password@host:port,host:port/path`.
+/// The URL of a server, or of several that serve together:
+/// `zookeeper://user:password@host:port,host:port/path`.
 ///
 /// `Debug` and `Display` show it without user, password and options.
 #[derive(Clone, PartialEq, Eq)]
@@ -28,7 +30,8 @@ impl ServerAddress {
         Self { url: url.into() }
     }
 
-    /// The URL with its credentials, for connecting and for passing to lockbench's own processes. Never print it.
+    /// The URL with its credentials, for connecting and for passing to lockbench's own processes.
+    /// Never print it.
     pub fn reveal(&self) -> &str {
         &self.url
     }
@@ -130,7 +133,8 @@ impl ServerAddress {
         Self::new(format!("{scheme}://{login}{servers}{}", &self.url[self.parts().0.len()..]))
     }
 
-    /// The address of one Redis server of this topology, at a `host:port` that a Sentinel or a Cluster may have announced.
+    /// The address of one Redis server of this topology, at a `host:port` that a Sentinel or a
+    /// Cluster may have announced.
     #[must_use]
     pub fn node(&self, server: &str) -> Self {
         let server = self.resolve(server);
@@ -142,7 +146,8 @@ impl ServerAddress {
         )
     }
 
-    /// A `host:port` that its first server announced, where an empty host stands for that server's own.
+    /// Completes a `host:port` that the first server of this address announced. An empty host is
+    /// replaced with that server's host.
     pub fn resolve(&self, announced: &str) -> String {
         match split_host(announced).0 {
             "" => format!("{}{announced}", split_host(self.hosts().next().unwrap_or_default()).0),
@@ -243,7 +248,7 @@ impl std::fmt::Debug for ServerAddress {
     }
 }
 
-/// The options with the user and the password for Sentinels.
+/// The names of the URL options that hold the user and the password for Sentinels.
 pub const SENTINEL_LOGIN: [&str; 2] = ["sentinel-user", "sentinel-password"];
 
 /// The host of `host:port`, without brackets, and its port if it has one.
@@ -264,7 +269,8 @@ pub fn decode(text: &str) -> String {
     percent_decode_str(text).decode_utf8().map_or_else(|_| text.to_owned(), Into::into)
 }
 
-/// `text` with `cover` in place of `secret`. A very short secret is left inside longer words, where masking would reveal it.
+/// Replaces `secret` in `text` with `cover`. A secret of up to three bytes is replaced only as a
+/// whole word, because masking it inside a familiar word would let the reader guess it.
 pub fn mask(text: &str, secret: &str, cover: &str) -> String {
     let (mut masked, mut from) = (String::new(), 0);
     for (at, _) in text.match_indices(secret) {

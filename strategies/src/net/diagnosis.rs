@@ -1,4 +1,5 @@
-//! The cause and the remedy of a failed connection, which client libraries hide or report in their own ways.
+//! Finds out why a connection failed and suggests a fix. Client libraries hide the cause, or each
+//! report it differently.
 
 use std::error::Error as StdError;
 use std::io;
@@ -14,11 +15,13 @@ use crate::net::address::ServerAddress;
 use crate::net::stream::Stream;
 
 const WAIT: Duration = Duration::from_secs(1);
-/// For a server that is expected to answer, such as a cold JVM on a loaded machine.
+/// The timeout for a server that should answer but may be slow, such as a cold JVM on a busy
+/// machine.
 const LONG_WAIT: Duration = Duration::from_secs(5);
 const NO_TLS: &str = "the server did not complete a TLS handshake; if this port does not use TLS, remove TLS from the address";
 
-/// Tries a handshake with the first server of `address`, after a connection failed. `None` unless TLS is the proven cause.
+/// Diagnoses a failed connection by trying a TLS handshake with the first server of `address`.
+/// Returns an explanation only if TLS is certainly the cause.
 pub async fn probe(address: &ServerAddress) -> Option<String> {
     let wait = if address.is_encrypted() { LONG_WAIT } else { WAIT };
     let stream = timeout(wait, Stream::plain(address, true)).await.ok()?.ok()?;
@@ -38,7 +41,8 @@ pub async fn probe(address: &ServerAddress) -> Option<String> {
     }
 }
 
-/// Whether the first server of `address` accepts a connection, and closes it before anything was sent.
+/// Whether the first server of `address` accepts a connection, and closes it before anything was
+/// sent.
 pub async fn closes_at_once(address: &ServerAddress) -> bool {
     let closed = async {
         let mut stream = Stream::plain(address, true).await.ok()?;
@@ -56,7 +60,7 @@ pub fn is_closed(error: &io::Error) -> bool {
 /// The I/O error behind the error of a client library.
 pub fn io_cause<'a>(error: &'a (dyn StdError + 'static)) -> Option<&'a io::Error> {
     successors(Some(error), |it| (*it).source()).find_map(|it| {
-        // The Redis client shares its causes.
+        // The Redis client wraps the source of an error in an `Arc`.
         let shared = it.downcast_ref::<Arc<dyn StdError + Send + Sync>>();
         shared.map_or_else(|| it.downcast_ref(), |it| it.downcast_ref())
     })
@@ -66,7 +70,7 @@ fn tls_error(error: &io::Error) -> Option<&Error> {
     error.get_ref()?.downcast_ref()
 }
 
-/// `None` if `error` is not from TLS.
+/// Explains a TLS error and how to fix it. Returns `None` for any other error.
 pub fn explain(error: &io::Error) -> Option<String> {
     use AlertDescription::{
         BadCertificate, CertificateExpired, CertificateRequired, CertificateUnknown, DecryptError,

@@ -1,4 +1,4 @@
-//! What the connections to all backends share.
+//! Networking code shared by all backends.
 
 pub mod address;
 pub mod ceiling;

@@ -19,12 +19,14 @@ trait Io: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Io for T {}
 
-/// Fails once it has read more than [`REPLY_MAX`] bytes since its last write.
+/// A connection with a limit on reply size: reads fail after more than [`REPLY_MAX`] bytes since
+/// the last write.
 pub(crate) struct Stream {
     io: Box<dyn Io>,
     read: usize,
     pacer: Option<Pacer>,
-    /// Whether Redis pushes messages here, so that the end of a line also resets the count.
+    /// Whether Redis may push pub/sub messages on this stream. They arrive without a write, so the
+    /// end of a line also resets `read`.
     pub(crate) subscribed: bool,
 }
 
@@ -56,7 +58,8 @@ impl Stream {
     }
 }
 
-/// Connects to the first server of `address` for another process's load, which then counts against its ceiling.
+/// Connects to the first server of `address` on behalf of another process. The relayed requests
+/// count as load against the server's rate limit.
 pub async fn relay(
     address: &ServerAddress,
 ) -> io::Result<impl AsyncRead + AsyncWrite + Unpin + use<>> {

@@ -28,7 +28,8 @@ pub const OPTIONS: [(&str, &str); 4] =
 /// The options that name files.
 pub const FILES: [&str; 3] = [CA, CERT, KEY];
 
-/// The text of the file that `option` names. An unreadable one is empty, so it matches nothing.
+/// The text of the file that `option` names. An unreadable file yields an empty string, so that it
+/// supplies no certificate or key.
 pub fn pem(address: &ServerAddress, option: &str) -> Option<String> {
     let path = address.option(option).filter(|it| it != "system")?;
     let readable = std::fs::metadata(&path).is_ok_and(|it| it.is_file() && it.len() < 16 << 20);

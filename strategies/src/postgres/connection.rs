@@ -13,7 +13,8 @@ use crate::net::stream::{Stream, server_name};
 use crate::net::{ceiling, tls};
 use crate::strategy::ServerAddress;
 
-/// The future that drives a connection. It must be polled for the client to work, and completes when the client is dropped.
+/// The future that drives a connection. It must be polled for the client to work, and completes
+/// when the client is dropped.
 pub type Carrier = Pin<Box<dyn Future<Output = Result<(), Error>> + Send>>;
 
 /// Connects to the server at `address`, over TLS if its `sslmode` is `require` or stricter.
@@ -28,7 +29,8 @@ pub async fn connect(
     let name = config.get_application_name().unwrap_or("lockbench").to_owned();
     config.connect_timeout(patience).application_name(name);
     let mut tls = encrypted(address);
-    // Only lockbench's stream limits replies and requests. After a failure, the client library also dials, to produce the error.
+    // Prefer lockbench's own stream, because only it limits the reply size and the request rate. If
+    // it cannot connect, let the client library try, so that the error has the library's type.
     if !is_dialled_by_client(address)
         && let Some(tls) =
             MakeTlsConnect::<Stream>::make_tls_connect(&mut tls, &server_name(address))
@@ -43,14 +45,16 @@ pub async fn connect(
     Ok((client, Box::pin(connection)))
 }
 
-/// Whether `address` has several hosts or dialling options, which only the client library's own sockets honour.
+/// Whether `address` has several hosts or dialling options, which only the client library's own
+/// sockets honour.
 pub fn is_dialled_by_client(address: &ServerAddress) -> bool {
     let dialling = ["host", "port", "keepalives", "tcp_", "target_session"];
     config(address).is_ok_and(|it| it.get_hosts().len() != 1)
         || address.options().any(|(name, _)| dialling.iter().any(|it| name.starts_with(it)))
 }
 
-/// The client's settings, without the TLS options that it does not support. Fails on an unknown or invalid option.
+/// The client's settings, without the TLS options that it does not support. Fails on an unknown or
+/// invalid option.
 pub fn config(address: &ServerAddress) -> Result<Config, Error> {
     let bare = address.with_option(ceiling::OPTION, None);
     let mut bare = tls::OPTIONS.iter().fold(bare, |it, (_, option)| it.with_option(option, None));
@@ -66,7 +70,8 @@ pub fn config(address: &ServerAddress) -> Result<Config, Error> {
     Ok(config)
 }
 
-/// Trusts no certificate if TLS is off, or if its files have become unreadable.
+/// The TLS connector for `address`. It trusts no certificate if TLS is off, or if the TLS files
+/// have become unreadable.
 fn encrypted(address: &ServerAddress) -> MakeRustlsConnect {
     cryptography::choose();
     let config = address.is_encrypted().then(|| tls::config(address).ok()).flatten();

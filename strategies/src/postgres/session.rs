@@ -60,7 +60,8 @@ impl PostgresSession {
         })
     }
 
-    /// The statements of session-level locks, which a transaction-mode pooler cannot keep.
+    /// Prepares the statements for session-level locks on first use. Transaction-level locks avoid
+    /// them, because a transaction-mode pooler cannot keep prepared statements.
     pub(crate) async fn prepared(&self) -> Result<&Statements, Error> {
         self.statements
             .get_or_try_init(async || {
@@ -87,11 +88,11 @@ impl PostgresSession {
     /// Acquires the session-level lock `key`. Returns `false` after the timeout `patience`.
     pub(crate) async fn take(&self, key: i64, patience: Duration) -> Result<bool, Error> {
         let taken = self.request(key, patience).await;
-        // A timeout or cancel can fire just as the server grants the lock. The statement then fails, but a session-level
-        // lock survives that.
+        // A timeout or cancel can fire just as the server grants the lock. The statement then
+        // fails, but a session-level lock stays held, so release it.
         let aborted = taken.as_ref().is_err_and(|error| error.as_db_error().is_some());
         if aborted && !self.held.borrow().contains(&key) {
-            self.give_back(key).await?;
+            self.release(key).await?;
         }
         if matches!(taken, Ok(true)) {
             self.held.borrow_mut().push(key);
@@ -117,7 +118,7 @@ impl PostgresSession {
 
     /// Releases `key` and returns whether it was held. A failure ends the session, which is the
     /// only other way to release it.
-    pub(crate) async fn give_back(&self, key: i64) -> Result<bool, Error> {
+    pub(crate) async fn release(&self, key: i64) -> Result<bool, Error> {
         let index = self.held.borrow().iter().rposition(|held| *held == key);
         if let Some(index) = index {
             self.held.borrow_mut().remove(index);
@@ -165,7 +166,7 @@ impl PostgresSession {
 
 /// The `lock_timeout` assignment for a `SET` statement.
 fn lock_timeout(patience: Duration) -> String {
-    // Zero would disable the timeout.
+    // Use at least 1 ms, because zero would disable the timeout.
     let milliseconds = patience.as_millis().clamp(1, i32::MAX.unsigned_abs().into());
     format!("lock_timeout = {milliseconds}")
 }

@@ -8,7 +8,7 @@ use crate::probe::Probe;
 use crate::redis::client::link::RedisLink;
 use crate::redis::client::script::Script;
 
-/// A borrowed connection, and the probe that its events are reported to.
+/// A borrowed connection, and the observer (`Probe`) that receives its events.
 pub(crate) struct Line<'a> {
     pub(crate) link: &'a RedisLink,
     pub(crate) probe: &'a dyn Probe,

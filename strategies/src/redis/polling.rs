@@ -97,7 +97,7 @@ impl PollingOptions {
 }
 
 /// The parameters of one acquire attempt.
-pub(crate) struct Ask {
+pub(crate) struct AcquireArgs {
     pub(crate) key: Rc<str>,
     pub(crate) owner: Rc<str>,
     pub(crate) ttl: Duration,
@@ -115,7 +115,7 @@ pub(crate) trait Wire: Clone + 'static {
     /// The supported modes.
     const MODES: Modes = Modes::EXCLUSIVE;
 
-    /// The fault points inside its protocol.
+    /// The points inside its protocol at which a crash or pause can be injected.
     const POINTS: &'static [Point] = &[];
 
     /// Scripts to load when a connection opens.
@@ -139,7 +139,7 @@ pub(crate) trait Wire: Clone + 'static {
     }
 
     /// Makes one attempt. Returns `None` if another client holds the lock.
-    async fn take(&self, line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError>;
+    async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError>;
 
     /// Extends the lease to `ttl` from now.
     async fn extend(
@@ -283,13 +283,13 @@ impl<W: Wire> LockClient for PollingClient<W> {
         W::MODES.admit(request.mode)?;
         let ttl = lease_of(request, W::NEEDS_FIXED_LEASE)?;
         let (key, owner) = (Rc::clone(&request.key), self.owners.next());
-        let ask = Ask { key, owner, ttl, mode: request.mode };
+        let args = AcquireArgs { key, owner, ttl, mode: request.mode };
         let began = Moment::now();
         for tries in 0.. {
             // Borrow for one attempt only, so that a sleeping waiter does not hold a connection.
             let borrowed = self.link.borrow(&*self.probe).await;
             let line = Line { link: &borrowed, probe: &*self.probe };
-            if let Some(lease) = self.wire.take(&line, &ask).await? {
+            if let Some(lease) = self.wire.take(&line, &args).await? {
                 return Ok(Acquisition::Granted(lease));
             }
             drop(borrowed);
@@ -315,12 +315,15 @@ impl<W: Wire> LockClient for PollingClient<W> {
 }
 
 /// Makes one attempt with `SET key owner NX PX ms`, as most locks do.
-pub(crate) async fn set_nx(line: &Line<'_>, ask: &Ask) -> Result<Option<Lease>, LockError> {
-    let mut command = redis::Cmd::with_capacity(6, 32 + ask.key.len() + ask.owner.len());
-    command.arg("SET").arg(&*ask.key).arg(&*ask.owner).arg("NX").arg("PX").arg(millis(ask.ttl));
+pub(crate) async fn set_nx(
+    line: &Line<'_>,
+    args: &AcquireArgs,
+) -> Result<Option<Lease>, LockError> {
+    let mut command = redis::Cmd::with_capacity(6, 32 + args.key.len() + args.owner.len());
+    command.arg("SET").arg(&*args.key).arg(&*args.owner).arg("NX").arg("PX").arg(millis(args.ttl));
     let sent = Moment::now();
     let won = line.set(&command).await?;
-    Ok(won.then(|| Lease::new(ask.key.clone(), ask.owner.clone(), sent, ask.ttl)))
+    Ok(won.then(|| Lease::new(args.key.clone(), args.owner.clone(), sent, args.ttl)))
 }
 
 /// Returns the lease duration. Fails for a renewed lease if `needs_fixed`.

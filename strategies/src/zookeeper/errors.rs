@@ -6,7 +6,8 @@ use crate::lock::LockError;
 use crate::net::address::ServerAddress;
 use crate::net::diagnosis;
 
-/// Whether the connection broke during a request, so that its outcome is unknown and a retry may help.
+/// Whether the connection broke during a request, so that its outcome is unknown and a retry may
+/// help.
 pub(crate) const fn is_connection_loss(error: &Error) -> bool {
     // The client passes the cause through unchanged: an operating system error or a server timeout.
     matches!(error, Error::ConnectionLoss | Error::Custom(_))
@@ -41,9 +42,10 @@ pub(crate) fn explain(server: &str, error: &Error) -> LockError {
     }
 }
 
-/// Names the cause of a client's failure to open its first session. Clients retry silently, and report only a timeout.
+/// Finds out why a client could not open its first session. ZooKeeper clients retry silently and
+/// report only a timeout, so this tests each server directly.
 ///
-/// It takes seconds, so it is not for reconnecting during a trial.
+/// This can take seconds, so do not call it when reconnecting under load.
 pub(crate) async fn diagnose(address: &ServerAddress, error: LockError) -> LockError {
     if matches!(error, LockError::Refused { .. }) {
         return error;
@@ -72,7 +74,7 @@ mod tests {
     use crate::lock::Certainty;
 
     #[test]
-    fn only_a_refusal_is_certain() {
+    fn only_a_rejection_has_a_known_outcome() {
         let certainty = |error| explain("zookeeper://h:1", &error).certainty();
         assert_eq!(certainty(Error::NoAuth), Certainty::NotApplied);
         assert_eq!(certainty(Error::QuotaExceeded), Certainty::NotApplied);

@@ -17,12 +17,12 @@ use crate::lock::{
 };
 use crate::probe::Probe;
 use crate::strategy::{BackendKind, Claims, InstanceSetup, Strategy};
+use crate::zookeeper::context::{AcquireContext, Grant, Outcome};
 use crate::zookeeper::errors::is_session_over;
 use crate::zookeeper::node::Node;
 use crate::zookeeper::options::SessionOptions;
 use crate::zookeeper::session::ZooKeeperSession;
 use crate::zookeeper::sessions::ZooKeeperSessions;
-use crate::zookeeper::turn::{Grant, Outcome, Turn};
 
 /// The guarantees of the ZooKeeper locks: FIFO order, no starvation, and no leaks after a crash.
 pub(crate) const CLAIMS: Claims = Claims {
@@ -48,7 +48,7 @@ pub(crate) trait Recipe: Clone + 'static {
     }
 
     /// Joins the queue and waits for the lock.
-    async fn take(&self, turn: &Turn<'_>) -> Result<Outcome, Error>;
+    async fn take(&self, context: &AcquireContext<'_>) -> Result<Outcome, Error>;
 }
 
 /// A strategy made of a recipe and options.
@@ -88,7 +88,7 @@ impl<R: Recipe> Strategy for ZooKeeperStrategy<R> {
         self.recipe.containers(&path_of(key))
     }
 
-    /// The server deletes empty containers, once a minute.
+    /// Empty containers are not leaks: the server deletes them, but only once a minute.
     fn keeps(&self, key: &str) -> Vec<String> {
         self.objects(key)
     }
@@ -99,7 +99,8 @@ impl<R: Recipe> Strategy for ZooKeeperStrategy<R> {
 
     /// A waiter behind a crashed client waits until that client's session expires.
     fn wake_bound(&self, _lease: LeasePolicy) -> Option<Duration> {
-        // Servers expire sessions once per tick, and a session lasts at least two ticks.
+        // Servers expire sessions once per tick, and a session lasts at least two ticks, so expiry
+        // is at most half a timeout late.
         Some(self.session.session_timeout.0 * 3 / 2)
     }
 }
@@ -118,7 +119,7 @@ struct Instance<R> {
 #[async_trait(?Send)]
 impl<R: Recipe> LockInstance for Instance<R> {
     async fn client(&self, _worker: u32) -> Result<Box<dyn LockClient>, LockError> {
-        Ok(Box::new(Caller {
+        Ok(Box::new(ZooKeeperClient {
             recipe: self.recipe.clone(),
             sessions: Rc::clone(&self.sessions),
             probe: Rc::clone(&self.probe),
@@ -139,7 +140,7 @@ impl<R: Recipe> LockInstance for Instance<R> {
     }
 }
 
-struct Caller<R> {
+struct ZooKeeperClient<R> {
     recipe: R,
     sessions: Rc<ZooKeeperSessions>,
     probe: Rc<dyn Probe>,
@@ -165,7 +166,7 @@ impl Held {
     }
 }
 
-impl<R: Recipe> Caller<R> {
+impl<R: Recipe> ZooKeeperClient<R> {
     fn reenter(&mut self, request: &AcquireRequest) -> Option<Lease> {
         let same = |held: &&mut Held| held.key == request.key && held.mode == request.mode;
         let held = self.held.iter_mut().find(same).filter(|_| R::REENTRANT)?;
@@ -174,9 +175,9 @@ impl<R: Recipe> Caller<R> {
     }
 
     /// The node through which this client holds `key` exclusively, if any.
-    fn alone(&self, key: &str) -> Option<&Node> {
-        let alone = |held: &&Held| &*held.key == key && held.mode == Mode::Exclusive;
-        self.held.iter().find(alone).map(|held| &held.grant.node)
+    fn exclusive_node(&self, key: &str) -> Option<&Node> {
+        let is_exclusive = |held: &&Held| &*held.key == key && held.mode == Mode::Exclusive;
+        self.held.iter().find(is_exclusive).map(|held| &held.grant.node)
     }
 
     fn keep(
@@ -200,7 +201,7 @@ impl<R: Recipe> Caller<R> {
 }
 
 #[async_trait(?Send)]
-impl<R: Recipe> LockClient for Caller<R> {
+impl<R: Recipe> LockClient for ZooKeeperClient<R> {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         R::MODES.admit(request.mode)?;
         if let Some(lease) = self.reenter(request) {
@@ -212,25 +213,25 @@ impl<R: Recipe> LockClient for Caller<R> {
                 self.probe.dequeued();
             }
             let session = self.sessions.current().await?;
-            let turn = Turn {
+            let context = AcquireContext {
                 session: &session,
                 parent: &parent,
                 mode: request.mode,
-                alone: self.alone(&request.key),
+                exclusive_node: self.exclusive_node(&request.key),
                 began,
                 patience: request.patience,
                 probe: &*self.probe,
                 placed: &placed,
             };
-            let outcome = self.recipe.take(&turn).await;
-            let may_retry = losses < session.retries() && !turn.is_over();
+            let outcome = self.recipe.take(&context).await;
+            let may_retry = losses < session.retries() && !context.is_over();
             match outcome {
                 Ok(Outcome::First(claim, view)) => {
                     let grant = view.grant(claim);
                     return Ok(Acquisition::Granted(self.keep(request, session, grant)));
                 }
-                Ok(Outcome::Displaced) if may_retry => session.pause(losses).await,
-                Ok(Outcome::Denied | Outcome::Displaced) => break,
+                Ok(Outcome::NodeGone) if may_retry => session.pause(losses).await,
+                Ok(Outcome::Denied | Outcome::NodeGone) => break,
                 // The session's nodes are gone, so the next session starts at the end of the queue.
                 Err(error) if is_session_over(&error) && may_retry => {
                     session.retried(&error);

@@ -1,6 +1,7 @@
 //! Building blocks of the ZooKeeper locks.
 
 pub mod connection;
+pub(crate) mod context;
 pub(crate) mod errors;
 pub(crate) mod locks;
 pub(crate) mod node;
@@ -8,4 +9,3 @@ pub(crate) mod options;
 pub(crate) mod queue;
 pub(crate) mod session;
 pub(crate) mod sessions;
-pub(crate) mod turn;

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use zookeeper_client::{Acls, CreateMode, CreateOptions, Error};
 
 use crate::zookeeper::errors::is_connection_loss;
-use crate::zookeeper::session::{Chore, Unless, ZooKeeperSession};
+use crate::zookeeper::session::{DeleteGuard, Deletion, ZooKeeperSession};
 
 /// The sequence number of a new node.
 #[derive(Debug, Clone, Copy)]
@@ -54,7 +54,7 @@ const DIGITS: usize = 10;
 /// A guard that deletes a queue node when dropped, unless it is kept.
 pub(crate) struct Claim {
     session: Rc<ZooKeeperSession>,
-    unless: Unless,
+    guard: DeleteGuard,
     pub(crate) node: Node,
 }
 
@@ -64,7 +64,7 @@ impl Claim {
     /// # Cancellation
     ///
     /// Dropping the future or its result finds and deletes the node in the background.
-    pub(crate) async fn stake(
+    pub(crate) async fn create(
         session: &Rc<ZooKeeperSession>,
         parent: &str,
         (kind, number): (&str, Number<'_>),
@@ -74,26 +74,26 @@ impl Claim {
             Number::Next => format!("{prefix}{kind}"),
             Number::Of(other) => format!("{prefix}{kind}{}", other.digits()),
         };
-        let search = Chore::FindAndDelete { parent: parent.to_owned(), prefix };
-        let search = Unless::done(session, search);
+        let search = Deletion::FindAndDelete { parent: parent.to_owned(), prefix };
+        let search = DeleteGuard::new(session, search);
         let created = create(session, parent, &name, &number.options()).await;
         if !created.as_ref().is_err_and(may_exist) {
-            search.call_off();
+            search.disarm();
         }
         let node = created?;
-        let unless = Unless::done(session, Chore::Delete(node.path.clone()));
-        Ok(Self { session: Rc::clone(session), unless, node })
+        let guard = DeleteGuard::new(session, Deletion::Delete(node.path.clone()));
+        Ok(Self { session: Rc::clone(session), guard, node })
     }
 
     /// Keeps the node. The caller becomes responsible for deleting it.
     pub(crate) fn keep(self) -> Node {
-        self.unless.call_off();
+        self.guard.disarm();
         self.node
     }
 
     /// Deletes the node and waits for the result.
     pub(crate) async fn give_up(self) -> Result<(), Error> {
-        self.unless.call_off();
+        self.guard.disarm();
         self.session.delete(&self.node.path).await.map(|_| ())
     }
 }

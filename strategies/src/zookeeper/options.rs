@@ -76,7 +76,7 @@ impl SessionOptions {
     }
 
     /// The maximum delay after attempt `tries` (from 0), as a multiple of `retry_base`.
-    pub(crate) const fn most_pauses(tries: u32) -> u32 {
+    pub(crate) const fn max_backoff_factor(tries: u32) -> u32 {
         // Upstream picks a random factor below 2^(tries + 1), and at least 1.
         match 2_u32.checked_pow(tries.saturating_add(1)) {
             Some(below) => below - 1,
@@ -108,7 +108,7 @@ mod tests {
 
     #[test]
     fn backoff_matches_curator() {
-        assert_eq!([0, 1, 2].map(SessionOptions::most_pauses), [1, 3, 7]);
-        assert_eq!(SessionOptions::most_pauses(40), u32::MAX);
+        assert_eq!([0, 1, 2].map(SessionOptions::max_backoff_factor), [1, 3, 7]);
+        assert_eq!(SessionOptions::max_backoff_factor(40), u32::MAX);
     }
 }

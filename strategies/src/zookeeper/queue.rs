@@ -52,7 +52,7 @@ mod tests {
     }
 
     #[test]
-    fn the_order_is_that_of_the_numbers_and_not_of_the_names() {
+    fn nodes_are_sorted_by_sequence_number() {
         let queue = queue(&["_c_b-lock-0000000002", "_c_a-lock-0000000010"], &["lock-"]);
         assert_eq!(queue.place("_c_b-lock-0000000002"), Some(0));
         assert_eq!(queue.place("_c_a-lock-0000000010"), Some(1));

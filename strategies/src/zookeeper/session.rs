@@ -25,7 +25,7 @@ pub(crate) struct ZooKeeperSession {
     own_address: String,
     options: SessionOptions,
     notifier: LossNotifier,
-    chores: UnboundedSender<Chore>,
+    deletions: UnboundedSender<Deletion>,
     rng: RefCell<Xoshiro256PlusPlus>,
     tasks: JoinSet<()>,
     probe: Rc<dyn Probe>,
@@ -33,7 +33,7 @@ pub(crate) struct ZooKeeperSession {
 
 /// A background deletion, retried until it succeeds or the session ends and takes the node with it.
 #[derive(Debug)]
-pub(crate) enum Chore {
+pub(crate) enum Deletion {
     /// Deletes the node at this path.
     Delete(String),
     /// Deletes the child of `parent` whose name starts with `prefix`, if any.
@@ -71,7 +71,7 @@ impl ZooKeeperSession {
             error => LockError::Unreachable { server: server.clone(), reason: error.to_string() },
         })?;
         let notifier = LossNotifier::default();
-        let (chores, receiver) = unbounded_channel();
+        let (deletions, receiver) = unbounded_channel();
         let mut tasks = JoinSet::new();
         let grace = client.session_timeout() * options.expiration_percent / 100;
         let grace = (options.loss_policy == LossPolicy::Lost).then_some(grace);
@@ -84,7 +84,7 @@ impl ZooKeeperSession {
         tasks.spawn_local(run_deletions(receiver, client.clone(), options.retry_base.0, cleanup));
         let rng = RefCell::new(Xoshiro256PlusPlus::seed_from_u64(seed));
         let own_address = own_address(address.servers()).await.unwrap_or_default();
-        Ok(Self { client, server, own_address, options, notifier, chores, rng, tasks, probe })
+        Ok(Self { client, server, own_address, options, notifier, deletions, rng, tasks, probe })
     }
 
     /// The library's client, for building a request to pass to [`ZooKeeperSession::once`].
@@ -151,7 +151,7 @@ impl ZooKeeperSession {
 
     /// Sleeps for the backoff delay after attempt `tries` (from 0).
     pub(crate) async fn pause(&self, tries: u32) {
-        let most = SessionOptions::most_pauses(tries);
+        let most = SessionOptions::max_backoff_factor(tries);
         let times = self.rng.borrow_mut().random_range(0..=most).max(1);
         tokio::time::sleep(self.options.retry_base.0.saturating_mul(times)).await;
     }
@@ -159,7 +159,7 @@ impl ZooKeeperSession {
     /// Deletes a node and returns whether it existed. After a failure, the deletion continues in
     /// the background.
     pub(crate) async fn delete(self: &Rc<Self>, path: &str) -> Result<bool, Error> {
-        let chore = Unless::done(self, Chore::Delete(path.to_owned()));
+        let deletion = DeleteGuard::new(self, Deletion::Delete(path.to_owned()));
         let broke = Cell::new(false);
         let deleted = self.ask(async |client| {
             let answer = client.delete(path, None).await;
@@ -168,12 +168,13 @@ impl ZooKeeperSession {
         });
         let deleted = match deleted.await {
             Ok(()) => true,
-            // The reply to an earlier try may have been lost.
+            // After a connection loss, assume that an earlier try deleted it and its reply was
+            // lost.
             Err(Error::NoNode) => broke.get(),
             Err(error) if is_session_over(&error) => false,
             Err(error) => return Err(error),
         };
-        chore.call_off();
+        deletion.disarm();
         Ok(deleted)
     }
 
@@ -203,28 +204,28 @@ async fn own_address(servers: &str) -> std::io::Result<String> {
 
 /// A guard that starts a background deletion when dropped, unless it is cancelled.
 #[must_use]
-pub(crate) struct Unless {
+pub(crate) struct DeleteGuard {
     session: Rc<ZooKeeperSession>,
-    chore: Option<Chore>,
+    deletion: Option<Deletion>,
 }
 
-impl Unless {
-    /// Arms the guard. Cancel it with `call_off` once the deletion is done or unnecessary.
-    pub(crate) fn done(session: &Rc<ZooKeeperSession>, chore: Chore) -> Self {
-        Self { session: Rc::clone(session), chore: Some(chore) }
+impl DeleteGuard {
+    /// Arms the guard. Cancel it with `disarm` once the deletion is done or unnecessary.
+    pub(crate) fn new(session: &Rc<ZooKeeperSession>, deletion: Deletion) -> Self {
+        Self { session: Rc::clone(session), deletion: Some(deletion) }
     }
 
     /// Cancels the deletion.
-    pub(crate) fn call_off(mut self) {
-        self.chore = None;
+    pub(crate) fn disarm(mut self) {
+        self.deletion = None;
     }
 }
 
-impl Drop for Unless {
+impl Drop for DeleteGuard {
     fn drop(&mut self) {
-        if let Some(chore) = self.chore.take() {
+        if let Some(deletion) = self.deletion.take() {
             // Fails only while the session is closing, which deletes its nodes anyway.
-            let _ = self.session.chores.send(chore);
+            let _ = self.session.deletions.send(deletion);
         }
     }
 }
@@ -277,13 +278,13 @@ async fn monitor_state(
 }
 
 async fn run_deletions(
-    mut chores: UnboundedReceiver<Chore>,
+    mut deletions: UnboundedReceiver<Deletion>,
     client: Client,
     pause: Duration,
     report: impl Fn(&Error),
 ) {
-    while let Some(chore) = chores.recv().await {
-        while let Err(error) = chore.attempt(&client).await
+    while let Some(deletion) = deletions.recv().await {
+        while let Err(error) = deletion.attempt(&client).await
             && error != Error::NoNode
         {
             report(&error);
@@ -295,7 +296,7 @@ async fn run_deletions(
     }
 }
 
-impl Chore {
+impl Deletion {
     async fn attempt(&self, client: &Client) -> Result<(), Error> {
         match self {
             Self::Delete(path) => client.delete(path, None).await,

@@ -46,11 +46,11 @@ impl ZooKeeperSessions {
 
     /// The live session. Opens a new one if the previous session has ended.
     pub(crate) async fn current(&self) -> Result<Rc<ZooKeeperSession>, LockError> {
-        if let Some(session) = self.lasting() {
+        if let Some(session) = self.live() {
             return Ok(session);
         }
         let _opening = self.opening.lock().await;
-        if let Some(session) = self.lasting() {
+        if let Some(session) = self.live() {
             return Ok(session);
         }
         let next =
@@ -61,7 +61,7 @@ impl ZooKeeperSessions {
         Ok(next)
     }
 
-    fn lasting(&self) -> Option<Rc<ZooKeeperSession>> {
+    fn live(&self) -> Option<Rc<ZooKeeperSession>> {
         let current = self.current.borrow();
         (!current.is_over()).then(|| Rc::clone(&current))
     }

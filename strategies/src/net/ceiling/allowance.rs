@@ -1,4 +1,5 @@
-//! The rate and connection limits (the ceiling) of a deployment, encoded in its address.
+//! The rate and connection limits (the ceiling) of an external server or cluster (a deployment),
+//! encoded in its address.
 
 use std::io;
 
@@ -12,18 +13,19 @@ pub const OPTION: &str = "lockbench-ceiling";
 /// What the processes of one host may send to a deployment.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Allowance {
-    /// The deployment, for messages.
+    /// The name of the deployment, for error messages.
     pub place: String,
     /// Commands per second and connections for the whole run.
     pub ceiling: (f64, u32),
     /// This host's share of those limits.
     pub share: (f64, u32),
-    /// The process and the file descriptor of the meter.
+    /// The process id and file descriptor through which other processes open the shared rate
+    /// limiter (`Meter`).
     pub(super) file: Option<(u32, u32)>,
 }
 
 impl Allowance {
-    /// The whole ceiling of the deployment at `place`.
+    /// An allowance that gives this host the full limits of the deployment named `place`.
     pub const fn new(place: String, operations: f64, connections: u32) -> Self {
         let ceiling = (operations, connections);
         Self { place, ceiling, share: ceiling, file: None }

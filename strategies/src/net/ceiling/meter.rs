@@ -1,4 +1,6 @@
-//! The send times of the latest requests to one deployment, in memory that the processes of a run share.
+//! The meter: a rate limiter that enforces the configured limit (the ceiling) of an external server
+//! or cluster. It keeps the send times of the latest requests in a ring of slots, in memory that
+//! all processes of a run on one host share.
 
 use std::fs::{self, File};
 use std::io;
@@ -16,7 +18,7 @@ use crate::net::ceiling::allowance::Allowance;
 
 const FILE_NAME: &str = "lockbench-meter";
 
-/// Above this many commands per second, the window is shorter than a second.
+/// The maximum size of the ring. At a higher rate per second, the window is shorter than a second.
 const SLOTS_MAX: f64 = 1_048_576.0;
 
 // Indices of the header words, which precede the slots.
@@ -116,7 +118,8 @@ impl Meter {
         &self.allowance
     }
 
-    /// Whether this process created it. Such a process generates no load of its own.
+    /// Whether this process created the meter. The creator generates no load, so its requests are
+    /// set-up or clean-up.
     pub(crate) const fn is_own(&self) -> bool {
         self.file.is_some()
     }
@@ -146,7 +149,7 @@ impl Meter {
         Duration::from_nanos(due - now)
     }
 
-    /// The time from which past requests use at most 5 % of the ceiling.
+    /// The time at which the requests still in the window will have dropped to 5 % of the limit.
     pub fn idle_at(&self) -> Moment {
         let sent = self.slot(self.sent(), self.slots / 20 + 1).load(Relaxed);
         Moment(sent.saturating_add(self.window_ns))
@@ -157,7 +160,7 @@ impl Meter {
         self.words()[SENT].load(Relaxed)
     }
 
-    /// The delays of the load since [`Meter::reset_delays`], if there were any.
+    /// The delays of load requests since [`Meter::reset_delays`], if there were any.
     pub fn delays(&self) -> Option<Delays> {
         let word = |index: usize| self.words()[index].load(Relaxed);
         (word(DELAYED) > 0).then(|| Delays {

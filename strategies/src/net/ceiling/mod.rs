@@ -1,7 +1,9 @@
-//! Keeps the requests to an external deployment within its ceiling.
+//! Keeps the requests to an external server or cluster (a deployment) within its configured rate
+//! limit (its ceiling).
 //!
-//! An address names the [`Meter`] of its deployment in a URL option, so every process of a run on one host finds the same one,
-//! also for nodes that it discovers later. Each connection passes its requests through it.
+//! Each deployment has one rate limiter per host, a [`Meter`], which every request must pass. A URL
+//! option of the address identifies the meter, so all processes of a run on that host share it,
+//! even for nodes that they discover later.
 
 mod allowance;
 mod meter;

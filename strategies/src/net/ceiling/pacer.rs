@@ -1,4 +1,5 @@
-//! Holds back the bytes of one connection until the meter admits their request.
+//! Holds back the bytes of one connection until the shared rate limiter (`Meter`) admits their
+//! request.
 
 use std::io;
 use std::pin::Pin;
@@ -29,7 +30,7 @@ pub(crate) struct Pacer {
 }
 
 impl Pacer {
-    /// A pacer for a new connection to `address`, or `None` if it has no ceiling.
+    /// A pacer for a new connection to `address`, or `None` if it has no rate limit.
     pub(crate) fn of(address: &ServerAddress) -> io::Result<Option<Self>> {
         Ok(Meter::of(address)?.map(|meter| Self::new(meter, address)))
     }

@@ -1,4 +1,5 @@
-//! Finds the requests in the bytes that a client sends, wherever its writes are split.
+//! Detects where each request starts in the bytes that a client sends, however they are split into
+//! writes. The rate limiter uses this to count requests.
 
 use crate::net::address::ServerAddress;
 
@@ -7,30 +8,31 @@ const TLS_HANDSHAKE: u8 = 22;
 const TLS_DATA: u8 = 23;
 /// The first two bytes of the codes with which a PostgreSQL client asks for encryption.
 const POSTGRES_NEGOTIATION: [u8; 2] = [0x04, 0xd2];
-/// Redis rejects a longer line.
+/// The longest protocol line that Redis accepts.
 const LINE_MAX: usize = 64 << 10;
 
 #[derive(Debug, Clone, Copy)]
 enum Protocol {
-    /// Commands, with the number of arguments that the current one still has.
+    /// Counts commands. Holds the number of arguments left in the current command.
     Redis(usize),
-    /// Packets, including pings.
+    /// Counts packets, including pings.
     ZooKeeper,
     PostgresStartup,
-    /// Queries and executions of statements.
+    /// Counts queries and executions of statements.
     Postgres,
-    /// The data frames of gRPC.
+    /// Counts the data frames of gRPC.
     Http2,
-    /// Records, for a client that encrypts above this layer. Requests that it writes together count once.
+    /// Counts TLS records, for a client that does its own encryption. Requests in the same record
+    /// count as one.
     Tls,
 }
 
 #[derive(Debug)]
 pub(super) struct Requests {
     protocol: Protocol,
-    /// The start of the current message.
+    /// The header bytes of the current message that have been read so far.
     header: Vec<u8>,
-    /// The bytes until the next header.
+    /// The number of body bytes to skip before the next header.
     body: usize,
 }
 
@@ -45,7 +47,8 @@ impl Requests {
         Self { protocol, header: Vec::new(), body }
     }
 
-    /// Consumes `bytes` to the end of the next request's header, and returns that length. Consumes all if there is none.
+    /// Consumes `bytes` to the end of the next request's header, and returns that length. If they
+    /// complete no request header, consumes them all and returns `None`.
     pub(super) fn next(&mut self, bytes: &[u8]) -> Option<usize> {
         let mut at = 0;
         loop {
@@ -65,7 +68,8 @@ impl Requests {
 }
 
 impl Protocol {
-    /// Once `header` is complete: the length of its body, and whether it starts a request.
+    /// Returns the length of the body after `header`, and whether the message starts a request.
+    /// Returns `None` while `header` is incomplete.
     fn read(&mut self, header: &[u8]) -> Option<(usize, bool)> {
         let number = |bytes: &[u8]| bytes.iter().fold(0, |sum, it| sum << 8 | usize::from(*it));
         match (*self, header) {

@@ -1,9 +1,10 @@
 //! A Redis Cluster client, which routes commands to masters by hash slot.
 //!
-//! A command goes to the master that owns its key according to the cached slot map. Any other master redirects it without
-//! executing it, and the command is resent to the target. `MOVED` is permanent and triggers a refresh of the slot map; `ASK`
-//! applies to one command while the slot is migrating. Other error replies are returned unchanged, such as `CLUSTERDOWN`, or
-//! `TRYAGAIN` when the keys of a command are temporarily on different nodes.
+//! A command goes to the master that owns its key according to the cached slot map. Any other
+//! master redirects it without executing it, and the command is resent to the target. `MOVED` is
+//! permanent and triggers a refresh of the slot map; `ASK` applies to one command while the slot is
+//! migrating. Other error replies are returned unchanged, such as `CLUSTERDOWN`, or `TRYAGAIN` when
+//! the keys of a command are temporarily on different nodes.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -21,7 +22,7 @@ use crate::redis::client::slot::slot_of;
 use crate::strategy::ServerAddress;
 
 /// Maximum redirects per command, after which the last reply is returned unchanged.
-const MOST_TURNS: u32 = 16;
+const MAX_REDIRECTS: u32 = 16;
 
 /// The connections to all masters.
 #[derive(Debug)]
@@ -32,16 +33,16 @@ pub(crate) struct RedisCluster {
     /// A link to each known server, by host and port. It connects on first use.
     servers: RefCell<BTreeMap<String, Rc<ServerLink>>>,
     /// The cached slot map.
-    shares: RefCell<Vec<Share>>,
+    slot_map: RefCell<Vec<SlotRange>>,
     /// Whether the slot map may be stale because a master was unreachable.
-    doubtful: Cell<bool>,
+    stale: Cell<bool>,
     /// The number of redirects so far.
-    turns: Cell<u64>,
+    redirects: Cell<u64>,
 }
 
 /// A slot range and its master.
 #[derive(Debug)]
-struct Share {
+struct SlotRange {
     slots: RangeInclusive<u16>,
     master: Rc<ServerLink>,
 }
@@ -53,7 +54,7 @@ impl RedisCluster {
         transport: Transport,
     ) -> Result<Self, LockError> {
         let cluster = Self::unopened(address, transport)?;
-        cluster.learn().await?;
+        cluster.refresh_slots().await?;
         Ok(cluster)
     }
 
@@ -67,9 +68,9 @@ impl RedisCluster {
             transport,
             speaker: Speaker { server: address.to_string(), secrets: Vec::new() },
             servers: RefCell::default(),
-            shares: RefCell::default(),
-            doubtful: Cell::new(true),
-            turns: Cell::new(0),
+            slot_map: RefCell::default(),
+            stale: Cell::new(true),
+            redirects: Cell::new(0),
         };
         for at in address.hosts() {
             cluster.server(at)?;
@@ -85,7 +86,7 @@ impl RedisCluster {
     /// Changes whenever a connection breaks or a command is redirected.
     pub(crate) fn generation(&self) -> u64 {
         let servers = self.servers.borrow();
-        self.turns.get() + servers.values().map(|link| link.generation()).sum::<u64>()
+        self.redirects.get() + servers.values().map(|link| link.generation()).sum::<u64>()
     }
 
     /// Sends one command to the master that has its key.
@@ -102,7 +103,8 @@ impl RedisCluster {
         self.at(slot, async |link| link.pipeline(pipeline).await).await
     }
 
-    /// Runs a script by its hash on the master of its first key. Returns `None` if the script is not cached there.
+    /// Runs a script by its hash on the master of its first key. Returns `None` if the script is
+    /// not cached there.
     pub(crate) async fn run_known<T: FromRedisValue>(
         &self,
         script: &Script,
@@ -113,10 +115,11 @@ impl RedisCluster {
         self.at(slot, async |link| link.run_known(script, keys, arguments).await).await
     }
 
-    /// Loads `script` on every reachable master; the others load it on demand. If none is reachable, returns the last error.
+    /// Loads `script` on every reachable master; the others load it on demand. If none is
+    /// reachable, returns the last error.
     pub(crate) async fn load(&self, script: &Script) -> Result<(), LockError> {
         self.master_of(None).await?;
-        let mut loaded = Err(self.without_slots());
+        let mut loaded = Err(self.no_slot_map());
         for master in self.masters() {
             let answer = master.load(script).await;
             if loaded.is_err() {
@@ -134,22 +137,25 @@ impl RedisCluster {
     ) -> Result<T, LockError> {
         let mut server = self.master_of(slot).await?;
         let mut answer = work(&server).await;
-        for _ in 0..MOST_TURNS {
-            let Some(turn) = answer.as_ref().err().and_then(Turn::told_by) else { break };
-            self.turns.set(self.turns.get() + 1);
-            server = self.server(&server.resolve(&turn.to))?;
-            match turn.lasts {
-                // If this server cannot provide the slot map, the next command refreshes it from another.
-                Lasts::ForGood => self.doubtful.set(self.learn_from(&server).await.is_err()),
-                Lasts::ThisTime => {
+        for _ in 0..MAX_REDIRECTS {
+            let Some(redirect) = answer.as_ref().err().and_then(Redirect::parse) else { break };
+            self.redirects.set(self.redirects.get() + 1);
+            server = self.server(&server.resolve(&redirect.to))?;
+            match redirect.kind {
+                // If this server cannot provide the slot map, the next command refreshes it from
+                // another.
+                RedirectKind::Moved => {
+                    self.stale.set(self.refresh_slots_from(&server).await.is_err());
+                }
+                RedirectKind::Ask => {
                     let asking = server.query::<()>(&redis::cmd("ASKING")).await;
-                    asking.map_err(before_anything)?;
+                    asking.map_err(not_sent)?;
                 }
             }
             answer = work(&server).await;
         }
         if let Err(LockError::Lost { .. } | LockError::Unreachable { .. }) = answer {
-            self.doubtful.set(true);
+            self.stale.set(true);
         }
         answer
     }
@@ -172,20 +178,20 @@ impl RedisCluster {
 
     /// The master that has `slot`, or any.
     async fn master_of(&self, slot: Option<u16>) -> Result<Rc<ServerLink>, LockError> {
-        if self.doubtful.get() {
-            self.learn().await?;
+        if self.stale.get() {
+            self.refresh_slots().await?;
         }
-        let shares = self.shares.borrow();
-        let has = |share: &&Share| slot.is_none_or(|slot| share.slots.contains(&slot));
-        // If the slot is unassigned, any master reports that.
-        let share = shares.iter().find(has).or_else(|| shares.first());
-        share.map(|share| Rc::clone(&share.master)).ok_or_else(|| self.without_slots())
+        let slot_map = self.slot_map.borrow();
+        let has = |range: &&SlotRange| slot.is_none_or(|slot| range.slots.contains(&slot));
+        // For an unassigned slot, use any master, which will reply with an error.
+        let range = slot_map.iter().find(has).or_else(|| slot_map.first());
+        range.map(|range| Rc::clone(&range.master)).ok_or_else(|| self.no_slot_map())
     }
 
     /// The distinct masters.
     fn masters(&self) -> Vec<Rc<ServerLink>> {
         let mut masters: Vec<Rc<ServerLink>> = Vec::new();
-        for Share { master, .. } in self.shares.borrow().iter() {
+        for SlotRange { master, .. } in self.slot_map.borrow().iter() {
             if masters.iter().all(|known| !Rc::ptr_eq(known, master)) {
                 masters.push(Rc::clone(master));
             }
@@ -193,35 +199,36 @@ impl RedisCluster {
         masters
     }
 
-    /// Queries the servers in turn until one returns the slot map. Recently unreachable servers are tried last.
-    async fn learn(&self) -> Result<(), LockError> {
+    /// Queries the servers in turn until one returns the slot map. Recently unreachable servers are
+    /// tried last.
+    async fn refresh_slots(&self) -> Result<(), LockError> {
         let mut servers: Vec<_> = self.servers.borrow().values().cloned().collect();
         servers.sort_by_key(|server| server.resting().is_some());
-        let mut learned = Err(self.without_slots());
+        let mut refreshed = Err(self.no_slot_map());
         for server in servers {
-            learned = self.learn_from(&server).await;
-            if learned.is_ok() {
-                self.doubtful.set(false);
+            refreshed = self.refresh_slots_from(&server).await;
+            if refreshed.is_ok() {
+                self.stale.set(false);
                 break;
             }
         }
-        learned.map_err(before_anything)
+        refreshed.map_err(not_sent)
     }
 
-    async fn learn_from(&self, server: &ServerLink) -> Result<(), LockError> {
+    async fn refresh_slots_from(&self, server: &ServerLink) -> Result<(), LockError> {
         let answer: Value = server.query(redis::cmd("CLUSTER").arg("SLOTS")).await?;
-        let mut shares = Vec::new();
+        let mut slot_map = Vec::new();
         for (slots, at) in read_slots(&answer).ok_or_else(|| server.unexpected(&answer))? {
-            shares.push(Share { slots, master: self.server(&server.resolve(&at))? });
+            slot_map.push(SlotRange { slots, master: self.server(&server.resolve(&at))? });
         }
-        if shares.is_empty() {
-            return Err(self.without_slots());
+        if slot_map.is_empty() {
+            return Err(self.no_slot_map());
         }
-        self.shares.replace(shares);
+        self.slot_map.replace(slot_map);
         Ok(())
     }
 
-    fn without_slots(&self) -> LockError {
+    fn no_slot_map(&self) -> LockError {
         let reason = "no cluster node returned a slot map".to_owned();
         LockError::Unreachable { server: self.name().to_owned(), reason }
     }
@@ -229,33 +236,34 @@ impl RedisCluster {
 
 /// A redirect.
 #[derive(Debug, PartialEq, Eq)]
-struct Turn {
+struct Redirect {
     to: String,
-    lasts: Lasts,
+    kind: RedirectKind,
 }
 
 #[derive(Debug, PartialEq, Eq)]
-enum Lasts {
-    ForGood,
-    ThisTime,
+enum RedirectKind {
+    Moved,
+    Ask,
 }
 
-impl Turn {
+impl Redirect {
     /// Parses a redirect such as `MOVED 3999 127.0.0.1:7002`.
-    fn told_by(error: &LockError) -> Option<Self> {
+    fn parse(error: &LockError) -> Option<Self> {
         let LockError::Refused { reason, .. } = error else { return None };
         let mut words = reason.split(' ');
-        let lasts = match words.next()? {
-            "MOVED" => Lasts::ForGood,
-            "ASK" => Lasts::ThisTime,
+        let kind = match words.next()? {
+            "MOVED" => RedirectKind::Moved,
+            "ASK" => RedirectKind::Ask,
             _ => return None,
         };
-        Some(Self { to: words.nth(1)?.to_owned(), lasts })
+        Some(Self { to: words.nth(1)?.to_owned(), kind })
     }
 }
 
-/// Converts the error of an internal query. Whatever its outcome, the caller's command has not been sent.
-fn before_anything(error: LockError) -> LockError {
+/// Converts the error of an internal query. Whatever its outcome, the caller's command has not been
+/// sent.
+fn not_sent(error: LockError) -> LockError {
     match error {
         LockError::Lost { server, reason } => LockError::Unreachable { server, reason },
         error => error,
@@ -286,17 +294,20 @@ mod tests {
     }
 
     #[test]
-    fn a_server_says_who_has_a_key() {
-        let turn = |to: &str, lasts| Some(Turn { to: to.to_owned(), lasts });
-        assert_eq!(Turn::told_by(&refused("MOVED 3999 h:2")), turn("h:2", Lasts::ForGood));
-        assert_eq!(Turn::told_by(&refused("ASK 3999 h:3")), turn("h:3", Lasts::ThisTime));
+    fn redirects_are_parsed() {
+        let redirect = |to: &str, kind| Some(Redirect { to: to.to_owned(), kind });
+        assert_eq!(
+            Redirect::parse(&refused("MOVED 3999 h:2")),
+            redirect("h:2", RedirectKind::Moved)
+        );
+        assert_eq!(Redirect::parse(&refused("ASK 3999 h:3")), redirect("h:3", RedirectKind::Ask));
         for other in ["CLUSTERDOWN The cluster is down", "TRYAGAIN Multiple keys", "MOVED"] {
-            assert_eq!(Turn::told_by(&refused(other)), None, "{other}");
+            assert_eq!(Redirect::parse(&refused(other)), None, "{other}");
         }
     }
 
     #[test]
-    fn a_command_goes_where_its_key_is() {
+    fn command_is_routed_by_the_slot_of_its_key() {
         let script = Script::new("return 1");
         let slot = Some(slot_of("key"));
         assert_eq!(slot_of_command(redis::cmd("SET").arg("key").arg("owner")), slot);
@@ -308,8 +319,8 @@ mod tests {
     fn slots_are_read_with_their_masters() {
         let bulk = |text: &str| Value::BulkString(text.as_bytes().to_vec());
         let server = |port| Value::Array(vec![bulk("h"), Value::Int(port), bulk("id")]);
-        let share = Value::Array(vec![Value::Int(0), Value::Int(99), server(1), server(2)]);
-        let read = read_slots(&Value::Array(vec![share])).unwrap();
+        let range = Value::Array(vec![Value::Int(0), Value::Int(99), server(1), server(2)]);
+        let read = read_slots(&Value::Array(vec![range])).unwrap();
         assert_eq!(read, [(0..=99, "h:1".to_owned())]);
         assert_eq!(read_slots(&Value::Okay), None);
     }

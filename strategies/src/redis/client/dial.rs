@@ -1,4 +1,4 @@
-//! Connections of the Redis client library, over lockbench's streams.
+//! Opens connections of the `redis` crate over lockbench's own streams, which add TLS and limits.
 
 use std::io;
 use std::time::Duration;
@@ -13,8 +13,8 @@ use tokio::io::AsyncWriteExt;
 use crate::net::address::ServerAddress;
 use crate::net::stream::Stream;
 
-/// The credentials and the database of one server. Fails if `address` is not a Redis URL. Locks use RESP2, and send no
-/// `CLIENT SETINFO`, on which some proxies disconnect.
+/// The credentials and the database of one server. Fails if `address` is not a Redis URL. Locks use
+/// RESP2, and send no `CLIENT SETINFO`, on which some proxies disconnect.
 pub fn settings(address: &ServerAddress) -> RedisResult<RedisConnectionInfo> {
     let mut settings =
         address.with_login("", "").reveal().into_connection_info()?.redis_settings().clone();
@@ -28,15 +28,16 @@ pub fn settings(address: &ServerAddress) -> RedisResult<RedisConnectionInfo> {
     Ok(settings.set_protocol(ProtocolVersion::RESP2).set_skip_set_lib_name())
 }
 
-/// Connects and authenticates. `limit` applies to that, and to each reply.
+/// Connects and authenticates. `limit` is the timeout for both together, and for each later reply.
 pub async fn connect(
     address: &ServerAddress,
     limit: Duration,
 ) -> RedisResult<MultiplexedConnection> {
-    within(limit, async { over(log_in(address, true).await?, limit).await }).await
+    within(limit, async { from_stream(log_in(address, true).await?, limit).await }).await
 }
 
-/// Like [`connect`], but also fails if the server requires a missing password, [is full](is_full) or is in protected mode.
+/// Like [`connect`], but also sends `PING`, and fails if the server does not reply, [is
+/// full](is_full) or is in protected mode. Other error replies, such as `NOAUTH`, are ignored.
 pub async fn connect_and_ping(
     address: &ServerAddress,
     limit: Duration,
@@ -45,7 +46,7 @@ pub async fn connect_and_ping(
         let mut stream = log_in(address, true).await?;
         match exchange(&mut stream, &cmd("PING")).await {
             Err(it) if is_full(&it) || it.code().is_none_or(|code| code == "DENIED") => Err(it),
-            _ => over(stream, limit).await,
+            _ => from_stream(stream, limit).await,
         }
     })
     .await
@@ -65,7 +66,9 @@ fn within<T>(
     async move { tokio::time::timeout(limit, connecting).await.map_err(io::Error::from)? }
 }
 
-/// The library would report every error reply to `AUTH` as a wrong password, and drop a reply that precedes the first request.
+/// Connects, authenticates and selects the database. This bypasses the library, which would report
+/// every error reply to `AUTH` as a wrong password, and would drop an error that the server sends
+/// before the first request.
 async fn log_in(address: &ServerAddress, nodelay: bool) -> RedisResult<Stream> {
     let settings = settings(address)?;
     let mut stream = Stream::open(address, nodelay).await?;
@@ -94,14 +97,17 @@ async fn exchange(stream: &mut Stream, command: &Cmd) -> RedisResult<()> {
 }
 
 /// Settings with which the library sends nothing by itself.
-fn bare() -> RedisConnectionInfo {
+fn minimal_settings() -> RedisConnectionInfo {
     RedisConnectionInfo::default().set_protocol(ProtocolVersion::RESP2).set_skip_set_lib_name()
 }
 
-pub(super) async fn over(stream: Stream, limit: Duration) -> RedisResult<MultiplexedConnection> {
+pub(super) async fn from_stream(
+    stream: Stream,
+    limit: Duration,
+) -> RedisResult<MultiplexedConnection> {
     let config = AsyncConnectionConfig::new().set_response_timeout(Some(limit));
     let (connection, task) =
-        MultiplexedConnection::new_with_config(&bare(), stream, config).await?;
+        MultiplexedConnection::new_with_config(&minimal_settings(), stream, config).await?;
     #[expect(clippy::disallowed_methods, reason = "it ends with the last clone of the connection")]
     tokio::spawn(task);
     Ok(connection)
@@ -110,5 +116,5 @@ pub(super) async fn over(stream: Stream, limit: Duration) -> RedisResult<Multipl
 pub(super) async fn subscriber(address: &ServerAddress, nodelay: bool) -> RedisResult<PubSub> {
     let mut stream = log_in(address, nodelay).await?;
     stream.subscribed = true;
-    PubSub::new(&bare(), stream).await
+    PubSub::new(&minimal_settings(), stream).await
 }

@@ -8,7 +8,7 @@ use crate::net::diagnosis;
 use crate::redis::client::dial::is_full;
 
 /// Maximum length of a server message, in characters.
-const MOST: usize = 300;
+const MAX_MESSAGE_CHARS: usize = 300;
 
 /// When an error occurred.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -16,7 +16,7 @@ pub(crate) enum Phase {
     /// Before any request: resolving, connecting, authenticating.
     Connecting,
     /// After a request may have been sent.
-    Asking,
+    Requesting,
 }
 
 /// The server name for error messages, and the secrets to mask in them.
@@ -35,7 +35,7 @@ impl Speaker {
     /// Converts a client error to a lock error.
     pub(crate) fn explain(&self, error: &RedisError, phase: Phase) -> LockError {
         let server = self.server.clone();
-        if let Some(words) = server_words(error) {
+        if let Some(words) = server_message(error) {
             let remedy = if is_full(error) { "; raise maxclients, or lower `clients`" } else { "" };
             return LockError::Refused { server, reason: self.clean(&words) + remedy };
         }
@@ -69,12 +69,12 @@ impl Speaker {
     /// `words` without secrets, on one line, shortened.
     fn clean(&self, words: &str) -> String {
         let mut words = words.replace(['\r', '\n'], " ");
-        // Redirects are parsed, and never echo a request.
+        // Do not mask redirects: the Cluster client parses them, and they never echo a secret.
         let redirect = words.starts_with("MOVED ") || words.starts_with("ASK ");
         for secret in self.secrets.iter().filter(|_| !redirect) {
             words = mask(&words, secret, "(hidden)");
         }
-        match words.char_indices().nth(MOST) {
+        match words.char_indices().nth(MAX_MESSAGE_CHARS) {
             Some((end, _)) => format!("{}...", &words[..end]),
             None => words,
         }
@@ -82,7 +82,7 @@ impl Speaker {
 }
 
 /// The text of an error reply, such as `NOAUTH Authentication required.`; `None` for other errors.
-fn server_words(error: &RedisError) -> Option<String> {
+fn server_message(error: &RedisError) -> Option<String> {
     let replies = error.clone().into_server_errors()?;
     let (_, reply) = replies.first()?;
     Some(match reply.details() {
@@ -105,14 +105,14 @@ mod tests {
     #[test]
     fn a_time_out_after_sending_is_unknown() {
         let error = RedisError::from(io::Error::from(io::ErrorKind::TimedOut));
-        assert_eq!(speaker().explain(&error, Phase::Asking).certainty(), Certainty::Unknown);
+        assert_eq!(speaker().explain(&error, Phase::Requesting).certainty(), Certainty::Unknown);
         assert_eq!(speaker().explain(&error, Phase::Connecting).class(), "unreachable");
     }
 
     #[test]
-    fn a_refusal_carries_the_words_of_the_server() {
+    fn rejection_has_the_masked_server_message() {
         let error = redis::make_extension_error("NOAUTH".into(), Some("say hunter2".into()));
-        let error = speaker().explain(&error, Phase::Asking);
+        let error = speaker().explain(&error, Phase::Requesting);
         assert_eq!(error.to_string(), "redis://h:1 refused: NOAUTH say (hidden)");
         assert_eq!(error.certainty(), Certainty::NotApplied);
     }

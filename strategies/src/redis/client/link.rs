@@ -33,7 +33,7 @@ impl RedisLink {
         Self { target, counted: false }
     }
 
-    /// Marks it as a link of a lock, whose requests are counted.
+    /// Makes the link count its requests in `requests::sent`, as the links of locks do.
     pub(crate) fn counted(self) -> Self {
         Self { counted: true, ..self }
     }
@@ -93,9 +93,9 @@ impl RedisLink {
     }
 
     /// Connects if not connected.
-    pub(crate) async fn reach(&self) -> Result<(), LockError> {
+    pub(crate) async fn ensure_connected(&self) -> Result<(), LockError> {
         match &self.target {
-            Target::Server(link) => link.reach().await,
+            Target::Server(link) => link.ensure_connected().await,
             Target::Cluster(_) => Ok(()),
         }
     }
@@ -118,15 +118,15 @@ impl RedisLink {
     }
 
     /// Whether the servers are masters with replicas.
-    pub(crate) fn leads_to_master(&self) -> bool {
+    pub(crate) fn follows_master(&self) -> bool {
         match &self.target {
-            Target::Server(link) => link.leads_to_master(),
+            Target::Server(link) => link.follows_master(),
             Target::Cluster(_) => true,
         }
     }
 
     /// Whether keys of different slots may be on different servers.
-    pub(crate) const fn parts_keys(&self) -> bool {
+    pub(crate) const fn is_sharded(&self) -> bool {
         matches!(self.target, Target::Cluster(_))
     }
 

@@ -98,7 +98,7 @@ impl Links {
         for script in &self.scripts {
             match link.load(script).await {
                 // A proxy without SCRIPT LOAD disconnects or rejects it. The first EVAL loads the script instead.
-                Err(LockError::Lost { .. }) => link.reach().await?,
+                Err(LockError::Lost { .. }) => link.ensure_connected().await?,
                 Err(LockError::Refused { reason, .. })
                     if reason.starts_with("ERR unknown command") => {}
                 loaded => loaded?,

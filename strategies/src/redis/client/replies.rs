@@ -15,7 +15,7 @@ use tokio::net::TcpStream;
 const BUFFER_SIZE: usize = 4096;
 
 /// Reads the replies of one server in order.
-pub(crate) struct Answers {
+pub(crate) struct ReplyReader {
     /// Bytes received but not parsed yet.
     buffered: Vec<u8>,
     parser: Parser,
@@ -25,7 +25,7 @@ pub(crate) struct Answers {
     size: usize,
 }
 
-impl Answers {
+impl ReplyReader {
     pub(crate) fn new() -> Self {
         Self {
             buffered: Vec::with_capacity(BUFFER_SIZE),
@@ -77,7 +77,7 @@ impl Answers {
 
     /// Returns to the fast path. Call it only when all requests are answered, so that the parser's
     /// buffer is empty.
-    pub(crate) fn begin_anew(&mut self) {
+    pub(crate) fn resume_fast_path(&mut self) {
         self.parsing = false;
     }
 }
@@ -168,7 +168,7 @@ mod tests {
         let mut stream = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
         let (mut server, _) = listener.accept().await.unwrap();
         server.set_nodelay(true).unwrap();
-        let mut answers = Answers::new();
+        let mut answers = ReplyReader::new();
         for cut in 0..SENT.len() {
             let send = async {
                 for piece in [&SENT[..cut], &SENT[cut..]] {
@@ -187,7 +187,7 @@ mod tests {
             };
             let ((), seen) = tokio::join!(send, read);
             assert_eq!(seen, expected(), "cut after {cut} bytes");
-            answers.begin_anew();
+            answers.resume_fast_path();
         }
         drop(server);
         assert!(poll_fn(|cx| answers.poll_next(&mut stream, cx)).await.is_err());

@@ -1,9 +1,11 @@
-//! Resolves the server that a lock connects to: a fixed address, or the current master of several servers.
+//! Resolves the server that a lock connects to: a fixed address, or the current master of several
+//! servers.
 //!
-//! `redis-replicated://host:port,host:port` lists the servers, and locks use the one that reports the master role.
-//! `redis-sentinel://host:port,host:port/name` lists Sentinels, which return the address of the named master. As in client
-//! libraries, both are resolved again for each connection. `redis-cluster://host:port,host:port` resolves to any master of a
-//! Cluster, because each one forwards the messages of all the others.
+//! `redis-replicated://host:port,host:port` lists the servers, and locks use the one that reports
+//! the master role. `redis-sentinel://host:port,host:port/name` lists Sentinels, which return the
+//! address of the named master. As in client libraries, both are resolved again for each
+//! connection. `redis-cluster://host:port,host:port` resolves to any master of a Cluster, because
+//! each one forwards the messages of all the others.
 
 use std::pin::Pin;
 use std::task::Poll;
@@ -29,22 +31,23 @@ impl Route {
         Ok((Self(address.clone()), dial::settings(first.as_ref().unwrap_or(address))?))
     }
 
-    /// Whether the route follows the current master, so that a demoted server must no longer be used.
-    pub(crate) fn leads_to_master(&self) -> bool {
+    /// Whether the route follows the current master, so that a demoted server must no longer be
+    /// used.
+    pub(crate) fn follows_master(&self) -> bool {
         self.0.is_replicated()
     }
 
-    /// The address of the server now. `limit` applies to each step.
+    /// Resolves the current address of the server. `limit` is the timeout of each step.
     pub(crate) async fn find(&self, limit: Duration) -> RedisResult<ServerAddress> {
-        if !self.leads_to_master() {
+        if !self.follows_master() {
             return Ok(self.0.clone());
         }
         if !self.0.reveal().starts_with(SENTINEL) {
             return first(self.0.hosts().map(|host| self.master_at(host, limit))).await;
         }
         let master =
-            first(self.0.sentinels().map(|sentinel| self.told_by(sentinel, limit))).await?;
-        // A Sentinel's view may be stale.
+            first(self.0.sentinels().map(|sentinel| self.ask_sentinel(sentinel, limit))).await?;
+        // A Sentinel's view may be stale, so verify the server's role.
         self.master_at(&master, limit).await
     }
 
@@ -60,14 +63,15 @@ impl Route {
     }
 
     /// The master's address according to `sentinel`.
-    async fn told_by(&self, sentinel: ServerAddress, limit: Duration) -> RedisResult<String> {
+    async fn ask_sentinel(&self, sentinel: ServerAddress, limit: Duration) -> RedisResult<String> {
         let mut connection = dial::connect(&sentinel, limit).await?;
-        let told: Option<(String, u16)> = redis::cmd("SENTINEL")
+        let master: Option<(String, u16)> = redis::cmd("SENTINEL")
             .arg("GET-MASTER-ADDR-BY-NAME")
             .arg(self.0.path())
             .query_async(&mut connection)
             .await?;
-        told.map(|(host, port)| format!("{host}:{port}"))
+        master
+            .map(|(host, port)| format!("{host}:{port}"))
             .ok_or_else(|| no_master("the sentinels do not monitor a master with that name"))
     }
 }
@@ -114,7 +118,7 @@ mod tests {
         );
         let (route, login) = Route::of(&address).unwrap();
         assert_eq!(
-            (route.leads_to_master(), login.username(), login.password(), address.path()),
+            (route.follows_master(), login.username(), login.password(), address.path()),
             (true, Some("me"), Some("a@b"), "shop")
         );
         let sentinels: Vec<_> =
@@ -127,8 +131,8 @@ mod tests {
     }
 
     #[test]
-    fn only_a_topology_leads_to_a_master() {
-        let leads = |url| Some(Route::of(&ServerAddress::new(url)).ok()?.0.leads_to_master());
+    fn only_replicated_addresses_follow_a_master() {
+        let leads = |url| Some(Route::of(&ServerAddress::new(url)).ok()?.0.follows_master());
         assert_eq!(
             ["redis://a:1/2", "redis-replicated://a:1,b:2", "nonsense"].map(leads),
             [Some(false), Some(true), None]

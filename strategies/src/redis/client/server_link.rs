@@ -1,9 +1,10 @@
 //! A connection to a Redis server that does not hide errors behind retries.
 //!
-//! It is multiplexed: callers on one thread may use it concurrently. A command is sent at most once, and its error says whether
-//! it may have taken effect. After a connection breaks, the next operation reconnects. Failed attempts back off by up to 100 ms,
-//! and an operation that arrives during the backoff waits for it to end. As in most clients, a timeout also drops the
-//! connection, so a late reply is discarded.
+//! It is multiplexed: callers on one thread may use it concurrently. A command is sent at most
+//! once, and its error says whether it may have taken effect. After a connection breaks, the next
+//! operation reconnects. Failed attempts back off by up to 100 ms, and an operation that arrives
+//! during the backoff waits for it to end. As in most clients, a timeout also drops the connection,
+//! so a late reply is discarded.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -25,7 +26,8 @@ use crate::redis::client::script::Script;
 use crate::redis::client::socket::RedisSocket;
 use crate::strategy::ServerAddress;
 
-/// How a connection behaves. Every value is explicit, because the defaults of client libraries differ and change.
+/// How a connection behaves. Every value is explicit, because the defaults of client libraries
+/// differ and change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Transport {
     /// `TCP_NODELAY`: send small packets at once.
@@ -56,7 +58,8 @@ pub(crate) struct ServerLink {
     speaker: Speaker,
     /// The open connection, if any.
     connection: RefCell<Option<Connection>>,
-    /// Counts broken connections, so that a late error from an old connection does not affect its replacement.
+    /// Counts broken connections, so that a late error from an old connection does not affect its
+    /// replacement.
     generation: Cell<u64>,
     reconnecting: Mutex<BackOff>,
     /// Attempts to connect so far.
@@ -68,12 +71,13 @@ pub(crate) struct ServerLink {
 impl ServerLink {
     /// Connects, authenticates and checks that the server responds.
     ///
-    /// `rediss://` verifies the certificate against the roots of the system; `#insecure` at the end of the URL does not.
+    /// `rediss://` verifies the certificate against the roots of the system; `#insecure` at the end
+    /// of the URL does not.
     ///
     /// # Errors
     ///
-    /// [`LockError::Unreachable`] on a connect timeout or an invalid URL; [`LockError::Refused`] with the server's message if it
-    /// rejects the client.
+    /// [`LockError::Unreachable`] on a connect timeout or an invalid URL; [`LockError::Refused`]
+    /// with the server's message if it rejects the client.
     pub(crate) async fn open(
         address: &ServerAddress,
         transport: Transport,
@@ -108,7 +112,8 @@ impl ServerLink {
         })
     }
 
-    /// The last connection error while reconnection is backing off, so that callers can try another server instead of waiting.
+    /// The last connection error while reconnection is backing off, so that callers can try another
+    /// server instead of waiting.
     pub(crate) fn resting(&self) -> Option<LockError> {
         if self.is_connected() {
             return None;
@@ -124,7 +129,7 @@ impl ServerLink {
     }
 
     /// Connects, unless there is a connection.
-    pub(crate) async fn reach(&self) -> Result<(), LockError> {
+    pub(crate) async fn ensure_connected(&self) -> Result<(), LockError> {
         self.connected().await.map(drop)
     }
 
@@ -133,19 +138,21 @@ impl ServerLink {
         &self.speaker.server
     }
 
-    /// A `host:port` that this server announced. An empty host stands for its own.
+    /// Completes a `host:port` that this server announced. An empty host is replaced with this
+    /// server's host.
     pub(crate) fn resolve(&self, announced: &str) -> String {
         self.route.0.resolve(announced)
     }
 
-    /// Changes whenever a connection breaks. Two commands used the same connection only if the value is equal before and after.
+    /// Changes whenever a connection breaks. Two commands used the same connection only if the
+    /// value is equal before and after.
     pub(crate) fn generation(&self) -> u64 {
         self.generation.get()
     }
 
     /// Whether the link follows the current master of several servers.
-    pub(crate) fn leads_to_master(&self) -> bool {
-        self.route.leads_to_master()
+    pub(crate) fn follows_master(&self) -> bool {
+        self.route.follows_master()
     }
 
     /// The server's replica count, if it was recorded on the current connection.
@@ -177,7 +184,8 @@ impl ServerLink {
     ///
     /// # Errors
     ///
-    /// If the server rejects some commands and executes others, returns [`LockError::Unexpected`], whose outcome is unknown.
+    /// If the server rejects some commands and executes others, returns [`LockError::Unexpected`],
+    /// whose outcome is unknown.
     pub(crate) async fn pipeline<T: FromRedisValue>(
         &self,
         pipeline: &Pipeline,
@@ -216,8 +224,9 @@ impl ServerLink {
     async fn connected(&self) -> Result<(Connection, u64), LockError> {
         match self.current() {
             Some(current) => Ok(current),
-            // Boxed, because this future would otherwise add kilobytes to the state that is moved for every command.
-            None => Box::pin(self.connect_anew()).await,
+            // Boxed, because this future would otherwise add kilobytes to the state that is moved
+            // for every command.
+            None => Box::pin(self.reconnect()).await,
         }
     }
 
@@ -225,7 +234,7 @@ impl ServerLink {
         Some((self.connection.borrow().clone()?, self.generation.get()))
     }
 
-    async fn connect_anew(&self) -> Result<(Connection, u64), LockError> {
+    async fn reconnect(&self) -> Result<(Connection, u64), LockError> {
         let seen = self.attempts.get();
         let mut back_off = self.reconnecting.lock().await;
         // Another task may have tried to connect while this one waited; reuse its result.
@@ -279,27 +288,27 @@ impl ServerLink {
             let socket = RedisSocket::connect(&server, nodelay, response_timeout).await?;
             return Ok(Connection::Plain(Rc::new(socket)));
         }
-        dial::over(Stream::open(&server, nodelay).await?, response_timeout)
+        dial::from_stream(Stream::open(&server, nodelay).await?, response_timeout)
             .await
             .map(Connection::Library)
     }
 
     fn failed(&self, error: &RedisError, generation: u64) -> LockError {
-        let told = if error.is_timeout() {
+        let lock_error = if error.is_timeout() {
             let limit = humantime::format_duration(self.transport.response_timeout);
             let reason = format!("timed out after {limit}");
             LockError::Lost { server: self.speaker.server.clone(), reason }
         } else {
-            self.speaker.explain(error, Phase::Asking)
+            self.speaker.explain(error, Phase::Requesting)
         };
         // A demoted master must no longer be used.
-        let demoted = self.route.leads_to_master() && error.code() == Some("READONLY");
+        let demoted = self.route.follows_master() && error.code() == Some("READONLY");
         let broken = demoted || error.is_io_error() || error.is_unrecoverable_error();
         if broken && generation == self.generation.get() {
             self.generation.set(generation + 1);
             self.connection.take();
         }
-        told
+        lock_error
     }
 
     fn pipeline_failed(&self, error: &RedisError, sent: &Pipeline, generation: u64) -> LockError {
@@ -308,12 +317,13 @@ impl ServerLink {
             LockError::Refused { server, reason } if refused < sent.len() => {
                 LockError::Unexpected { server, answer: reason }
             }
-            told => told,
+            lock_error => lock_error,
         }
     }
 }
 
-/// Reconnect backoff: the first attempt after a break is immediate, and later ones wait 10, 20, 40, 80 and 100 ms.
+/// Reconnect backoff: the first attempt after a break is immediate, and later ones wait 10, 20, 40,
+/// 80 and 100 ms.
 #[derive(Debug)]
 struct BackOff {
     failures: u32,

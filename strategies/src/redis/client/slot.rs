@@ -7,7 +7,8 @@ use redis::Value;
 /// The number of hash slots.
 pub const SLOTS: u16 = 16_384;
 
-/// The slot of `key`, computed from its hash tag (the text in the first braces) if that is non-empty, or from the whole key.
+/// The slot of `key`, computed from its hash tag (the text in the first braces) if that is
+/// non-empty, or from the whole key.
 pub fn slot_of(key: &str) -> u16 {
     checksum(tag(key).as_bytes()) % SLOTS
 }
@@ -26,9 +27,11 @@ fn checksum(bytes: &[u8]) -> u16 {
     })
 }
 
-/// Parses a `CLUSTER SLOTS` reply. Each entry has the first and last slot, the master (host, port and more) and the replicas.
+/// Parses a `CLUSTER SLOTS` reply. Each entry has the first and last slot, the master (host, port
+/// and more) and the replicas.
 ///
-/// The host is empty if it is that of the server that was asked, as with `cluster-preferred-endpoint-type unknown-endpoint`.
+/// The host is empty if it is that of the server that was asked, as with
+/// `cluster-preferred-endpoint-type unknown-endpoint`.
 pub fn read_slots(answer: &Value) -> Option<Vec<(RangeInclusive<u16>, String)>> {
     let Value::Array(shares) = answer else { return None };
     let read = |share: &Value| {
@@ -52,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_are_where_a_server_looks_for_them() {
+    fn slots_match_cluster_keyslot() {
         // Expected values from `CLUSTER KEYSLOT`.
         for (key, slot) in [("123456789", 12_739), ("foo", 12_182), ("", 0)] {
             assert_eq!(slot_of(key), slot, "{key}");
@@ -60,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn what_stands_in_braces_keeps_keys_together() {
+    fn hash_tag_selects_the_slot() {
         assert_eq!(slot_of("{item}:timeout"), slot_of("item"));
         assert_eq!(slot_of("a{b}{c}"), slot_of("b"));
         assert_ne!(slot_of("a{}{b}"), slot_of("b"));

@@ -19,20 +19,21 @@ use tokio::time::{Instant, Sleep, sleep};
 
 use crate::net::address::{ServerAddress, split_host};
 use crate::net::ceiling::{self, Pacer};
-use crate::redis::client::replies::Answers;
+use crate::redis::client::replies::ReplyReader;
 
-/// A batch of this size is sent at once, so that the server works on it while the next one is prepared.
+/// A batch of this size is sent at once, so that the server works on it while the next one is
+/// prepared.
 const BATCH_BYTES: usize = 1024;
 
 /// A connection that callers on one thread may use concurrently.
 pub(crate) struct RedisSocket(RefCell<SocketState>);
 
 impl RedisSocket {
-    /// Connects to the first host of `server`, with `patience` as the response timeout.
+    /// Connects to the first host of `server`.
     pub(crate) async fn connect(
         server: &ServerAddress,
         nodelay: bool,
-        patience: Duration,
+        response_timeout: Duration,
     ) -> io::Result<Self> {
         let (host, port) = split_host(server.hosts().next().unwrap_or_default());
         let stream =
@@ -42,11 +43,11 @@ impl RedisSocket {
             stream,
             pacer: Pacer::of(server)?,
             outgoing: Vec::new(),
-            answers: Answers::new(),
+            answers: ReplyReader::new(),
             asked: VecDeque::new(),
             shared: false,
-            patience,
-            timer: Box::pin(sleep(patience)),
+            response_timeout,
+            timer: Box::pin(sleep(response_timeout)),
             broken: None,
         })))
     }
@@ -65,7 +66,7 @@ impl RedisSocket {
         let mut state = self.0.borrow_mut();
         command.write_packed_command(&mut state.outgoing);
         let pending = Rc::new(PendingCommand {
-            due: Instant::now() + state.patience,
+            due: Instant::now() + state.response_timeout,
             answer: Cell::default(),
             waker: Cell::default(),
         });
@@ -156,12 +157,12 @@ struct SocketState {
     pacer: Option<Pacer>,
     /// Bytes not yet written to the socket.
     outgoing: Vec<u8>,
-    answers: Answers,
+    answers: ReplyReader,
     /// Unanswered commands, in the order in which the server replies.
     asked: VecDeque<Rc<PendingCommand>>,
     /// Whether several callers have ever waited at the same time.
     shared: bool,
-    patience: Duration,
+    response_timeout: Duration,
     /// Fires no later than the deadline of the oldest pending command.
     timer: Pin<Box<Sleep>>,
     /// The error that broke the connection.
@@ -211,7 +212,7 @@ impl SocketState {
             pending.settle(Ok(answer?));
             self.asked.pop_front();
         }
-        self.answers.begin_anew();
+        self.answers.resume_fast_path();
         Ok(())
     }
 

@@ -13,7 +13,7 @@ use crate::redis::client::link::RedisLink;
 use crate::redis::client::script::Script;
 use crate::redis::client::server_link::ServerLink;
 
-/// A borrowed connection, and the probe that its events are reported to.
+/// A borrowed connection, and the observer (`Probe`) that receives its events.
 pub(crate) struct Call<'a> {
     pub(crate) link: &'a RedisLink,
     pub(crate) probe: &'a dyn Probe,
@@ -45,7 +45,7 @@ impl<'a> Call<'a> {
         keys: &[&str],
         arguments: &[&str],
     ) -> Result<T, LockError> {
-        if self.link.leads_to_master() {
+        if self.link.follows_master() {
             let reloaded = || self.probe.script_reloaded();
             let run = async |link: &ServerLink| {
                 replicas::run(link, script, (keys, arguments), self.sync_timeout, reloaded).await

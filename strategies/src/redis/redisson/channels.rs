@@ -11,7 +11,7 @@ use redis::aio::{PubSubSink, PubSubStream};
 use tokio::sync::{Mutex, Semaphore, SemaphorePermit, mpsc, watch};
 use tokio::task::JoinSet;
 
-use super::errands::Errands;
+use super::tasks::Tasks;
 use crate::lock::LockError;
 use crate::redis::client::messages::Messages;
 
@@ -23,14 +23,14 @@ const WAKE_ALL: &[u8] = b"1";
 
 /// The meaning of the messages on a channel.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Tidings {
+pub(crate) enum MessageKind {
     /// A lock was released. `1` wakes all waiters, and any other message wakes one.
     Releases,
     /// The number of free permits, which wakes as many waiters.
     Permits,
 }
 
-impl Tidings {
+impl MessageKind {
     /// How many of `waiters` this message wakes.
     fn wakes(self, message: &[u8], waiters: usize) -> usize {
         match self {
@@ -76,21 +76,21 @@ impl Channels {
     /// Connects and starts listening, with at most `most` subscriptions at a time.
     pub(crate) async fn open(
         messages: Messages,
-        tidings: Tidings,
+        message_kind: MessageKind,
         most: usize,
-        errands: &Errands,
+        tasks: &Tasks,
     ) -> Result<Self, LockError> {
         let (sink, stream) = messages.connect().await?;
         let hub = Rc::new(Hub {
             messages,
-            tidings,
+            message_kind,
             slots: Semaphore::new(most),
             sink: watch::Sender::new(Some(sink)),
             channels: RefCell::default(),
         });
         let (leaving, left) = mpsc::unbounded_channel();
-        errands.send(listen(Rc::clone(&hub), stream));
-        errands.send(unsubscribe_unused(Rc::clone(&hub), left));
+        tasks.spawn(listen(Rc::clone(&hub), stream));
+        tasks.spawn(unsubscribe_unused(Rc::clone(&hub), left));
         Ok(Self { hub, leaving })
     }
 
@@ -131,7 +131,7 @@ impl Subscription {
     /// Waits up to `patience` for a message, and returns whether one arrived.
     pub(crate) async fn message(&self, patience: Duration) -> bool {
         if patience.is_zero() {
-            // A timer would sleep until its next tick.
+            // Avoid the timer, which would sleep until its next tick even for a zero timeout.
             return self.channel.permits.try_acquire().map(SemaphorePermit::forget).is_ok();
         }
         match tokio::time::timeout(patience, self.channel.permits.acquire()).await {
@@ -158,7 +158,7 @@ impl Drop for Subscription {
 #[derive(Debug)]
 struct Hub {
     messages: Messages,
-    tidings: Tidings,
+    message_kind: MessageKind,
     /// One permit per free subscription slot.
     slots: Semaphore,
     /// None while there is no connection.
@@ -242,7 +242,9 @@ impl Hub {
         let channels = self.channels.borrow();
         if let Some(channel) = channels.get(message.get_channel_name()) {
             let waiters = channel.waiters.get() as usize;
-            channel.permits.add_permits(self.tidings.wakes(message.get_payload_bytes(), waiters));
+            channel
+                .permits
+                .add_permits(self.message_kind.wakes(message.get_payload_bytes(), waiters));
         }
     }
 

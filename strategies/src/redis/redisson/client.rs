@@ -7,13 +7,13 @@ use std::time::Duration;
 use async_trait::async_trait;
 
 use super::channels::{Channels, Subscription};
-use super::errands::Errands;
-use super::hash_lock::{Answer, Ask, Ending, GiveBack, Waiting, Wire};
+use super::hash_lock::{AcquireArgs, Answer, Ending, ReleaseArgs, Waiting, Wire};
 use super::names;
 use super::options::RedissonOptions;
 use super::renewal::Renewal;
 use super::shared::Core;
 use super::spin::Spin;
+use super::tasks::Tasks;
 use super::watchdog::Watchdog;
 use crate::clock::Moment;
 use crate::lock::{
@@ -45,10 +45,10 @@ impl<W: Wire> RedissonInstance<W> {
         let watchdog =
             |renewal| Rc::new(Watchdog::new(renewal, link.clone(), &options, Rc::clone(&probe)));
         let (watchdog, readers) = (watchdog(Renewal::Owners), watchdog(Renewal::Readers));
-        let services = Errands::default();
+        let background_tasks = Tasks::default();
         let messages = Messages::new(address, options.transport(), Rc::clone(&probe))?;
         let most = options.channels();
-        let channels = Channels::open(messages, W::TIDINGS, most, &services).await?;
+        let channels = Channels::open(messages, W::MESSAGE_KIND, most, &background_tasks).await?;
         let core = Core {
             wire,
             options,
@@ -57,8 +57,8 @@ impl<W: Wire> RedissonInstance<W> {
             channels,
             watchdog,
             readers,
-            services,
-            errands: Errands::default(),
+            background_tasks,
+            cleanup_tasks: Tasks::default(),
         };
         Ok(Self { links, core: Rc::new(core) })
     }
@@ -83,7 +83,7 @@ impl<W: Wire> LockInstance for RedissonInstance<W> {
     }
 
     async fn close(self: Box<Self>) -> Result<(), LockError> {
-        self.core.errands.finish().await;
+        self.core.cleanup_tasks.finish().await;
         Ok(())
     }
 }
@@ -100,7 +100,7 @@ pub(crate) struct RedissonClient<W> {
 /// The result of one attempt.
 enum Tried {
     Granted(Lease),
-    Taken { for_now: Option<Duration> },
+    Taken { retry_after: Option<Duration> },
 }
 
 impl<W: Wire> RedissonClient<W> {
@@ -135,7 +135,7 @@ impl<W: Wire> RedissonClient<W> {
     pub(crate) async fn unlock(&self, lease: &Lease) -> Result<Release, LockError> {
         let _stop_renewal =
             StopRenewal { watchdogs: [&self.core.watchdog, &self.core.readers], lease };
-        self.give_back(lease, self.core.options.retry_attempts).await
+        self.send_release(lease, self.core.options.retry_attempts).await
     }
 
     /// Whether the server replied to the last release that the lock is still held.
@@ -149,17 +149,18 @@ impl<W: Wire> RedissonClient<W> {
 
     /// Makes one attempt. If no replica acknowledges it, rolls it back and retries up to
     /// `retry-attempts` times.
-    async fn attempt(&self, ask: &Ask) -> Result<Tried, LockError> {
+    async fn attempt(&self, args: &AcquireArgs) -> Result<Tried, LockError> {
         let mut left = self.core.options.retry_attempts;
         loop {
-            let tried = self.once(ask).await;
+            let tried = self.acquire_once(args).await;
             if !W::LATCHED || !matches!(tried, Err(LockError::NoQuorum { .. })) {
                 return tried;
             }
-            let (key, owner) = (Rc::clone(&ask.key), Rc::clone(&ask.owner));
+            let (key, owner) = (Rc::clone(&args.key), Rc::clone(&args.owner));
             // The rollback is likely to go unacknowledged too, but it still takes effect on the
             // master.
-            let undone = self.give_back(&Lease::new(key, owner, Moment::now(), ask.ttl), 0).await;
+            let undone =
+                self.send_release(&Lease::new(key, owner, Moment::now(), args.ttl), 0).await;
             Request::Cleanup.report(self.probe(), &undone);
             if left == 0 {
                 return tried;
@@ -171,37 +172,37 @@ impl<W: Wire> RedissonClient<W> {
     }
 
     /// Runs the acquire script once, and registers a renewed lease with the watchdog.
-    async fn once(&self, ask: &Ask) -> Result<Tried, LockError> {
+    async fn acquire_once(&self, args: &AcquireArgs) -> Result<Tried, LockError> {
         let taking = self.core.send(&self.link, async |call| {
-            Ok((Moment::now(), self.core.wire.take(call, ask).await?))
+            Ok((Moment::now(), self.core.wire.take(call, args).await?))
         });
         let (sent, answer) = taking.await?;
         let token = match answer {
             Answer::Granted { token } => token,
-            Answer::Taken { for_now } => return Ok(Tried::Taken { for_now }),
+            Answer::Taken { retry_after } => return Ok(Tried::Taken { retry_after }),
         };
-        let (key, owner) = (Rc::clone(&ask.key), Rc::clone(&ask.owner));
-        let mut lease = if ask.renewed || W::ENDING == Ending::Never {
+        let (key, owner) = (Rc::clone(&args.key), Rc::clone(&args.owner));
+        let mut lease = if args.renewed || W::ENDING == Ending::Never {
             Lease::endless(key, owner, sent)
         } else {
-            Lease::new(key, owner, sent, ask.ttl)
+            Lease::new(key, owner, sent, args.ttl)
         };
         lease.token = token;
-        if ask.renewed && W::ENDING == Ending::Watched {
-            self.core.watchdog(ask.mode).enter(&lease, &self.core.services);
+        if args.renewed && W::ENDING == Ending::Watched {
+            self.core.watchdog(args.mode).start_renewing(&lease, &self.core.background_tasks);
         }
         Ok(Tried::Granted(lease))
     }
 
-    /// Waits for the lock until the deadline `give_up`, by notification or by polling.
-    async fn wait(&self, ask: &Ask, give_up: Moment) -> Result<Acquisition, LockError> {
+    /// Waits for the lock until the deadline `deadline`, by notification or by polling.
+    async fn wait(&self, args: &AcquireArgs, deadline: Moment) -> Result<Acquisition, LockError> {
         if W::QUEUED {
-            // The reply does not include the position.
+            // The server does not report the queue position, so report 0.
             self.core.probe.enqueued(0);
         }
-        let answer = match self.core.wire.waiting(&ask.key, &ask.owner) {
-            Waiting::Message(channel) => self.wait_for_message(ask, &channel, give_up).await?,
-            Waiting::Pauses => self.wait_with_backoff(ask, give_up).await?,
+        let answer = match self.core.wire.waiting(&args.key, &args.owner) {
+            Waiting::Message(channel) => self.wait_for_message(args, &channel, deadline).await?,
+            Waiting::Pauses => self.wait_with_backoff(args, deadline).await?,
         };
         Ok(answer.map_or(Acquisition::Denied, Acquisition::Granted))
     }
@@ -209,42 +210,42 @@ impl<W: Wire> RedissonClient<W> {
     /// Retries after each message, and when the observed TTL has elapsed.
     async fn wait_for_message(
         &self,
-        ask: &Ask,
+        args: &AcquireArgs,
         channel: &str,
-        give_up: Moment,
+        deadline: Moment,
     ) -> Result<Option<Lease>, LockError> {
-        let subscription = self.subscribe(channel, give_up).await?;
+        let subscription = self.subscribe(channel, deadline).await?;
         let mut woken = None;
         while let Some(subscription) = &subscription
-            && !left(give_up).is_zero()
+            && !left(deadline).is_zero()
         {
-            let for_now = match self.attempt(ask).await? {
+            let retry_after = match self.attempt(args).await? {
                 Tried::Granted(lease) => {
                     if let Some(by) = woken {
                         self.core.probe.woken(by);
                     }
                     return Ok(Some(lease));
                 }
-                Tried::Taken { for_now } => for_now,
+                Tried::Taken { retry_after } => retry_after,
             };
-            let left = left(give_up);
-            let message = subscription.message(for_now.map_or(left, |ttl| ttl.min(left))).await;
+            let left = left(deadline);
+            let message = subscription.message(retry_after.map_or(left, |ttl| ttl.min(left))).await;
             woken = Some(if message { WakeUp::Message } else { WakeUp::LeaseEnd });
         }
-        self.leave(ask).await?;
+        self.leave(args).await?;
         Ok(None)
     }
 
-    /// Retries with exponential backoff. The last delay may end after `give_up`.
+    /// Retries with exponential backoff. The last delay may end after `deadline`.
     async fn wait_with_backoff(
         &self,
-        ask: &Ask,
-        give_up: Moment,
+        args: &AcquireArgs,
+        deadline: Moment,
     ) -> Result<Option<Lease>, LockError> {
         let mut spin = Spin::default();
-        while !left(give_up).is_zero() {
+        while !left(deadline).is_zero() {
             tokio::time::sleep(spin.pause()).await;
-            if let Tried::Granted(lease) = self.attempt(ask).await? {
+            if let Tried::Granted(lease) = self.attempt(args).await? {
                 return Ok(Some(lease));
             }
         }
@@ -255,9 +256,9 @@ impl<W: Wire> RedissonClient<W> {
     async fn subscribe(
         &self,
         channel: &str,
-        give_up: Moment,
+        deadline: Moment,
     ) -> Result<Option<Subscription>, LockError> {
-        let (longest, left) = (self.core.options.subscription_timeout.0, left(give_up));
+        let (longest, left) = (self.core.options.subscription_timeout.0, left(deadline));
         match self.core.channels.subscribe(channel, left.min(longest)).await? {
             None if left > longest => Err(self.core.channels.late(longest)),
             subscription => Ok(subscription),
@@ -265,17 +266,17 @@ impl<W: Wire> RedissonClient<W> {
     }
 
     /// Tells the server that this worker has stopped waiting.
-    async fn leave(&self, ask: &Ask) -> Result<(), LockError> {
-        self.core.send(&self.link, async |call| self.core.wire.give_up(call, ask).await).await
+    async fn leave(&self, args: &AcquireArgs) -> Result<(), LockError> {
+        self.core.send(&self.link, async |call| self.core.wire.give_up(call, args).await).await
     }
 
-    /// Releases one hold, with up to `again` retries if no replica acknowledges it. The latch makes
-    /// the retries idempotent.
-    async fn give_back(&self, lease: &Lease, mut again: u32) -> Result<Release, LockError> {
+    /// Releases one hold, with up to `retries` retries if no replica acknowledges it. The server
+    /// saves the result in a temporary key (the latch), which makes the retries idempotent.
+    async fn send_release(&self, lease: &Lease, mut retries: u32) -> Result<Release, LockError> {
         let latch = names::latch(&lease.key, rand::random());
         let renewed = lease.valid_until == Moment::NEVER;
         let renewal = self.core.watchdog.timeout().filter(|_| renewed);
-        let ask = GiveBack {
+        let args = ReleaseArgs {
             lease,
             ttl: renewal.unwrap_or_else(|| lease.valid_until.since(lease.request_sent)),
             latch: &latch,
@@ -283,17 +284,17 @@ impl<W: Wire> RedissonClient<W> {
         };
         let released = loop {
             let releasing = self.core.send(&self.link, async |call| {
-                let released = self.core.wire.give_back(call, &ask).await;
+                let released = self.core.wire.release(call, &args).await;
                 self.still_held.set(call.still_held.get());
                 released
             });
             match releasing.await {
-                Err(error @ LockError::NoQuorum { .. }) if W::LATCHED && again > 0 => {
+                Err(error @ LockError::NoQuorum { .. }) if W::LATCHED && retries > 0 => {
                     self.core.probe.failed(Request::Retried, &error);
                 }
                 answer => break answer,
             }
-            again -= 1;
+            retries -= 1;
             tokio::time::sleep(self.core.options.retry_pause()).await;
         };
         if W::LATCHED && released.is_ok() {
@@ -302,10 +303,10 @@ impl<W: Wire> RedissonClient<W> {
         released
     }
 
-    /// Deletes the latch of a release in the background.
+    /// Deletes the key that holds the result of a release, in the background.
     fn delete_latch(&self, latch: String) {
         let (link, probe) = (self.link.clone(), Rc::clone(&self.core.probe));
-        self.core.errands.send(async move {
+        self.core.cleanup_tasks.spawn(async move {
             let link = link.borrow(&*probe).await;
             // If this fails, the latch expires by itself.
             let deleted = link.query::<redis::Value>(redis::cmd("DEL").arg(latch)).await;
@@ -318,7 +319,7 @@ impl<W: Wire> RedissonClient<W> {
 impl<W: Wire> LockClient for RedissonClient<W> {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         W::MODES.admit(request.mode)?;
-        let ask = Ask {
+        let args = AcquireArgs {
             key: Rc::clone(&request.key),
             owner: self.core.wire.owner(&self.owner, request.mode),
             mode: request.mode,
@@ -326,23 +327,23 @@ impl<W: Wire> LockClient for RedissonClient<W> {
             patience: request.patience,
             renewed: matches!(request.lease, LeasePolicy::Renewed(_)),
         };
-        if ask.renewed {
-            self.core.agree(ask.ttl, W::ENDING)?;
+        if args.renewed {
+            self.core.set_lease_length(args.ttl, W::ENDING)?;
         }
-        let give_up = Moment::now() + request.patience;
-        let answer = match self.attempt(&ask).await {
+        let deadline = Moment::now() + request.patience;
+        let answer = match self.attempt(&args).await {
             Ok(Tried::Granted(lease)) => return Ok(Acquisition::Granted(lease)),
-            Ok(Tried::Taken { .. }) if left(give_up).is_zero() => {
-                self.leave(&ask).await?;
+            Ok(Tried::Taken { .. }) if left(deadline).is_zero() => {
+                self.leave(&args).await?;
                 return Ok(Acquisition::Denied);
             }
-            Ok(Tried::Taken { .. }) => Box::pin(self.wait(&ask, give_up)).await,
+            Ok(Tried::Taken { .. }) => Box::pin(self.wait(&args, deadline)).await,
             Err(error) => Err(error),
         };
         if answer.is_err() {
-            // Leave the queue of a fair lock. A stale entry blocks later waiters until its
-            // deadline, which also happens if this fails.
-            Request::Cleanup.report(self.probe(), &self.leave(&ask).await);
+            // Leave the queue of a fair lock, because a stale entry blocks later waiters. If this
+            // fails too, they stay blocked until the entry expires.
+            Request::Cleanup.report(self.probe(), &self.leave(&args).await);
         }
         answer
     }
@@ -369,12 +370,12 @@ struct StopRenewal<'a> {
 impl Drop for StopRenewal<'_> {
     fn drop(&mut self) {
         for watchdog in self.watchdogs {
-            watchdog.strike(&self.lease.key, &self.lease.owner);
+            watchdog.stop_renewing(&self.lease.key, &self.lease.owner);
         }
     }
 }
 
-/// The time left until `give_up`.
-fn left(give_up: Moment) -> Duration {
-    give_up.since(Moment::now())
+/// The time left until `deadline`.
+fn left(deadline: Moment) -> Duration {
+    deadline.since(Moment::now())
 }

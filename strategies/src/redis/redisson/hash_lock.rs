@@ -4,14 +4,14 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::call::Call;
-use super::channels::Tidings;
+use super::channels::MessageKind;
 use super::names;
 use crate::lock::{Lease, LockError, Mode, Modes, Release};
 use crate::redis::client::script::Script;
 use crate::redis::line::millis;
 
 /// The parameters of one acquire attempt.
-pub(crate) struct Ask {
+pub(crate) struct AcquireArgs {
     pub(crate) key: Rc<str>,
     pub(crate) owner: Rc<str>,
     pub(crate) mode: Mode,
@@ -22,7 +22,7 @@ pub(crate) struct Ask {
     pub(crate) renewed: bool,
 }
 
-impl Ask {
+impl AcquireArgs {
     /// The lease in milliseconds, as a script argument.
     pub(crate) fn milliseconds(&self) -> String {
         millis(self.ttl).to_string()
@@ -41,7 +41,7 @@ pub(crate) enum Answer {
     /// Acquired, with a fencing token if the lock issues them.
     Granted { token: Option<u64> },
     /// Held by another client, with its remaining TTL, or `None` if it never expires.
-    Taken { for_now: Option<Duration> },
+    Taken { retry_after: Option<Duration> },
 }
 
 /// How a waiter waits.
@@ -53,7 +53,7 @@ pub(crate) enum Waiting {
 }
 
 /// The parameters of one release.
-pub(crate) struct GiveBack<'a> {
+pub(crate) struct ReleaseArgs<'a> {
     pub(crate) lease: &'a Lease,
     /// The new TTL of the lock if an outer hold remains.
     pub(crate) ttl: Duration,
@@ -63,7 +63,7 @@ pub(crate) struct GiveBack<'a> {
     pub(crate) latch_ttl: Duration,
 }
 
-impl GiveBack<'_> {
+impl ReleaseArgs<'_> {
     /// The lease in milliseconds, as a script argument.
     pub(crate) fn milliseconds(&self) -> String {
         millis(self.ttl).to_string()
@@ -91,14 +91,15 @@ pub(crate) trait Wire: Clone + 'static {
     /// How the lock expires if it is not released.
     const ENDING: Ending = Ending::Watched;
 
-    /// Whether a release stores its result in a latch key, which the client then deletes.
+    /// Whether a release saves its result in a temporary key (the latch), so that a resent request
+    /// gets the same reply. The client then deletes that key.
     const LATCHED: bool = true;
 
     /// Whether a rejected attempt puts the caller in a queue.
     const QUEUED: bool = false;
 
     /// The meaning of the messages on its channels.
-    const TIDINGS: Tidings = Tidings::Releases;
+    const MESSAGE_KIND: MessageKind = MessageKind::Releases;
 
     /// The supported modes.
     const MODES: Modes = Modes::EXCLUSIVE;
@@ -111,7 +112,8 @@ pub(crate) trait Wire: Clone + 'static {
     /// How `owner` waits for `key`.
     fn waiting(&self, key: &str, owner: &str) -> Waiting;
 
-    /// The longest time that a waiter may sleep although the lock is free; `None` if there is no bound.
+    /// The longest time that a waiter may sleep although the lock is free; `None` if there is no
+    /// bound.
     fn wake_bound(&self, lease: Duration) -> Option<Duration> {
         // A waiter that misses the message sleeps until the TTL that it observed has elapsed.
         Some(lease)
@@ -133,15 +135,15 @@ pub(crate) trait Wire: Clone + 'static {
     }
 
     /// Makes one acquire attempt.
-    async fn take(&self, call: &Call<'_>, ask: &Ask) -> Result<Answer, LockError>;
+    async fn take(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<Answer, LockError>;
 
     /// Cleans up after an acquire that timed out or failed.
-    async fn give_up(&self, _call: &Call<'_>, _ask: &Ask) -> Result<(), LockError> {
+    async fn give_up(&self, _call: &Call<'_>, _args: &AcquireArgs) -> Result<(), LockError> {
         Ok(())
     }
 
     /// Releases one hold.
-    async fn give_back(&self, call: &Call<'_>, ask: &GiveBack<'_>) -> Result<Release, LockError>;
+    async fn release(&self, call: &Call<'_>, args: &ReleaseArgs<'_>) -> Result<Release, LockError>;
 }
 
 /// Releases one hold, and on the last one notifies a waiter of each client. Returns 0 if holds
@@ -167,9 +169,9 @@ pub(crate) const PUBLISH: &str = "PUBLISH";
 
 /// A release script that publishes a notification on the lock's channel.
 #[derive(Clone)]
-pub(crate) struct ToldRelease(Script);
+pub(crate) struct NotifyingRelease(Script);
 
-impl ToldRelease {
+impl NotifyingRelease {
     pub(crate) fn new() -> Self {
         Self(Script::new(RELEASE))
     }
@@ -178,13 +180,18 @@ impl ToldRelease {
     pub(crate) async fn send(
         &self,
         call: &Call<'_>,
-        ask: &GiveBack<'_>,
+        args: &ReleaseArgs<'_>,
     ) -> Result<Release, LockError> {
-        let (key, channel) = (&*ask.lease.key, names::channel(&ask.lease.key));
-        let keys = [key, &channel, ask.latch];
-        let arguments =
-            [UNLOCKED, &ask.milliseconds(), &ask.lease.owner, PUBLISH, &ask.latch_milliseconds()];
-        given_back(call, &call.run(&self.0, &keys, &arguments).await?)
+        let (key, channel) = (&*args.lease.key, names::channel(&args.lease.key));
+        let keys = [key, &channel, args.latch];
+        let arguments = [
+            UNLOCKED,
+            &args.milliseconds(),
+            &args.lease.owner,
+            PUBLISH,
+            &args.latch_milliseconds(),
+        ];
+        parse_release(call, &call.run(&self.0, &keys, &arguments).await?)
     }
 }
 
@@ -215,11 +222,11 @@ pub(crate) fn taken(call: &Call<'_>, answer: &redis::Value) -> Result<Answer, Lo
 
 /// Like `taken`, for a TTL that is already parsed.
 pub(crate) fn taken_for(milliseconds: i64) -> Answer {
-    Answer::Taken { for_now: u64::try_from(milliseconds).ok().map(Duration::from_millis) }
+    Answer::Taken { retry_after: u64::try_from(milliseconds).ok().map(Duration::from_millis) }
 }
 
 /// Parses the reply to a release: nil if not held, 0 for a nested hold, and 1 for the last.
-pub(crate) fn given_back(call: &Call<'_>, answer: &redis::Value) -> Result<Release, LockError> {
+pub(crate) fn parse_release(call: &Call<'_>, answer: &redis::Value) -> Result<Release, LockError> {
     match answer {
         redis::Value::Nil => Ok(Release::NotHeld),
         redis::Value::Int(last @ (0 | 1)) => {

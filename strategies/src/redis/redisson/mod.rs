@@ -6,7 +6,6 @@
 pub(crate) mod call;
 pub(crate) mod channels;
 pub(crate) mod client;
-pub(crate) mod errands;
 pub(crate) mod hash_lock;
 pub(crate) mod multi_lock;
 pub(crate) mod names;
@@ -20,5 +19,6 @@ mod retry;
 mod shared;
 pub(crate) mod spin;
 pub(crate) mod strategy;
+pub(crate) mod tasks;
 pub(crate) mod wall_clock;
 pub(crate) mod watchdog;

@@ -43,7 +43,7 @@ impl Needed {
     }
 
     /// The acquire timeout for each of `locks` nodes, given the total timeout `whole`.
-    fn patience(self, whole: Duration, locks: usize) -> Duration {
+    fn node_timeout(self, whole: Duration, locks: usize) -> Duration {
         match self {
             Self::All => whole,
             Self::Majority if whole.is_zero() => whole,
@@ -67,7 +67,7 @@ pub(crate) const fn entry(
         summary,
         page,
         role: Role::Lock,
-        // A waiter on one node gets no notifications from the others.
+        // No wake-up guarantee: a waiter on one node gets no notifications from the others.
         claims: Claims { wake_up: false, ..CLAIMS },
         renews: true,
         needs: &[BackendKind::RedisQuorum],
@@ -200,24 +200,26 @@ struct Refusals {
     /// The first error.
     error: Option<LockError>,
     /// Whether any may still be locked, because both its acquire and its rollback failed.
-    doubt: bool,
+    unknown_outcome: bool,
 }
 
 #[async_trait(?Send)]
 impl LockClient for MultiLockClient {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         PlainLock::MODES.admit(request.mode)?;
-        let (give_up, mut doubt) = (Moment::now() + request.patience, None);
+        let (deadline, mut unknown_outcome) = (Moment::now() + request.patience, None);
         loop {
-            let failure = match self.round(request, give_up).await {
+            let failure = match self.round(request, deadline).await {
                 Round::Won(held) => return self.won(request, held).await.map(Acquisition::Granted),
                 Round::Lost(refusals) => refusals.answer(self.nodes.len()),
             };
-            if left(give_up).is_zero() {
-                return doubt.map_or(failure, Err);
+            if left(deadline).is_zero() {
+                return unknown_outcome.map_or(failure, Err);
             }
-            // A later round does not undo what an earlier one may have left locked.
-            doubt = doubt.or(failure.err().filter(|error| error.certainty() == Certainty::Unknown));
+            // Remember an unknown outcome, because a later round does not undo what this one may
+            // have left locked.
+            unknown_outcome = unknown_outcome
+                .or(failure.err().filter(|error| error.certainty() == Certainty::Unknown));
         }
     }
 
@@ -252,13 +254,13 @@ impl LockClient for MultiLockClient {
 
 impl MultiLockClient {
     /// Locks the nodes in order, until enough are held or too many have failed.
-    async fn round(&mut self, request: &AcquireRequest, give_up: Moment) -> Round {
+    async fn round(&mut self, request: &AcquireRequest, deadline: Moment) -> Round {
         let count = self.nodes.len();
         let (spare, longest) =
-            (self.needed.spare(count), self.needed.patience(request.patience, count));
+            (self.needed.spare(count), self.needed.node_timeout(request.patience, count));
         let (mut held, mut refusals) = (Vec::new(), Refusals::default());
         for (place, node) in self.nodes.iter_mut().enumerate() {
-            let patience = longest.min(left(give_up));
+            let patience = longest.min(left(deadline));
             let wanted =
                 AcquireRequest { patience, lease: provisional_lease(request), ..request.clone() };
             match node.acquire(&wanted).await {
@@ -270,7 +272,7 @@ impl MultiLockClient {
                     }
                 }
             }
-            let late = !request.patience.is_zero() && left(give_up).is_zero();
+            let late = !request.patience.is_zero() && left(deadline).is_zero();
             if late || refusals.count > spare {
                 self.release_all(held).await;
                 return Round::Lost(refusals);
@@ -295,9 +297,9 @@ impl MultiLockClient {
         };
         for (place, _) in &held {
             let milliseconds = millis(ttl).to_string();
-            let told =
+            let reply =
                 self.nodes[*place].run(&self.expire, &[&key], &[&milliseconds, ALWAYS]).await;
-            if let Err(error) = told {
+            if let Err(error) = reply {
                 self.release_all(held).await;
                 return Err(error);
             }
@@ -329,10 +331,10 @@ impl Refusals {
         };
         node.probe().failed(Request::Node, &error);
         if error.certainty() == Certainty::Unknown {
-            let perhaps = node.claim(wanted);
-            let undone = node.unlock(&perhaps).await;
+            let possible_lease = node.claim(wanted);
+            let undone = node.unlock(&possible_lease).await;
             Request::Cleanup.report(node.probe(), &undone);
-            self.doubt |= undone.is_err();
+            self.unknown_outcome |= undone.is_err();
         }
         self.error = self.error.take().or(Some(error));
     }
@@ -341,11 +343,15 @@ impl Refusals {
     /// failed or one may still be locked.
     fn answer(self, nodes: usize) -> Result<Acquisition, LockError> {
         match self.error {
-            Some(error) if !self.denied || self.doubt => Err(LockError::NoQuorum {
+            Some(error) if !self.denied || self.unknown_outcome => Err(LockError::NoQuorum {
                 answered: nodes - self.count,
                 nodes,
                 reason: error.to_string(),
-                certainty: if self.doubt { Certainty::Unknown } else { Certainty::NotApplied },
+                certainty: if self.unknown_outcome {
+                    Certainty::Unknown
+                } else {
+                    Certainty::NotApplied
+                },
             }),
             _ => Ok(Acquisition::Denied),
         }
@@ -363,7 +369,7 @@ fn provisional_lease(request: &AcquireRequest) -> LeasePolicy {
     }
 }
 
-/// The time left until `give_up`.
-fn left(give_up: Moment) -> Duration {
-    give_up.since(Moment::now())
+/// The time left until `deadline`.
+fn left(deadline: Moment) -> Duration {
+    deadline.since(Moment::now())
 }

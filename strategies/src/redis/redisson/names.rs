@@ -27,7 +27,7 @@ pub(crate) fn channel(name: &str) -> String {
     prefixed(CHANNEL, name)
 }
 
-/// The latch of one release of a lock.
+/// The key that stores the result of one release, which Redisson calls the unlock latch.
 pub(crate) fn latch(name: &str, release: u128) -> String {
     format!("{}:{release:032x}", prefixed(LATCH, name))
 }

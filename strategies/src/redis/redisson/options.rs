@@ -133,8 +133,8 @@ impl RedissonOptions {
         rand::rng().random_range(self.retry_delay.from.0..=self.retry_delay.to.0)
     }
 
-    /// The TTL of a release's latch, which covers the time in which a client may resend the
-    /// release.
+    /// The TTL of the key that stores the result of a release (the latch). It covers the time in
+    /// which a client may resend the release.
     pub(crate) fn latch_ttl(&self) -> Duration {
         let whole = (self.response_timeout.0 + self.retry_pause()) * self.retry_attempts;
         whole.max(Duration::from_millis(1))

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::call::Call;
-use super::hash_lock::{Ask, PUBLISH, Wire};
+use super::hash_lock::{AcquireArgs, PUBLISH, Wire};
 use super::names;
 use super::options::RedissonOptions;
 use super::strategy::RedissonStrategy;
@@ -91,27 +91,31 @@ const INITIALIZE: &str = "if redis.call('GET', KEYS[1]) ~= false then return 0 e
 /// Tracks which semaphores this client has initialized.
 #[derive(Clone)]
 pub(crate) struct Permits {
-    lay_out: Script,
+    initialize: Script,
     seen: Rc<RefCell<HashSet<Rc<str>>>>,
 }
 
 impl Permits {
     pub(crate) fn new() -> Self {
-        Self { lay_out: Script::new(INITIALIZE), seen: Rc::default() }
+        Self { initialize: Script::new(INITIALIZE), seen: Rc::default() }
     }
 
     /// Initializes the semaphore on first use, as an application does at start-up.
-    pub(crate) async fn lay_out(&self, call: &Call<'_>, ask: &Ask) -> Result<(), LockError> {
-        let key = &ask.key;
+    pub(crate) async fn initialize(
+        &self,
+        call: &Call<'_>,
+        args: &AcquireArgs,
+    ) -> Result<(), LockError> {
+        let key = &args.key;
         if self.seen.borrow().contains(key) {
             return Ok(());
         }
-        let count = match ask.mode {
+        let count = match args.mode {
             Mode::Permit { of } => of,
             Mode::Exclusive | Mode::Shared => NonZeroU32::MIN,
         };
         let arguments = [&*count.to_string(), PUBLISH];
-        call.run::<redis::Value>(&self.lay_out, &[key, &channel(key)], &arguments).await?;
+        call.run::<redis::Value>(&self.initialize, &[key, &channel(key)], &arguments).await?;
         self.seen.borrow_mut().insert(Rc::clone(key));
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! Redisson's basic re-entrant lock, used alone or as one node of a multi-lock.
 
 use super::call::Call;
-use super::hash_lock::{Answer, Ask, GiveBack, ToldRelease, Waiting, Wire, taken};
+use super::hash_lock::{AcquireArgs, Answer, NotifyingRelease, ReleaseArgs, Waiting, Wire, taken};
 use super::names;
 use crate::lock::{LockError, Release};
 use crate::redis::client::script::Script;
@@ -17,12 +17,12 @@ const TAKE: &str = "if redis.call('EXISTS', KEYS[1]) == 0 or redis.call('HEXISTS
 #[derive(Clone)]
 pub(crate) struct PlainLock {
     take: Script,
-    release: ToldRelease,
+    release: NotifyingRelease,
 }
 
 impl PlainLock {
     pub(crate) fn new() -> Self {
-        Self { take: Script::new(TAKE), release: ToldRelease::new() }
+        Self { take: Script::new(TAKE), release: NotifyingRelease::new() }
     }
 }
 
@@ -31,15 +31,15 @@ impl Wire for PlainLock {
         Waiting::Message(names::channel(key))
     }
 
-    async fn take(&self, call: &Call<'_>, ask: &Ask) -> Result<Answer, LockError> {
-        let arguments = [&*ask.milliseconds(), &*ask.owner];
-        match call.run(&self.take, &[&ask.key], &arguments).await? {
+    async fn take(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<Answer, LockError> {
+        let arguments = [&*args.milliseconds(), &*args.owner];
+        match call.run(&self.take, &[&args.key], &arguments).await? {
             redis::Value::Nil => Ok(Answer::Granted { token: None }),
             answer => taken(call, &answer),
         }
     }
 
-    async fn give_back(&self, call: &Call<'_>, ask: &GiveBack<'_>) -> Result<Release, LockError> {
-        self.release.send(call, ask).await
+    async fn release(&self, call: &Call<'_>, args: &ReleaseArgs<'_>) -> Result<Release, LockError> {
+        self.release.send(call, args).await
     }
 }

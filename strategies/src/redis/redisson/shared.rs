@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use super::call::Call;
 use super::channels::Channels;
-use super::errands::Errands;
 use super::hash_lock::Ending;
 use super::options::RedissonOptions;
 use super::retry::retrying;
+use super::tasks::Tasks;
 use super::watchdog::Watchdog;
 use crate::lock::{LockError, Mode};
 use crate::probe::Probe;
@@ -26,9 +26,9 @@ pub(super) struct Core<W> {
     /// Renews shared holds.
     pub(super) readers: Rc<Watchdog>,
     /// Tasks that run for the lifetime of the client.
-    pub(super) services: Errands,
+    pub(super) background_tasks: Tasks,
     /// Short tasks, which are awaited on close.
-    pub(super) errands: Errands,
+    pub(super) cleanup_tasks: Tasks,
 }
 
 impl<W> Core<W> {
@@ -47,11 +47,15 @@ impl<W> Core<W> {
 
     /// Sets the length of renewed leases. Fails if the lock cannot renew, or already uses another
     /// length.
-    pub(super) fn agree(&self, timeout: Duration, ending: Ending) -> Result<(), LockError> {
+    pub(super) fn set_lease_length(
+        &self,
+        timeout: Duration,
+        ending: Ending,
+    ) -> Result<(), LockError> {
         match ending {
             Ending::Watched => {
-                self.watchdog.agree(timeout)?;
-                self.readers.agree(timeout)
+                self.watchdog.set_lease_length(timeout)?;
+                self.readers.set_lease_length(timeout)
             }
             Ending::Lease => {
                 Err(LockError::Unsupported("this lock does not renew leases: use a fixed lease"))

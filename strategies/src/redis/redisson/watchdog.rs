@@ -6,10 +6,10 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::call::Call;
-use super::errands::Errands;
 use super::options::RedissonOptions;
 use super::renewal::{Due, Renewal};
 use super::retry::{has_code, is_retryable};
+use super::tasks::Tasks;
 use crate::clock::Moment;
 use crate::lock::{Lease, LockError, LossNotice};
 use crate::probe::{Probe, Request};
@@ -63,7 +63,7 @@ impl Watchdog {
 
     /// Sets the length of renewed leases. There is only one, so a different length fails with
     /// [`LockError::Unsupported`].
-    pub(crate) fn agree(&self, timeout: Duration) -> Result<(), LockError> {
+    pub(crate) fn set_lease_length(&self, timeout: Duration) -> Result<(), LockError> {
         match self.timeout.replace(Some(timeout)) {
             Some(before) if before != timeout => {
                 self.timeout.set(Some(before));
@@ -82,17 +82,17 @@ impl Watchdog {
 
     /// Starts renewing `lease`, and starts the timer if needed. The holder is notified of a loss
     /// when the server reports it, or when no renewal has succeeded for a whole lease.
-    pub(crate) fn enter(self: &Rc<Self>, lease: &Lease, errands: &Errands) {
+    pub(crate) fn start_renewing(self: &Rc<Self>, lease: &Lease, tasks: &Tasks) {
         let holder = Holder { owner: Rc::clone(&lease.owner), loss: lease.loss_notice() };
         holder.loss.give_at(lease.request_sent + self.lease_length());
         self.held.borrow_mut().entry(Rc::clone(&lease.key)).or_default().push_back(holder);
         if !self.running.replace(true) {
-            errands.send(Rc::clone(self).tick());
+            tasks.spawn(Rc::clone(self).tick());
         }
     }
 
     /// Stops renewing the innermost hold of `owner`.
-    pub(crate) fn strike(&self, key: &str, owner: &str) {
+    pub(crate) fn stop_renewing(&self, key: &str, owner: &str) {
         let mut held = self.held.borrow_mut();
         let Some(holders) = held.get_mut(key) else { return };
         if let Some(place) = holders.iter().rposition(|holder| &*holder.owner == owner) {
@@ -103,7 +103,7 @@ impl Watchdog {
         }
     }
 
-    /// The length of renewed leases, which `agree` must have set.
+    /// The length of renewed leases, which `set_lease_length` must have set.
     fn lease_length(&self) -> Duration {
         self.timeout.get().expect("it was agreed on before the first grant")
     }
@@ -150,7 +150,7 @@ impl Watchdog {
 
     /// Splits the held locks into batches. On a sharded server, each batch has keys of one slot.
     async fn batches(&self) -> Vec<Vec<Due>> {
-        let apart = self.sharded.get() || self.link.borrow(&*self.probe).await.parts_keys();
+        let apart = self.sharded.get() || self.link.borrow(&*self.probe).await.is_sharded();
         let slot = |due: &Due| apart.then(|| slot_of(&due.key));
         let mut due: Vec<Due> = self
             .held

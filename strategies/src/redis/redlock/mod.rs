@@ -27,7 +27,7 @@ use crate::redis::redlock::options::RedlockOptions;
 use crate::redis::redlock::quorum::{
     Answer, Decision, Votes, certainty, may_have_applied, undecided,
 };
-use crate::redis::redlock::recipe::{Enough, KeysLive, Late, Recipe, TakingBack};
+use crate::redis::redlock::recipe::{KeyTtl, LateMajority, Quorum, Recipe, Rollback};
 use crate::retry::Pauses;
 use crate::strategy::{
     BackendKind, Claims, Entry, InstanceSetup, OptionError, Role, ServerAddress, Strategy,
@@ -45,7 +45,8 @@ pub(crate) const fn entry(
         summary,
         page,
         role: Role::Lock,
-        // Clients can split the vote so that none succeeds, any number of times in a row.
+        // No wake-up guarantee: clients can split the vote so that none succeeds, any number of
+        // times in a row.
         claims: Claims { wake_up: false, ..CLAIMS },
         renews: false,
         needs: &[BackendKind::RedisQuorum],
@@ -123,17 +124,18 @@ struct RedlockInstance {
 impl LockInstance for RedlockInstance {
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
         let compare_and_delete = compare_and_delete();
-        let prolong = if self.options.set_nx_on_extend {
+        let extend_script = if self.options.set_nx_on_extend {
             Script::new(EXPIRE_OR_SET)
         } else {
             compare_and_expire()
         };
-        let scripts = [compare_and_delete.clone(), prolong.clone()];
-        let (asking, transport) = (self.options.asking(), self.options.transport());
+        let scripts = [compare_and_delete.clone(), extend_script.clone()];
+        let (request_options, transport) =
+            (self.options.request_options(), self.options.transport());
         Ok(Box::new(RedlockClient {
             nodes: Nodes::open(
                 &self.addresses,
-                asking,
+                request_options,
                 transport,
                 &scripts,
                 Rc::clone(&self.probe),
@@ -142,7 +144,7 @@ impl LockInstance for RedlockInstance {
             options: self.options.clone(),
             recipe: self.recipe,
             compare_and_delete,
-            prolong,
+            extend_script,
             probe: Rc::clone(&self.probe),
             pauses: Pauses::new(self.options.retry, self.seed, worker),
             owners: Owners::new(format!("{}:{worker}", self.identity)),
@@ -167,7 +169,7 @@ struct RedlockClient {
     options: RedlockOptions,
     recipe: Recipe,
     compare_and_delete: Script,
-    prolong: Script,
+    extend_script: Script,
     probe: Rc<dyn Probe>,
     pauses: Pauses,
     owners: Owners,
@@ -181,7 +183,7 @@ impl LockClient for RedlockClient {
         if self.options.suits(ttl).is_err() {
             return Err(LockError::Unsupported("`node-timeout` must be shorter than the lease"));
         }
-        let (began, mut tries, mut doubt) = (Moment::now(), 0, None);
+        let (began, mut tries, mut unknown_outcome) = (Moment::now(), 0, None);
         loop {
             let failure = match self.attempt(&request.key, ttl).await {
                 Ok(Some(lease)) => return Ok(Acquisition::Granted(lease)),
@@ -190,10 +192,12 @@ impl LockClient for RedlockClient {
             };
             // The algorithm retries after both node failures and contention.
             let Some(pause) = self.pauses.next(tries, began, request.patience) else {
-                return doubt.map_or(failure, Err);
+                return unknown_outcome.map_or(failure, Err);
             };
-            // A later attempt does not undo what an earlier one may have left locked.
-            doubt = doubt.or(failure.err().filter(|error| error.certainty() == Certainty::Unknown));
+            // Remember an unknown outcome, because a later attempt does not undo what this one may
+            // have left locked.
+            unknown_outcome = unknown_outcome
+                .or(failure.err().filter(|error| error.certainty() == Certainty::Unknown));
             tokio::time::sleep(pause).await;
             tries += 1;
         }
@@ -206,9 +210,9 @@ impl LockClient for RedlockClient {
         if lease.valid_until <= Moment::now() {
             return Ok(Extension::Gone);
         }
-        let valid_until = Moment::now() + self.options.good_for(ttl);
+        let valid_until = Moment::now() + self.options.validity(ttl);
         let milliseconds = millis(ttl).to_string();
-        let script = &self.prolong;
+        let script = &self.extend_script;
         let answers = self
             .nodes
             .ask(async |link| self.line(link).run(script, lease, &[&milliseconds]).await)
@@ -239,18 +243,18 @@ impl RedlockClient {
     /// attempt has its own owner value, so that leftover keys are not mistaken for those of the
     /// next.
     async fn attempt(&mut self, key: &Rc<str>, ttl: Duration) -> Result<Option<Lease>, LockError> {
-        let started = self.recipe.watch.start();
+        let started = self.recipe.clock.start();
         let mut lease = Lease::new(Rc::clone(key), self.owners.next(), Moment::now(), ttl);
         let set = self.set_nx(&lease, ttl);
         let taken = self.nodes.ask(async |link| self.line(link).set(&set).await).await;
-        lease.valid_until = started.end_of(self.options.good_for(ttl));
+        lease.valid_until = started.end_of(self.options.validity(ttl));
         let votes = Votes::of(&taken);
-        let enough = match self.recipe.enough {
-            Enough::Majority => votes.decision() == Decision::Yes,
-            Enough::Two => votes.yes() >= 2,
+        let enough = match self.recipe.quorum {
+            Quorum::Majority => votes.decision() == Decision::Yes,
+            Quorum::Two => votes.yes() >= 2,
         };
-        let in_time =
-            Moment::now() < lease.valid_until || matches!(self.recipe.late, Late::Granted);
+        let in_time = Moment::now() < lease.valid_until
+            || matches!(self.recipe.late_majority, LateMajority::Granted);
         if enough && in_time {
             return Ok(Some(lease));
         }
@@ -265,9 +269,9 @@ impl RedlockClient {
     }
 
     fn set_nx(&self, lease: &Lease, ttl: Duration) -> redis::Cmd {
-        let lives = match self.recipe.keys_live {
-            KeysLive::Lease => ttl,
-            KeysLive::NodeTimeout => self.options.node_timeout.0,
+        let lives = match self.recipe.key_ttl {
+            KeyTtl::Lease => ttl,
+            KeyTtl::NodeTimeout => self.options.node_timeout.0,
         };
         let mut command = redis::Cmd::with_capacity(6, 32 + lease.key.len() + lease.owner.len());
         command.arg("SET").arg(&*lease.key).arg(&*lease.owner).arg("NX").arg("PX");
@@ -277,9 +281,9 @@ impl RedlockClient {
 
     /// Rolls back an attempt on all nodes, including those that appeared to fail.
     async fn roll_back(&self, lease: &Lease) -> Vec<Answer> {
-        match self.recipe.taking_back {
-            TakingBack::Ours => self.delete_if_owner(lease).await,
-            TakingBack::Anybodys => {
+        match self.recipe.rollback {
+            Rollback::OwnKey => self.delete_if_owner(lease).await,
+            Rollback::AnyKey => {
                 let mut delete = redis::cmd("DEL");
                 delete.arg(&*lease.key);
                 self.nodes.ask(async |link| self.line(link).done(&delete).await).await

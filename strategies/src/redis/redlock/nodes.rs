@@ -32,7 +32,7 @@ pub(crate) enum FanOut {
 
 /// The fan-out and timeout of requests to the nodes.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Asking {
+pub(crate) struct RequestOptions {
     pub(crate) fan_out: FanOut,
     /// The response timeout per node. A connection attempt that exceeds it continues with the next
     /// request.
@@ -43,7 +43,7 @@ pub(crate) struct Asking {
 pub(crate) struct Nodes {
     all: Vec<Node>,
     probe: Rc<dyn Probe>,
-    asking: Asking,
+    request_options: RequestOptions,
 }
 
 /// The connection to one node.
@@ -60,7 +60,7 @@ impl Nodes {
     /// If none is reachable, returns the first node's error.
     pub(crate) async fn open(
         addresses: &[ServerAddress],
-        asking: Asking,
+        request_options: RequestOptions,
         transport: Transport,
         scripts: &[Script],
         probe: Rc<dyn Probe>,
@@ -79,7 +79,7 @@ impl Nodes {
             Request::Node.report(&*probe, greeting);
         }
         let node = |link| Node { link: Rc::new(link), connecting: Mutex::default() };
-        Ok(Self { all: links.into_iter().map(node).collect(), probe, asking })
+        Ok(Self { all: links.into_iter().map(node).collect(), probe, request_options })
     }
 
     /// Sends `question` to every node and waits up to the node timeout for each reply. A node that
@@ -92,8 +92,9 @@ impl Nodes {
         &self,
         question: impl AsyncFn(&RedisLink) -> Result<bool, LockError>,
     ) -> Vec<Answer> {
-        let asked = self.all.iter().map(|node| node.ask(self.asking.node_timeout, &question));
-        let answers = match self.asking.fan_out {
+        let asked =
+            self.all.iter().map(|node| node.ask(self.request_options.node_timeout, &question));
+        let answers = match self.request_options.fan_out {
             FanOut::Parallel => together(asked).await,
             FanOut::Sequential => {
                 let mut answers = Vec::with_capacity(self.all.len());
@@ -119,11 +120,11 @@ impl Node {
         if let Some(error) = self.link.resting() {
             return Err(error);
         }
-        let asking = async {
+        let exchange = async {
             self.connect().await?;
             question(&self.link).await
         };
-        tokio::time::timeout(limit, asking).await.unwrap_or_else(|_| {
+        tokio::time::timeout(limit, exchange).await.unwrap_or_else(|_| {
             let reason = format!("timed out after {}", humantime::format_duration(limit));
             Err(LockError::Lost { server: self.link.server().to_owned(), reason })
         })
@@ -135,7 +136,8 @@ impl Node {
         }
         let mut connecting = self.connecting.lock().await;
         let link = Rc::clone(&self.link);
-        let attempt = connecting.get_or_insert_with(|| Box::pin(async move { link.reach().await }));
+        let attempt = connecting
+            .get_or_insert_with(|| Box::pin(async move { link.ensure_connected().await }));
         let connected = attempt.await;
         *connecting = None;
         connected

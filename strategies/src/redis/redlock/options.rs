@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::redis::client::link::Transport;
-use crate::redis::redlock::nodes::{Asking, FanOut};
+use crate::redis::redlock::nodes::{FanOut, RequestOptions};
 use crate::retry::{Jitter, Retry};
 use crate::strategy::OptionError;
 use crate::units::Period;
@@ -95,26 +95,26 @@ impl RedlockOptions {
 
     /// Checks that `lease`, less drift, is longer than the node timeout.
     pub(crate) fn suits(&self, lease: Duration) -> Result<(), OptionError> {
-        if self.node_timeout.0 < self.good_for(lease) {
+        if self.node_timeout.0 < self.validity(lease) {
             return Ok(());
         }
         let (node_timeout, lease) = (self.node_timeout, Period(lease));
         let message = format!(
             "one unresponsive node would use up the lease: the node timeout is {node_timeout}, and a lease of {lease} \
              leaves {} after drift; use a shorter timeout or a longer lease",
-            Period(self.good_for(lease.0))
+            Period(self.validity(lease.0))
         );
         Err(OptionError { path: "node-timeout".to_owned(), message })
     }
 
     /// The validity of `lease`: its length less the drift allowance.
-    pub(crate) fn good_for(&self, lease: Duration) -> Duration {
+    pub(crate) fn validity(&self, lease: Duration) -> Duration {
         lease.saturating_sub(lease.mul_f64(self.drift.share) + self.drift.plus.0)
     }
 
     /// The fan-out and timeout of requests to the nodes.
-    pub(crate) fn asking(&self) -> Asking {
-        Asking { fan_out: self.fan_out, node_timeout: self.node_timeout.0 }
+    pub(crate) fn request_options(&self) -> RequestOptions {
+        RequestOptions { fan_out: self.fan_out, node_timeout: self.node_timeout.0 }
     }
 
     /// The connection settings. The response timeout exceeds the node timeout, so that a slow node
@@ -142,12 +142,12 @@ mod tests {
 
     #[test]
     fn validity_is_the_lease_less_drift() {
-        let good_for =
-            |block, lease| read(&block).unwrap().good_for(Duration::from_millis(lease)).as_micros();
-        assert_eq!(good_for(Value::Null, 10_000), 9_898_000);
-        assert_eq!(good_for(Value::Null, 2), 0);
-        assert_eq!(good_for(json!({ "drift": { "share": 0.0, "plus": "0ms" } }), 10), 10_000);
-        assert_eq!(good_for(json!({ "drift": { "plus": "5ms" } }), 1000), 985_000);
+        let validity =
+            |block, lease| read(&block).unwrap().validity(Duration::from_millis(lease)).as_micros();
+        assert_eq!(validity(Value::Null, 10_000), 9_898_000);
+        assert_eq!(validity(Value::Null, 2), 0);
+        assert_eq!(validity(json!({ "drift": { "share": 0.0, "plus": "0ms" } }), 10), 10_000);
+        assert_eq!(validity(json!({ "drift": { "plus": "5ms" } }), 1000), 985_000);
     }
 
     #[test]

@@ -16,12 +16,12 @@ pub(crate) enum Decision {
     Open,
 }
 
-/// The votes of all nodes. `silent` counts those that failed.
+/// The votes of all nodes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct Votes {
     yes: usize,
     no: usize,
-    silent: usize,
+    failed: usize,
 }
 
 impl Votes {
@@ -32,7 +32,7 @@ impl Votes {
             match answer {
                 Ok(true) => votes.yes += 1,
                 Ok(false) => votes.no += 1,
-                Err(_) => votes.silent += 1,
+                Err(_) => votes.failed += 1,
             }
         }
         votes
@@ -45,7 +45,7 @@ impl Votes {
 
     /// The size of a majority of all nodes, including those that failed.
     pub(crate) const fn quorum(self) -> usize {
-        (self.yes + self.no + self.silent) / 2 + 1
+        (self.yes + self.no + self.failed) / 2 + 1
     }
 
     /// Whether enough nodes answered to make a majority.
@@ -57,7 +57,7 @@ impl Votes {
     pub(crate) const fn decision(self) -> Decision {
         if self.yes >= self.quorum() {
             Decision::Yes
-        } else if self.yes + self.silent < self.quorum() {
+        } else if self.yes + self.failed < self.quorum() {
             Decision::No
         } else {
             Decision::Open

@@ -9,27 +9,27 @@ use crate::clock::Moment;
 /// The behaviour of one Redlock variant.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Recipe {
-    pub(crate) keys_live: KeysLive,
-    pub(crate) taking_back: TakingBack,
-    pub(crate) watch: Watch,
-    pub(crate) enough: Enough,
-    pub(crate) late: Late,
+    pub(crate) key_ttl: KeyTtl,
+    pub(crate) rollback: Rollback,
+    pub(crate) clock: Clock,
+    pub(crate) quorum: Quorum,
+    pub(crate) late_majority: LateMajority,
 }
 
 impl Recipe {
     /// The correct algorithm.
-    pub(crate) const RIGHT: Self = Self {
-        keys_live: KeysLive::Lease,
-        taking_back: TakingBack::Ours,
-        watch: Watch::Monotonic,
-        enough: Enough::Majority,
-        late: Late::Refused,
+    pub(crate) const CORRECT: Self = Self {
+        key_ttl: KeyTtl::Lease,
+        rollback: Rollback::OwnKey,
+        clock: Clock::Monotonic,
+        quorum: Quorum::Majority,
+        late_majority: LateMajority::Refused,
     };
 }
 
 /// The TTL of the key on each node.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum KeysLive {
+pub(crate) enum KeyTtl {
     /// As long as the lease.
     Lease,
     /// The node timeout, which is much shorter than the holder assumes.
@@ -38,16 +38,16 @@ pub(crate) enum KeysLive {
 
 /// What a failed attempt deletes on the nodes.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum TakingBack {
+pub(crate) enum Rollback {
     /// The key, if this attempt owns it.
-    Ours,
+    OwnKey,
     /// The key, regardless of its owner.
-    Anybodys,
+    AnyKey,
 }
 
 /// How many nodes must be locked.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Enough {
+pub(crate) enum Quorum {
     /// More than half of all.
     Majority,
     /// Two, regardless of the number of nodes.
@@ -56,7 +56,7 @@ pub(crate) enum Enough {
 
 /// What happens if the majority is reached only after the lease has expired.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Late {
+pub(crate) enum LateMajority {
     /// The attempt fails and is rolled back.
     Refused,
     /// The attempt succeeds anyway.
@@ -65,14 +65,14 @@ pub(crate) enum Late {
 
 /// The clock that times an attempt.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Watch {
+pub(crate) enum Clock {
     /// The monotonic clock.
     Monotonic,
     /// The wall clock, which can jump.
     Wall,
 }
 
-impl Watch {
+impl Clock {
     /// Starts timing an attempt.
     pub(crate) fn start(self) -> Started {
         match self {
@@ -126,7 +126,7 @@ mod tests {
     #[test]
     fn clocks_agree_without_a_jump() {
         let before = Moment::now();
-        let (monotonic, wall) = (Watch::Monotonic.start(), Watch::Wall.start());
+        let (monotonic, wall) = (Clock::Monotonic.start(), Clock::Wall.start());
         let after = Moment::now();
         for started in [monotonic, wall] {
             let end = started.end_of(SECOND);

@@ -50,7 +50,7 @@ impl Notices {
 
     /// Registers the single waiter for `key`. A notification from now on is kept until it is
     /// awaited.
-    pub(crate) fn about(&self, key: &Rc<str>) -> Notice {
+    pub(crate) fn register_waiter(&self, key: &Rc<str>) -> Notice {
         let released = Rc::new(Notify::new());
         self.hub.waiting.borrow_mut().insert(Rc::clone(key), Rc::clone(&released));
         Notice { hub: Rc::clone(&self.hub), key: Rc::clone(key), released }

@@ -124,13 +124,13 @@ impl LockClient for RegistryClient {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         Modes::EXCLUSIVE.admit(request.mode)?;
         let ttl = lease_of(request, false)?;
-        let give_up = Moment::now() + request.patience;
+        let deadline = Moment::now() + request.patience;
         let nested = self.held.contains_key(&request.key);
         let local_lock = if nested { None } else { self.registry.local_lock(request).await };
         if !nested && local_lock.is_none() {
             return Ok(Acquisition::Denied);
         }
-        let Some(lease) = self.take(&request.key, ttl, give_up).await? else {
+        let Some(lease) = self.take(&request.key, ttl, deadline).await? else {
             drop(local_lock);
             self.registry.remove_if_unused(&request.key);
             return Ok(Acquisition::Denied);
@@ -187,17 +187,17 @@ impl RegistryClient {
         Ok(taken.then_some(lease))
     }
 
-    /// Retries after each notification or lease length, until the deadline `give_up`.
+    /// Retries after each notification or lease length, until the deadline `deadline`.
     async fn take(
         &self,
         key: &Rc<str>,
         ttl: Duration,
-        give_up: Moment,
+        deadline: Moment,
     ) -> Result<Option<Lease>, LockError> {
         if let Some(lease) = self.attempt(key, ttl).await? {
             return Ok(Some(lease));
         }
-        let left = || give_up.since(Moment::now());
+        let left = || deadline.since(Moment::now());
         let notices = &self.registry.notices;
         if left().is_zero() {
             return Ok(None);
@@ -207,7 +207,7 @@ impl RegistryClient {
             Err(_) => return Ok(None),
         }
         while !left().is_zero() {
-            let notice = notices.about(key);
+            let notice = notices.register_waiter(key);
             // The lock may have been released before this waiter registered.
             if let Some(lease) = self.attempt(key, ttl).await? {
                 return Ok(Some(lease));

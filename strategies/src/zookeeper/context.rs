@@ -14,13 +14,13 @@ use crate::zookeeper::queue::Queue;
 use crate::zookeeper::session::ZooKeeperSession;
 
 /// The context of one acquire.
-pub(crate) struct Turn<'a> {
+pub(crate) struct AcquireContext<'a> {
     pub(crate) session: &'a Rc<ZooKeeperSession>,
     /// The path of the lock.
     pub(crate) parent: &'a str,
     pub(crate) mode: Mode,
     /// The node through which the caller already holds this lock exclusively, if any.
-    pub(crate) alone: Option<&'a Node>,
+    pub(crate) exclusive_node: Option<&'a Node>,
     pub(crate) began: Moment,
     pub(crate) patience: Duration,
     pub(crate) probe: &'a dyn Probe,
@@ -30,11 +30,11 @@ pub(crate) struct Turn<'a> {
 
 /// The result of an acquire.
 pub(crate) enum Outcome {
-    /// The lock was acquired through this node, as the view shows.
+    /// The lock was acquired. Holds this client's node, and the queue snapshot that confirmed it.
     First(Claim, View),
     Denied,
     /// This client's node is gone, because the session ended or another client deleted it.
-    Displaced,
+    NodeGone,
 }
 
 /// An acquired lock.
@@ -44,7 +44,7 @@ pub(crate) struct Grant {
     pub(crate) sent: Moment,
     /// Fires when the lock is lost.
     pub(crate) loss: LossNotice,
-    /// Kept until it fires, because dropping it would cost a request.
+    /// A leftover watch, kept while the lock is held because removing it would cost a request.
     pub(crate) _watch: Option<OneshotWatcher>,
 }
 
@@ -69,34 +69,34 @@ impl View {
     }
 }
 
-impl Turn<'_> {
+impl AcquireContext<'_> {
     /// Creates a queue node under `parent`, at the end or at another node's position.
-    pub(crate) async fn stake(
+    pub(crate) async fn enqueue(
         &self,
         parent: &str,
         kind: &str,
         number: Number<'_>,
     ) -> Result<Claim, Error> {
-        Claim::stake(self.session, parent, (kind, number)).await
+        Claim::create(self.session, parent, (kind, number)).await
     }
 
     /// Joins the queue under `parent` and waits to become first. Each waiter watches only its
     /// predecessor.
-    pub(crate) async fn lead(
+    pub(crate) async fn wait_until_first(
         &self,
         parent: &str,
         kind: &str,
         kinds: &[&str],
     ) -> Result<Outcome, Error> {
-        let claim = self.stake(parent, kind, Number::Next).await?;
+        let claim = self.enqueue(parent, kind, Number::Next).await?;
         loop {
-            let view = self.look(parent, kinds).await?;
+            let view = self.list(parent, kinds).await?;
             let place = match view.queue.place(&claim.node.name) {
-                None => return Ok(Outcome::Displaced),
+                None => return Ok(Outcome::NodeGone),
                 Some(0) => return Ok(Outcome::First(claim, view)),
                 Some(place) => place,
             };
-            if !self.passes(parent, view.queue.at(place - 1), place).await? {
+            if !self.wait_for_node(parent, view.queue.at(place - 1), place).await? {
                 claim.give_up().await?;
                 return Ok(Outcome::Denied);
             }
@@ -105,13 +105,13 @@ impl Turn<'_> {
 
     /// Waits for an event on the child `ahead` of `parent`. Returns `false` if the acquire times
     /// out.
-    pub(crate) async fn passes(
+    pub(crate) async fn wait_for_node(
         &self,
         parent: &str,
         ahead: &str,
         place: usize,
     ) -> Result<bool, Error> {
-        self.waits_at(place);
+        self.report_position(place);
         match self.watch(&format!("{parent}/{ahead}")).await? {
             Some(watch) => Ok(self.wait(watch).await),
             // The node is already gone, so list the queue again.
@@ -120,7 +120,7 @@ impl Turn<'_> {
     }
 
     /// Lists the queue under `parent` without a watch. It is empty if `parent` does not exist.
-    pub(crate) async fn look(&self, parent: &str, kinds: &[&str]) -> Result<View, Error> {
+    pub(crate) async fn list(&self, parent: &str, kinds: &[&str]) -> Result<View, Error> {
         let (sent, loss) = (Moment::now(), self.session.loss());
         let listed = self.session.ask(async |client| client.list_children(parent).await).await;
         let names = match listed {
@@ -131,7 +131,7 @@ impl Turn<'_> {
     }
 
     /// Lists the queue and watches it for changes. Returns `None` if `parent` does not exist.
-    pub(crate) async fn look_and_watch(
+    pub(crate) async fn list_and_watch(
         &self,
         parent: &str,
         kinds: &[&str],
@@ -170,7 +170,7 @@ impl Turn<'_> {
     }
 
     /// Reports the queue position to the probe, the first time only.
-    pub(crate) fn waits_at(&self, place: usize) {
+    pub(crate) fn report_position(&self, place: usize) {
         if !self.placed.replace(true) {
             self.probe.enqueued(place as u64);
         }

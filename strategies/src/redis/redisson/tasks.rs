@@ -6,13 +6,13 @@ use tokio::task::JoinSet;
 
 /// The background tasks of one instance. Dropping this aborts them.
 #[derive(Debug, Default)]
-pub(crate) struct Errands {
+pub(crate) struct Tasks {
     tasks: RefCell<JoinSet<()>>,
 }
 
-impl Errands {
+impl Tasks {
     /// Spawns a task on this thread. Must be called within a `LocalSet`.
-    pub(crate) fn send(&self, task: impl Future<Output = ()> + 'static) {
+    pub(crate) fn spawn(&self, task: impl Future<Output = ()> + 'static) {
         let mut tasks = self.tasks.borrow_mut();
         while tasks.try_join_next().is_some() {}
         tasks.spawn_local(task);
