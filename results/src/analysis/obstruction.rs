@@ -15,7 +15,7 @@ pub(crate) fn is_obstructed(injections: &[Injection], op: OpId, from: Nanos, to:
 fn obstructs(injection: &Injection, op: OpId, from: Nanos, to: Nanos) -> bool {
     let affected = (injection.workers.is_some() || injection.cut.is_some() || injection.away)
         && injection.concerns(op.worker());
-    affected && injection.at_work().is_some_and(|(begun, ended)| begun < to && from < ended)
+    affected && injection.active_interval().is_some_and(|(begun, ended)| begun < to && from < ended)
 }
 
 /// The longest part of `from..to` in which no fault obstructed a client that waited for this key.
@@ -36,7 +36,7 @@ pub(crate) fn longest_unobstructed(
             begun < ended && obstructs(injection, op, begun, ended)
         })
     };
-    let faults = injections.iter().filter(concerned).filter_map(Injection::at_work);
+    let faults = injections.iter().filter(concerned).filter_map(Injection::active_interval);
     let failed = waits.iter().filter(|wait| wait.flags & flags::ACQUIRE_FAILED != 0);
     let mut obstructions: Vec<(Nanos, Nanos)> = faults
         .chain(failed.map(|wait| (wait.from, wait.to)))

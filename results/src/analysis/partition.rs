@@ -20,7 +20,7 @@ pub(crate) struct Partition<'a> {
 
 impl<'a> Partition<'a> {
     pub(crate) fn of(injection: &'a Injection) -> Option<Self> {
-        let from = injection.struck()?;
+        let from = injection.effective_at()?;
         Some(Self { cut: injection.cut.as_ref()?, from, elected: injection.back.unwrap_or(from) })
     }
 
@@ -87,7 +87,7 @@ const fn failed_within(wait: &Wait, from: Nanos, to: Nanos) -> bool {
 fn impaired(injection: &Injection) -> Option<(Nanos, Nanos)> {
     let rejects =
         matches!(&*injection.fault, "partition" | "lost-reply" | "out-of-memory" | "split-brain");
-    let lasted = injection.at_work().filter(|_| rejects);
+    let lasted = injection.active_interval().filter(|_| rejects);
     injection.degraded.or(lasted.map(|(from, to)| (injection.back.unwrap_or(from), to)))
 }
 
@@ -166,7 +166,7 @@ pub(crate) fn is_split(history: &History, earlier: &Hold, later: &Hold) -> bool 
             None => {
                 injection.fault == "split-brain"
                     && injection
-                        .at_work()
+                        .active_interval()
                         .is_some_and(|(from, to)| (from..to).contains(&later.start))
                     && both_own(Nanos::MAX)
             }

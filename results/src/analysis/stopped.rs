@@ -22,7 +22,7 @@ pub(crate) fn verify_pauses(events: &[Event], injections: &mut [Injection]) {
     let times = || events.iter().map(|event| event.at);
     let (Some(first), Some(last)) = (times().min(), times().max()) else { return };
     for injection in injections.iter_mut().filter(|injection| injection.fault == PAUSE) {
-        let Some((begun, ended)) = injection.at_work() else { continue };
+        let Some((begun, ended)) = injection.active_interval() else { continue };
         let begun = begun.saturating_add(SLACK);
         let recorded_in_pause = |event: &Event| {
             begun < event.at && event.at < ended && injection.concerns(event.op.worker())
@@ -54,7 +54,8 @@ pub(crate) fn recorded_after_death(injections: &[Injection], workers: &[u32], la
     let hit = |injection: &&Injection| {
         injection.workers.is_some() && workers.iter().any(|worker| injection.concerns(*worker))
     };
-    let times: Option<Vec<Nanos>> = injections.iter().filter(hit).map(Injection::struck).collect();
+    let times: Option<Vec<Nanos>> =
+        injections.iter().filter(hit).map(Injection::effective_at).collect();
     let died = times.and_then(|times| times.into_iter().max());
     died.is_some_and(|died| last > died.saturating_add(SLACK))
 }

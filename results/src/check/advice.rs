@@ -50,7 +50,8 @@ pub(super) fn untested(injections: &[Injection], locks: u64, load_end: Nanos) ->
     if injections.iter().any(|it| it.cut.is_some()) {
         return format!("the two sides did not compete for a key during the cut; {LONGER_CUT}");
     }
-    let outage = |it: &Injection| Some(it.rival_can_acquire_from()?.saturating_sub(it.struck()?));
+    let outage =
+        |it: &Injection| Some(it.rival_can_acquire_from()?.saturating_sub(it.effective_at()?));
     if let Some(outage) = injections.iter().filter(|it| it.away).filter_map(outage).min() {
         let outage = outage.div_ceil(1_000_000);
         return format!(

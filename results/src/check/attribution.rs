@@ -20,7 +20,7 @@ fn count(injections: &[Injection], instants: &[Nanos], any: bool) -> Option<u64>
         return None;
     }
     let proved = injections.iter().filter(|it| it.unproved.is_none());
-    let proved: Vec<_> = proved.filter_map(Injection::struck).collect();
+    let proved: Vec<_> = proved.filter_map(Injection::effective_at).collect();
     if any && instants.is_empty() {
         return (proved.len() == 1).then_some(1);
     }

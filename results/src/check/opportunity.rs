@@ -70,9 +70,9 @@ pub(super) fn count(history: &History, lease: Option<Nanos>, violations: &[Nanos
     let acquires = Acquires::of(history, lease);
     let confirmed = history.injections.iter().filter(|it| it.unproved.is_none());
     let tested = confirmed.filter(|injection| {
-        let Some(at) = injection.struck() else { return false };
+        let Some(at) = injection.effective_at() else { return false };
         let same = history.injections.iter().filter(|it| it.fault == injection.fault);
-        let next = same.filter_map(Injection::struck).filter(|it| *it > at).min();
+        let next = same.filter_map(Injection::effective_at).filter(|it| *it > at).min();
         let next = next.unwrap_or(Nanos::MAX);
         violations.get(violations.partition_point(|it| *it < at)).is_some_and(|it| *it < next)
             || refused(injection, history)
@@ -181,7 +181,7 @@ impl<'a> Acquires<'a> {
     /// The last moment at which the server may have dropped `hold`. Only later acquires test the
     /// lock, because an earlier one may have been rejected while the hold still existed.
     fn last_possible_loss(&self, injection: &Injection, effect: Effect, hold: &Hold) -> Nanos {
-        let Some((at, ended)) = injection.at_work() else { return 0 };
+        let Some((at, ended)) = injection.active_interval() else { return 0 };
         let lost = injection.back.unwrap_or(if effect == Effect::Loss { ended } else { 0 });
         let expiry = match hold.valid_until() {
             Nanos::MAX => self

@@ -28,7 +28,7 @@ pub(crate) fn measure_recovery(
     let mut counts = Injections { planned: injections.len() as u64, ..Injections::default() };
     let mut recoveries = Vec::new();
     for injection in injections {
-        let confirmed_at = injection.struck().filter(|_| injection.unproved.is_none());
+        let confirmed_at = injection.effective_at().filter(|_| injection.unproved.is_none());
         let Some(at) = confirmed_at else { continue };
         counts.proved += 1;
         let (mut locks, mut instances) = (0, BTreeSet::new());
@@ -60,7 +60,7 @@ pub(crate) fn measure_recovery(
 fn next_fault(injections: &[Injection], at: Nanos) -> Nanos {
     injections
         .iter()
-        .filter_map(Injection::struck)
+        .filter_map(Injection::effective_at)
         .filter(|next| *next > at)
         .min()
         .unwrap_or(Nanos::MAX)

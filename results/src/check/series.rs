@@ -38,7 +38,7 @@ impl Series {
             faults_us: Vec::new(),
         };
         let mut series = Self { window, counts, step, activity, lapse: false };
-        for (from, to) in facts.injections.iter().filter_map(Injection::at_work) {
+        for (from, to) in facts.injections.iter().filter_map(Injection::active_interval) {
             series.fault(from, to);
         }
         series

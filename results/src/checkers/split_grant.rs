@@ -19,7 +19,7 @@ impl Checker for SplitGrant {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         tally.add_opportunities(
-            history.injections.iter().filter(|it| it.struck().is_some()).count() as u64,
+            history.injections.iter().filter(|it| it.effective_at().is_some()).count() as u64,
         );
         let mut independent = false;
         for (holds, _) in by_key(&history.holds, &history.waits) {

@@ -66,14 +66,14 @@ impl Cut {
 
 impl Injection {
     /// When the fault took effect, if that is confirmed.
-    pub(crate) fn struck(&self) -> Option<Nanos> {
+    pub(crate) fn effective_at(&self) -> Option<Nanos> {
         self.begun.filter(|_| self.proof.is_some())
     }
 
     /// The interval in which a confirmed fault was active. Without a recorded end, a client fault
     /// lasts forever (the client was killed) and a server fault is instantaneous.
-    pub(crate) fn at_work(&self) -> Option<(Nanos, Nanos)> {
-        let from = self.struck()?;
+    pub(crate) fn active_interval(&self) -> Option<(Nanos, Nanos)> {
+        let from = self.effective_at()?;
         let default_end = if self.workers.is_some() { Nanos::MAX } else { from };
         Some((from, self.ended.unwrap_or(default_end).max(from)))
     }
@@ -88,14 +88,14 @@ impl Injection {
     /// The earliest time at which another client could acquire a lock that an affected holder is
     /// still using; `None` if never.
     pub(crate) fn rival_can_acquire_from(&self) -> Option<Nanos> {
-        if self.away { self.back.or(self.ended) } else { self.struck() }
+        if self.away { self.back.or(self.ended) } else { self.effective_at() }
     }
 
     /// When a fault on some of the clients ended, if that was after `load_end`. Injections are
     /// scheduled to end before the load does, but one that waits for a client to reach an injection
     /// point can start late.
     pub(crate) fn end_after(&self, load_end: Nanos) -> Option<Nanos> {
-        self.struck().and(self.ended).filter(|end| self.workers.is_some() && *end > load_end)
+        self.effective_at().and(self.ended).filter(|end| self.workers.is_some() && *end > load_end)
     }
 
     /// The holds of affected clients that were active at time `at`. `holds` belong to one key and
@@ -184,7 +184,7 @@ fn last_fault_during_hold(
     injections
         .iter()
         .filter(|injection| injection.concerns(operation.op.worker()))
-        .filter_map(Injection::struck)
+        .filter_map(Injection::effective_at)
         .filter(|at| operation.acquire_return != 0 && held.contains(at))
         .max()
 }

@@ -65,7 +65,7 @@ impl Phases {
     /// The phases of a trial; `None` if no fault took effect within its window.
     pub(crate) fn of(injections: &[Injection], window: Window) -> Option<Self> {
         let mut all: Vec<(Nanos, Nanos)> =
-            injections.iter().filter_map(Injection::at_work).collect();
+            injections.iter().filter_map(Injection::active_interval).collect();
         all.retain(|(from, _)| window.holds(*from));
         all.sort_unstable();
         let first = all.first()?.0;

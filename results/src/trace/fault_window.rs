@@ -25,7 +25,7 @@ impl FaultWindow {
     /// The `injections` that were active within `span` and affected a server or one of `lanes`.
     pub(crate) fn of(injections: &[Injection], lanes: &[Lane], span: (Nanos, Nanos)) -> Vec<Self> {
         let active = |it: &&Injection| {
-            it.at_work().is_some_and(|(from, over)| from <= span.1 && span.0 <= over)
+            it.active_interval().is_some_and(|(from, over)| from <= span.1 && span.0 <= over)
         };
         let windows = injections.iter().filter(active).filter_map(|it| Self::one(it, lanes));
         windows.filter(Self::concerns_a_lane).collect()
@@ -43,7 +43,7 @@ impl FaultWindow {
         Some(Self {
             fault: injection.fault.clone(),
             target: injection.target.clone(),
-            from: injection.struck()?,
+            from: injection.effective_at()?,
             to: injection.ended,
             lanes: injection.workers.as_ref().map(|_| (0..lanes.len()).filter(hit).collect()),
         })

@@ -36,7 +36,7 @@ pub(super) fn count(
             history
                 .injections
                 .iter()
-                .filter_map(Injection::struck)
+                .filter_map(Injection::effective_at)
                 .filter(|begun| Some(*begun) <= at)
                 .max(),
         );
@@ -108,8 +108,9 @@ fn could_not_renew(facts: &TrialFacts, hold: &Hold, learned: Option<&Nanos>, at:
         .iter()
         .find_map(|agent| Some(agent.session_timeout?.granted_us.saturating_mul(1000)));
     facts.injections.iter().any(|injection| {
-        let Some((from, to)) =
-            injection.at_work().filter(|(from, to)| *from <= at && *to > hold.request_sent())
+        let Some((from, to)) = injection
+            .active_interval()
+            .filter(|(from, to)| *from <= at && *to > hold.request_sent())
         else {
             return false;
         };

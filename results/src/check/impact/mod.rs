@@ -42,7 +42,7 @@ pub(super) fn measure(
 ) -> Option<Impact> {
     let all = std::cell::LazyCell::new(|| Acquires::of(history, |_| true));
     let each = history.injections.iter().filter_map(|injection| {
-        let (begun, ended) = injection.at_work()?;
+        let (begun, ended) = injection.active_interval()?;
         let [minority, majority] = [true, false]
             .map(|minority| Some(side(history, Partition::of(injection)?, minority, losses)));
         let outage = match majority {
