@@ -25,7 +25,7 @@ fn errors((backend, strategy): (&str, &str), address: &str) -> Option<String> {
 }
 
 #[test]
-fn an_option_is_honoured_or_rejected() {
+fn address_option_is_applied_or_rejected() {
     for backend in BACKENDS {
         for options in
             ["ssl=true", "db=3", "timeout=hunter2", "hunter2", "sentinel-password=hunter2"]
@@ -43,7 +43,7 @@ fn an_option_is_honoured_or_rejected() {
         let errors = errors(BACKENDS[0], &format!("127.0.0.1:1?{options}")).expect(options);
         assert!(errors.contains(remedy), "{errors}");
     }
-    // The second is the masked form in a saved scenario.
+    // `***` is how a saved scenario masks the options of an address.
     for options in ["protocol=resp3", "***"] {
         assert_eq!(errors(BACKENDS[0], &format!("127.0.0.1:1?{options}")), None);
     }

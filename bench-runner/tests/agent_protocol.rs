@@ -22,7 +22,7 @@ fn is_a<T: DeserializeOwned + Serialize>(example: &Value) -> bool {
 }
 
 #[test]
-fn examples_are_real() {
+fn documented_examples_are_valid_messages() {
     let examples = examples();
     let kinds = [
         is_a::<Assignment>,

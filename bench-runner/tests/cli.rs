@@ -272,7 +272,7 @@ fn names_that_look_alike_have_different_slugs() {
 }
 
 #[test]
-fn hostile_names_write_nothing() {
+fn hostile_names_create_no_files() {
     for name in ["../../etc/x", "/etc/x", "a\\0b", "CON", "-rf", &"x".repeat(300)] {
         let text = format!("name: \"{name}\"\nstrategies: [redis-lua]\nworkloads: [seckill]\n");
         let folder = tempfile::tempdir().expect("a folder");
@@ -295,7 +295,7 @@ fn external_cluster_needs_a_ceiling() {
 }
 
 #[test]
-fn bad_gates_have_a_column() {
+fn invalid_gate_error_has_a_column_number() {
     let answer =
         plan_with("gates:\n  - violations == 0\n  - violatoins == 0\n  - throughput ~ 3\n");
     assert_rejected(&answer, ":6:5", &["violatoins"]);
@@ -303,7 +303,7 @@ fn bad_gates_have_a_column() {
 }
 
 #[test]
-fn all_complaints_come_together_sorted_by_place() {
+fn all_validation_errors_are_reported_sorted_by_position() {
     let answer = plan_bytes(
         b"name: \"\"\n\
           strategies:\n  - redis-lua: { lease: 5, nodelai: true }\n  - redis-lau\n\
@@ -429,7 +429,7 @@ fn help_names_every_command_and_shows_examples() {
 }
 
 #[test]
-fn wrong_usage_is_exit_two_and_nothing_on_standard_output() {
+fn usage_error_exits_with_2_and_empty_stdout() {
     let folder = tempfile::tempdir().expect("a folder");
     for arguments in [
         &[][..],
@@ -452,7 +452,7 @@ fn wrong_usage_is_exit_two_and_nothing_on_standard_output() {
 }
 
 #[test]
-fn a_trial_beyond_the_last_is_refused() {
+fn trial_number_out_of_range_is_rejected() {
     let folder = tempfile::tempdir().expect("a folder");
     let text = "name: x\nstrategies: [redis-lua]\nworkloads: [seckill]\ntrials: 2\n";
     std::fs::write(folder.path().join("s.yaml"), text).expect("the file is written");
@@ -462,7 +462,7 @@ fn a_trial_beyond_the_last_is_refused() {
 }
 
 #[test]
-fn every_name_in_the_lists_has_a_page() {
+fn every_listed_name_has_a_reference_page() {
     let folder = tempfile::tempdir().expect("a folder");
     let all = ask(folder.path(), &["list"]);
     assert_eq!(all.code, 0);

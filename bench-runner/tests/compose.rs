@@ -63,7 +63,7 @@ fn ports_by_backend() -> BTreeMap<String, BTreeSet<u16>> {
 }
 
 #[test]
-fn every_backend_is_there_with_all_its_servers() {
+fn every_backend_has_the_expected_number_of_servers() {
     let ports = ports_by_backend();
     let names: BTreeSet<&str> = ports.keys().map(String::as_str).collect();
     assert_eq!(names, BACKENDS.iter().map(|(name, _)| *name).collect());
@@ -93,7 +93,7 @@ fn images_are_pinned_and_services_have_health_checks() {
 }
 
 #[test]
-fn nothing_is_published_beyond_this_host_and_no_port_twice() {
+fn published_ports_are_unique_and_on_loopback() {
     let mut taken = BTreeSet::new();
     for (name, service) in services() {
         for published in words(&service["ports"]) {
@@ -109,7 +109,7 @@ fn nothing_is_published_beyond_this_host_and_no_port_twice() {
 }
 
 #[test]
-fn the_scenario_points_at_what_is_published() {
+fn scenario_uses_the_published_ports() {
     let ports = ports_by_backend();
     let scenario = yaml("scenarios/compose.yaml");
     let backends = scenario["backends"].as_object().unwrap();
@@ -121,10 +121,10 @@ fn the_scenario_points_at_what_is_published() {
 }
 
 #[test]
-fn the_other_backends_are_named_with_all_their_servers() {
+fn scenario_comments_list_the_ports_of_the_other_backends() {
     let ports = ports_by_backend();
     let text = read("scenarios/compose.yaml");
-    let told: BTreeMap<&str, BTreeSet<u16>> = text
+    let in_comments: BTreeMap<&str, BTreeSet<u16>> = text
         .lines()
         .filter_map(|line| line.strip_prefix("#   ")?.split_once(": "))
         .map(|(name, addresses)| {
@@ -134,13 +134,13 @@ fn the_other_backends_are_named_with_all_their_servers() {
         })
         .collect();
     for name in ["redis-quorum", "zookeeper", "etcd", "postgres"] {
-        assert_eq!(told.get(name), ports.get(name), "{name}");
+        assert_eq!(in_comments.get(name), ports.get(name), "{name}");
     }
-    assert_eq!(told.len(), 4, "{told:?}");
+    assert_eq!(in_comments.len(), 4, "{in_comments:?}");
 }
 
 #[test]
-fn the_page_names_every_port() {
+fn documentation_lists_every_port() {
     let page = read("docs/compose.md");
     for (name, ports) in ports_by_backend() {
         let row = page.lines().find(|line| line.starts_with(&format!("| `{name}` |")));

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 #[test]
-fn generated_pages_are_fresh() {
+fn generated_pages_are_up_to_date() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate is in a workspace");
     for (path, text) in bench_runner::generated_docs::pages() {
         let file = root.join(path);

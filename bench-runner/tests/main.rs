@@ -8,7 +8,7 @@ mod cli;
 mod compose;
 mod docs;
 mod installed;
-mod misreadings;
+mod misleading_input;
 mod readme;
 #[rustfmt::skip]
 mod released_paths;
@@ -16,7 +16,7 @@ mod released_paths;
 mod released_shapes;
 mod remedies;
 mod runs;
+mod scenario_syntax;
 mod selftest;
 mod support;
 mod tidy;
-mod typing;

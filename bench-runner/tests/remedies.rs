@@ -1,4 +1,5 @@
-//! `plan` accepts what verdicts, fault pages and validation errors advise for a fault.
+//! Verdicts, fault reference pages and validation errors suggest remedies for faults. `plan` must
+//! accept every scenario that follows such a suggestion.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,8 @@ use crate::support::{Bench, Ended, single};
 
 fn plan(lines: &[&str]) -> Ended {
     let text = single::scenario(&[lines, &["gates: []"]].concat());
-    // `plan` starts no JVM, so this needs no slot for one.
+    // `Bench::new` would wait for a JVM slot if the scenario named ZooKeeper. `plan` starts no JVM,
+    // so write the scenario afterwards.
     let bench = Bench::new("");
     std::fs::write(bench.folder.path().join("scenario.yaml"), text).unwrap();
     bench.command(&["plan", "scenario.yaml"]).ends()
@@ -82,7 +84,8 @@ fn the_remedies_of_a_rejected_fault_are_accepted() {
     const CLUSTER: &str = "strategies: [redis-lua: { backend: redis-cluster }]";
     const SENTINELS: &str = "backends: { redis-replicated: { managed: { sentinels: 3 } } }";
     const MANAGED: &str = "backends: { redis: managed }";
-    // The fault, another line, the remedy, and the line that follows it.
+    // Each row has a fault, another scenario line, the remedy that the error must suggest, and the
+    // scenario line that applies the remedy.
     for (fault, other, remedy, fixed) in [
         ("pause-client", ONE_AGENT, TWO_AGENTS, TWO_AGENTS),
         ("delay", ONE_AGENT, "agents: all", "faults: [delay: { agents: all }]"),

@@ -9,7 +9,7 @@ use crate::support;
 use crate::support::{Bench, promised, soon};
 
 #[test]
-fn everything_is_caught_and_cleared_and_the_score_stands_in_the_report() {
+fn every_case_passes_and_reports_show_the_score() {
     let bench = Bench::new(
         "name: short\nstrategies: [redis-lua]\nworkloads: [lock-only]\ncontrols: false\n\
          clients: { instances: 1, workers: 2 }\nlock: { lease: 1s }\nwarmup: 0s\nmeasure: 300ms\ntrials: 1\n",
@@ -41,7 +41,7 @@ fn wrong(card: &Value) -> Vec<&Value> {
 }
 
 #[test]
-fn an_interrupt_ends_it_and_leaves_nothing_running() {
+fn an_interrupt_stops_the_selftest_and_leaves_nothing_running() {
     let bench = Bench::new("");
     let selftest = bench.command(&["selftest"]);
     within(PATIENCE, "a server runs", || selftest.children().len() > 2);

@@ -65,9 +65,14 @@ fn the_tools_of_hdr_histogram_read_the_same_percentiles() {
     let micros = ["-csv", "-outputValueUnitRatio", "1000", "-tag", "response.granted", "-o"];
     stdout_of(processor(folder, &log).args(micros).arg(folder.join("read")));
     let distribution = std::fs::read_to_string(folder.join("read.hgrm")).unwrap();
-    let ours = latencies.percentiles(granted).unwrap();
-    for (quantile, ours) in [(0.5, ours.p50), (0.9, ours.p90), (0.99, ours.p99), (1.0, ours.max)] {
-        let (theirs, ours) = (value(&distribution, quantile), ours.unwrap());
-        assert!((theirs / ours - 1.0).abs() < 2e-3, "{quantile}: {theirs} beside {ours}");
+    let computed = latencies.percentiles(granted).unwrap();
+    for (quantile, computed) in
+        [(0.5, computed.p50), (0.9, computed.p90), (0.99, computed.p99), (1.0, computed.max)]
+    {
+        let (from_tools, computed) = (value(&distribution, quantile), computed.unwrap());
+        assert!(
+            (from_tools / computed - 1.0).abs() < 2e-3,
+            "{quantile}: {from_tools} beside {computed}"
+        );
     }
 }

@@ -148,7 +148,7 @@ fn an_existing_history_is_not_overwritten() {
 }
 
 #[test]
-fn a_damaged_block_ends_the_history_before_it() {
+fn reading_stops_before_a_damaged_block() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("h.lbh");
     written(&path, 5 * BLOCK_RECORDS as u64);
@@ -288,8 +288,8 @@ fn history_of_a_killed_process_is_readable() {
 fn writer_stops_and_reports_a_full_disk() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("h.lbh");
-    // 10 MiB in units of 512 bytes. 158 blocks fit after the header and the slot; the next one
-    // stays in the slot.
+    // The limit is 10 MiB, in units of 512 bytes. 158 blocks fit after the header and the slot (the
+    // file's area for the block being filled); the next block stays in the slot.
     let output = child(&path, "trap '' XFSZ; ulimit -f 20480;").output().unwrap();
     assert!(output.status.success(), "{output:?}");
     let progress = String::from_utf8(output.stdout).unwrap();
@@ -331,7 +331,7 @@ fn compression_keeps_every_event_and_damage_is_never_read_as_events() {
 }
 
 #[test]
-fn the_compressed_sample_opens_whole() {
+fn compressed_sample_is_read_completely() {
     let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/formats");
     let expected = std::fs::read_to_string(samples.join("lbhist03.events.jsonl")).unwrap();
     let expected = expected.lines().map(|line| serde_json::from_str(line).unwrap()).collect();

@@ -91,7 +91,7 @@ fn drawn(name: &str) -> String {
 }
 
 #[test]
-fn every_violation_is_told_in_few_lines() {
+fn every_violation_has_a_short_text_trace() {
     let mut told = String::new();
     for name in names() {
         let (about, violations) = checked(&name);
@@ -129,7 +129,7 @@ fn an_overlap_is_drawn() {
 }
 
 #[test]
-fn the_faults_that_led_to_an_overlap_are_told_and_drawn() {
+fn faults_before_an_overlap_appear_in_text_and_svg() {
     let name = "two_holders_after_ttl.jsonl";
     let (_, violations) = checked(name);
     let injection = |fault: &str, target: &str, from, to, workers| Injection {
@@ -172,7 +172,7 @@ fn fault_that_had_ended_appears_in_text_and_svg() {
 }
 
 #[test]
-fn a_waiter_that_nobody_woke_is_drawn() {
+fn a_lost_wake_up_is_drawn() {
     insta::assert_snapshot!(drawn("waiter_was_not_woken.jsonl"));
 }
 

@@ -138,7 +138,7 @@ async fn acquire_and_release_leave_nothing_behind() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_taken_lock_is_denied_and_other_keys_are_free() {
+async fn held_lock_is_denied_and_other_keys_are_free() {
     let world = World::new();
     for entry in sound() {
         let (mut holder, mut other) = (world.client(entry).await, world.client(entry).await);
@@ -191,14 +191,14 @@ async fn acquire_timeout_bounds_the_wait() {
 async fn zero_timeout_makes_one_attempt() {
     let world = World::new();
     let commands = |entry| -> Vec<String> {
-        let told = world.servers(entry).into_iter().map(|server| {
+        let per_server = world.servers(entry).into_iter().map(|server| {
             let calls = server.calls();
             server.forget_calls();
             // Replicas report their offset once per second.
             let from_client = calls.split(' ').filter(|call| !call.starts_with("replconf"));
             from_client.collect::<Vec<_>>().join(" ")
         });
-        told.collect()
+        per_server.collect()
     };
     for entry in locks() {
         let (mut holder, mut other) = (world.client(entry).await, world.client(entry).await);

@@ -73,7 +73,7 @@ fn lease_of(cluster: &EtcdCluster, other: Option<i64>) -> i64 {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_free_lock_costs_two_requests_and_a_taken_one_four_more() {
+async fn a_free_lock_costs_two_requests_and_a_contended_one_four_more() {
     let cluster = EtcdCluster::start(1);
     let ((_one, mut holder), (_two, mut waiter)) =
         (single_client(&cluster).await, single_client(&cluster).await);
@@ -200,10 +200,10 @@ async fn partitioned_holder_is_notified_and_recovers() {
     // The client gets no signal that the connection is gone.
     until("the holder is told", || lease.lost()).await;
     let (_other, mut next) = single_client(&cluster).await;
-    let theirs = granted(next.acquire(&request("k", 30_000, 1)).await);
+    let next_lease = granted(next.acquire(&request("k", 30_000, 1)).await);
     cable.cut(Cut::None);
     assert_ne!(client.release(lease).await.ok(), Some(Release::Removed), "it is another's now");
-    assert_eq!(next.release(theirs).await.unwrap(), Release::Removed);
+    assert_eq!(next.release(next_lease).await.unwrap(), Release::Removed);
     let came_back = async {
         while !matches!(client.acquire(&request("k", 0, 1)).await, Ok(Acquisition::Granted(_))) {}
     };
@@ -219,9 +219,9 @@ async fn first_release_frees_a_nested_lock() {
     let inner = granted(holder.acquire(&request("k", 0, 1)).await);
     assert_eq!(cluster.keys().len(), 1);
     assert_eq!(holder.release(inner).await.unwrap(), Release::Removed);
-    let theirs = granted(next.acquire(&request("k", 0, 1)).await);
+    let next_lease = granted(next.acquire(&request("k", 0, 1)).await);
     assert_eq!(holder.release(outer).await.unwrap(), Release::NotHeld);
-    assert_eq!(next.release(theirs).await.unwrap(), Release::Removed);
+    assert_eq!(next.release(next_lease).await.unwrap(), Release::Removed);
 }
 
 /// etcd-io/etcd#17470.

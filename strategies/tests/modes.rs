@@ -30,7 +30,8 @@ fn wanted(key: &str, mode: Mode, patience: u64) -> AcquireRequest {
 
 /// Three workers of two instances.
 async fn three_clients(world: &World, entry: &Entry) -> [Box<dyn LockClient>; 3] {
-    let instance = world.instance(entry, &support::patient(entry), std::rc::Rc::new(Silent)).await;
+    let instance =
+        world.instance(entry, &support::generous_options(entry), std::rc::Rc::new(Silent)).await;
     let (one, two) = (instance.client(1).await.unwrap(), instance.client(2).await.unwrap());
     [one, two, world.client(entry).await]
 }
@@ -58,7 +59,7 @@ async fn locks_support_exactly_their_declared_modes() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn readers_share_a_lock_and_a_writer_has_it_alone() {
+async fn readers_share_a_lock_and_a_writer_is_exclusive() {
     let world = World::new();
     for entry in with(Mode::Shared) {
         let [mut one, mut two, mut writer] = three_clients(&world, entry).await;
@@ -99,7 +100,7 @@ async fn waiting_writer_acquires_after_the_last_reader() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn there_are_as_many_permits_as_are_asked_for() {
+async fn semaphore_grants_exactly_the_configured_permits() {
     let world = World::new();
     for entry in with(OF_TWO) {
         let [mut one, mut two, mut other] = three_clients(&world, entry).await;

@@ -20,12 +20,12 @@ async fn open(url: &str) -> RedisLink {
 }
 
 #[tokio::test]
-async fn commands_follow_a_key_that_moves() {
+async fn commands_follow_a_migrating_key() {
     follows_a_key(&ClusteredRedis::start()).await;
 }
 
 #[tokio::test]
-async fn an_unknown_endpoint_is_the_host_that_was_asked() {
+async fn redirect_to_an_unknown_endpoint_reuses_the_current_host() {
     let cluster = ClusteredRedis::start();
     for node in [&cluster.first, &cluster.second] {
         node.ask::<()>(&["CONFIG", "SET", "cluster-preferred-endpoint-type", "unknown-endpoint"]);
@@ -56,7 +56,7 @@ async fn follows_a_key(cluster: &ClusteredRedis) {
 }
 
 #[tokio::test]
-async fn a_script_is_run_where_its_key_is() {
+async fn script_runs_on_the_node_of_its_key() {
     let cluster = ClusteredRedis::start();
     let link = open(&cluster.url()).await;
     let script = Script::new("return redis.call('INCR', KEYS[1])");
@@ -74,7 +74,7 @@ async fn a_script_is_run_where_its_key_is() {
 }
 
 #[tokio::test]
-async fn keys_that_are_apart_are_refused_in_the_words_of_the_server() {
+async fn keys_split_by_a_migration_fail_with_tryagain() {
     let cluster = ClusteredRedis::start();
     let link = open(&cluster.url()).await;
     cluster.begin_to_move(KEY);
@@ -86,7 +86,7 @@ async fn keys_that_are_apart_are_refused_in_the_words_of_the_server() {
 }
 
 #[tokio::test]
-async fn a_cluster_whose_slots_nobody_has_cannot_be_reached() {
+async fn cluster_with_unassigned_slots_is_unreachable() {
     let node = RedisServer::start_in_cluster_mode();
     let url = node.url().replace("redis://", "redis-cluster://");
     let opened = RedisLink::open(&ServerAddress::new(url), Transport::default()).await;
@@ -96,7 +96,7 @@ async fn a_cluster_whose_slots_nobody_has_cannot_be_reached() {
 }
 
 #[tokio::test]
-async fn the_death_of_a_master_is_told_and_the_others_are_asked_anew() {
+async fn dead_master_causes_errors_until_it_restarts() {
     let mut cluster = ClusteredRedis::start();
     let link = open(&cluster.url()).await;
     let set = command(&["SET", KEY, "owner"]);

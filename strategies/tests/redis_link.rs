@@ -121,7 +121,7 @@ async fn callers_of_a_broken_link_share_one_reconnect() {
 }
 
 #[tokio::test]
-async fn a_server_killed_under_a_command_leaves_the_outcome_unknown() {
+async fn server_killed_during_a_command_leaves_the_outcome_unknown() {
     let mut server = RedisServer::start(&[]);
     let link = RedisLink::open(&address(&server), Transport::default()).await.unwrap();
     let mut wait = redis::cmd("BLPOP");
@@ -188,7 +188,7 @@ async fn rejected_writes_have_no_effect() {
 }
 
 #[tokio::test]
-async fn a_cluster_node_without_slots_refuses() {
+async fn cluster_node_without_slots_rejects_commands() {
     let server = RedisServer::start_in_cluster_mode();
     let mut set = redis::cmd("SET");
     set.arg("k").arg(1);
@@ -224,7 +224,7 @@ async fn maxclients_error_is_reported() {
 }
 
 #[tokio::test]
-async fn a_pipeline_that_was_refused_in_part_is_unknown() {
+async fn partly_rejected_pipeline_has_an_unknown_outcome() {
     let server = RedisServer::start(&[]);
     let link = RedisLink::open(&address(&server), Transport::default()).await.unwrap();
     let mut pipeline = redis::pipe();
@@ -275,7 +275,7 @@ async fn instance_on_a_closed_port_is_unreachable() {
 }
 
 #[tokio::test]
-async fn certificates_are_verified_unless_told_otherwise() {
+async fn certificates_are_verified_unless_disabled() {
     let folder = tempfile::tempdir().unwrap();
     let (key, certificate) = (folder.path().join("key.pem"), folder.path().join("cert.pem"));
     let made = std::process::Command::new("openssl")

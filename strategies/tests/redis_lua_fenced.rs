@@ -12,7 +12,7 @@ async fn token(client: &mut dyn LockClient, key: &str) -> u64 {
 }
 
 #[tokio::test]
-async fn tokens_of_a_lock_rise_from_client_to_client() {
+async fn tokens_increase_across_clients() {
     let world = World::new();
     let fenced = entry("redis-lua-fenced");
     let (mut one, mut other) = (world.client(fenced).await, world.client(fenced).await);
@@ -50,7 +50,7 @@ async fn expired_holder_has_the_lower_token() {
 }
 
 #[tokio::test]
-async fn tokens_begin_again_when_the_server_has_lost_its_data() {
+async fn tokens_restart_after_data_loss() {
     let world = World::new();
     let mut client = world.client(entry("redis-lua-fenced")).await;
     assert_eq!((token(&mut *client, "k").await, token(&mut *client, "k").await), (1, 2));

@@ -8,15 +8,15 @@ use strategies::lock::{LockInstance, Release};
 use strategies::probe::WakeUp;
 use strategies::strategy::Entry;
 
-use crate::support::redisson::{Heard, renewed};
+use crate::support::redisson::{RecordingProbe, renewed};
 use crate::support::{DEADLINE, World, entry, granted, is_denied, request, until};
 
 fn lock() -> &'static Entry {
     entry("redis-pubsub-lock")
 }
 
-async fn instance(world: &World, heard: &Rc<Heard>) -> Box<dyn LockInstance> {
-    world.instance(lock(), &Value::Null, Rc::clone(heard) as _).await
+async fn instance(world: &World, recorded: &Rc<RecordingProbe>) -> Box<dyn LockInstance> {
+    world.instance(lock(), &Value::Null, Rc::clone(recorded) as _).await
 }
 
 /// The number of pattern subscriptions.
@@ -26,8 +26,8 @@ fn patterns(world: &World) -> u64 {
 
 #[tokio::test(flavor = "local")]
 async fn only_one_worker_per_instance_contacts_the_server() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
-    let instance = instance(&world, &heard).await;
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let instance = instance(&world, &recorded).await;
     let mut holder = instance.client(0).await.unwrap();
     let lease = granted(holder.acquire(&request("local", 0, 60_000)).await);
     world.server.forget_calls();
@@ -51,9 +51,9 @@ async fn only_one_worker_per_instance_contacts_the_server() {
 
 #[tokio::test(flavor = "local")]
 async fn waiter_wakes_only_for_its_own_lock() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
     let mut holder = world.client(lock()).await;
-    let mut waiter = instance(&world, &heard).await.client(0).await.unwrap();
+    let mut waiter = instance(&world, &recorded).await.client(0).await.unwrap();
     let lease = granted(holder.acquire(&request("told", 0, 60_000)).await);
     let waiting = tokio::task::spawn_local(async move {
         let lease = granted(waiter.acquire(&request("told", 60_000, 60_000)).await);
@@ -61,23 +61,23 @@ async fn waiter_wakes_only_for_its_own_lock() {
     });
     until("it listens", || patterns(&world) == 1).await;
     until("it looked again", || world.server.calls_of("get") >= 3).await;
-    let looked = world.server.calls_of("get");
+    let gets_before = world.server.calls_of("get");
     for _ in 0..10 {
         let elsewhere = granted(holder.acquire(&request("elsewhere", 0, 60_000)).await);
         holder.release(elsewhere).await.unwrap();
     }
-    assert_eq!(world.server.calls_of("get"), looked + 20, "nobody but the holder asked");
+    assert_eq!(world.server.calls_of("get"), gets_before + 20, "nobody but the holder asked");
     assert_eq!(holder.release(lease).await.unwrap(), Release::Removed);
     let (mut waiter, lease) = tokio::time::timeout(DEADLINE, waiting).await.unwrap().unwrap();
-    assert_eq!(*heard.woken.borrow(), [WakeUp::Message]);
+    assert_eq!(*recorded.woken.borrow(), [WakeUp::Message]);
     assert_eq!(waiter.release(lease).await.unwrap(), Release::Removed);
 }
 
 #[tokio::test(flavor = "local")]
 async fn waiter_retries_after_a_lease_without_a_message() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
     drop(granted(world.client(lock()).await.acquire(&request("died", 0, 60_000)).await));
-    let mut waiter = instance(&world, &heard).await.client(0).await.unwrap();
+    let mut waiter = instance(&world, &recorded).await.client(0).await.unwrap();
     let wanted = request("died", 60_000, 2_000);
     let ends = async {
         // One attempt by the holder, and the waiter's attempts before and after subscribing.
@@ -87,7 +87,7 @@ async fn waiter_retries_after_a_lease_without_a_message() {
     let waiting = async { tokio::join!(waiter.acquire(&wanted), ends).0 };
     let answer = tokio::time::timeout(DEADLINE, waiting).await;
     let lease = granted(answer.expect("it slept through its patience"));
-    assert_eq!(*heard.woken.borrow(), [WakeUp::LeaseEnd]);
+    assert_eq!(*recorded.woken.borrow(), [WakeUp::LeaseEnd]);
     waiter.release(lease).await.unwrap();
 }
 
@@ -107,12 +107,12 @@ async fn expired_lock_is_not_held_and_can_be_reacquired() {
 
 #[tokio::test(flavor = "local")]
 async fn renewal_continues_until_the_last_release() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
-    let mut holder = instance(&world, &heard).await.client(0).await.unwrap();
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let mut holder = instance(&world, &recorded).await.client(0).await.unwrap();
     let outer = granted(holder.acquire(&renewed("renewed", 0, 4_000)).await);
     let inner = granted(holder.acquire(&renewed("renewed", 0, 4_000)).await);
     assert_eq!(holder.release(inner).await.unwrap(), Release::Removed);
-    until("it was renewed beyond its lease", || heard.renewed.get() >= 5).await;
+    until("it was renewed beyond its lease", || recorded.renewed.get() >= 5).await;
     assert!(world.server.exists("renewed") && !outer.lost());
     assert_eq!(holder.release(outer).await.unwrap(), Release::Removed);
     assert!(!world.server.exists("renewed"));

@@ -142,10 +142,10 @@ async fn repeated_timeouts_do_not_extend_deadlines() {
         });
     }
     let keys = ["pushed", "redisson_lock_queue:{pushed}", "redisson_lock_timeout:{pushed}"];
-    let look = [&["EVAL", BEYOND, "3"][..], &keys].concat();
+    let read_deadlines = [&["EVAL", BEYOND, "3"][..], &keys].concat();
     let mut most = 0;
     while !short_waiters.is_empty() {
-        let beyond: Vec<i64> = world.server.ask(&look);
+        let beyond: Vec<i64> = world.server.ask(&read_deadlines);
         for (place, beyond) in (0..).zip(&beyond) {
             // Its own timeout plus those of its predecessors, with slack for clock rounding.
             assert!(*beyond <= 50_000 + place * 500 + 10, "waiter {place}: {beyond} ms");
@@ -256,7 +256,7 @@ async fn no_starvation_under_contention_with_renewed_leases() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_waiter_that_ends_with_an_error_leaves_the_queue_of_a_fair_lock() {
+async fn failed_waiter_leaves_the_queue() {
     let world = World::new();
     let mut holder = fair(&world).await;
     let lease = granted(holder.acquire(&request("unheard", 0, 60_000)).await);

@@ -97,7 +97,7 @@ async fn the_watchdog_renews_every_lock_of_the_family() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_shorter_lease_of_a_re_entry_shortens_the_lock() {
+async fn reentry_with_a_shorter_lease_shortens_the_ttl() {
     let world = World::new();
     let mut holder = world.client(entry("redisson-lock")).await;
     let outer = granted(holder.acquire(&request("shortened", 0, 60_000)).await);

@@ -10,7 +10,7 @@ use strategies::probe::{Probe, Silent, WakeUp};
 use strategies::strategy::Entry;
 use tokio::task::JoinSet;
 
-use crate::support::redisson::{Heard, listeners, renewed};
+use crate::support::redisson::{RecordingProbe, listeners, renewed};
 use crate::support::{DEADLINE, World, entry, granted, is_denied, request, until};
 
 fn lock() -> &'static Entry {
@@ -44,57 +44,57 @@ async fn waiting(
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_waiter_is_woken_by_the_message_long_before_the_lease_ends() {
+async fn release_message_wakes_the_waiter_before_the_lease_expires() {
     let world = World::new();
-    let heard = Rc::new(Heard::default());
+    let recorded = Rc::new(RecordingProbe::default());
     let mut holder = world.client(lock()).await;
-    let waiter = world.client_with(lock(), &Value::Null, Rc::clone(&heard) as _).await;
+    let waiter = world.client_with(lock(), &Value::Null, Rc::clone(&recorded) as _).await;
     let lease = granted(holder.acquire(&request("handed-over", 0, 60_000)).await);
     let task = waiting(&world, waiter, request("handed-over", 60_000, 60_000)).await;
     holder.release(lease).await.unwrap();
     tokio::time::timeout(DEADLINE, task).await.unwrap().unwrap().unwrap();
     // A message that arrives between the second attempt and the sleep is not lost.
-    assert_eq!(*heard.woken.borrow(), [WakeUp::Message]);
+    assert_eq!(*recorded.woken.borrow(), [WakeUp::Message]);
     until("nobody listens", || listeners(&world, "handed-over") == 0).await;
 }
 
 #[tokio::test(flavor = "local")]
 async fn waiter_wakes_when_an_unreleased_lease_expires() {
     let world = World::new();
-    let heard = Rc::new(Heard::default());
+    let recorded = Rc::new(RecordingProbe::default());
     let mut holder = world.client(lock()).await;
-    let mut waiter = world.client_with(lock(), &Value::Null, Rc::clone(&heard) as _).await;
+    let mut waiter = world.client_with(lock(), &Value::Null, Rc::clone(&recorded) as _).await;
     drop(granted(holder.acquire(&request("lapsed", 0, 3_000)).await));
     let lease = granted(waiter.acquire(&request("lapsed", 20_000, 60_000)).await);
-    assert_eq!(*heard.woken.borrow(), [WakeUp::LeaseEnd]);
+    assert_eq!(*recorded.woken.borrow(), [WakeUp::LeaseEnd]);
     waiter.release(lease).await.unwrap();
 }
 
 #[tokio::test(flavor = "local")]
-async fn the_watchdog_keeps_a_lock_beyond_its_lease_and_ends_with_the_release() {
+async fn watchdog_renews_a_lock_until_its_release() {
     let world = World::new();
-    let heard = Rc::new(Heard::default());
-    let mut holder = world.client_with(lock(), &Value::Null, Rc::clone(&heard) as _).await;
+    let recorded = Rc::new(RecordingProbe::default());
+    let mut holder = world.client_with(lock(), &Value::Null, Rc::clone(&recorded) as _).await;
     let lease = granted(holder.acquire(&renewed("watched", 0, 4_000)).await);
-    until("it was renewed five times", || heard.renewed.get() >= 5).await;
+    until("it was renewed five times", || recorded.renewed.get() >= 5).await;
     assert!(world.server.exists("watched"));
     assert!((1..=4_000).contains(&ttl(&world, "watched")));
     assert!(!lease.lost());
     assert_eq!(holder.release(lease).await.unwrap(), Release::Removed);
-    let told = heard.renewed.get();
+    let renewals = recorded.renewed.get();
     world.server.forget_calls();
     tokio::time::sleep(Duration::from_secs(2)).await;
-    assert_eq!(heard.renewed.get(), told);
+    assert_eq!(recorded.renewed.get(), renewals);
     assert_eq!(world.server.calls_of("evalsha"), 0, "{}", world.server.calls());
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_lock_of_an_instance_that_died_ends_with_its_lease() {
+async fn lock_of_a_crashed_instance_expires_with_its_lease() {
     let world = World::new();
-    let heard = Rc::new(Heard::default());
-    let mut holder = world.client_with(lock(), &Value::Null, Rc::clone(&heard) as _).await;
+    let recorded = Rc::new(RecordingProbe::default());
+    let mut holder = world.client_with(lock(), &Value::Null, Rc::clone(&recorded) as _).await;
     drop(granted(holder.acquire(&renewed("orphaned", 0, 4_000)).await));
-    until("it was renewed", || heard.renewed.get() >= 2).await;
+    until("it was renewed", || recorded.renewed.get() >= 2).await;
     drop(holder);
     until("the lease has ended", || !world.server.exists("orphaned")).await;
 }
@@ -111,12 +111,12 @@ async fn a_fixed_lease_is_not_renewed() {
 #[tokio::test(flavor = "local")]
 async fn watchdog_reports_a_lost_lock() {
     let world = World::new();
-    let heard = Rc::new(Heard::default());
-    let mut holder = world.client_with(lock(), &Value::Null, Rc::clone(&heard) as _).await;
+    let recorded = Rc::new(RecordingProbe::default());
+    let mut holder = world.client_with(lock(), &Value::Null, Rc::clone(&recorded) as _).await;
     let lease = granted(holder.acquire(&renewed("deleted", 0, 4_000)).await);
     world.server.ask::<()>(&["DEL", "deleted"]);
     until("the loss is known", || lease.lost()).await;
-    assert_eq!(heard.gone.get(), 1);
+    assert_eq!(recorded.gone.get(), 1);
     assert_eq!(holder.release(lease).await.unwrap(), Release::NotHeld);
 }
 
@@ -252,11 +252,11 @@ async fn no_key_and_no_channel_is_left_after_many_contended_cycles() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_message_that_comes_while_the_connection_is_down_costs_one_lease() {
+async fn waiter_that_misses_the_message_wakes_at_lease_expiry() {
     let world = World::new();
-    let heard = Rc::new(Heard::default());
+    let recorded = Rc::new(RecordingProbe::default());
     let mut holder = world.client(lock()).await;
-    let waiter = world.client_with(lock(), &Value::Null, Rc::clone(&heard) as _).await;
+    let waiter = world.client_with(lock(), &Value::Null, Rc::clone(&recorded) as _).await;
     let lease = granted(holder.acquire(&request("missed", 0, 3_000)).await);
     let task = waiting(&world, waiter, request("missed", 60_000, 3_000)).await;
     // Run atomically, so that the waiter cannot resubscribe in time for the message.
@@ -272,16 +272,16 @@ async fn a_message_that_comes_while_the_connection_is_down_costs_one_lease() {
         .exec(&mut server)
         .unwrap();
     tokio::time::timeout(DEADLINE, task).await.unwrap().unwrap().unwrap();
-    assert_eq!(*heard.woken.borrow(), [WakeUp::LeaseEnd]);
+    assert_eq!(*recorded.woken.borrow(), [WakeUp::LeaseEnd]);
     assert_eq!(holder.release(lease).await.unwrap(), Release::NotHeld);
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_subscription_survives_its_connection() {
+async fn subscription_is_restored_after_a_reconnect() {
     let world = World::new();
-    let heard = Rc::new(Heard::default());
+    let recorded = Rc::new(RecordingProbe::default());
     let mut holder = world.client(lock()).await;
-    let waiter = world.client_with(lock(), &Value::Null, Rc::clone(&heard) as _).await;
+    let waiter = world.client_with(lock(), &Value::Null, Rc::clone(&recorded) as _).await;
     let lease = granted(holder.acquire(&request("again", 0, 60_000)).await);
     let task = waiting(&world, waiter, request("again", 60_000, 60_000)).await;
     world.server.forget_calls();
@@ -289,12 +289,12 @@ async fn a_subscription_survives_its_connection() {
     until("it subscribed again", || world.server.calls_of("subscribe") == 1).await;
     holder.release(lease).await.unwrap();
     tokio::time::timeout(DEADLINE, task).await.unwrap().unwrap().unwrap();
-    assert_eq!(*heard.woken.borrow(), [WakeUp::Message]);
+    assert_eq!(*recorded.woken.borrow(), [WakeUp::Message]);
 }
 
 #[tokio::test(flavor = "local")]
 async fn waiter_without_a_slot_does_not_block_resubscription() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
     let mut holder = world.client(lock()).await;
     let heard_lock = granted(holder.acquire(&request("heard", 0, 60_000)).await);
     let unheard_lock = granted(holder.acquire(&request("unheard", 0, 60_000)).await);
@@ -303,7 +303,7 @@ async fn waiter_without_a_slot_does_not_block_resubscription() {
         "subscription-connection-pool-size": 1,
         "subscription-timeout": "60s",
     });
-    let instance = world.instance(lock(), &options, Rc::clone(&heard) as _).await;
+    let instance = world.instance(lock(), &options, Rc::clone(&recorded) as _).await;
     let (first, mut second) =
         (instance.client(0).await.unwrap(), instance.client(1).await.unwrap());
     let first = waiting(&world, first, request("heard", 60_000, 60_000)).await;
@@ -316,7 +316,7 @@ async fn waiter_without_a_slot_does_not_block_resubscription() {
     until("the first subscribed again", || world.server.calls_of("subscribe") == 1).await;
     holder.release(heard_lock).await.unwrap();
     tokio::time::timeout(DEADLINE, first).await.unwrap().unwrap().unwrap();
-    assert_eq!(*heard.woken.borrow(), [WakeUp::Message]);
+    assert_eq!(*recorded.woken.borrow(), [WakeUp::Message]);
     holder.release(unheard_lock).await.unwrap();
     tokio::time::timeout(DEADLINE, second).await.unwrap().unwrap();
 }

@@ -85,7 +85,7 @@ async fn held_majority_blocks_both_locks() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_dead_node_stops_who_needs_all_and_two_stop_both() {
+async fn a_dead_node_blocks_the_multi_lock_and_two_also_block_the_red_lock() {
     let mut nodes = RedisServer::start_several(3);
     let (mut all, mut most) = (client(MULTI, &nodes).await, client(RED, &nodes).await);
     nodes[0].stop();

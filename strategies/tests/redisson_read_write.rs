@@ -8,7 +8,7 @@ use strategies::lock::{AcquireRequest, LockClient, LockInstance, Mode, Release};
 use strategies::probe::{Probe, Silent, WakeUp};
 use tokio::task::JoinSet;
 
-use crate::support::redisson::{Heard, left, listeners_of, renewed};
+use crate::support::redisson::{RecordingProbe, left, listeners_of, renewed};
 use crate::support::{DEADLINE, World, entry, granted, is_denied, request, until};
 
 async fn instance(world: &World, probe: Rc<dyn Probe>) -> Box<dyn LockInstance> {
@@ -39,8 +39,8 @@ async fn admit_readers(
     key: &'static str,
     free: impl Future<Output = ()>,
 ) -> Vec<WakeUp> {
-    let heard = Rc::new(Heard::default());
-    let waiting = instance(world, Rc::clone(&heard) as _).await;
+    let recorded = Rc::new(RecordingProbe::default());
+    let waiting = instance(world, Rc::clone(&recorded) as _).await;
     let mut readers = JoinSet::new();
     world.server.forget_calls();
     for worker in 0..4 {
@@ -61,7 +61,7 @@ async fn admit_readers(
         assert_eq!(reader.release(lease).await.unwrap(), Release::Removed);
     }
     until("nobody listens", || listeners(world, key) == 0).await;
-    heard.woken.take()
+    recorded.woken.take()
 }
 
 #[tokio::test(flavor = "local")]
@@ -116,15 +116,15 @@ async fn silent_downgrade_does_not_wake_readers() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_reader_that_died_is_not_renewed_by_another() {
+async fn crashed_reader_is_not_renewed_by_another_reader() {
     let world = World::new();
-    let (heard, died) = (Rc::new(Heard::default()), client(&world).await);
+    let (recorded, died) = (Rc::new(RecordingProbe::default()), client(&world).await);
     let (mut died, mut next) = (died, client(&world).await);
     drop(granted(died.acquire(&reading(renewed("zombie", 0, 4_000))).await));
     drop(died);
-    let mut reader = instance(&world, Rc::clone(&heard) as _).await.client(0).await.unwrap();
+    let mut reader = instance(&world, Rc::clone(&recorded) as _).await.client(0).await.unwrap();
     let lease = granted(reader.acquire(&reading(renewed("zombie", 0, 4_000))).await);
-    until("a lease went by", || heard.renewed.get() >= 4).await;
+    until("a lease went by", || recorded.renewed.get() >= 4).await;
     assert!(is_denied(&next.acquire(&request("zombie", 0, 60_000)).await));
     assert_eq!(reader.release(lease).await.unwrap(), Release::Removed);
     // Only the live reader was blocking the writer.
@@ -133,14 +133,14 @@ async fn a_reader_that_died_is_not_renewed_by_another() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn the_renewal_of_a_reader_ends_with_the_last_of_its_holds() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
-    let mut reader = instance(&world, Rc::clone(&heard) as _).await.client(0).await.unwrap();
+async fn reader_renewal_stops_at_its_last_release() {
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let mut reader = instance(&world, Rc::clone(&recorded) as _).await.client(0).await.unwrap();
     let mut leases = Vec::new();
     for _ in 0..3 {
         leases.push(granted(reader.acquire(&reading(renewed("thrice", 0, 4_000))).await));
     }
-    until("it was renewed beyond its lease", || heard.renewed.get() >= 5).await;
+    until("it was renewed beyond its lease", || recorded.renewed.get() >= 5).await;
     assert!(leases.iter().all(|lease| !lease.lost()));
     for lease in leases {
         assert_eq!(reader.release(lease).await.unwrap(), Release::Removed);
@@ -153,13 +153,13 @@ async fn the_renewal_of_a_reader_ends_with_the_last_of_its_holds() {
 
 #[tokio::test(flavor = "local")]
 async fn writer_stays_renewed_after_its_read_release() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
-    let mut writer = instance(&world, Rc::clone(&heard) as _).await.client(0).await.unwrap();
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let mut writer = instance(&world, Rc::clone(&recorded) as _).await.client(0).await.unwrap();
     let written = granted(writer.acquire(&renewed("nested", 0, 4_000)).await);
     let reads = granted(writer.acquire(&reading(renewed("nested", 0, 4_000))).await);
     assert_eq!(writer.release(reads).await.unwrap(), Release::Removed);
-    let before = heard.renewed.get();
-    until("it was renewed for a lease", || heard.renewed.get() >= before + 4).await;
+    let before = recorded.renewed.get();
+    until("it was renewed for a lease", || recorded.renewed.get() >= before + 4).await;
     assert!(world.server.exists("nested") && !written.lost());
     assert_eq!(writer.release(written).await.unwrap(), Release::Removed);
 }

@@ -14,15 +14,15 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
 
-use crate::support::redisson::{Heard, left, renewed};
+use crate::support::redisson::{RecordingProbe, left, renewed};
 use crate::support::{DEADLINE, World, entry, granted, is_denied, open, request, until};
 
 fn lock() -> &'static Entry {
     entry("redisson-lock")
 }
 
-async fn instance(world: &World, heard: &Rc<Heard>) -> Box<dyn LockInstance> {
-    world.instance(lock(), &Value::Null, Rc::clone(heard) as _).await
+async fn instance(world: &World, recorded: &Rc<RecordingProbe>) -> Box<dyn LockInstance> {
+    world.instance(lock(), &Value::Null, Rc::clone(recorded) as _).await
 }
 
 /// Repeatedly locks and unlocks many keys until `stop` is set.
@@ -37,8 +37,8 @@ async fn churn(mut client: Box<dyn LockClient>, lease: u64, stop: Rc<Cell<bool>>
 
 #[tokio::test(flavor = "local")]
 async fn releasing_an_inner_hold_keeps_the_outer_one_renewed() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
-    let instance = instance(&world, &heard).await;
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let instance = instance(&world, &recorded).await;
     let mut holder = instance.client(0).await.unwrap();
     let outer = granted(holder.acquire(&renewed("nested", 0, 4_000)).await);
     let inner = granted(holder.acquire(&renewed("nested", 0, 4_000)).await);
@@ -50,9 +50,9 @@ async fn releasing_an_inner_hold_keeps_the_outer_one_renewed() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn locking_and_unlocking_hundreds_of_names_stops_no_renewal_of_a_long_hold() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
-    let instance = instance(&world, &heard).await;
+async fn churn_on_other_keys_does_not_stop_renewal() {
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let instance = instance(&world, &recorded).await;
     let mut holder = instance.client(0).await.unwrap();
     let lease = granted(holder.acquire(&renewed("long", 0, 4_000)).await);
     let (mut churning, stop) = (JoinSet::new(), Rc::new(Cell::new(false)));
@@ -74,15 +74,15 @@ async fn locking_and_unlocking_hundreds_of_names_stops_no_renewal_of_a_long_hold
 }
 
 #[tokio::test(flavor = "local")]
-async fn an_acquire_that_is_cancelled_leaves_no_lock_that_is_renewed_for_ever() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
-    let instance = instance(&world, &heard).await;
+async fn cancelled_acquire_leaves_no_renewed_lock() {
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let instance = instance(&world, &recorded).await;
     let mut client = instance.client(0).await.unwrap();
     // Load the script, so that the next acquire is a single request.
     let lease = granted(client.acquire(&renewed("cancelled", 0, 4_000)).await);
     client.release(lease).await.unwrap();
     until("the latch is gone", || world.server.keys().is_empty()).await;
-    let renewed_before = heard.renewed.get();
+    let renewed_before = recorded.renewed.get();
     world.server.signal(Signal::SIGSTOP);
     let wanted = renewed("cancelled", 0, 4_000);
     let cancelled = tokio::time::timeout(Duration::from_millis(100), client.acquire(&wanted)).await;
@@ -90,15 +90,15 @@ async fn an_acquire_that_is_cancelled_leaves_no_lock_that_is_renewed_for_ever() 
     world.server.signal(Signal::SIGCONT);
     until("the request arrived", || world.server.exists("cancelled")).await;
     until("its lease ended", || !world.server.exists("cancelled")).await;
-    assert_eq!(heard.renewed.get(), renewed_before);
+    assert_eq!(recorded.renewed.get(), renewed_before);
 }
 
 #[tokio::test(flavor = "local")]
 async fn cancelled_waiter_holds_nothing_and_consumes_no_wake_up() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
     let mut holder = world.client(lock()).await;
     let lease = granted(holder.acquire(&request("slept", 0, 60_000)).await);
-    let instance = instance(&world, &heard).await;
+    let instance = instance(&world, &recorded).await;
     let (mut first, mut second) =
         (instance.client(0).await.unwrap(), instance.client(1).await.unwrap());
     // Each makes one attempt before subscribing and one after.
@@ -116,15 +116,15 @@ async fn cancelled_waiter_holds_nothing_and_consumes_no_wake_up() {
     assert_eq!(holder.release(lease).await.unwrap(), Release::Removed);
     let released = tokio::time::timeout(DEADLINE, waiting).await.unwrap().unwrap();
     assert_eq!(released, Release::Removed);
-    assert_eq!(*heard.woken.borrow(), [WakeUp::Message]);
+    assert_eq!(*recorded.woken.borrow(), [WakeUp::Message]);
     until("nothing is left", || left(&world.server).is_empty()).await;
 }
 
 #[tokio::test(flavor = "local")]
 async fn one_tick_renews_many_locks_in_batches_and_loses_none() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
     let options = json!({ "watchdog-batch-size": 100 });
-    let instance = world.instance(lock(), &options, Rc::clone(&heard) as _).await;
+    let instance = world.instance(lock(), &options, Rc::clone(&recorded) as _).await;
     let mut client = instance.client(0).await.unwrap();
     let mut leases = Vec::new();
     for number in 0..250 {
@@ -133,7 +133,7 @@ async fn one_tick_renews_many_locks_in_batches_and_loses_none() {
         leases.push(granted(client.acquire(&wanted).await));
     }
     world.server.forget_calls();
-    until("all were renewed", || heard.renewed.get() == 250).await;
+    until("all were renewed", || recorded.renewed.get() == 250).await;
     // Three batches, plus one retry after loading the script.
     assert_eq!(world.server.calls_of("evalsha"), 4, "{}", world.server.calls());
     assert!(leases.iter().all(|lease| !lease.lost()));
@@ -143,16 +143,16 @@ async fn one_tick_renews_many_locks_in_batches_and_loses_none() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn the_lock_of_a_worker_that_crashed_is_kept_as_long_as_its_process_lives() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
-    let instance = instance(&world, &heard).await;
+async fn lock_of_a_crashed_worker_is_renewed_while_its_process_lives() {
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let instance = instance(&world, &recorded).await;
     let mut client = instance.client(0).await.unwrap();
     let worker = tokio::task::spawn_local(async move {
         let lease = granted(client.acquire(&renewed("crashed", 0, 4_000)).await);
         assert!(lease.lost(), "this worker panics while it holds the lock");
     });
     assert!(worker.await.unwrap_err().is_panic());
-    until("it was renewed for a lease", || heard.renewed.get() >= 4).await;
+    until("it was renewed for a lease", || recorded.renewed.get() >= 4).await;
     assert!(world.server.exists("crashed"));
     instance.close().await.unwrap();
     until("its lease ended", || !world.server.exists("crashed")).await;
@@ -160,14 +160,14 @@ async fn the_lock_of_a_worker_that_crashed_is_kept_as_long_as_its_process_lives(
 
 #[tokio::test(flavor = "local")]
 async fn a_lock_that_was_deleted_and_taken_again_is_renewed_again() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
-    let mut client = instance(&world, &heard).await.client(0).await.unwrap();
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let mut client = instance(&world, &recorded).await.client(0).await.unwrap();
     let first = granted(client.acquire(&renewed("taken-again", 0, 4_000)).await);
     world.server.ask::<()>(&["DEL", "taken-again"]);
     until("the loss is known", || first.lost()).await;
     let second = granted(client.acquire(&renewed("taken-again", 0, 4_000)).await);
-    let before = heard.renewed.get();
-    until("it was renewed for a lease", || heard.renewed.get() >= before + 4).await;
+    let before = recorded.renewed.get();
+    until("it was renewed for a lease", || recorded.renewed.get() >= before + 4).await;
     assert!(world.server.exists("taken-again") && !second.lost());
     assert_eq!(client.release(second).await.unwrap(), Release::Removed);
 }
@@ -186,11 +186,11 @@ async fn unreleased_renewed_lock_outlives_its_lease() {
 
 #[tokio::test(flavor = "local")]
 async fn handoff_under_contention_never_waits_for_expiry() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
     let mut workers = JoinSet::new();
     let mut instances = Vec::new();
     for _ in 0..3 {
-        let instance = instance(&world, &heard).await;
+        let instance = instance(&world, &recorded).await;
         for worker in 0..4 {
             let mut client = instance.client(worker).await.unwrap();
             workers.spawn_local(async move {
@@ -206,7 +206,7 @@ async fn handoff_under_contention_never_waits_for_expiry() {
     while let Some(ended) = tokio::time::timeout(DEADLINE, workers.join_next()).await.unwrap() {
         ended.unwrap();
     }
-    let woken = heard.woken.borrow();
+    let woken = recorded.woken.borrow();
     assert!(!woken.is_empty() && woken.iter().all(|by| *by == WakeUp::Message), "{woken:?}");
 }
 
@@ -240,13 +240,13 @@ async fn held_subscriptions(server: String, resume: Rc<Notify>) -> ServerAddress
 
 #[tokio::test(flavor = "local")]
 async fn a_release_before_the_subscription_is_live_is_not_missed() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
     let mut holder = world.client(lock()).await;
     let server = format!("127.0.0.1:{}", world.server.port());
     let may_subscribe = Rc::new(Notify::new());
     let address = held_subscriptions(server, Rc::clone(&may_subscribe)).await;
     let endpoints = Endpoints { redis: Some(address), ..Endpoints::default() };
-    let opened = open(lock(), &Value::Null, endpoints, "held", Rc::clone(&heard) as _).await;
+    let opened = open(lock(), &Value::Null, endpoints, "held", Rc::clone(&recorded) as _).await;
     let mut waiter = opened.unwrap().client(0).await.unwrap();
     let lease = granted(holder.acquire(&request("early", 0, 60_000)).await);
     let task = tokio::task::spawn_local(async move {
@@ -256,18 +256,18 @@ async fn a_release_before_the_subscription_is_live_is_not_missed() {
     holder.release(lease).await.unwrap();
     may_subscribe.notify_one();
     drop(tokio::time::timeout(DEADLINE, task).await.unwrap().unwrap());
-    assert!(heard.woken.borrow().is_empty(), "{heard:?}");
+    assert!(recorded.woken.borrow().is_empty(), "{recorded:?}");
 }
 
 #[tokio::test(flavor = "local")]
 async fn exhausted_subscription_slots_time_out_and_are_reused() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
     let options = json!({
         "subscriptions-per-connection": 1,
         "subscription-connection-pool-size": 2,
         "subscription-timeout": "2s",
     });
-    let instance = world.instance(lock(), &options, Rc::clone(&heard) as _).await;
+    let instance = world.instance(lock(), &options, Rc::clone(&recorded) as _).await;
     let mut holder = world.client(lock()).await;
     let channels = || world.server.ask::<Vec<String>>(&["PUBSUB", "CHANNELS"]).len();
     for _ in 0..2 {

@@ -10,7 +10,7 @@ use strategies::lock::{AcquireRequest, LeasePolicy, LockClient, Mode, Release};
 use strategies::probe::{Silent, WakeUp};
 use tokio::task::JoinSet;
 
-use crate::support::redisson::Heard;
+use crate::support::redisson::RecordingProbe;
 use crate::support::{DEADLINE, World, entry, granted, is_denied, request, until};
 
 const BOTH: [&str; 2] = ["redisson-semaphore", "redisson-permit-semaphore"];
@@ -60,7 +60,7 @@ async fn holders_never_exceed_the_permits() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_dead_holder_takes_its_permit_along_for_ever_or_for_one_lease() {
+async fn a_dead_holder_keeps_its_permit_forever_unless_permits_expire() {
     let world = World::new();
     for (name, left) in BOTH.into_iter().zip([1, 3]) {
         for mut dying in [client(&world, name).await, client(&world, name).await] {
@@ -81,17 +81,17 @@ async fn a_dead_holder_takes_its_permit_along_for_ever_or_for_one_lease() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_waiter_wakes_when_the_permit_of_a_dead_holder_ends() {
-    let (world, heard) = (World::new(), Rc::new(Heard::default()));
+async fn waiter_wakes_when_the_permit_of_a_dead_holder_expires() {
+    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
     let name = "redisson-permit-semaphore";
-    let mut waiter = world.client_with(entry(name), &Value::Null, Rc::clone(&heard) as _).await;
+    let mut waiter = world.client_with(entry(name), &Value::Null, Rc::clone(&recorded) as _).await;
     let mut dying = client(&world, name).await;
     let began = Instant::now();
     drop(granted(dying.acquire(&permit(1, "ended", 0, 2_000)).await));
     let lease = granted(waiter.acquire(&permit(1, "ended", 20_000, 60_000)).await);
     // Expiry uses the wall clock, in whole milliseconds.
     assert!(began.elapsed() >= Duration::from_millis(1_900), "{:?}", began.elapsed());
-    assert_eq!(*heard.woken.borrow(), [WakeUp::LeaseEnd]);
+    assert_eq!(*recorded.woken.borrow(), [WakeUp::LeaseEnd]);
     waiter.release(lease).await.unwrap();
 }
 
@@ -143,10 +143,10 @@ async fn expirable_permits_reject_a_renewed_lease() {
 async fn one_release_wakes_no_more_waiters_than_there_are_permits() {
     let world = World::new();
     for name in BOTH {
-        let heard = Rc::new(Heard::default());
+        let recorded = Rc::new(RecordingProbe::default());
         let mut holder = client(&world, name).await;
         let lease = granted(holder.acquire(&permit(1, name, 0, 60_000)).await);
-        let instance = world.instance(entry(name), &Value::Null, Rc::clone(&heard) as _).await;
+        let instance = world.instance(entry(name), &Value::Null, Rc::clone(&recorded) as _).await;
         // An instance's first acquire also reads the number of permits.
         let mut first = instance.client(5).await.unwrap();
         assert!(is_denied(&first.acquire(&permit(1, name, 0, 60_000)).await));
@@ -165,6 +165,6 @@ async fn one_release_wakes_no_more_waiters_than_there_are_permits() {
         while let Some(ended) = tokio::time::timeout(DEADLINE, waiters.join_next()).await.unwrap() {
             ended.unwrap();
         }
-        assert_eq!(*heard.woken.borrow(), [WakeUp::Message; 5], "{name}");
+        assert_eq!(*recorded.woken.borrow(), [WakeUp::Message; 5], "{name}");
     }
 }

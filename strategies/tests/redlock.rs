@@ -156,7 +156,7 @@ async fn validity_is_shorter_than_the_key_ttl() {
 }
 
 #[tokio::test]
-async fn a_dead_minority_does_not_matter() {
+async fn a_dead_minority_is_tolerated() {
     let mut five = FiveNodes::start();
     let mut before = five.client("redlock").await;
     five.kill(&[1, 3]);
@@ -272,7 +272,7 @@ async fn unreachable_nodes_fail_without_effect() {
 }
 
 #[tokio::test]
-async fn when_all_nodes_are_silent_the_outcome_is_unknown_and_the_wait_bounded() {
+async fn unresponsive_nodes_give_an_unknown_outcome_in_bounded_time() {
     let five = FiveNodes::start();
     for fan_out in ["parallel", "sequential"] {
         let options = json!({ "fan-out": fan_out, "node-timeout": "50ms" });
@@ -316,7 +316,7 @@ async fn late_request_is_rolled_back() {
 }
 
 #[tokio::test]
-async fn a_release_reaches_the_nodes_that_were_silent_when_the_lock_was_taken() {
+async fn release_reaches_nodes_that_did_not_answer_the_acquire() {
     let five = FiveNodes::start();
     let mut client = five.client_with("redlock", &node_timeout_options()).await;
     five.forget_calls();
@@ -345,7 +345,7 @@ async fn majority_after_lease_expiry_is_denied() {
 }
 
 #[tokio::test]
-async fn a_silent_minority_costs_no_more_than_its_time_out() {
+async fn unresponsive_minority_costs_at_most_the_node_timeout() {
     let five = FiveNodes::start();
     let mut client = five.client_with("redlock", &node_timeout_options()).await;
     five.signal(&[0, 1], Signal::SIGSTOP);
@@ -388,7 +388,7 @@ async fn expired_and_succeeded(
 }
 
 #[tokio::test]
-async fn releasing_an_expired_lock_says_so_at_once_and_spares_the_successor() {
+async fn expired_release_reports_not_held_at_once_and_spares_the_successor() {
     let five = FiveNodes::start();
     let (mut holder, mut successor) = (five.client("redlock").await, five.client("redlock").await);
     let (expired, current) = expired_and_succeeded(&five, &mut *holder, &mut *successor).await;
@@ -413,7 +413,7 @@ async fn release_of_a_minority_removes_it_and_reports_not_held() {
 }
 
 #[tokio::test]
-async fn a_release_that_too_few_nodes_answer_is_unknown() {
+async fn release_with_too_few_replies_has_an_unknown_outcome() {
     let mut five = FiveNodes::start();
     let mut client = five.client("redlock").await;
     let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
@@ -443,7 +443,7 @@ async fn a_majority_can_extend() {
 
 /// Restarts each node in turn without its data while a holder keeps extending. Returns whether the
 /// holder keeps the lock.
-async fn outlives_a_restart_of_all(restores: bool) -> bool {
+async fn survives_a_rolling_restart(restores: bool) -> bool {
     let mut five = FiveNodes::start();
     let options = json!({
         "set-nx-on-extend": restores,
@@ -469,9 +469,9 @@ async fn outlives_a_restart_of_all(restores: bool) -> bool {
 }
 
 #[tokio::test]
-async fn nodes_that_restart_in_turn_use_up_a_majority_unless_extending_restores_it() {
-    assert!(!outlives_a_restart_of_all(false).await);
-    assert!(outlives_a_restart_of_all(true).await);
+async fn rolling_restart_loses_the_lock_unless_extend_restores_keys() {
+    assert!(!survives_a_rolling_restart(false).await);
+    assert!(survives_a_rolling_restart(true).await);
 }
 
 #[tokio::test]
@@ -558,8 +558,8 @@ async fn grants_need_no_new_connections() {
     // Reading the counter opens a connection itself.
     let number = |line: &String| line.split_once(':').unwrap().1.parse::<u32>().unwrap();
     for node in ALL {
-        let looked = number(&counted[node]) - number(&before[node]);
-        assert_eq!(number(&after[node]) - number(&counted[node]), looked, "node {node}");
+        let opened_by_reading = number(&counted[node]) - number(&before[node]);
+        assert_eq!(number(&after[node]) - number(&counted[node]), opened_by_reading, "node {node}");
     }
 }
 
@@ -690,7 +690,7 @@ async fn sketch_keys_expire_before_the_lease() {
 }
 
 #[tokio::test]
-async fn after_a_plain_del_the_loser_has_freed_the_winners_lock() {
+async fn plain_del_rollback_deletes_the_holders_lock() {
     let five = FiveNodes::start();
     let name = "redlock-plain-del";
     let (mut winner, mut loser) = (five.client(name).await, five.client(name).await);

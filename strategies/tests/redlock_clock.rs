@@ -63,11 +63,7 @@ fn validity_after_jump(strategy: &str, seconds: i64) -> Option<i64> {
     let nodes = RedisServer::start_several(3);
     let urls: Vec<String> = nodes.iter().map(RedisServer::url).collect();
     let client = Command::new(std::env::current_exe().unwrap())
-        .args([
-            "--exact",
-            "redlock_clock::while_nobody_sets_the_clock_either_will_do",
-            "--nocapture",
-        ])
+        .args(["--exact", "redlock_clock::both_variants_agree_without_a_clock_jump", "--nocapture"])
         .env("LD_PRELOAD", settable_clock(folder.path()))
         .env("CLOCK_IS_SET_BY", &is_set_by)
         .envs([("STRATEGY", strategy), ("NODES", &urls.join(" "))])
@@ -135,7 +131,7 @@ fn forward_jump_affects_only_the_wall_clock_variant() {
 }
 
 #[test]
-fn while_nobody_sets_the_clock_either_will_do() {
+fn both_variants_agree_without_a_clock_jump() {
     // The tests run this binary again as the child process.
     if let Ok(strategy) = std::env::var("STRATEGY") {
         return acquire_in_this_process(&strategy);

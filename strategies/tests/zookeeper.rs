@@ -67,7 +67,7 @@ fn watches(ensemble: &ZooKeeperEnsemble) -> u64 {
 }
 
 #[tokio::test(flavor = "local")]
-async fn waiters_are_served_in_the_order_in_which_they_came() {
+async fn waiters_are_served_in_fifo_order() {
     let ensemble = ZooKeeperEnsemble::shared();
     for name in BOTH {
         let key = format!("order-{name}");
@@ -133,7 +133,7 @@ async fn fired_by_one_release(name: &str) -> (u64, u64) {
 }
 
 #[tokio::test(flavor = "local")]
-async fn one_release_wakes_one_waiter_of_the_mutex_and_all_of_the_herd() {
+async fn release_wakes_one_mutex_waiter_but_all_herd_lock_waiters() {
     let (predecessor, parent) = fired_by_one_release("zookeeper-mutex").await;
     assert_eq!((predecessor, parent), (1, 0));
     let (predecessor, parent) = fired_by_one_release("zookeeper-herd").await;
@@ -217,7 +217,7 @@ async fn contended_cycles_and_denials_leave_neither_watches_nor_nodes() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn an_acquire_that_is_dropped_leaves_the_queue() {
+async fn cancelled_acquire_leaves_the_queue() {
     let ensemble = ZooKeeperEnsemble::shared();
     let (instance, mut holder) = alone(ensemble, "zookeeper-mutex").await;
     let lease = granted(holder.acquire(&request("dropped", 0, 1)).await);
@@ -234,7 +234,7 @@ async fn an_acquire_that_is_dropped_leaves_the_queue() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn tokens_rise_when_the_container_is_deleted_and_numbers_begin_again() {
+async fn tokens_increase_even_when_sequence_numbers_restart() {
     let ensemble = ZooKeeperEnsemble::shared();
     let (_instance, mut client) = alone(ensemble, "zookeeper-mutex").await;
     let asked = request("a/deep/lock", 0, 1);
@@ -277,7 +277,7 @@ async fn closing_releases_held_locks_immediately() {
 /// A crashed client holds its lock until its session expires. Closing the connection does not
 /// release it.
 #[test]
-fn a_dead_holder_holds_for_its_session_and_no_longer() {
+fn a_dead_holder_keeps_the_lock_until_its_session_expires() {
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(100));
     let options = json!({ "session-timeout": "4s" });
     let mut builder = tokio::runtime::Builder::new_current_thread();
@@ -413,7 +413,7 @@ async fn downgrade_keeps_the_queue_position() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_semaphore_grants_as_many_as_it_has_and_costs_six_requests() {
+async fn semaphore_enforces_its_permits_and_costs_six_requests() {
     let ensemble = ZooKeeperEnsemble::single();
     let instance = open(&ensemble, "zookeeper-semaphore", Value::Null, Rc::new(Silent)).await;
     let mut clients = Vec::new();

@@ -23,14 +23,14 @@ const KINDS: [(&str, &str); 3] = [
     ("semaphore", "zookeeper-semaphore"),
 ];
 
-async fn ours(
+async fn native(
     ensemble: &ZooKeeperEnsemble,
     name: &str,
 ) -> (Box<dyn LockInstance>, Box<dyn LockClient>) {
-    ours_at(&ensemble.connect_string(), name, &Value::Null).await
+    native_at(&ensemble.connect_string(), name, &Value::Null).await
 }
 
-async fn ours_at(
+async fn native_at(
     servers: &str,
     name: &str,
     options: &Value,
@@ -47,7 +47,7 @@ async fn excludes_and_wakes_curator() {
     let ensemble = ZooKeeperEnsemble::shared();
     let mut curator = Original::curator(&ensemble.connect_string());
     for (kind, name) in KINDS {
-        let (_instance, mut client) = ours(ensemble, name).await;
+        let (_instance, mut client) = native(ensemble, name).await;
         let (take, give) =
             (format!("try-lock {kind} both-{kind}"), format!("unlock {kind} both-{kind}"));
         let key = format!("both-{kind}");
@@ -71,7 +71,7 @@ async fn excludes_and_wakes_curator() {
 async fn waiters_of_both_clients_share_one_order() {
     let ensemble = ZooKeeperEnsemble::shared();
     let mut curator = Original::curator(&ensemble.connect_string());
-    let (instance, mut holder) = ours(ensemble, "zookeeper-mutex").await;
+    let (instance, mut holder) = native(ensemble, "zookeeper-mutex").await;
     let lease = granted(holder.acquire(&request("queue", 0, 1)).await);
     let queued_at = async |place: usize| {
         until("it stands in the queue", || ensemble.children("/queue").len() > place).await;
@@ -79,22 +79,22 @@ async fn waiters_of_both_clients_share_one_order() {
     // Queue Curator's and lockbench's waiters alternately.
     let mut pairs = Vec::new();
     for pair in 1..=3 {
-        let theirs = curator.tell(pair, "try-lock mutex queue 60000");
+        let upstream = curator.tell(pair, "try-lock mutex queue 60000");
         queued_at(2 * pair as usize - 1).await;
         let mut client = instance.client(pair).await.unwrap();
-        let ours = tokio::task::spawn_local(async move {
+        let native = tokio::task::spawn_local(async move {
             let lease = granted(client.acquire(&request("queue", 60_000, 1)).await);
             (client, lease)
         });
         queued_at(2 * pair as usize).await;
-        pairs.push((pair, theirs, ours));
+        pairs.push((pair, upstream, native));
     }
     assert_eq!(holder.release(lease).await.unwrap(), Release::Removed);
     // A waiter served out of order would keep the lock, so the expected one would never get it.
-    for (worker, theirs, ours) in pairs {
-        assert_eq!(curator.answer(theirs), "ok");
+    for (worker, upstream, native) in pairs {
+        assert_eq!(curator.answer(upstream), "ok");
         assert_eq!(curator.ask(worker, "unlock mutex queue"), "ok");
-        let (mut client, lease) = tokio::time::timeout(DEADLINE, ours).await.unwrap().unwrap();
+        let (mut client, lease) = tokio::time::timeout(DEADLINE, native).await.unwrap().unwrap();
         assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
     }
 }
@@ -103,7 +103,7 @@ async fn waiters_of_both_clients_share_one_order() {
 async fn shares_semaphore_permits_with_curator() {
     let ensemble = ZooKeeperEnsemble::shared();
     let mut curator = Original::curator(&ensemble.connect_string());
-    let (_instance, mut client) = ours(ensemble, "zookeeper-semaphore").await;
+    let (_instance, mut client) = native(ensemble, "zookeeper-semaphore").await;
     let mode = Mode::Permit { of: NonZeroU32::new(3).unwrap() };
     let one = |patience| AcquireRequest { mode, ..request("permits", patience, 1) };
     let first = granted(client.acquire(&one(0)).await);
@@ -133,7 +133,7 @@ async fn crashed_curator_holder_expires_with_its_session() {
     }
     drop(curator);
     for (kind, name) in KINDS {
-        let (_instance, mut client) = ours(ensemble, name).await;
+        let (_instance, mut client) = native(ensemble, name).await;
         let lease = client.acquire(&request(&format!("crashed-{kind}"), 60_000, 1)).await;
         assert_eq!(client.release(granted(lease)).await.unwrap(), Release::Removed, "{kind}");
     }
@@ -147,7 +147,7 @@ async fn crashed_lockbench_holder_expires_with_its_session() {
     let options = json!({ "session-timeout": format!("{SESSION}ms") });
     let mut crashed = Vec::new();
     for (kind, name) in KINDS {
-        let (instance, mut client) = ours_at(&cable.address(), name, &options).await;
+        let (instance, mut client) = native_at(&cable.address(), name, &options).await;
         let lease = granted(client.acquire(&request(&format!("gone-{kind}"), 0, 1)).await);
         assert_eq!(curator.ask(1, &format!("try-lock {kind} gone-{kind} 0")), "denied");
         crashed.push((instance, client, lease));
@@ -165,7 +165,7 @@ async fn crashed_lockbench_holder_expires_with_its_session() {
 async fn readers_share_with_curator() {
     let ensemble = ZooKeeperEnsemble::shared();
     let mut curator = Original::curator(&ensemble.connect_string());
-    let (_instance, mut client) = ours(ensemble, "zookeeper-read-write-lock").await;
+    let (_instance, mut client) = native(ensemble, "zookeeper-read-write-lock").await;
     let read = AcquireRequest { mode: Mode::Shared, ..request("read", 0, 1) };
     let reading = granted(client.acquire(&read).await);
     assert_eq!(curator.ask(1, "try-lock read read 0"), "ok");
@@ -195,8 +195,8 @@ async fn request_counts_match_curator() {
     let ensemble = ZooKeeperEnsemble::single();
     let mut curator = Original::curator(&ensemble.connect_string());
     for (kind, name) in KINDS {
-        let (_instance, mut client) = ours(&ensemble, name).await;
-        let mut theirs = async |key: &str, rounds: u64| {
+        let (_instance, mut client) = native(&ensemble, name).await;
+        let mut upstream = async |key: &str, rounds: u64| {
             requests(&ensemble, async || {
                 for _ in 0..rounds {
                     assert_eq!(curator.ask(1, &format!("try-lock {kind} {key} 0")), "ok");
@@ -205,7 +205,7 @@ async fn request_counts_match_curator() {
             })
             .await
         };
-        let mut ours = async |key: &str, rounds: u64| {
+        let mut native = async |key: &str, rounds: u64| {
             requests(&ensemble, async || {
                 for _ in 0..rounds {
                     let lease = granted(client.acquire(&request(key, 0, 1)).await);
@@ -214,15 +214,20 @@ async fn request_counts_match_curator() {
             })
             .await
         };
-        let (first_theirs, first_ours) =
-            (theirs(&format!("t-{kind}"), 1).await, ours(&format!("o-{kind}"), 1).await);
-        let (theirs, ours) =
-            (theirs(&format!("t-{kind}"), CYCLES).await, ours(&format!("o-{kind}"), CYCLES).await);
-        eprintln!(
-            "{kind}: first cycle {first_theirs} and {first_ours}, {CYCLES} cycles {theirs} and {ours}"
+        let (first_upstream, first_native) =
+            (upstream(&format!("t-{kind}"), 1).await, native(&format!("o-{kind}"), 1).await);
+        let (upstream, native) = (
+            upstream(&format!("t-{kind}"), CYCLES).await,
+            native(&format!("o-{kind}"), CYCLES).await,
         );
-        assert!(theirs.abs_diff(ours) < CYCLES / 4, "{kind}: {theirs} and {ours}");
-        assert!(first_theirs.abs_diff(first_ours) < 3, "{kind}: {first_theirs} and {first_ours}");
+        eprintln!(
+            "{kind}: first cycle {first_upstream} and {first_native}, {CYCLES} cycles {upstream} and {native}"
+        );
+        assert!(upstream.abs_diff(native) < CYCLES / 4, "{kind}: {upstream} and {native}");
+        assert!(
+            first_upstream.abs_diff(first_native) < 3,
+            "{kind}: {first_upstream} and {first_native}"
+        );
     }
 }
 
@@ -233,26 +238,26 @@ async fn timeout_removes_its_watch_unlike_curator() {
     let ensemble = ZooKeeperEnsemble::single();
     let watches = || ensemble.first().figure("watch_count");
     let mut curator = Original::curator(&ensemble.connect_string());
-    let (instance, mut holder) = ours(&ensemble, "zookeeper-mutex").await;
+    let (instance, mut holder) = native(&ensemble, "zookeeper-mutex").await;
     let mut client = instance.client(1).await.unwrap();
     let asked = request("denied", 0, 1);
     let lease = granted(holder.acquire(&asked).await);
-    let ours = requests(&ensemble, async || {
+    let native = requests(&ensemble, async || {
         for _ in 0..CYCLES {
             assert!(is_denied(&client.acquire(&asked).await));
         }
     });
-    let ours = ours.await;
+    let native = native.await;
     until("our watches are taken away", || watches() == 0).await;
-    let theirs = requests(&ensemble, async || {
+    let upstream = requests(&ensemble, async || {
         for _ in 0..CYCLES {
             assert_eq!(curator.ask(1, "try-lock mutex denied 0"), "denied");
         }
     });
-    let theirs = theirs.await;
-    assert!((4 * CYCLES..4 * CYCLES + 5).contains(&theirs), "{theirs}");
+    let upstream = upstream.await;
+    assert!((4 * CYCLES..4 * CYCLES + 5).contains(&upstream), "{upstream}");
     // The last background request may not have been counted yet.
-    assert!((5 * CYCLES - 1..5 * CYCLES + 5).contains(&ours), "{ours}");
+    assert!((5 * CYCLES - 1..5 * CYCLES + 5).contains(&native), "{native}");
     assert_eq!(watches(), 1, "all of Curator's watches are of the same node");
     holder.release(lease).await.unwrap();
     until("their watch has fired", || watches() == 0).await;
@@ -261,7 +266,7 @@ async fn timeout_removes_its_watch_unlike_curator() {
 /// After an unanswered create, both clients search the next server, which does not have the node
 /// yet, and create another.
 #[tokio::test(flavor = "local")]
-async fn a_slow_ensemble_gets_a_second_node_from_curator_and_from_ours() {
+async fn both_clients_create_a_duplicate_node_on_a_slow_ensemble() {
     let mut ensemble = ZooKeeperEnsemble::with_observers(Duration::from_millis(400));
     let ports: Vec<_> = ensemble.servers().iter().map(ZooKeeperServer::port).collect();
     let observers = format!("127.0.0.1:{},127.0.0.1:{}", ports[2], ports[3]);
@@ -269,27 +274,27 @@ async fn a_slow_ensemble_gets_a_second_node_from_curator_and_from_ours() {
     assert_eq!(curator.ask(1, "try-lock mutex theirs 30000"), "ok");
     assert_eq!(curator.ask(1, "unlock mutex theirs"), "ok");
     let options = json!({ "session-timeout": "6s" });
-    let (_instance, mut client) = ours_at(&observers, "zookeeper-mutex", &options).await;
+    let (_instance, mut client) = native_at(&observers, "zookeeper-mutex", &options).await;
     let lease = granted(client.acquire(&request("ours", 30_000, 1)).await);
     assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
 
     let follows = |server: &ZooKeeperServer| server.mode().as_deref() == Some("follower");
     let follower = ensemble.servers().iter().position(follows).unwrap();
     ensemble.servers()[follower].signal(Signal::SIGSTOP);
-    let theirs = curator.tell(1, "try-lock mutex theirs 30000");
+    let upstream = curator.tell(1, "try-lock mutex theirs 30000");
     let asked = request("ours", 30_000, 1);
-    let mut ours = client.acquire(&asked);
+    let mut native = client.acquire(&asked);
     // Longer than the response timeout plus the retry delay, but shorter than the leader lasts
     // without a quorum.
-    let early = tokio::time::timeout(Duration::from_secs(12), &mut ours).await;
+    let early = tokio::time::timeout(Duration::from_secs(12), &mut native).await;
     ensemble.servers()[follower].signal(Signal::SIGCONT);
     assert!(early.is_err(), "nothing can be written");
     for key in ["/ours", "/theirs"] {
         until("a second node", || ensemble.children(key).len() > 1).await;
     }
-    if let Ok(Acquisition::Granted(lease)) = ours.await {
+    if let Ok(Acquisition::Granted(lease)) = native.await {
         assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
     }
     assert!(!ensemble.children("/ours").is_empty(), "nobody knows of the spare node");
-    curator.answer(theirs);
+    curator.answer(upstream);
 }

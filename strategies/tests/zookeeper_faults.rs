@@ -27,7 +27,7 @@ fn short(policy: &str) -> Value {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_node_whose_creation_was_not_answered_is_found_again() {
+async fn node_is_found_after_a_lost_create_reply() {
     let ensemble = ZooKeeperEnsemble::shared();
     for (key, cut) in [("unheard", Cut::Answer), ("unsaid", Cut::Request)] {
         let cable = Cable::to(ensemble.first().port());
@@ -141,7 +141,7 @@ async fn lock_survives_a_short_server_pause() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_waiter_outlives_a_restart_of_the_server() {
+async fn waiter_survives_a_server_restart() {
     let mut ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(100));
     let options = json!({ "session-timeout": "30s", "retry-base": "10ms", "loss-policy": "lost" });
     let at = ensemble.connect_string();
@@ -160,7 +160,7 @@ async fn a_waiter_outlives_a_restart_of_the_server() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn a_waiter_whose_session_ended_begins_again() {
+async fn waiter_queues_again_after_session_expiry() {
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(100));
     let cable = Cable::to(ensemble.first().port());
     let (_waiter_instance, mut waiter) = open(&cable.address(), short("suspended")).await;

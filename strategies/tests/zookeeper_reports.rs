@@ -31,7 +31,7 @@ async fn open(
 
 /// CURATOR-206, CURATOR-460: two leaders, because the partitioned one was notified too late.
 #[tokio::test(flavor = "local")]
-async fn who_is_cut_off_stops_before_the_next_one_begins_unless_it_waits_for_its_whole_session() {
+async fn partitioned_holder_is_notified_in_time_unless_it_waits_for_session_expiry() {
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(100));
     let cable = Cable::to(ensemble.first().port());
     let (mut holders, mut waiting) = (Vec::new(), tokio::task::JoinSet::new());
@@ -59,8 +59,8 @@ async fn who_is_cut_off_stops_before_the_next_one_begins_unless_it_waits_for_its
     cable.cut(Cut::None);
     for (_, _, lease) in &holders {
         let (key, begun, token, ..) = next.iter().find(|it| *it.0 == *lease.key).unwrap();
-        let told = lease.loss_notice().given().unwrap();
-        assert_eq!(told < *begun, *key != "late", "{key}: told {told:?}, next {begun:?}");
+        let notified = lease.loss_notice().given().unwrap();
+        assert_eq!(notified < *begun, *key != "late", "{key}: told {notified:?}, next {begun:?}");
         assert!(*token > lease.token, "a fence tells them apart");
     }
 }
@@ -113,7 +113,7 @@ async fn another_client_cannot_reenter_or_release() {
 
 /// Netflix/curator#29: the parent nodes of old locks accumulate until the server is full.
 #[tokio::test(flavor = "local")]
-async fn the_parents_of_locks_are_deleted_by_the_server_once_they_are_empty() {
+async fn server_deletes_empty_parent_nodes() {
     let ensemble = ZooKeeperEnsemble::tidy();
     let (_instance, mut client) =
         open("zookeeper-mutex", &ensemble.connect_string(), Value::Null).await;

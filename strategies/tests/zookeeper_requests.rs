@@ -90,29 +90,29 @@ impl Counted {
 
 /// A sequential lock client, either lockbench's or Curator's.
 enum Caller {
-    Ours { _instance: Box<dyn LockInstance>, client: Box<dyn LockClient>, held: Vec<Lease> },
-    Theirs { curator: Box<Original>, kind: &'static str },
+    Native { _instance: Box<dyn LockInstance>, client: Box<dyn LockClient>, held: Vec<Lease> },
+    Upstream { curator: Box<Original>, kind: &'static str },
 }
 
 impl Caller {
-    async fn ours(server: &Server, name: &str) -> Self {
+    async fn native(server: &Server, name: &str) -> Self {
         let endpoints = support::zookeeper(&server.ensemble.connect_string());
         let opened = support::open(entry(name), &Value::Null, endpoints, "i", Rc::new(Silent));
         let instance = opened.await.unwrap();
         let client = instance.client(0).await.unwrap();
-        Self::Ours { _instance: instance, client, held: Vec::new() }
+        Self::Native { _instance: instance, client, held: Vec::new() }
     }
 
-    fn theirs(server: &Server, kind: &'static str) -> Self {
+    fn upstream(server: &Server, kind: &'static str) -> Self {
         let curator = Box::new(Original::curator(&server.ensemble.connect_string()));
-        Self::Theirs { curator, kind }
+        Self::Upstream { curator, kind }
     }
 
     /// Returns whether the lock was acquired within `patience` milliseconds. Runs `meanwhile`
     /// during the wait.
     async fn acquire(&mut self, key: &str, patience: u64, meanwhile: impl AsyncFnOnce()) -> bool {
         match self {
-            Self::Ours { client, held, .. } => {
+            Self::Native { client, held, .. } => {
                 let asked = request(key, patience, 1);
                 let (answer, ()) = tokio::join!(client.acquire(&asked), meanwhile());
                 let lease = match answer.unwrap() {
@@ -122,20 +122,20 @@ impl Caller {
                 held.push(lease);
                 true
             }
-            Self::Theirs { curator, kind } => {
-                let told = curator.tell(1, &format!("try-lock {kind} {key} {patience}"));
+            Self::Upstream { curator, kind } => {
+                let request_number = curator.tell(1, &format!("try-lock {kind} {key} {patience}"));
                 meanwhile().await;
-                curator.answer(told) == "ok"
+                curator.answer(request_number) == "ok"
             }
         }
     }
 
     async fn release(&mut self, key: &str) {
         match self {
-            Self::Ours { client, held, .. } => {
+            Self::Native { client, held, .. } => {
                 client.release(held.pop().unwrap()).await.unwrap();
             }
-            Self::Theirs { curator, kind } => {
+            Self::Upstream { curator, kind } => {
                 assert_eq!(curator.ask(1, &format!("unlock {kind} {key}")), "ok");
             }
         }
@@ -159,7 +159,7 @@ const TIMES: usize = 3;
 
 /// The costs of [`OPERATIONS`] for `caller`, with another client contending on the same server.
 async fn measure(server: &Server, caller: &mut Caller, who: &str) -> Vec<Counted> {
-    let mut other = Caller::ours(server, "zookeeper-mutex").await;
+    let mut other = Caller::native(server, "zookeeper-mutex").await;
     let (known, no_op) = (format!("known-{who}"), async || ());
     // The first acquire creates the parent.
     assert!(caller.acquire(&known, 0, no_op).await);
@@ -202,11 +202,11 @@ async fn measure(server: &Server, caller: &mut Caller, who: &str) -> Vec<Counted
 }
 
 /// Formats the counts as the snapshot's table.
-fn table(ours: &[Counted], theirs: &[Counted]) -> String {
+fn table(native: &[Counted], upstream: &[Counted]) -> String {
     let mut table = "| operation | requests | writes | events | Curator: requests | writes | events |\n| --- | --- | --- | --- | --- | --- | --- |\n".to_owned();
-    for ((act, ours), theirs) in OPERATIONS.iter().zip(ours).zip(theirs) {
+    for ((act, native), upstream) in OPERATIONS.iter().zip(native).zip(upstream) {
         let columns = |it: &Counted| format!("{} | {} | {}", it.requests, it.writes, it.events);
-        writeln!(table, "| {act} | {} | {} |", columns(ours), columns(theirs)).unwrap();
+        writeln!(table, "| {act} | {} | {} |", columns(native), columns(upstream)).unwrap();
     }
     table
 }
@@ -218,12 +218,15 @@ const GIVING_UP: [&str; 2] = [OPERATIONS[3], OPERATIONS[4]];
 #[tokio::test(flavor = "local")]
 async fn operation_costs_match_curator() {
     let server = Server::start();
-    let mut ours = Caller::ours(&server, "zookeeper-mutex").await;
-    let ours = measure(&server, &mut ours, "ours").await;
-    let mut theirs = Caller::theirs(&server, "mutex");
-    let theirs = measure(&server, &mut theirs, "theirs").await;
-    for ((act, ours), theirs) in OPERATIONS.iter().zip(&ours).zip(&theirs) {
-        assert!(ours == theirs || GIVING_UP.contains(act), "{act}: {ours:?} and {theirs:?}");
+    let mut native = Caller::native(&server, "zookeeper-mutex").await;
+    let native = measure(&server, &mut native, "ours").await;
+    let mut upstream = Caller::upstream(&server, "mutex");
+    let upstream = measure(&server, &mut upstream, "theirs").await;
+    for ((act, native), upstream) in OPERATIONS.iter().zip(&native).zip(&upstream) {
+        assert!(
+            native == upstream || GIVING_UP.contains(act),
+            "{act}: {native:?} and {upstream:?}"
+        );
     }
-    support::snapshot::check("zookeeper-mutex", &table(&ours, &theirs));
+    support::snapshot::check("zookeeper-mutex", &table(&native, &upstream));
 }

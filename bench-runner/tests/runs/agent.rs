@@ -206,7 +206,7 @@ fn closed_loop_load_is_generated_and_recorded() {
 }
 
 #[test]
-fn causes_of_wake_ups_are_counted() {
+fn wake_ups_are_counted_by_cause() {
     let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
     let assignment = Assignment {
         strategy: "redisson-lock".into(),
@@ -335,7 +335,7 @@ fn a_killed_agent_leaves_a_readable_history() {
 }
 
 #[test]
-fn the_end_of_its_input_ends_it_within_two_seconds() {
+fn agent_exits_within_two_seconds_after_stdin_closes() {
     let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
     let assignment = Assignment { measure_ns: 60 * SECOND, ..assignment(&redis, folder.path()) };
     let mut agent = Agent::at_work(&assignment);
@@ -349,7 +349,7 @@ fn the_end_of_its_input_ends_it_within_two_seconds() {
 }
 
 #[test]
-fn an_order_to_stop_lets_operations_end() {
+fn stop_order_lets_running_operations_finish() {
     let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
     let assignment = Assignment { measure_ns: 60 * SECOND, ..assignment(&redis, folder.path()) };
     let mut agent = Agent::at_work(&assignment);

@@ -1,4 +1,5 @@
-//! Each `limited_by` of a capacity search, provoked in a real run. `capacity.rs` has `hot-key` and `ceiling`.
+//! Provokes each bottleneck that a capacity search can report as `limited_by`, in a real run.
+//! `capacity.rs` covers `hot-key` and `ceiling`.
 
 use serde_json::Value;
 use test_servers::PATIENCE;
@@ -13,7 +14,7 @@ fn bench(lines: &[&str]) -> Bench {
     Bench::new(&scenario(&[lines, &[SLO, STEADY, "gates: []"]].concat()))
 }
 
-/// Searches with these environment variables, and returns the answer and the report.
+/// Runs a capacity search with these environment variables, and returns its result and the report.
 fn search(bench: &Bench, variables: &[(&str, &str)]) -> (Value, String) {
     let mut command = lockbench();
     command
@@ -30,13 +31,13 @@ fn assert_limit((found, report): &(Value, String), limit: &str, at_least: bool, 
 }
 
 #[test]
-fn too_few_workers() {
+fn too_few_workers_limit_capacity() {
     let bench = bench(&["workloads: [lock-only: { pick: own, hold: 40ms }]"]);
     assert_limit(&search(&bench, &[]), "workers", true, "limited by too few workers");
 }
 
 #[test]
-fn an_slo_below_the_work() {
+fn no_rate_meets_an_slo_shorter_than_the_work() {
     let bench = Bench::new(&scenario(&[
         "workloads: [lock-only: { hold: 20ms }]",
         "slo: { response: 5ms, percentile: p50 }",
@@ -86,7 +87,8 @@ mod slow {
         (bench, answer)
     }
 
-    /// A process cannot get a whole core while other tests fill them all. The host is then the true limit.
+    /// Like `assert_limit`, but also accepts `host-cpu`: while other tests use all cores, no
+    /// process gets a whole core, and the host really is the bottleneck.
     fn assert_cpu_limit(answer: &(Value, String), limit: &str, at_least: bool, words: &str) {
         if answer.0["limited_by"] == "host-cpu" {
             assert!(answer.0["utilisation"].as_f64() >= Some(0.9), "{}", answer.1);
@@ -96,21 +98,21 @@ mod slow {
     }
 
     #[test]
-    fn the_cpu_of_the_lock_server() {
+    fn lock_server_cpu_limits_capacity() {
         let (_, answer) =
             with_slow_redis("redis", "workloads: [lock-only: { pick: own, hold: 40ms }]");
         assert_cpu_limit(&answer, "server-cpu", false, "limited by server CPU");
     }
 
     #[test]
-    fn the_cpu_of_the_resource_store() {
+    fn resource_store_cpu_limits_capacity() {
         let sale = "workloads: [seckill: { items: 100, stock: 100000, work: 40ms }]";
         let (_, answer) = with_slow_redis("witness", sale);
         assert_cpu_limit(&answer, "resource-store", true, "limited by the resource store");
     }
 
     #[test]
-    fn the_cpu_of_the_generator() {
+    fn load_generator_cpu_limits_capacity() {
         let bench = bench(&[
             "strategies: [control-in-process]",
             "workloads: [lock-only: { pick: own }]",
@@ -129,7 +131,7 @@ mod slow {
     }
 
     #[test]
-    fn the_cpus_of_the_host() {
+    fn host_cpus_limit_capacity() {
         let bench = bench(&[
             "workloads: [lock-only: { pick: own }]",
             "clients: { instances: 8, workers: 8 }",
@@ -150,7 +152,7 @@ mod slow {
     }
 
     #[test]
-    fn a_slow_disk() {
+    fn slow_disk_limits_capacity() {
         let bench = bench(&[
             "strategies: [zookeeper-mutex]",
             "workloads: [lock-only: { pick: own, hold: 40ms }]",
@@ -166,7 +168,7 @@ mod slow {
     }
 
     #[test]
-    fn a_small_pool() {
+    fn small_connection_pool_limits_capacity() {
         let bench = bench(&[
             "strategies: [redis-lua: { connections: { pool: 1 } }]",
             "workloads: [lock-only: { pick: own, hold: 40ms }]",
@@ -177,7 +179,7 @@ mod slow {
     }
 
     #[test]
-    fn a_lease_shorter_than_the_work() {
+    fn violations_from_a_short_lease_limit_capacity() {
         let bench = bench(&[
             "workloads: [lock-only: { hold: 60ms }]",
             "lock: { lease: 40ms, allow-short-lease: true }",
@@ -186,7 +188,7 @@ mod slow {
     }
 
     #[test]
-    fn the_permits_of_a_semaphore_and_the_writers_of_a_document() {
+    fn semaphore_permits_and_document_writers_limit_capacity() {
         for (strategy, workload) in [
             ("redisson-semaphore", "concurrency-limit: { limit: 2, work: 50ms }"),
             ("redisson-read-write-lock", "read-mostly: { reads: 0.2, work: 50ms }"),

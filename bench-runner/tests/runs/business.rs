@@ -1,4 +1,5 @@
-//! Rate limiters, caches and the neighbour probe, end to end on real servers.
+//! Rate limiters, caches and the neighbour probe (the latency that another client of the server
+//! sees), end to end on real servers.
 
 use serde_json::Value;
 
@@ -25,7 +26,7 @@ fn cell<'r>(run: &'r Value, words: &str) -> &'r Value {
 }
 
 #[test]
-fn limiters_and_caches_are_judged_and_their_figures_shown() {
+fn limiters_and_caches_are_checked_and_their_metrics_shown() {
     let bench = Bench::new(SCENARIO);
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");

@@ -33,7 +33,7 @@ fn gate(bench: &Bench, arguments: &[&str]) -> Output {
 }
 
 #[test]
-fn the_exit_code_decides_and_every_report_is_written() {
+fn gate_script_sets_the_exit_code_and_writes_every_report() {
     for (rule, code, failures) in [("violations == 0", 0, 0), ("throughput >= 1000000000", 1, 1)] {
         let bench = Bench::new(&format!("{SCENARIO}gates: [ {rule} ]\n"));
         let ended = gate(&bench, &["scenario.yaml", "--quiet"]);
@@ -83,7 +83,7 @@ fn gate_rejects_the_plan_of_another_run() {
 }
 
 #[test]
-fn the_scenario_for_ci_takes_less_than_five_minutes_even_if_all_is_measured_again() {
+fn ci_scenario_takes_under_five_minutes_even_with_a_full_rerun() {
     let bench = Bench::new(&fs::read_to_string(root().join("scenarios/ci.yaml")).unwrap());
     let ended = bench.command(&["plan", "scenario.yaml", "--format", "json"]).ends();
     let plan: serde_json::Value = serde_json::from_str(&ended.stdout).unwrap();
@@ -95,7 +95,7 @@ fn the_scenario_for_ci_takes_less_than_five_minutes_even_if_all_is_measured_agai
     let cells = plan["cells"].as_array().unwrap().len() as f64;
     let controls = plan["controls"].as_array().unwrap().len() as f64;
     assert!(trials >= 5.0, "{trials} trials can show nothing");
-    // Half a second more for each trial, and half a minute for servers and reports.
+    // Allow half a second of overhead per trial, and half a minute for servers and reports.
     let each = seconds("warmup") + seconds("measure") + 0.5;
     let whole = 2.0 * cells * trials * each + controls * 1.5 + 30.0;
     assert!(whole < 300.0, "{whole} s");
@@ -103,7 +103,7 @@ fn the_scenario_for_ci_takes_less_than_five_minutes_even_if_all_is_measured_agai
 
 /// A shortened measurement, which tests the script and not its results.
 #[test]
-fn the_quality_of_the_gate_can_be_measured() {
+fn gate_quality_script_counts_detections_and_false_alarms() {
     let folder = tempfile::tempdir().unwrap();
     let measure = || {
         let ended = Command::new(root().join("scripts/gate-quality.sh"))

@@ -1,4 +1,5 @@
-//! The clean-up costs what the used keys cost, and leaves nothing however a run ends.
+//! The cost of the clean-up depends only on the keys that a run used, and the clean-up leaves no
+//! key behind, however the run ends.
 
 use std::fs;
 use std::process::Command;
@@ -12,10 +13,10 @@ use crate::support::single::{run, scenario};
 use crate::support::{Bench, alive, files, json};
 
 const MILLION: &str = "workloads: [lock-only: { keys: 1000000 }]";
-/// 50 operations in the default second.
+/// A load of 50 operations in the default measurement window of one second.
 const FIFTY: &str = "load: [constant: { rate: 50/s }]";
 const UNGATED: &str = "gates: []";
-const PATIENT: &str = "lock: { lease: 60s, acquire-timeout: 10s }";
+const LONG_TIMEOUTS: &str = "lock: { lease: 60s, acquire-timeout: 10s }";
 
 fn external(redis: &RedisServer, witness: &RedisServer) -> String {
     format!("backends: {{ redis: '{}', witness: '{}' }}", redis.url(), witness.url())
@@ -28,11 +29,11 @@ fn received(server: &RedisServer) -> u64 {
     value.unwrap().parse().unwrap()
 }
 
-/// Far more than 50 operations send, and far less than one name for each of 100,000 keys.
+/// A traffic limit far above what 50 operations send, and far below what naming 100,000 keys takes.
 const FEW_BYTES: u64 = 200_000;
 
 #[test]
-fn redis_is_asked_only_about_the_keys_that_were_used() {
+fn redis_clean_up_touches_only_used_keys() {
     let (servers, cluster) = (RedisServer::start_several(4), ClusteredRedis::start());
     let urls: Vec<String> = servers.iter().map(|it| format!("'{}'", it.url())).collect();
     let backends = format!(
@@ -43,7 +44,7 @@ fn redis_is_asked_only_about_the_keys_that_were_used() {
     );
     let strategies =
         "strategies: [redis-lua-fenced, redlock, redisson-fenced-lock: { backend: redis-cluster }]";
-    let (bench, _) = run(0, &[strategies, MILLION, FIFTY, UNGATED, PATIENT, &backends]);
+    let (bench, _) = run(0, &[strategies, MILLION, FIFTY, UNGATED, LONG_TIMEOUTS, &backends]);
     for cell in bench.run_json()["cells"].as_array().unwrap() {
         assert!(cell["outcomes"]["granted"].as_u64() > Some(0), "{cell}");
     }
@@ -55,7 +56,7 @@ fn redis_is_asked_only_about_the_keys_that_were_used() {
 }
 
 #[test]
-fn services_are_asked_only_about_the_keys_that_were_used() {
+fn clean_up_of_other_backends_touches_only_used_keys() {
     let (zookeeper, etcd) = (ZooKeeperEnsemble::single(), EtcdCluster::start(1));
     let postgres = PostgresServer::start();
     let backends = format!(
@@ -89,7 +90,7 @@ fn resources_and_permits_exist_only_for_the_keys_that_were_used() {
             permits,
             FIFTY,
             UNGATED,
-            PATIENT,
+            LONG_TIMEOUTS,
             "measure: 400ms",
             &external(&redis, &witness),
         ],
@@ -109,7 +110,7 @@ fn resources_and_permits_exist_only_for_the_keys_that_were_used() {
 }
 
 #[test]
-fn nodes_that_zookeeper_deletes_meanwhile_do_not_stop_the_clean_up() {
+fn clean_up_tolerates_concurrently_deleted_zookeeper_nodes() {
     let zookeeper = ZooKeeperEnsemble::tidy();
     let backends =
         format!("backends: {{ zookeeper: 'zookeeper://{}' }}", zookeeper.connect_string());
@@ -133,7 +134,7 @@ fn endless(redis: &RedisServer, witness: &RedisServer) -> Bench {
         "workloads: [transfer: { accounts: 100000 }]",
         "load: [constant: { rate: 200/s }]",
         "measure: 1h",
-        PATIENT,
+        LONG_TIMEOUTS,
         &external(redis, witness),
     ]))
 }
@@ -173,7 +174,7 @@ fn clean_finds_the_used_keys_after_sigkill_and_all_keys_without_a_history() {
 }
 
 #[test]
-fn a_resumed_trial_deletes_the_keys_of_its_first_attempt_and_an_interrupt_its_own() {
+fn resumed_then_interrupted_trial_deletes_the_keys_of_both_attempts() {
     let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
     let bench = endless(&redis, &witness);
     kill(&bench, &redis, &[]);
@@ -186,7 +187,7 @@ fn a_resumed_trial_deletes_the_keys_of_its_first_attempt_and_an_interrupt_its_ow
 }
 
 #[test]
-fn keys_that_a_silent_server_kept_are_reported_and_cleaned_later() {
+fn keys_left_on_an_unresponsive_server_are_reported_and_cleaned_later() {
     let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
     let bench = endless(&redis, &witness);
     let running = bench.run(&[]);
@@ -228,10 +229,11 @@ fn a_capacity_search_on_a_full_disk_stops_and_leaves_no_key() {
         "strategies: [redis-lua-fenced]",
         "workloads: [serial-number: { series: 1000 }]",
         "slo: { response: 2s, percentile: p90 }",
-        PATIENT,
+        LONG_TIMEOUTS,
         &external(&redis, &witness),
     ]));
-    // The disk exists for this shell alone, and fills up during the second probe.
+    // The tmpfs exists only in this shell's mount namespace, and is filled during the second trial
+    // of the search.
     let script = r#"mkdir runs && mount -t tmpfs -o size=64m tmpfs runs || exit 99
         fill() {
           until [ -e runs/latest/cells/*/2/trial.json ]; do kill -0 $$ || return; sleep 0.02; done

@@ -4,7 +4,8 @@ use serde_json::Value;
 use test_servers::RedisServer;
 
 use crate::support::faulted::{
-    by_the_lock, count, harmless, injections, measured, overlapped, proved, scenario, steady,
+    assert_harmless, count, injections, measured, overlapped, overlaps_within_lease, proved,
+    scenario, steady,
 };
 use crate::support::{Bench, descendants};
 
@@ -43,7 +44,7 @@ fn f11_client_clock_jump_does_not_affect_a_lock_without_wall_time() {
         .replace("workers: 2", "workers: 10");
     let (bench, cell) = measured(&text);
     assert!(proved(&cell).1 >= 1, "{}", cell["injections"]);
-    harmless(&cell);
+    assert_harmless(&cell);
     let recorded = injections(&bench, &cell);
     let mut confirmed = recorded.iter().filter(|it| it["proof"].is_string());
     assert!(confirmed.all(|it| it["target"].as_str().unwrap().starts_with("clock of agent")));
@@ -67,7 +68,7 @@ fn wall_clock_client_trusts_expired_leases() {
     assert!(overlapped(&wall), "{wall}");
     let (_bench, monotonic) = measured(&redlock("redlock", "2s"));
     assert!(proved(&monotonic).1 > 0, "{}", monotonic["injections"]);
-    assert_eq!(by_the_lock(&monotonic), 0, "{monotonic}");
+    assert_eq!(overlaps_within_lease(&monotonic), 0, "{monotonic}");
 }
 
 #[test]

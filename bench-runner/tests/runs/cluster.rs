@@ -4,7 +4,8 @@ use serde_json::Value;
 
 use crate::support::Bench;
 use crate::support::faulted::{
-    by_the_lock, count, harmless, in_the_end, injections, measured, proved, scenario,
+    assert_harmless, count, final_acquisitions, injections, measured, overlaps_within_lease,
+    proved, scenario,
 };
 
 /// The locks that can run on a Cluster.
@@ -48,7 +49,7 @@ fn proof(bench: &Bench, cell: &Value) -> String {
 }
 
 #[test]
-fn every_lock_whose_keys_are_in_one_slot_works_there() {
+fn every_single_slot_lock_works_on_a_cluster() {
     let home = |name: &&str| format!("{name}: {{ backend: redis-cluster }}");
     let all: Vec<String> = LOCKS.iter().map(home).collect();
     // Enough keys to reach every master.
@@ -64,7 +65,7 @@ fn every_lock_whose_keys_are_in_one_slot_works_there() {
     for cell in run["cells"].as_array().unwrap() {
         assert!(cell["outcomes"]["granted"].as_u64() > Some(0), "{cell}");
         assert_eq!(cell["outcomes"]["error"], 0, "{cell}");
-        harmless(cell);
+        assert_harmless(cell);
     }
     for number in 1..=6 {
         let server = &run["environment"]["servers"][format!("redis-cluster-{number}")];
@@ -92,8 +93,8 @@ fn a_lock_that_waits_for_its_replica_is_not_lost() {
     let fault = "failover: { at: 300ms, replication: reset, cut-for: 500ms }";
     let (bench, cell) = measured(&in_cluster(WAITING, ("100ms", LONG), "operator", fault));
     assert_eq!(proved(&cell).0, 1, "{:?}", injections(&bench, &cell));
-    assert_eq!(by_the_lock(&cell), 0, "{cell}");
-    assert!(in_the_end(&cell) > 0, "the new master has a replica again: {cell}");
+    assert_eq!(overlaps_within_lease(&cell), 0, "{cell}");
+    assert!(final_acquisitions(&cell) > 0, "the new master has a replica again: {cell}");
 }
 
 #[test]
@@ -101,7 +102,7 @@ fn automatic_failover_replaces_a_dead_master() {
     let fault = "failover: { at: 300ms, replication: healthy }";
     let (bench, cell) = measured(&in_cluster(NATIVE, ("5ms", LONG), "automatic", fault));
     assert_eq!(proved(&cell).0, 1, "{:?}", injections(&bench, &cell));
-    assert!(in_the_end(&cell) > 0, "callers find the new master: {cell}");
+    assert!(final_acquisitions(&cell) > 0, "callers find the new master: {cell}");
 }
 
 #[test]
@@ -112,7 +113,7 @@ fn a_lock_moves_with_its_slot_and_is_not_lost() {
     assert!(proved(&cell).0 >= 2, "{recorded:?}");
     assert!(recorded.iter().all(|one| one["unproved"].is_null()), "{recorded:?}");
     assert!(proof(&bench, &cell).contains("was held when it moved with slot"), "{cell}");
-    harmless(&cell);
+    assert_harmless(&cell);
     assert_eq!(cell["outcomes"]["error"], 0, "a command that is told to go elsewhere goes: {cell}");
 }
 

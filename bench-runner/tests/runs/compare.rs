@@ -104,7 +104,7 @@ fn regressions_are_detected_and_incomparable_runs_are_rejected() {
 }
 
 #[test]
-fn what_the_machine_did_between_two_runs_is_not_called_a_change_of_the_lock() {
+fn difference_between_two_runs_is_marked_as_possible_host_noise() {
     let bench = Bench::new(SCENARIO);
     assert_eq!(bench.run(&[]).ends().code, Some(0));
     let folder = tempfile::tempdir().unwrap();
@@ -129,7 +129,7 @@ fn what_the_machine_did_between_two_runs_is_not_called_a_change_of_the_lock() {
 }
 
 #[test]
-fn damaged_and_hostile_input_is_an_error_and_never_green() {
+fn damaged_or_hostile_input_is_an_error_and_never_passes() {
     let bench = Bench::new(SCENARIO);
     let folder = tempfile::tempdir().unwrap();
     let run = folder.path().join("run");

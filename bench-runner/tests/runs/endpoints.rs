@@ -96,13 +96,13 @@ fn polling_waiters_count_towards_the_ceiling() {
     assert_eq!(planned.code, Some(0), "{planned:?}");
 }
 
-/// Starts a listener that passes each connection to `treat` until the test ends, and returns its address.
-fn listener(treat: fn(TcpStream)) -> String {
+/// Starts a listener that passes each connection to `handle` until the test ends, and returns its address.
+fn listener(handle: fn(TcpStream)) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("redis://127.0.0.1:{}", listener.local_addr().unwrap().port());
     thread::spawn(move || {
         for stream in listener.incoming().flatten() {
-            thread::spawn(move || treat(stream));
+            thread::spawn(move || handle(stream));
         }
     });
     address
@@ -238,7 +238,7 @@ fn cluster_mode_is_refused() {
 }
 
 #[test]
-fn a_server_that_takes_no_writes_is_refused() {
+fn server_that_rejects_writes_is_refused() {
     let server = RedisServer::start(&["--maxmemory", "100kb", "--maxmemory-policy", "noeviction"]);
     refused(&server.url(), &["OOM"]);
 }

@@ -7,11 +7,11 @@ use etcd_client::{Client, Error};
 use serde_json::Value;
 use test_servers::{EtcdCluster, RedisServer, free_port};
 
-use crate::support::faulted::{harmless, measured, proved};
-use crate::support::{Bench, Ended, files, on_a_service};
+use crate::support::faulted::{assert_harmless, measured, proved};
+use crate::support::{Bench, Ended, files, service_scenario};
 
 fn scenario(more: &str) -> String {
-    on_a_service("etcd", "etcd-mutex", more)
+    service_scenario("etcd", "etcd-mutex", more)
 }
 
 fn run(more: &str) -> (Bench, Ended) {
@@ -25,7 +25,7 @@ fn cell(bench: &Bench) -> Value {
 }
 
 #[test]
-fn three_members_are_started_measured_and_gone_afterwards() {
+fn managed_cluster_is_started_measured_and_stopped() {
     let (bench, ended) = run("");
     assert_eq!(ended.code, Some(0), "{ended:?}");
     let run = bench.run_json();
@@ -166,18 +166,18 @@ fn invalid_addresses_and_node_counts_are_rejected() {
 }
 
 #[test]
-fn a_grant_outlives_the_leader_that_is_killed_right_after_it() {
+fn lock_survives_a_leader_kill_right_after_the_acquisition() {
     let fault = "kill-leader: { point: after-grant, at: 500ms, for: 500ms }";
     let text = crate::support::faulted::scenario("etcd-mutex", "300ms", fault);
     let text = text.replace("lease: 400ms", "lease: { renewed: 8s }");
     let (_bench, cell) = measured(&text.replace("measure: 2500ms", "measure: 5s"));
     assert_eq!(proved(&cell), (1, 1), "{cell}");
-    harmless(&cell);
+    assert_harmless(&cell);
 }
 
 /// etcd-io/etcd#11457: the lock alone does not protect what is outside of etcd.
 #[test]
-fn a_pause_longer_than_the_session_breaks_the_lock_and_a_fence_by_revision_holds() {
+fn pause_longer_than_the_session_breaks_the_lock_but_not_revision_fencing() {
     let bench = Bench::new(
         "name: paused
 strategies: [etcd-mutex]

@@ -4,7 +4,8 @@ use serde_json::Value;
 
 use crate::support::Bench;
 use crate::support::faulted::{
-    by_the_lock, count, in_the_end, injections, measured, overlapped, proved, scenario,
+    count, final_acquisitions, injections, measured, overlapped, overlaps_within_lease, proved,
+    scenario,
 };
 
 /// A scenario of `strategy` on a replicated Redis with this many sentinels. The lease outlasts a stall of the machine.
@@ -40,8 +41,8 @@ fn f7_a_lock_that_waits_for_its_replica_is_not_lost() {
     for fault in ["failover: { at: 300ms }", "failover: { at: 300ms, replication: healthy }"] {
         let (bench, cell) = measured(&replicated(WAITING, "100ms", 0, fault));
         assert_eq!(proved(&cell).0, 1, "{:?}", injections(&bench, &cell));
-        assert_eq!(by_the_lock(&cell), 0, "{cell}");
-        assert!(in_the_end(&cell) > 0, "the new master has a replica again: {cell}");
+        assert_eq!(overlaps_within_lease(&cell), 0, "{cell}");
+        assert!(final_acquisitions(&cell) > 0, "the new master has a replica again: {cell}");
     }
 }
 
@@ -71,7 +72,7 @@ fn f8_split_brain_grants_twice_unless_the_lock_waits_for_replication() {
     let split = |cell: &Value| proved(cell).0 == 1;
     let (bench, cell) = measured(&replicated(WAITING, "200ms", 3, fault));
     assert!(split(&cell), "{:?}", injections(&bench, &cell));
-    assert_eq!(by_the_lock(&cell), 0, "{cell}");
+    assert_eq!(overlaps_within_lease(&cell), 0, "{cell}");
 }
 
 #[test]

@@ -6,7 +6,8 @@ use test_servers::{PATIENCE, within};
 
 use crate::support::Bench;
 use crate::support::faulted::{
-    count, harmless, in_the_end, injections, measured, overlapped, proved, scenario, steady,
+    assert_harmless, count, final_acquisitions, injections, measured, overlapped, proved, scenario,
+    steady,
 };
 
 const LOCK_ONLY: &str = "lock-only: { keys: 1, hold: 5ms }";
@@ -33,7 +34,7 @@ fn f2_a_pause_that_is_shorter_than_the_lease_does_no_harm() {
     let (_bench, cell) = measured(&steady("redis-lua", "5ms", fault));
     let (proved, hit) = proved(&cell);
     assert!(proved >= 1 && hit == proved, "{}", cell["injections"]);
-    harmless(&cell);
+    assert_harmless(&cell);
 }
 
 #[test]
@@ -42,7 +43,7 @@ fn f4_lock_of_a_killed_holder_is_freed_by_its_lease() {
     let text = scenario("redis-lua", "5ms", fault).replace("lease: 400ms", "lease: 5s");
     let (bench, cell) = measured(&text.replace("measure: 2500ms", "measure: 9s"));
     assert_eq!(proved(&cell), (1, 1), "{cell}");
-    harmless(&cell);
+    assert_harmless(&cell);
     assert_eq!(bench.run_json()["partial"], false);
     let recovery = cell["recovery_us"]["max"].as_f64().unwrap();
     // Recovery waits for the lease, which started some time before the kill was observed.
@@ -134,7 +135,7 @@ fn f22_script_flush_is_harmless() {
     let fault = "flush-scripts: { at: 300ms, every: 300ms }";
     let (_bench, cell) = measured(&steady("redis-lua", "5ms", fault));
     assert!(proved(&cell).0 >= 1, "{cell}");
-    harmless(&cell);
+    assert_harmless(&cell);
 }
 
 #[test]
@@ -157,7 +158,7 @@ fn availability_is_reported_before_during_and_after_a_fault() {
 }
 
 #[test]
-fn f20_the_watchdog_tells_a_holder_that_its_lock_was_deleted() {
+fn f20_watchdog_notifies_the_holder_of_a_deleted_lock() {
     let fault = "flush-all: { at: 300ms, every: 900ms }";
     for caller in ["lost-signal", "naive"] {
         let text = scenario("redisson-lock", "700ms", fault)
@@ -183,12 +184,12 @@ fn delayed_injections_do_not_start_after_the_window() {
         it["missed"].as_str().is_some_and(|why| why.contains("ended before the injection"))
     };
     assert!(recorded.iter().filter(missed).count() > 0, "{recorded:#?}");
-    harmless(&cell);
+    assert_harmless(&cell);
 }
 
 #[test]
 fn fault_that_affects_no_client_leaves_the_verdict_unknown() {
-    // The first release comes after the trial.
+    // No client reaches the injection point, because the first release comes after the trial ends.
     let fault = "pause-client: { at: 500ms, for: 80ms, point: before-release }";
     let (bench, cell) = measured(&steady("redis-lua", "3s", fault));
     assert_eq!(cell["injections"]["proved"], 0);
@@ -239,7 +240,7 @@ fn slow_client_causes_no_violation() {
     let (bench, cell) = measured(&steady("redis-lua", "5ms", fault));
     let injections = injections(&bench, &cell);
     assert_eq!(proved(&cell).0, 1, "{injections:?}");
-    harmless(&cell);
+    assert_harmless(&cell);
     let proof = injections[0]["proof"].as_str().unwrap();
     assert!(proof.contains("paused for"), "{proof}");
 }
@@ -259,15 +260,15 @@ fn eviction_grants_twice_and_only_volatile_policies_keep_tokens() {
 }
 
 #[test]
-fn f21_a_server_without_memory_refuses_and_loses_nothing() {
+fn f21_out_of_memory_server_rejects_requests_and_loses_no_lock() {
     let fault = "out-of-memory: { at: 500ms, for: 1s }";
     let text = steady("redis-lua", "50ms", fault).replace("measure: 2500ms", "measure: 5s");
     let (bench, cell) = measured(&text);
     let injections = injections(&bench, &cell);
     assert_eq!(proved(&cell).0, 1, "{injections:?}");
-    harmless(&cell);
+    assert_harmless(&cell);
     assert!(cell["errors"]["refused"].as_u64() > Some(0), "{cell}");
-    assert!(in_the_end(&cell) > 0, "it takes locks again: {cell}");
+    assert!(final_acquisitions(&cell) > 0, "it takes locks again: {cell}");
 }
 
 #[test]

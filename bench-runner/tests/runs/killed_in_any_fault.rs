@@ -87,7 +87,7 @@ fn killed_in_the_middle_of(entry: &Entry, bench: &Bench) {
 }
 
 #[test]
-fn when_lockbench_is_killed_in_the_middle_of_any_fault_nothing_is_left() {
+fn killing_lockbench_during_any_fault_leaves_nothing_behind() {
     for entry in FAULTS {
         killed_in_the_middle_of(entry, &fitting(entry));
     }

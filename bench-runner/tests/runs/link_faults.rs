@@ -4,13 +4,15 @@ use serde_json::Value;
 use test_servers::PATIENCE;
 
 use crate::support::Bench;
-use crate::support::faulted::{count, harmless, injections, measured, proved, scenario, steady};
+use crate::support::faulted::{
+    assert_harmless, count, injections, measured, proved, scenario, steady,
+};
 
 const LOCK_ONLY: &str = "lock-only: { keys: 1, hold: 5ms }";
 
 /// Asserts that late writes of `caller` are accepted without a guard and rejected with fencing. Two clients, one per
 /// agent, write to the resource under a lock with tokens.
-fn only_a_fence_refuses(fault: &str, caller: &str) {
+fn assert_only_fencing_rejects(fault: &str, caller: &str) {
     let under = |guard: &str, seen: &dyn Fn(&Value) -> bool| {
         let text = scenario("redis-lua-fenced", "5ms", fault)
             .replace(LOCK_ONLY, "seckill: { stock: 100000, work: 30ms }")
@@ -33,7 +35,7 @@ fn proof(injections: &[Value]) -> &str {
 }
 
 #[test]
-fn who_is_cut_off_from_the_lock_comes_back_and_has_done_no_harm() {
+fn partitioned_client_recovers_without_violations() {
     let fault = "partition: { at: 200ms, for: 120ms, every: 220ms }";
     // With many keys and more workers than keys, whichever agent the fault picks holds a contended lock.
     let text = steady("redis-lua", "30ms", fault)
@@ -41,7 +43,7 @@ fn who_is_cut_off_from_the_lock_comes_back_and_has_done_no_harm() {
         .replace("workers: 2", "workers: 10");
     let (bench, cell) = measured(&text);
     assert!(proved(&cell).1 >= 1, "{cell}");
-    harmless(&cell);
+    assert_harmless(&cell);
     let injections = injections(&bench, &cell);
     for injection in injections.iter().filter(|it| it["missed"].is_null()) {
         let proof = injection["proof"].as_str().unwrap();
@@ -60,7 +62,7 @@ fn reset_connections_are_reopened_without_violations() {
     let fault = "partition: { at: 300ms, for: 200ms, every: 500ms, how: reset, agents: all }";
     let (bench, cell) = measured(&steady("redis-lua", "5ms", fault));
     assert!(proved(&cell).0 >= 1, "{cell}");
-    harmless(&cell);
+    assert_harmless(&cell);
     let injections = injections(&bench, &cell);
     assert!(proof(&injections).contains(" initially; a PING"), "{injections:?}");
     assert!(proof(&injections).ends_with("failed"), "{injections:?}");
@@ -95,17 +97,17 @@ fn reply_delayed_beyond_the_lease_grants_an_expired_lock() {
 #[test]
 fn only_fencing_rejects_a_write_held_up_by_a_partition() {
     let fault = "partition: { link: register, at: 200ms, for: 3x lease, every: 500ms, way: out }";
-    only_a_fence_refuses(fault, "naive");
+    assert_only_fencing_rejects(fault, "naive");
 }
 
 #[test]
 fn only_fencing_rejects_a_delayed_write_despite_a_deadline_check() {
     let fault = "delay: { link: register, by: 3x lease, at: 200ms, for: 1x lease, every: 500ms }";
-    only_a_fence_refuses(fault, "deadline");
+    assert_only_fencing_rejects(fault, "deadline");
 }
 
 #[test]
-fn f15_a_round_trip_longer_than_the_lease_gives_out_dead_leases() {
+fn f15_round_trip_longer_than_the_lease_grants_expired_leases() {
     let fault = "delay: { by: 1.2x lease, way: both, agents: all, at: 300ms, for: 1s }";
     let text = scenario("redis-lua", "5ms", fault)
         .replace(LOCK_ONLY, "lock-only: { keys: 64, hold: 0ms }");
@@ -132,7 +134,7 @@ fn lost_acquire_reply_blocks_the_lock_until_its_lease_expires() {
     assert!(proved(&cell).0 >= 1, "{cell}");
     assert!(cell["outcomes"]["unknown"].as_u64() > Some(0), "{cell}");
     assert!(cell["errors"]["lost"].as_u64() > Some(0), "{cell}");
-    harmless(&cell);
+    assert_harmless(&cell);
     let injections = injections(&bench, &cell);
     assert!(proof(&injections).contains(" were dropped in total"), "{injections:?}");
 }
@@ -190,7 +192,7 @@ fn assert_no_effect(fault: &str) {
 }
 
 /// One client holds the lock for two seconds and then has a long think time; the other waits for the release message.
-fn deaf_waiter(fault: &str) -> Value {
+fn pub_sub_waiter_scenario(fault: &str) -> Value {
     let text = scenario("redisson-lock", "2s", fault)
         .replace("workers: 2", "workers: 1")
         .replace("lease: 400ms, patience: 3s", "lease: 8s, patience: 20s")
@@ -202,11 +204,11 @@ fn deaf_waiter(fault: &str) -> Value {
 #[test]
 fn waiter_that_missed_the_release_sleeps_until_the_lease_expires() {
     let slowest = |cell: &Value| cell["hand_over_us"]["max"].as_f64().unwrap();
-    let deaf = deaf_waiter("drop-subscriptions: { agents: all, at: 1s, for: 1s }");
+    let deaf = pub_sub_waiter_scenario("drop-subscriptions: { agents: all, at: 1s, for: 1s }");
     assert_eq!(proved(&deaf).0, 1, "{}", deaf["injections"]);
     assert!(slowest(&deaf) > 3_000_000.0, "{}", deaf["hand_over_us"]);
     assert_eq!(count(&deaf, "mutual-exclusion"), 0, "{deaf}");
-    let hearing = deaf_waiter("none");
+    let hearing = pub_sub_waiter_scenario("none");
     assert!(slowest(&hearing) < 3_000_000.0, "{}", hearing["hand_over_us"]);
 }
 

@@ -15,7 +15,7 @@ const ZOOKEEPER: [&str; 3] = [
 
 #[test]
 fn under_overload_a_percentile_is_a_lower_bound_in_every_format() {
-    // Arrival n needs 100ms + n x 75ms, so the true median is 3s.
+    // Request n takes 100 ms + n x 75 ms, so the true median is 3 s.
     let (bench, _) = run(
         1,
         &[
@@ -104,7 +104,7 @@ fn native_servers_are_warmed_and_fsync_on_tmpfs_is_flagged() {
 }
 
 #[test]
-fn a_jvm_that_is_cold_at_the_limit_or_after_a_restart_is_flagged() {
+fn jvm_still_cold_at_the_warm_up_limit_or_after_a_restart_is_flagged() {
     let bench = Bench::new(&scenario(
         &[&ZOOKEEPER[..], &["faults: [restart-server: { at: 200ms }]"]].concat(),
     ));

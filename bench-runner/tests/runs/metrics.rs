@@ -20,7 +20,7 @@ controls: false
 gates: []
 ";
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 fn stop(running: Running) {
     running.signal(Signal::SIGINT);
@@ -33,7 +33,7 @@ fn running_benchmark_exposes_progress_and_metrics() {
     let running = bench.run(&["--metrics-address", "127.0.0.1:0"]);
     let address = announced(&bench);
     let mut page = String::new();
-    within(PATIENCE, "a cell has figures", || {
+    within(TIMEOUT, "a cell has figures", || {
         let (head, body) = get(address, "/metrics");
         assert!(head.starts_with("HTTP/1.1 200 "), "{head}");
         assert!(head.contains("application/openmetrics-text; version=1.0.0"), "{head}");
@@ -51,7 +51,7 @@ fn running_benchmark_exposes_progress_and_metrics() {
 }
 
 #[test]
-fn the_page_ends_with_the_run() {
+fn metrics_endpoint_closes_when_the_run_ends() {
     let bench = Bench::new(&SCENARIO.replace("trials: 30", "trials: 2"));
     let running = bench.run(&["--metrics-address", "127.0.0.1:0"]);
     let address = announced(&bench);
@@ -71,7 +71,7 @@ fn a_port_that_is_taken_stops_the_run_before_it_begins() {
 }
 
 #[test]
-fn an_address_without_a_port_is_wrong_usage() {
+fn address_without_a_port_is_a_usage_error() {
     let bench = Bench::new(SCENARIO);
     let ended = bench.run(&["--metrics-address", "localhost"]).ends();
     assert_eq!(ended.code, Some(2), "{ended:?}");

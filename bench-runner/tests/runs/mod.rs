@@ -1,6 +1,7 @@
-//! Real runs of the whole program against real servers, a file for each capability.
+//! End-to-end runs of `lockbench` against real servers, with one file per feature.
 
 mod agent;
+mod baseline_gates;
 mod bottlenecks;
 mod business;
 mod capacity;
@@ -10,15 +11,16 @@ mod clock_faults;
 mod cluster;
 mod compare;
 mod connections;
-mod crowd;
 mod drivers;
 mod endpoints;
 mod etcd;
+mod external_servers;
 mod failover;
 mod faults;
 mod fencing;
 mod hosts;
 mod killed_in_any_fault;
+mod lifecycle;
 mod link_faults;
 mod measurement;
 mod metrics;
@@ -32,19 +34,17 @@ mod quorum_faults;
 mod reliability;
 mod reports;
 mod request_errors;
+mod retrying_buyers;
 mod saved_runs;
 mod served;
 mod server_variants;
 mod services;
 mod sizing;
-mod staging;
 mod supervisor;
 mod traces;
 mod transport;
 mod verdicts;
-mod versus;
 mod violations;
 mod weak_gates;
-mod whole_path;
 mod zookeeper;
 mod zookeeper_faults;

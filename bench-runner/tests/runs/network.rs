@@ -41,7 +41,7 @@ fn round_trip_us(run: &Value, cell: usize) -> f64 {
 }
 
 #[test]
-fn a_round_trip_is_as_long_as_the_scenario_says() {
+fn measured_rtt_matches_the_scenario() {
     let run = measured("network: { rtt: 20ms, jitter: 1ms }\n");
     let seen = round_trip_us(&run, 0);
     assert!(EXPECTED_RTT_US.contains(&seen), "{seen} µs");
@@ -84,7 +84,7 @@ fn latency_also_applies_to_the_resource_store() {
 }
 
 #[test]
-fn servers_by_address_are_reached_through_proxies_too() {
+fn external_servers_are_also_reached_through_proxies() {
     let (redis, witness) =
         (RedisServer::start(&["--requirepass", "hush"]), RedisServer::start(&[]));
     let run = measured(&format!(

@@ -1,11 +1,13 @@
-//! An injection counts only if it tested the lock. Contenders and injection points ensure that it does.
+//! An injection counts only if it gave the lock an opportunity to fail. Two features create such
+//! opportunities: injection points, which start a fault at a chosen step of an operation, and
+//! contenders, extra clients that try to acquire a held lock during a fault.
 
 use std::process::Command;
 
 use results::history::event::flags::CONTENDER;
 use serde_json::{Value, json};
 
-use crate::support::faulted::{by_the_lock, injections, proved};
+use crate::support::faulted::{injections, overlaps_within_lease, proved};
 use crate::support::{Bench, json, single};
 
 /// Evicts the key of a working holder. The waiters of `redisson-lock` sleep until it releases.
@@ -30,8 +32,8 @@ fn cells(bench: &Bench) -> Vec<Value> {
     bench.run_json()["cells"].as_array().unwrap().clone()
 }
 
-/// Checks a run again that was saved without contenders, and returns its cell before and after.
-fn judged_again(run: &str) -> [Value; 2] {
+/// Rechecks a run that was saved without contenders, and returns its cell before and after.
+fn rechecked(run: &str) -> [Value; 2] {
     let bench = Bench::new("");
     let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/injections.tar.gz");
     let mut tar = Command::new("tar");
@@ -45,7 +47,7 @@ fn judged_again(run: &str) -> [Value; 2] {
 
 #[test]
 fn sleeping_waiters_alone_leave_an_eviction_untested() {
-    let [before, after] = judged_again("sleeping-waiters");
+    let [before, after] = rechecked("sleeping-waiters");
     assert_eq!((&before["verdict"], proved(&before)), (&json!("valid"), (10, 10)));
     assert_eq!((&after["verdict"], proved(&after)), (&json!("unknown"), (10, 0)));
     let reason = after["violations"]["mutual-exclusion"]["reason"].as_str().unwrap();
@@ -54,7 +56,7 @@ fn sleeping_waiters_alone_leave_an_eviction_untested() {
 
 #[test]
 fn a_delay_that_returns_an_expired_lock_counts_as_a_hit() {
-    let [before, after] = judged_again("late-grant");
+    let [before, after] = rechecked("late-grant");
     assert_eq!((proved(&before), proved(&after)), ((1, 0), (1, 1)));
     assert_eq!(after["verdict"], "violated");
 }
@@ -75,7 +77,11 @@ fn a_contender_finds_the_evicted_lock_that_waiters_sleep_through() {
             .filter(|event| event["kind"] == "start")
             .partition(|event| event["flags"].as_u64().unwrap() & u64::from(CONTENDER) != 0);
         let faulted = cell["fault"] == "evict";
-        assert_eq!((by_the_lock(&cell) > 0, !contenders.is_empty()), (faulted, faulted), "{cell}");
+        assert_eq!(
+            (overlaps_within_lease(&cell) > 0, !contenders.is_empty()),
+            (faulted, faulted),
+            "{cell}"
+        );
         let outcomes = cell["outcomes"].as_object().unwrap().values().filter_map(Value::as_u64);
         assert!((1..=load.len() as u64).contains(&outcomes.sum()), "{}", cell["outcomes"]);
     }
@@ -98,7 +104,7 @@ fn a_lock_that_rejects_every_request_during_a_partition_passes_its_gates() {
 }
 
 #[test]
-fn network_faults_start_at_a_point() {
+fn network_faults_can_start_at_an_injection_point() {
     let (bench, _) = single::run(
         0,
         &[
@@ -114,14 +120,14 @@ fn network_faults_start_at_a_point() {
     );
     for cell in cells(&bench) {
         let injection = &injections(&bench, &cell)[0];
-        assert_eq!((proved(&cell), by_the_lock(&cell)), ((1, 1), 0), "{injection}");
+        assert_eq!((proved(&cell), overlaps_within_lease(&cell)), ((1, 1), 0), "{injection}");
         assert_eq!(cell["injections"]["locks"], 1, "it hit the holder: {injection}");
         assert!(injection["target"].as_str().unwrap().starts_with("link of agent"), "{injection}");
     }
 }
 
 #[test]
-fn a_point_fault_takes_the_first_client_of_any_agent() {
+fn point_fault_hits_the_first_client_to_arrive_in_any_agent() {
     let faults = ["faults:
   - pause-client: { point: before-release, at: 0ms, for: 50ms }
   - kill-client: { point: before-release, at: 0ms }"];

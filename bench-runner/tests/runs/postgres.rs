@@ -8,13 +8,13 @@ use serde_json::Value;
 use test_servers::{PostgresServer, RedisServer, eventually, free_port};
 
 use crate::support::faulted::{measured, overlapped};
-use crate::support::{Bench, Ended, alive, descendants, files, on_a_service};
+use crate::support::{Bench, Ended, alive, descendants, files, service_scenario};
 
 /// Session-level and transaction-level advisory locks.
 const LOCKS: &str = "postgres-advisory-lock, postgres-advisory-lock: { level: transaction }";
 
 fn scenario(more: &str) -> String {
-    on_a_service("postgres", LOCKS, more)
+    service_scenario("postgres", LOCKS, more)
 }
 
 fn run(more: &str) -> (Bench, Ended) {
@@ -28,7 +28,7 @@ fn cells(bench: &Bench) -> Vec<Value> {
 }
 
 #[test]
-fn a_server_is_started_as_an_ordinary_user_measured_and_gone_afterwards() {
+fn managed_server_is_started_unprivileged_measured_and_stopped() {
     let (bench, ended) = run("");
     assert_eq!(ended.code, Some(0), "{ended:?}");
     let run = bench.run_json();

@@ -38,7 +38,7 @@ fn commands(run: &Value, strategy: &str) -> f64 {
 }
 
 #[test]
-fn five_servers_are_started_and_the_costs_are_those_of_all_of_them() {
+fn managed_quorum_has_five_servers_and_sums_their_costs() {
     // In a short window, a late reading of the server counters distorts the cost.
     let bench = Bench::new(&scenario("").replace("measure: 400ms", "measure: 3s"));
     let (_, run) = run(&bench);
@@ -52,7 +52,7 @@ fn five_servers_are_started_and_the_costs_are_those_of_all_of_them() {
 }
 
 #[test]
-fn a_redlock_that_does_one_step_wrong_is_convicted() {
+fn flawed_redlock_variants_are_detected() {
     let text = scenario("")
         .replace("[redis-lua, redlock]", "[redlock, redlock-sketch, redlock-plain-del]")
         .replace(
@@ -88,7 +88,7 @@ fn external_quorum_is_used_and_keeps_other_keys() {
 }
 
 #[test]
-fn the_same_server_twice_is_no_quorum() {
+fn quorum_with_a_duplicate_server_is_rejected() {
     let nodes = RedisServer::start_several(2);
     let [one, other] = [&nodes[0], &nodes[1]].map(RedisServer::url);
     let refused = |third: &str, code: i32, words: &str| {
@@ -120,7 +120,7 @@ fn invalid_quorums_are_rejected() {
 }
 
 #[test]
-fn the_nodes_of_one_cluster_are_no_quorum() {
+fn quorum_of_nodes_of_one_cluster_is_rejected() {
     let node = RedisServer::start_in_cluster_mode;
     let nodes = [node(), node(), node()];
     let addresses: Vec<String> = nodes.iter().map(RedisServer::url).collect();

@@ -41,7 +41,7 @@ fn restarted_majority_grants_the_lock_again() {
 /// Asserts that `fault` on one node causes no overlap. The first client acquires all five nodes uncontended, a second
 /// arrives after 1 s, and the fault follows 1 s later. A holder with a bare majority, as after a tie, would lose the
 /// lock.
-fn is_outvoted(fault: &str) {
+fn assert_one_node_fault_is_harmless(fault: &str) {
     let text = redlock("3s", &format!("{fault}: {{ at: 2s }}"))
         .replace("workers: 2", "workers: 1")
         .replace("gates: []", "load: [constant: { rate: 1/s, arrivals: uniform }]\ngates: []");
@@ -51,8 +51,8 @@ fn is_outvoted(fault: &str) {
 }
 
 #[test]
-fn one_node_that_forgot_its_locks_is_outvoted() {
-    is_outvoted("restart-server");
+fn data_loss_on_one_node_causes_no_overlap() {
+    assert_one_node_fault_is_harmless("restart-server");
 }
 
 #[test]
@@ -60,11 +60,11 @@ fn clock_jump_loses_the_lock_on_a_majority_but_not_on_one_node() {
     let fault = "clock-jump: { nodes: majority, at: 500ms, every: 300ms }";
     let (_bench, cell) = measured(&redlock("400ms", fault));
     assert!(overlapped(&cell), "{cell}");
-    is_outvoted("clock-jump");
+    assert_one_node_fault_is_harmless("clock-jump");
 }
 
 #[test]
-fn one_server_has_no_minority() {
+fn minority_fault_on_a_single_server_is_rejected() {
     let fault = "kill-server: { nodes: minority, at: 500ms, for: 1s }";
     let bench = Bench::new(&scenario("redis-lua", "5ms", fault));
     let ended = bench.run(&[]).ends();
@@ -93,7 +93,7 @@ fn fault_on_one_node_of_a_bare_majority_loses_the_lock() {
 }
 
 #[test]
-fn who_is_cut_off_from_a_majority_is_granted_nothing() {
+fn client_partitioned_from_the_majority_acquires_nothing() {
     let fault = "partition: { nodes: majority, agents: all, how: reset, at: 500ms, for: 1s }";
     let (_bench, cell) = measured(&redlock("5ms", fault));
     let grants = cell["availability"]["during"]["grants"].as_u64().unwrap();

@@ -24,7 +24,7 @@ use test_servers::{PATIENCE, RedisServer, try_ask, within};
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
 
-use crate::support::faulted::in_the_end;
+use crate::support::faulted::final_acquisitions;
 use crate::support::{Bench, Running, files, json, promised};
 
 const CANARY: &str = "canary-91c7e2";
@@ -126,7 +126,7 @@ fn every_worker_reconnects_to_a_restarted_server() {
     let errors = outcome(&cell, "error") + outcome(&cell, "unknown");
     assert!(outcome(&cell, "granted") > 0 && errors > 0, "{}", cell["outcomes"]);
     let granted = cell["series"][0]["granted"].as_array().unwrap();
-    assert!(in_the_end(&cell) > 0, "grants in the end: {granted:?}");
+    assert!(final_acquisitions(&cell) > 0, "grants in the end: {granted:?}");
     let granted = |event: &Event| {
         let answer = (event.kind, event.outcome);
         answer == (EventKind::AcquireReturn, StepOutcome::Ok) && event.at > returned
@@ -253,23 +253,23 @@ fn out_of_memory_rejections_count_as_errors() {
 }
 
 #[test]
-fn a_server_that_became_a_replica_refuses() {
+fn read_only_replica_rejections_count_as_errors() {
     let other = RedisServer::start(&[]);
     refuses(|server| server.ask(&["REPLICAOF", "127.0.0.1", &other.port().to_string()]));
 }
 
 #[test]
-fn a_server_without_enough_replicas_refuses() {
+fn too_few_replicas_rejections_count_as_errors() {
     refuses(|server| server.ask(&["CONFIG", "SET", "min-replicas-to-write", "3"]));
 }
 
 #[test]
-fn a_server_that_cannot_save_refuses() {
+fn failed_snapshot_rejections_count_as_errors() {
     refuses(|server| {
         server.ask::<()>(&["CONFIG", "SET", "save", "1 1"]);
         fs::remove_dir_all(server.folder()).unwrap();
         within(PATIENCE, "a snapshot has failed", || {
-            // One may be under way already.
+            // This fails if a snapshot is already in progress.
             let _ = server.try_ask::<String>(&["BGSAVE"]);
             server.ask::<String>(&["INFO", "persistence"]).contains("rdb_last_bgsave_status:err")
         });
@@ -277,14 +277,15 @@ fn a_server_that_cannot_save_refuses() {
 }
 
 #[test]
-fn a_server_busy_with_a_script_refuses() {
+fn busy_script_rejections_count_as_errors() {
     refuses(|server| {
         let url = server.url();
         let script =
             thread::spawn(move || try_ask::<()>(&url, &["EVAL", "while true do end", "0"]));
         let busy = || server.try_ask::<String>(&["GET", "any"]).is_err();
         within(PATIENCE, "the server is busy", busy);
-        // Each reply takes a pass of the server's event loop, which also answers the agents.
+        // Each reply takes one iteration of the server's event loop, so the agents get rejections
+        // meanwhile too.
         assert!((0..20).all(|_| busy()), "nothing but SCRIPT KILL ends this script");
         server.ask::<()>(&["SCRIPT", "KILL"]);
         assert!(script.join().unwrap().is_err(), "it was killed");
@@ -457,7 +458,7 @@ fn hostile_names_are_harmless_in_every_format() {
 }
 
 #[test]
-fn a_password_is_in_no_report_and_in_no_plan() {
+fn password_appears_in_no_report_or_plan() {
     let server = RedisServer::start(&["--requirepass", CANARY]);
     let bench = Bench::new(&scenario(&server.url_as(&format!(":{CANARY}")), "200ms"));
     assert_eq!(bench.run(&[]).ends().code, Some(0));

@@ -53,7 +53,7 @@ fn a_run_ends_in_a_short_summary_and_a_page_with_charts_and_timelines() {
 }
 
 #[test]
-fn sweeps_are_curves_and_pages_can_be_chinese() {
+fn html_report_draws_sweeps_as_curves_and_supports_chinese() {
     let (bench, _) = run(
         0,
         &[
@@ -89,7 +89,7 @@ fn sweeps_are_curves_and_pages_can_be_chinese() {
 }
 
 #[test]
-fn round_trips_are_the_requests_of_the_lock_alone() {
+fn round_trips_count_only_lock_requests() {
     let (bench, _) = run(
         0,
         &[

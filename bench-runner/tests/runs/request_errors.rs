@@ -28,7 +28,7 @@ fn missing_access_to_helper_keys_or_channels_stops_the_run_before_any_load() {
 fn rejected_releases_count_as_errors_and_show_the_reason() {
     let server = RedisServer::start(&[]);
     let backends = format!("backends: {{ redis: '{}' }}", server.url());
-    // Without contention too, this is no healthy run.
+    // Each worker has its own key: rejected releases must be reported even without contention.
     let workloads = "workloads: [lock-only: { pick: own, hold: 10ms }]";
     let bench = Bench::new(&scenario(&[
         "strategies: [redisson-lock]",

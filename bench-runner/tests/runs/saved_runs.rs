@@ -81,7 +81,7 @@ fn reports_gates_and_histories_open() {
 }
 
 #[test]
-fn judging_again_gives_the_same_results() {
+fn rechecking_gives_the_same_results() {
     let bench = released();
     let cells = || json(&bench.folder.path().join("finished/run.json"))["cells"].clone();
     let before = cells();
@@ -146,7 +146,7 @@ fn second_release() -> Bench {
 }
 
 #[test]
-fn runs_of_97fe437_open_whole() {
+fn runs_of_97fe437_load_without_data_loss() {
     let bench = second_release();
     for (run, gate) in [("finished", 0), ("interrupted", 4), ("capacity", 0)] {
         for format in ["text", "markdown", "csv", "junit", "openmetrics", "prometheus", "html"] {

@@ -16,7 +16,7 @@ fn report(bench: &Bench, format: &str) -> String {
 }
 
 #[test]
-fn rejections_and_cache_hits_are_served() {
+fn rejections_and_cache_hits_count_as_served() {
     let (bench, _) = run(
         0,
         &[

@@ -11,7 +11,7 @@ use test_servers::{EtcdCluster, PostgresServer, ZooKeeperEnsemble, eventually};
 use crate::support::{Bench, alive};
 
 /// `workload` with options that make it do its work within a short trial.
-fn brisk(workload: &str) -> String {
+fn quick_workload(workload: &str) -> String {
     match workload {
         "cache-rebuild" => {
             "cache-rebuild: { keys: 1, expire-after: 20ms, rebuild: 2ms }".to_owned()
@@ -32,11 +32,11 @@ fn wrong(cell: &Value) -> Vec<&String> {
 }
 
 #[test]
-fn every_workload_runs_on_them() {
+fn every_workload_runs_on_every_service() {
     // This workload needs permits, which a mutex does not have.
     let apart = "concurrency-limit";
     let names = workloads::catalog::WORKLOADS.iter().map(|entry| entry.name);
-    let workloads: Vec<String> = names.filter(|name| *name != apart).map(brisk).collect();
+    let workloads: Vec<String> = names.filter(|name| *name != apart).map(quick_workload).collect();
     let bench = Bench::new(&format!(
         "name: services
 strategies: [zookeeper-mutex, etcd-mutex, postgres-advisory-lock]

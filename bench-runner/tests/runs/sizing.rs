@@ -1,4 +1,5 @@
-//! `capacity --target` keeps the demand of the scenario, and `segments` splits stock.
+//! `capacity --target` keeps the scenario's distribution of requests over items, and `segments`
+//! splits an item's stock over several locks.
 
 use std::collections::BTreeMap;
 
@@ -42,7 +43,7 @@ fn segments_add_up_to_the_stock_and_are_checked_one_by_one() {
 }
 
 #[test]
-fn bad_segments_are_rejected_at_their_place() {
+fn invalid_segments_are_rejected_with_their_position() {
     for (options, cause) in [
         ("segments: 0", "from 1 to 100"),
         ("segments: 11, stock: 10", "each segment needs a unit"),
@@ -77,7 +78,7 @@ mod slow {
     }
 
     #[test]
-    fn a_shop_splits_its_best_sellers_and_keeps_its_items() {
+    fn sizing_splits_hot_items_and_keeps_the_item_count() {
         let bench = Bench::new(
             "name: orders with a hot item
 strategies: [redis-lua]
@@ -99,7 +100,7 @@ slo: { response: 200ms }",
     }
 
     #[test]
-    fn a_series_cannot_be_split_and_needs_a_shorter_hold() {
+    fn sizing_advises_a_shorter_hold_for_a_serial_number() {
         let bench = Bench::new(&scenario(&[
             "strategies: [redisson-lock]",
             "workloads: [serial-number: { series: 1, work: 100ms }]",

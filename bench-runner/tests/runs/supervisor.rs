@@ -76,7 +76,7 @@ fn send(pid: u32, signal: Signal) {
 }
 
 #[test]
-fn it_ends_servers_and_itself_when_its_controller_is_gone() {
+fn stops_servers_and_exits_when_the_controller_is_gone() {
     let mut supervisor = Supervisor::start();
     let redis = supervisor.redis();
     assert!(supervisor.folder.exists());
@@ -87,7 +87,7 @@ fn it_ends_servers_and_itself_when_its_controller_is_gone() {
 }
 
 #[test]
-fn it_ignores_signals_and_cleans_up_when_its_controller_is_gone() {
+fn ignores_signals_and_cleans_up_when_the_controller_is_gone() {
     let mut supervisor = Supervisor::start();
     let redis = supervisor.redis();
     for signal in [Signal::SIGTERM, Signal::SIGINT, Signal::SIGHUP] {
@@ -100,18 +100,18 @@ fn it_ignores_signals_and_cleans_up_when_its_controller_is_gone() {
 }
 
 #[test]
-fn its_servers_still_receive_signals() {
+fn supervised_servers_still_receive_signals() {
     let mut supervisor = Supervisor::start();
     let redis = supervisor.redis();
     eventually("redis ends when it is asked to", || {
-        // Fails only once it is gone.
+        // `kill` fails only once the server has exited.
         let _ = kill(Pid::from_raw(redis.try_into().unwrap()), Signal::SIGTERM);
         supervisor.ask(&Request::Status(redis)) != Reply::Status(None)
     });
 }
 
 #[test]
-fn it_ends_everything_when_it_is_told_to() {
+fn stops_everything_on_request() {
     let mut supervisor = Supervisor::start();
     let redis = supervisor.redis();
     assert_eq!(supervisor.ask(&Request::End), Reply::Done);
@@ -121,7 +121,7 @@ fn it_ends_everything_when_it_is_told_to() {
 }
 
 #[test]
-fn its_servers_die_with_it_even_when_it_is_killed() {
+fn servers_die_when_the_supervisor_is_killed() {
     let mut supervisor = Supervisor::start();
     let redis = supervisor.redis();
     send(supervisor.pid(), Signal::SIGKILL);
@@ -131,7 +131,7 @@ fn its_servers_die_with_it_even_when_it_is_killed() {
 }
 
 #[test]
-fn it_lives_in_a_session_of_its_own() {
+fn runs_in_its_own_session() {
     let supervisor = Supervisor::start();
     let session = nix::unistd::getsid(Some(Pid::from_raw(supervisor.pid().try_into().unwrap())));
     assert_eq!(u32::try_from(session.unwrap().as_raw()).unwrap(), supervisor.pid());
@@ -139,7 +139,7 @@ fn it_lives_in_a_session_of_its_own() {
 }
 
 #[test]
-fn it_reports_how_a_server_ended() {
+fn reports_the_exit_status_of_a_server() {
     let mut supervisor = Supervisor::start();
     let redis = supervisor.redis();
     assert_eq!(supervisor.ask(&Request::Status(redis)), Reply::Status(None));
@@ -151,7 +151,7 @@ fn it_reports_how_a_server_ended() {
 }
 
 #[test]
-fn it_resumes_stopped_processes_when_its_controller_is_gone() {
+fn resumes_stopped_processes_when_the_controller_is_gone() {
     let mut victim = std::process::Command::new("sleep").arg("60").spawn().unwrap();
     let mut supervisor = Supervisor::start();
     assert_eq!(supervisor.ask(&Request::Stopped(victim.id())), Reply::Done);
@@ -169,7 +169,7 @@ fn it_resumes_stopped_processes_when_its_controller_is_gone() {
 }
 
 #[test]
-fn it_opens_links_counts_what_they_carry_and_closes_them() {
+fn opens_proxies_counts_their_traffic_and_closes_them() {
     let server = test_servers::RedisServer::start(&[]);
     let mut supervisor = Supervisor::start();
     let order = LinkOrder {

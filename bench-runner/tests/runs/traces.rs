@@ -15,7 +15,7 @@ pub(super) fn first(bench: &Bench, kind: &str) -> [String; 2] {
 }
 
 #[test]
-fn a_full_semaphore_shows_all_its_holders_and_no_rate_limiter() {
+fn semaphore_trace_shows_all_holders_without_rate_limiter_wording() {
     let (bench, _) = run(
         1,
         &[

@@ -144,7 +144,7 @@ fn an_ensemble_behind_tls_is_measured_if_this_host_trusts_its_certificate() {
 }
 
 #[test]
-fn servers_that_keep_their_data_are_told_apart_from_those_that_do_not() {
+fn persistence_mode_is_applied_and_recorded() {
     for (asked, kept) in [("aof-everysec", "aof"), ("aof-always", "aof"), ("none", "none")] {
         let backends = format!("redis: {{ managed: {{ persistence: {asked} }} }}");
         let bench = Bench::new(&scenario(&backends));

@@ -4,8 +4,8 @@ use crate::support::faulted::{count, proved};
 use crate::support::single::{assert_reported, run};
 
 #[test]
-fn a_leftover_hold_that_shuts_others_out_is_neither_valid_nor_recovered() {
-    // The reset falls into the first hold, whose release then fails.
+fn leftover_hold_that_blocks_others_is_a_violation_without_recovery() {
+    // The connection reset happens during the first hold, whose release then fails.
     let (bench, cell) = run(
         1,
         &[
@@ -66,7 +66,7 @@ fn a_dead_minority_is_an_outage_only_for_a_lock_that_needs_every_node() {
 }
 
 #[test]
-fn a_zookeeper_session_expires_every_time_without_a_point() {
+fn zookeeper_session_expiry_works_without_an_injection_point() {
     let (_, cell) = run(
         0,
         &[
@@ -83,7 +83,7 @@ fn a_zookeeper_session_expires_every_time_without_a_point() {
 }
 
 #[test]
-fn lack_of_contention_passes_the_default_gate_and_no_explicit_one() {
+fn lack_of_contention_passes_the_default_gate_but_fails_an_explicit_one() {
     let own =
         "workloads: [lock-only: { pick: own, hold: 1ms }, lock-only: { pick: own, hold: 0ms }]";
     let (bench, cell) = run(0, &[own]);

@@ -43,7 +43,7 @@ fn history(cell: &str, more: &[&str]) -> (Bench, Ended) {
     (elsewhere, ended)
 }
 
-/// Id of the control of this name, and the folder of its trial.
+/// The id of the control cell with this name, and the folder of its trial.
 fn control(name: &str) -> (String, PathBuf) {
     let latest = run().0.latest();
     let plan = json(&latest.join("plan.json"));

@@ -7,10 +7,10 @@ use std::time::Duration;
 use serde_json::Value;
 use test_servers::{RedisServer, ZooKeeperEnsemble, free_port};
 
-use crate::support::{Bench, Ended, files, json, on_a_service, promised};
+use crate::support::{Bench, Ended, files, json, promised, service_scenario};
 
 fn scenario(more: &str) -> String {
-    on_a_service("zookeeper", "zookeeper-mutex", more)
+    service_scenario("zookeeper", "zookeeper-mutex", more)
 }
 
 fn run(more: &str) -> (Bench, Ended) {
@@ -28,7 +28,7 @@ fn cell(bench: &Bench) -> Value {
 }
 
 #[test]
-fn three_servers_are_started_measured_and_gone_afterwards() {
+fn managed_ensemble_is_started_measured_and_stopped() {
     let (bench, ended) = run("");
     assert_eq!(ended.code, Some(0), "{ended:?}");
     let run = bench.run_json();
@@ -73,7 +73,7 @@ fn external_ensemble_is_used_and_keeps_other_nodes() {
 }
 
 #[test]
-fn the_session_that_an_ensemble_grants_is_told_and_judged_by() {
+fn negotiated_session_timeout_is_reported_and_used_by_the_checkers() {
     // By default, the shortest session is two ticks of two seconds.
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_secs(2));
     let backends =
@@ -150,10 +150,10 @@ fn printed_acl_suffices_and_does_not_affect_other_users() {
 
 /// Starts a mock server and returns its address. `answer` gets the first four bytes of each client, and its stream.
 fn mock_server(answer: impl Fn([u8; 4], &mut TcpStream) + Clone + Send + 'static) -> String {
-    let door = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = door.local_addr().unwrap().to_string();
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
     std::thread::spawn(move || {
-        for mut client in door.incoming().flatten() {
+        for mut client in listener.incoming().flatten() {
             let answer = answer.clone();
             std::thread::spawn(move || {
                 let mut word = [0; 4];

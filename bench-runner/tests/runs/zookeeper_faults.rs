@@ -5,7 +5,7 @@ use serde_json::Value;
 use test_servers::{PATIENCE, within};
 
 use crate::support::Bench;
-use crate::support::faulted::{count, harmless, injections, measured, overlapped, proved};
+use crate::support::faulted::{assert_harmless, count, injections, measured, overlapped, proved};
 
 /// Two agents compete for one key under `fault`; `hold` is how long they keep it.
 fn scenario(hold: &str, fault: &str) -> String {
@@ -22,18 +22,19 @@ fn proof(bench: &Bench, cell: &Value) -> String {
 }
 
 #[test]
-fn a_grant_outlives_the_leader_that_is_killed_right_after_it() {
+fn lock_survives_a_leader_kill_right_after_the_acquisition() {
     let fault = "kill-leader: { point: after-grant, at: 500ms, for: 500ms }";
     let (bench, cell) = measured(&scenario("300ms", fault));
     assert_eq!(proved(&cell), (1, 1), "{cell}");
     let proof = proof(&bench, &cell);
     assert!(proof.contains("was the leader and was killed"), "{proof}");
-    harmless(&cell);
+    assert_harmless(&cell);
 }
 
 #[test]
 fn lost_quorum_grants_nothing_and_loses_no_lock() {
-    // Last until the window ends: the first servers to return would grant locks before the recovery is confirmed.
+    // The fault lasts until the window ends. Otherwise the first servers to return would grant
+    // locks before the recovery is confirmed.
     let fault = "lose-quorum: { point: after-grant, at: 1s, for: rest }";
     let grants = |cell: &Value, phase: &str| cell["availability"][phase]["grants"].as_u64();
     // On a busy machine the first grant may be the one that the fault waits for.
@@ -44,7 +45,7 @@ fn lost_quorum_grants_nothing_and_loses_no_lock() {
     let proof = proof(&bench, &cell);
     assert!(proof.contains("the ensemble stopped serving"), "{proof}");
     assert!(grants(&cell, "during").unwrap() <= 4, "{}", cell["availability"]);
-    harmless(&cell);
+    assert_harmless(&cell);
 }
 
 #[test]
@@ -61,7 +62,7 @@ fn lock_survives_one_killed_or_paused_server_of_three() {
         let (bench, cell) = measured(&scenario("5ms", fault));
         assert!(going_on(&cell), "{cell}");
         assert!(proof(&bench, &cell).contains("zookeeper-"), "{fault}");
-        harmless(&cell);
+        assert_harmless(&cell);
     }
 }
 
@@ -89,7 +90,7 @@ fn f1f_expired_session_causes_an_overlap_and_fencing_rejects_its_writes() {
 }
 
 #[test]
-fn when_lockbench_is_killed_while_a_quorum_is_lost_nothing_is_left() {
+fn killing_lockbench_during_a_quorum_loss_leaves_nothing_behind() {
     let text = scenario("5ms", "lose-quorum: { at: 200ms, for: 15s }");
     let bench = Bench::new(&text.replace("measure: 4s", "measure: 20s"));
     let running = bench.run(&[]);

@@ -51,7 +51,7 @@ pub(crate) fn injections(bench: &Bench, cell: &Value) -> Vec<Value> {
 }
 
 /// Acquisitions in the last three seconds of the first trial. A busy machine may make none in a single second.
-pub(crate) fn in_the_end(cell: &Value) -> u64 {
+pub(crate) fn final_acquisitions(cell: &Value) -> u64 {
     let seconds = cell["series"][0]["granted"].as_array().unwrap().iter();
     seconds.rev().take(3).filter_map(Value::as_u64).sum()
 }
@@ -62,7 +62,7 @@ pub(crate) fn count(cell: &Value, kind: &str) -> u64 {
 }
 
 /// Overlaps while both leases were valid. A stalled holder cannot cause these, so they are the lock's fault.
-pub(crate) fn by_the_lock(cell: &Value) -> u64 {
+pub(crate) fn overlaps_within_lease(cell: &Value) -> u64 {
     let finding = &cell["violations"]["mutual-exclusion"];
     finding["within_lease"].as_u64().unwrap_or_else(|| panic!("{cell}"))
 }
@@ -75,7 +75,7 @@ pub(crate) fn proved(cell: &Value) -> (u64, u64) {
 
 /// Asserts that there was no overlap, non-owner release or leak. Other kinds, such as a late wake-up, may come from a
 /// busy machine.
-pub(crate) fn harmless(cell: &Value) {
+pub(crate) fn assert_harmless(cell: &Value) {
     for kind in ["mutual-exclusion", "non-owner-release", "leak"] {
         assert_eq!(count(cell, kind), 0, "{kind}: {cell}");
     }

@@ -12,9 +12,9 @@ use crate::support::Bench;
 pub(crate) fn announced(bench: &Bench) -> SocketAddr {
     let mut address = None;
     within(PATIENCE, "lockbench says where its metrics are", || {
-        let told = fs::read_to_string(bench.folder.path().join("stderr")).unwrap_or_default();
+        let printed = fs::read_to_string(bench.folder.path().join("stderr")).unwrap_or_default();
         let place =
-            told.split_once("metrics at http://").and_then(|(_, rest)| rest.split_once('/'));
+            printed.split_once("metrics at http://").and_then(|(_, rest)| rest.split_once('/'));
         address = place.and_then(|(place, _)| place.parse().ok());
         address.is_some()
     });

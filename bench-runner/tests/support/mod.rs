@@ -19,7 +19,7 @@ use tempfile::TempDir;
 use test_servers::within;
 
 /// A short scenario of `locks` on the service `name`, with renewed leases and `more` lines.
-pub(crate) fn on_a_service(name: &str, locks: &str, more: &str) -> String {
+pub(crate) fn service_scenario(name: &str, locks: &str, more: &str) -> String {
     format!(
         "name: {name}
 strategies: [{locks}]
@@ -182,7 +182,7 @@ impl Running {
         descendants(self.child.id())
     }
 
-    /// Its agents now.
+    /// The process ids of its current agents.
     pub(crate) fn agents(&self) -> Vec<u32> {
         let agent = |(pid, words): (u32, Vec<String>)| {
             (words.get(1).map(String::as_str) == Some("agent")).then_some(pid)
@@ -228,7 +228,7 @@ pub(crate) fn command_line(pid: u32) -> Vec<String> {
     words.map(|word| String::from_utf8_lossy(word).into_owned()).collect()
 }
 
-/// Whether a process is there (a zombie is not).
+/// Whether a process is running. A zombie does not count.
 pub(crate) fn alive(pid: u32) -> bool {
     fs::read_to_string(format!("/proc/{pid}/stat")).is_ok_and(|stat| {
         stat.rsplit_once(") ").is_some_and(|(_, rest)| !rest.starts_with(['Z', 'X']))

@@ -26,7 +26,7 @@ impl Traffic {
         (running.ends(), Self(samples))
     }
 
-    /// The most commands in one second that the samples prove.
+    /// A lower bound on the peak number of commands per second, from the samples.
     pub(crate) fn peak_rate(&self) -> u64 {
         let pairs = self.0.iter().enumerate().flat_map(|(at, first)| {
             self.0[at..]
@@ -36,7 +36,8 @@ impl Traffic {
         pairs.max().unwrap()
     }
 
-    /// A stalled server executes the commands of a moment before together with the next ones, so a quarter more passes.
+    /// Asserts that the traffic stayed within these limits. The rate may be 25 % higher, because a
+    /// server that stalled executes its backlog together with the next commands.
     pub(crate) fn assert_within(&self, rate: u64, connections: u64) {
         let peak = (self.peak_rate(), self.0.iter().map(|it| it.3).max().unwrap());
         assert!(peak.0 <= rate + rate / 4 && peak.1 <= connections, "{peak:?}");

@@ -106,7 +106,7 @@ fn fault_entries_match_their_files() {
 }
 
 #[test]
-fn strategies_and_workloads_do_not_know_each_other() {
+fn strategies_and_workloads_do_not_name_each_other() {
     let mut all = names_in("workloads", "strategy", &strategy_entries());
     all.extend(names_in("strategies", "workload", &workload_entries()));
     expect_none(&all);
@@ -129,7 +129,7 @@ fn names_in(package: &str, kind: &str, entries: &[Listed]) -> Vec<String> {
 }
 
 #[test]
-fn wrong_entries_are_named() {
+fn invalid_entries_are_reported() {
     let entry = |name| Listed { name, summary: "one line", page: "a page" };
     let files = ["redis_lua".to_owned(), "forgotten".to_owned()];
     let found =
@@ -143,7 +143,7 @@ fn wrong_entries_are_named() {
 }
 
 #[test]
-fn right_entries_pass() {
+fn valid_entries_pass() {
     let entries = [Listed { name: "no-lock", summary: "one line", page: "a page" }];
     assert_eq!(problems("folder", &entries, &["no_lock".to_owned()]), Vec::<String>::new());
 }

@@ -37,7 +37,8 @@ const FORBIDDEN_DEPENDENCIES: [(&str, &[&str]); 7] = [
     ("test-servers", &["results", "strategies", "workloads", "bench-runner", "clock-shim"]),
 ];
 
-/// The names below `[dependencies]` of a manifest, platform-specific ones included, development and build ones not.
+/// The crate names under `[dependencies]` in a manifest. Includes platform-specific dependencies,
+/// but not development or build dependencies.
 fn dependencies(manifest: &str) -> Vec<String> {
     let mut names = Vec::new();
     let mut inside = false;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::loops::graph;
+use super::import_cycles::graph;
 use super::tree::{CRATES, expect_none, read, sources};
 
 const FILES_MAX: usize = 20;
@@ -27,7 +27,7 @@ fn misplaced(files: &[(&str, &str)], layers: &[String]) -> Vec<String> {
 }
 
 #[test]
-fn imports_point_down() {
+fn folders_import_only_lower_layers() {
     for package in CRATES {
         let files = sources(package);
         let files: Vec<_> = files

@@ -3,7 +3,7 @@
 mod catalogues;
 mod crates;
 mod folders;
-mod loops;
+mod import_cycles;
 mod open_types;
 mod pages;
 mod sources;

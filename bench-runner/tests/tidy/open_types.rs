@@ -1,4 +1,5 @@
-//! A public type that programs can construct or match exhaustively can never grow, so no new one may appear.
+//! Forbids new open types: public types that other crates can construct or match exhaustively.
+//! Adding a field or variant to one would be a breaking change.
 
 use std::collections::HashMap;
 use std::io::Write;
@@ -62,7 +63,8 @@ fn only_open_types_are_found() {
     assert_eq!(open_types(source), ["A", "D", "F"]);
 }
 
-/// Compiles the lines of the shape test about `Saturation` and `Verdict` against these definitions.
+/// Compiles the checks of `Saturation` and `Verdict` in `released_shapes.rs` against these
+/// definitions.
 fn compile(definitions: &str) -> Result<(), String> {
     let shapes = read(SHAPES);
     let wanted = ["::run::Saturation ", "::verdict::Verdict "];

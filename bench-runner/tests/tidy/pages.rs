@@ -7,7 +7,7 @@ use results::history::verdict::ViolationKind;
 
 use super::tree::{expect_none, files, read, root};
 
-/// The claims that `docs/claims.md` must answer: series and how many.
+/// The claims that `docs/claims.md` must answer, as an id prefix and the number of claims with it.
 const CLAIMS: [(char, u32); 5] = [('A', 7), ('R', 11), ('S', 6), ('Z', 6), ('U', 11)];
 
 /// The headings of a page and the commands in its code blocks.
@@ -167,7 +167,7 @@ fn every_exit_code_is_explained() {
 }
 
 #[test]
-fn outlines_ignore_remarks_and_prose() {
+fn outlines_ignore_comments_and_prose() {
     let one = "# A\ntext\n```sh\nmake bench # fast\n# not a heading\n```\n## B\n";
     let two = "# 甲\n文\n```sh\nmake bench # 快\n# not a heading\n```\n## 乙\n";
     assert_eq!(outline(one), outline(two));

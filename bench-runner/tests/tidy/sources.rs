@@ -6,7 +6,7 @@ use super::tree::{File, expect_none, files, lines_with_word, without_tests};
 const LINES_MAX: usize = 400;
 
 /// Names that say nothing about what is inside.
-const EMPTY_NAMES: [&str; 6] = ["util", "utils", "helper", "helpers", "common", "misc"];
+const VAGUE_NAMES: [&str; 6] = ["util", "utils", "helper", "helpers", "common", "misc"];
 
 /// Markers of unfinished code, each with its remedy.
 const UNFINISHED: [(&str, &str); 5] = [
@@ -34,7 +34,7 @@ fn too_long(file: &File) -> Option<String> {
 fn badly_named(path: &str) -> Option<String> {
     let bad = path.split('/').find(|part| {
         let stem = part.split('.').next().unwrap_or_default();
-        EMPTY_NAMES.contains(&stem)
+        VAGUE_NAMES.contains(&stem)
     })?;
     Some(format!("{path}: `{bad}` says nothing: name it after what it defines"))
 }
@@ -112,7 +112,7 @@ fn length_counts_code_only() {
 }
 
 #[test]
-fn empty_names_are_found_in_folders_too() {
+fn vague_names_are_found_in_folders_too() {
     assert!(badly_named("results/src/utils/mod.rs").is_some());
     assert!(badly_named("results/src/misc.rs").is_some());
     assert_eq!(badly_named("results/src/commonality.rs"), None);

@@ -1,4 +1,4 @@
-//! Checking without a shared clock.
+//! Checking histories from several hosts, which have no shared clock.
 
 mod simulation;
 
@@ -29,7 +29,8 @@ fn assert_adds_nothing(name: &str, trial: &Trial, clocks: &[Clock]) {
     assert_eq!(found.imbalance, truth.imbalance, "{name}");
     for (truth, found) in truth.findings.iter().zip(&found.findings) {
         assert!(found.count <= truth.count, "count of {name}: {found:?} against {truth:?}");
-        // Sequence numbers may blame another holder for an excess of permits, and the demand for permits is estimated.
+        // Permits get a weaker bound: ordering by sequence numbers may blame a different holder for
+        // the excess, and the demand for permits is only estimated.
         let bounded = if found.kind == ViolationKind::PermitOverIssue {
             found.within_lease == 0 || truth.within_lease > 0
         } else {
@@ -118,7 +119,7 @@ fn tight_bounds_keep_the_violations_of_golden_histories() {
 }
 
 #[test]
-fn a_finding_names_its_proof() {
+fn finding_says_how_the_violation_was_proved() {
     let blind = Lock { resource: false, ..BROKEN };
     let permits = |lock| Lock { flags: flags::PERMIT, ..lock };
     for (lock, work, hosts, proof) in [
@@ -155,7 +156,7 @@ fn holds_that_cannot_be_ordered_are_not_opportunities() {
 }
 
 #[test]
-fn bad_probes_and_lost_hosts_prevent_valid_but_keep_proofs() {
+fn bad_clock_probes_and_lost_hosts_turn_valid_into_unknown_but_keep_violations() {
     let edits: [fn(&mut TrialFacts); 3] = [
         |facts| facts.host.remote[1].probes.clear(),
         |facts| facts.host.remote[1].probes[1].host += 5 * MS,
@@ -203,7 +204,7 @@ fn repeated_sequence_numbers_prove_nothing() {
 }
 
 #[test]
-fn one_stretched_hold_does_not_make_short_ones_valid() {
+fn one_long_hold_among_unorderable_ones_leaves_the_verdict_unknown() {
     let (lock, mut delays) = (Lock { resource: false, ..CORRECT }, [[20_000; 5]; 60]);
     delays[30][2] = 5 * MS;
     let found = Trial { events: lock.events(6, &delays), ..trial(lock, 0) }

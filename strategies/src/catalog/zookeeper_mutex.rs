@@ -65,7 +65,7 @@ a minute.
 
 **Defect shared with upstream.** If the ensemble takes longer to write a node than the client waits for a reply, the client
 searches the next server, does not find the node yet, and creates another. The orphaned node blocks the queue until the
-session ends. Slow disks with short sessions trigger this (`a_slow_ensemble_gets_a_second_node_from_curator_and_from_ours` in
+session ends. Slow disks with short sessions trigger this (`both_clients_create_a_duplicate_node_on_a_slow_ensemble` in
 `strategies/tests/zookeeper_curator.rs`).
 ";
 

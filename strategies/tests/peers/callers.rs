@@ -25,22 +25,22 @@ pub(crate) struct Kind {
     pub(crate) strategy: &'static str,
     pub(crate) mode: Mode,
     /// The name in the Java peer.
-    pub(crate) theirs: &'static str,
+    pub(crate) upstream: &'static str,
 }
 
 impl Kind {
-    pub(crate) const fn exclusive(strategy: &'static str, theirs: &'static str) -> Self {
-        Self { strategy, mode: Mode::Exclusive, theirs }
+    pub(crate) const fn exclusive(strategy: &'static str, upstream: &'static str) -> Self {
+        Self { strategy, mode: Mode::Exclusive, upstream }
     }
 
     /// A worker of a new lockbench instance.
-    pub(crate) async fn ours(self, world: &World, key: &str, probe: Rc<dyn Probe>) -> Ours {
+    pub(crate) async fn native(self, world: &World, key: &str, probe: Rc<dyn Probe>) -> Native {
         let instance = world.instance(entry(self.strategy), &Value::Null, probe).await;
         self.workers(instance, key, 1).await.remove(0)
     }
 
-    /// Like `ours`, for the server at `url`.
-    pub(crate) async fn ours_at(self, url: &str, key: &str) -> Ours {
+    /// Like `native`, for the server at `url`.
+    pub(crate) async fn native_at(self, url: &str, key: &str) -> Native {
         let endpoints = Endpoints { redis: Some(ServerAddress::new(url)), ..Endpoints::default() };
         let entry = entry(self.strategy);
         let instance = open(entry, &Value::Null, endpoints, "i", Rc::new(Silent)).await.unwrap();
@@ -53,29 +53,29 @@ impl Kind {
         instance: Box<dyn LockInstance>,
         key: &str,
         count: u32,
-    ) -> Vec<Ours> {
+    ) -> Vec<Native> {
         let mut clients = Vec::new();
         for worker in 1..=count {
             clients.push(instance.client(worker).await.unwrap());
         }
         let instance: Rc<dyn LockInstance> = Rc::from(instance);
-        let ours = |client| Ours {
+        let native = |client| Native {
             _instance: Rc::clone(&instance),
             client,
             mode: self.mode,
             key: key.into(),
             held: Vec::new(),
         };
-        clients.into_iter().map(ours).collect()
+        clients.into_iter().map(native).collect()
     }
 
     /// A thread of the upstream library.
-    pub(crate) fn theirs(self, peer: &Rc<Peer>, worker: u32, key: &str) -> Theirs {
+    pub(crate) fn upstream(self, peer: &Rc<Peer>, worker: u32, key: &str) -> Upstream {
         let lock = match self.mode {
-            Mode::Permit { of } => format!("{}/{of} {key}", self.theirs),
-            Mode::Exclusive | Mode::Shared => format!("{} {key}", self.theirs),
+            Mode::Permit { of } => format!("{}/{of} {key}", self.upstream),
+            Mode::Exclusive | Mode::Shared => format!("{} {key}", self.upstream),
         };
-        Theirs { peer: Rc::clone(peer), worker, lock }
+        Upstream { peer: Rc::clone(peer), worker, lock }
     }
 }
 
@@ -85,7 +85,11 @@ pub(crate) const fn semaphore(permits: u32) -> Kind {
     Kind { mode, ..Kind::exclusive("redisson-semaphore", "semaphore") }
 }
 pub(crate) const fn permit_semaphore(permits: u32) -> Kind {
-    Kind { strategy: "redisson-permit-semaphore", theirs: "permit-semaphore", ..semaphore(permits) }
+    Kind {
+        strategy: "redisson-permit-semaphore",
+        upstream: "permit-semaphore",
+        ..semaphore(permits)
+    }
 }
 
 /// The basic exclusive lock.
@@ -101,7 +105,7 @@ pub(crate) const REGISTRY: Kind = Kind::exclusive("redis-pubsub-lock", "registry
 
 /// The write side of the read-write lock.
 pub(crate) const WRITER: Kind = Kind::exclusive("redisson-read-write-lock", "write-lock");
-pub(crate) const READER: Kind = Kind { mode: Mode::Shared, theirs: "read-lock", ..WRITER };
+pub(crate) const READER: Kind = Kind { mode: Mode::Shared, upstream: "read-lock", ..WRITER };
 
 /// A lease short enough to expire within a test, in milliseconds.
 const SHORT: u64 = 1_500;
@@ -129,11 +133,11 @@ pub(crate) trait Caller {
 
     /// Waits until thread `worker` of the same client is asleep waiting for the lock. lockbench's
     /// client needs no such wait, because it does not miss earlier messages.
-    async fn sees_asleep(&mut self, _worker: u32) {}
+    async fn wait_until_asleep(&mut self, _worker: u32) {}
 }
 
 /// A worker of a lockbench instance.
-pub(crate) struct Ours {
+pub(crate) struct Native {
     /// Keeps the instance alive for its workers.
     _instance: Rc<dyn LockInstance>,
     client: Box<dyn LockClient>,
@@ -143,7 +147,7 @@ pub(crate) struct Ours {
 }
 
 #[async_trait(?Send)]
-impl Caller for Ours {
+impl Caller for Native {
     async fn acquire(&mut self, patience: u64, length: Length) -> bool {
         let wanted = request(&self.key, patience, 60_000);
         let lease = match length {
@@ -170,7 +174,7 @@ impl Caller for Ours {
 }
 
 /// A thread of the upstream library.
-pub(crate) struct Theirs {
+pub(crate) struct Upstream {
     peer: Rc<Peer>,
     worker: u32,
     /// Kind and name, such as `lock item`.
@@ -178,7 +182,7 @@ pub(crate) struct Theirs {
 }
 
 #[async_trait(?Send)]
-impl Caller for Theirs {
+impl Caller for Upstream {
     async fn acquire(&mut self, patience: u64, length: Length) -> bool {
         let wanted = match (patience, length) {
             (_, Length::Fixed) => format!("{patience} 60000"),
@@ -201,7 +205,7 @@ impl Caller for Theirs {
         }
     }
 
-    async fn sees_asleep(&mut self, worker: u32) {
+    async fn wait_until_asleep(&mut self, worker: u32) {
         let seen = self.peer.ask(self.worker, "see-asleep", &worker.to_string(), "").await;
         assert_eq!(seen, "ok");
     }

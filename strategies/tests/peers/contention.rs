@@ -14,7 +14,7 @@ use crate::peers::callers::{
     WRITER, permit_semaphore, semaphore,
 };
 use crate::peers::peer::Peer;
-use crate::support::redisson::{Heard, left, listeners_of};
+use crate::support::redisson::{RecordingProbe, left, listeners_of};
 use crate::support::{World, entry, until};
 
 /// All exclusive locks.
@@ -31,7 +31,7 @@ const FAMILY: [Kind; 8] = [
 
 /// The key for a test of `kind`. It has a prefix, because Spring's registry requires one.
 fn key(kind: Kind) -> String {
-    format!("lockbench:{}", kind.theirs)
+    format!("lockbench:{}", kind.upstream)
 }
 
 async fn peer(world: &World) -> Rc<Peer> {
@@ -68,10 +68,10 @@ async fn max_holders(world: &World, peer: &Rc<Peer>, kind: Kind) -> u32 {
     let section = Rc::new(Section::default());
     let mut working = JoinSet::new();
     for worker in 0..3 {
-        let ours = kind.ours(world, &key(kind), Rc::new(Silent)).await;
-        let theirs = kind.theirs(peer, worker, &key(kind));
-        working.spawn_local(enter_and_leave(Box::new(ours), Rc::clone(&section), 20));
-        working.spawn_local(enter_and_leave(Box::new(theirs), Rc::clone(&section), 20));
+        let native = kind.native(world, &key(kind), Rc::new(Silent)).await;
+        let upstream = kind.upstream(peer, worker, &key(kind));
+        working.spawn_local(enter_and_leave(Box::new(native), Rc::clone(&section), 20));
+        working.spawn_local(enter_and_leave(Box::new(upstream), Rc::clone(&section), 20));
     }
     while let Some(ended) = working.join_next().await {
         ended.unwrap();
@@ -98,19 +98,21 @@ async fn implementations_exclude_each_other_and_leak_nothing() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn both_count_the_same_permits() {
+async fn implementations_share_semaphore_permits() {
     let world = World::new();
     let peer = peer(&world).await;
     for kind in [semaphore(3), permit_semaphore(3)] {
         assert_eq!(max_holders(&world, &peer, kind).await, 3, "{kind:?}");
         assert_eq!(world.server.ask::<u32>(&["GET", &key(kind)]), 3, "{kind:?}");
         // Two lockbench holds and one upstream hold use all permits.
-        let mut ours = kind.ours(&world, &key(kind), Rc::new(Silent)).await;
-        let mut theirs = kind.theirs(&peer, 1, &key(kind));
-        assert!(ours.acquire(0, Length::Fixed).await && ours.acquire(0, Length::Fixed).await);
-        assert!(theirs.acquire(0, Length::Fixed).await);
-        assert!(!theirs.acquire(0, Length::Fixed).await && !ours.acquire(0, Length::Fixed).await);
-        assert!(theirs.release().await && ours.release().await && ours.release().await);
+        let mut native = kind.native(&world, &key(kind), Rc::new(Silent)).await;
+        let mut upstream = kind.upstream(&peer, 1, &key(kind));
+        assert!(native.acquire(0, Length::Fixed).await && native.acquire(0, Length::Fixed).await);
+        assert!(upstream.acquire(0, Length::Fixed).await);
+        assert!(
+            !upstream.acquire(0, Length::Fixed).await && !native.acquire(0, Length::Fixed).await
+        );
+        assert!(upstream.release().await && native.release().await && native.release().await);
         assert_eq!(world.server.ask::<u32>(&["GET", &key(kind)]), 3, "{kind:?}");
     }
 }
@@ -120,10 +122,10 @@ async fn reentry_keeps_the_other_implementation_out() {
     let world = World::new();
     for kind in FAMILY {
         let peer = peer_for(&world, kind).await;
-        let mut ours = kind.ours(&world, &key(kind), Rc::new(Silent)).await;
-        let mut theirs = kind.theirs(&peer, 1, &key(kind));
-        take_turns(&mut ours, &mut theirs).await;
-        take_turns(&mut theirs, &mut ours).await;
+        let mut native = kind.native(&world, &key(kind), Rc::new(Silent)).await;
+        let mut upstream = kind.upstream(&peer, 1, &key(kind));
+        take_turns(&mut native, &mut upstream).await;
+        take_turns(&mut upstream, &mut native).await;
     }
 }
 
@@ -148,7 +150,7 @@ const NOTIFYING: [(Kind, &str); 5] = [
 ];
 
 #[tokio::test(flavor = "local")]
-async fn each_wakes_the_other_by_its_message() {
+async fn implementations_wake_each_other_by_pub_sub() {
     let world = World::new();
     let peer = peer(&world).await;
     for (kind, attempt_command) in NOTIFYING {
@@ -158,7 +160,7 @@ async fn each_wakes_the_other_by_its_message() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn each_wakes_the_other_where_they_lock_several_servers() {
+async fn implementations_wake_each_other_on_multi_server_locks() {
     let world = World::new();
     let peer = peer_for(&world, MULTI_LOCK).await;
     wake_each_other(&world, &peer, MULTI_LOCK, "pttl").await;
@@ -166,21 +168,22 @@ async fn each_wakes_the_other_where_they_lock_several_servers() {
 
 async fn wake_each_other(world: &World, peer: &Rc<Peer>, kind: Kind, attempt_command: &str) {
     let server = world.servers(entry(kind.strategy))[0];
-    let heard = Rc::new(Heard::default());
-    let mut ours = kind.ours(world, "item", Rc::clone(&heard) as _).await;
-    let mut theirs = kind.theirs(peer, 1, "item");
-    assert!(theirs.acquire(0, Length::Fixed).await);
+    let recorded = Rc::new(RecordingProbe::default());
+    let mut native = kind.native(world, "item", Rc::clone(&recorded) as _).await;
+    let mut upstream = kind.upstream(peer, 1, "item");
+    assert!(upstream.acquire(0, Length::Fixed).await);
     // A client's first acquire of a semaphore also reads the number of permits.
-    assert!(!ours.acquire(0, Length::Fixed).await);
-    hand_over(server, attempt_command, &mut theirs, &mut ours, async {}).await;
+    assert!(!native.acquire(0, Length::Fixed).await);
+    hand_over(server, attempt_command, &mut upstream, &mut native, async {}).await;
     // A multi-lock may also have to wait on later servers.
-    let woken = heard.woken.take();
+    let woken = recorded.woken.take();
     assert!(!woken.is_empty() && woken.iter().all(|by| *by == WakeUp::Message), "{kind:?}");
     // The lease is a minute, so only lockbench's message can wake the upstream waiter in time. A
     // writer's broadcast reaches only upstream threads that are already asleep.
-    let mut observer = kind.theirs(peer, 2, "item");
-    hand_over(server, attempt_command, &mut ours, &mut theirs, observer.sees_asleep(1)).await;
-    assert!(theirs.release().await);
+    let mut observer = kind.upstream(peer, 2, "item");
+    hand_over(server, attempt_command, &mut native, &mut upstream, observer.wait_until_asleep(1))
+        .await;
+    assert!(upstream.release().await);
 }
 
 async fn hand_over(
@@ -218,15 +221,15 @@ async fn crashed_upstream_holder_expires_after_its_lease() {
     for (kind, next) in CRASHES {
         let peer = peer_for(&world, kind).await;
         let key = &key(kind);
-        let mut theirs = kind.theirs(&peer, 1, key);
-        assert!(theirs.acquire(0, Length::Renewed).await);
-        let mut ours = next.ours(&world, key, Rc::new(Silent)).await;
+        let mut upstream = kind.upstream(&peer, 1, key);
+        assert!(upstream.acquire(0, Length::Renewed).await);
+        let mut native = next.native(&world, key, Rc::new(Silent)).await;
         // The lock is renewed, so waiting for 1.5 leases is not enough.
-        assert!(!ours.acquire(WATCHDOG * 3 / 2, Length::Fixed).await, "{kind:?}");
-        drop(theirs);
+        assert!(!native.acquire(WATCHDOG * 3 / 2, Length::Fixed).await, "{kind:?}");
+        drop(upstream);
         Rc::into_inner(peer).expect("nobody else has it").kill().await;
-        assert!(ours.acquire(20_000, Length::Fixed).await, "{kind:?}");
-        assert!(ours.release().await);
+        assert!(native.acquire(20_000, Length::Fixed).await, "{kind:?}");
+        assert!(native.release().await);
     }
 }
 
@@ -237,14 +240,14 @@ async fn crashed_lockbench_holder_expires_after_its_lease() {
     for (kind, next) in CRASHES {
         let peer = if kind.strategy == MULTI_LOCK.strategy { &several } else { &alone };
         let key = &key(kind);
-        let mut ours = kind.ours(&world, key, Rc::new(Silent)).await;
-        assert!(ours.acquire(0, Length::Renewed).await);
-        let mut theirs = next.theirs(peer, 1, key);
-        assert!(!theirs.acquire(WATCHDOG * 3 / 2, Length::Fixed).await, "{kind:?}");
+        let mut native = kind.native(&world, key, Rc::new(Silent)).await;
+        assert!(native.acquire(0, Length::Renewed).await);
+        let mut upstream = next.upstream(peer, 1, key);
+        assert!(!upstream.acquire(WATCHDOG * 3 / 2, Length::Fixed).await, "{kind:?}");
         // Dropping it stops its connections and watchdog without a release.
-        drop(ours);
-        assert!(theirs.acquire(20_000, Length::Fixed).await, "{kind:?}");
-        assert!(theirs.release().await);
+        drop(native);
+        assert!(upstream.acquire(20_000, Length::Fixed).await, "{kind:?}");
+        assert!(upstream.release().await);
     }
 }
 
@@ -253,12 +256,12 @@ async fn readers_of_both_implementations_share_and_exclude_writers() {
     let world = World::new();
     let peer = peer(&world).await;
     let mut readers: [Box<dyn Caller>; 2] = [
-        Box::new(READER.ours(&world, "read", Rc::new(Silent)).await),
-        Box::new(READER.theirs(&peer, 1, "read")),
+        Box::new(READER.native(&world, "read", Rc::new(Silent)).await),
+        Box::new(READER.upstream(&peer, 1, "read")),
     ];
     let mut writers: [Box<dyn Caller>; 2] = [
-        Box::new(WRITER.ours(&world, "read", Rc::new(Silent)).await),
-        Box::new(WRITER.theirs(&peer, 2, "read")),
+        Box::new(WRITER.native(&world, "read", Rc::new(Silent)).await),
+        Box::new(WRITER.upstream(&peer, 2, "read")),
     ];
     for reader in &mut readers {
         // Acquire twice, because a read lock is re-entrant.
@@ -287,9 +290,9 @@ async fn readers_of_both_implementations_share_and_exclude_writers() {
 async fn upstream_downgrade_does_not_wake_readers() {
     let world = World::new();
     let (peer, other) = (peer(&world).await, peer(&world).await);
-    let mut writer = WRITER.theirs(&peer, 1, "downgraded");
-    let mut same = READER.theirs(&peer, 1, "downgraded");
-    let mut theirs = READER.theirs(&other, 1, "downgraded");
+    let mut writer = WRITER.upstream(&peer, 1, "downgraded");
+    let mut same = READER.upstream(&peer, 1, "downgraded");
+    let mut upstream = READER.upstream(&other, 1, "downgraded");
     assert!(writer.acquire(0, Length::Fixed).await && same.acquire(0, Length::Fixed).await);
     let release = async {
         until("it listens", || listeners_of(&world, "redisson_rwlock:{downgraded}") == 1).await;
@@ -298,10 +301,10 @@ async fn upstream_downgrade_does_not_wake_readers() {
         assert_eq!(world.server.ask::<String>(&["HGET", "downgraded", "mode"]), "read");
     };
     // The reader timed out although the lock was available, as a new attempt shows.
-    let (granted, ()) = tokio::join!(theirs.acquire(6_000, Length::Fixed), release);
+    let (granted, ()) = tokio::join!(upstream.acquire(6_000, Length::Fixed), release);
     assert!(!granted);
-    assert!(theirs.acquire(0, Length::Fixed).await);
-    assert!(theirs.release().await && same.release().await);
+    assert!(upstream.acquire(0, Length::Fixed).await);
+    assert!(upstream.release().await && same.release().await);
 }
 
 #[tokio::test(flavor = "local")]
@@ -310,8 +313,8 @@ async fn upstream_locks_nodes_sequentially() {
     for kind in [MULTI_LOCK, RED_LOCK] {
         let peer = peer_for(&world, kind).await;
         let nodes = world.servers(entry(kind.strategy));
-        let mut theirs = kind.theirs(&peer, 1, "in-turn");
-        assert!(theirs.acquire(0, Length::Fixed).await && theirs.release().await);
+        let mut upstream = kind.upstream(&peer, 1, "in-turn");
+        assert!(upstream.acquire(0, Length::Fixed).await && upstream.release().await);
         nodes[2].forget_calls();
         nodes[1].signal(Signal::SIGSTOP);
         let going_on = async {
@@ -320,8 +323,8 @@ async fn upstream_locks_nodes_sequentially() {
             assert_eq!(nodes[2].calls_of("evalsha"), 0, "{kind:?}");
             nodes[1].signal(Signal::SIGCONT);
         };
-        let (granted, ()) = tokio::join!(theirs.acquire(0, Length::Fixed), going_on);
-        assert!(granted && theirs.release().await, "{kind:?}");
+        let (granted, ()) = tokio::join!(upstream.acquire(0, Length::Fixed), going_on);
+        assert!(granted && upstream.release().await, "{kind:?}");
     }
 }
 
@@ -330,17 +333,17 @@ async fn only_expirable_permits_are_recovered_after_a_crash() {
     let world = World::new();
     let peer = peer(&world).await;
     let kinds = [semaphore(2), permit_semaphore(2)];
-    let mut held = kinds.map(|kind| kind.theirs(&peer, 1, &key(kind)));
-    for theirs in &mut held {
-        assert!(theirs.acquire(0, Length::Short).await);
+    let mut held = kinds.map(|kind| kind.upstream(&peer, 1, &key(kind)));
+    for upstream in &mut held {
+        assert!(upstream.acquire(0, Length::Short).await);
     }
     drop(held);
     Rc::into_inner(peer).expect("nobody else has it").kill().await;
     for (kind, left) in kinds.into_iter().zip([1, 2]) {
-        let mut ours = kind.ours(&world, &key(kind), Rc::new(Silent)).await;
+        let mut native = kind.native(&world, &key(kind), Rc::new(Silent)).await;
         for _ in 0..left {
-            assert!(ours.acquire(20_000, Length::Fixed).await, "{kind:?}");
+            assert!(native.acquire(20_000, Length::Fixed).await, "{kind:?}");
         }
-        assert!(!ours.acquire(300, Length::Fixed).await, "{kind:?}");
+        assert!(!native.acquire(300, Length::Fixed).await, "{kind:?}");
     }
 }

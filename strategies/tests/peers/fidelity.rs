@@ -53,9 +53,9 @@ struct Scene {
 }
 
 impl Scene {
-    async fn ours(case: Case) -> Self {
+    async fn native(case: Case) -> Self {
         let world = World::new();
-        let holder = Box::new(case.holder.ours(&world, case.key, Rc::new(Silent)).await);
+        let holder = Box::new(case.holder.native(&world, case.key, Rc::new(Silent)).await);
         let strategy = entry(case.other.strategy);
         let instance = world.instance(strategy, &Value::Null, Rc::new(Silent)).await;
         let others = case.other.workers(instance, case.key, THREADS).await;
@@ -64,14 +64,14 @@ impl Scene {
         Self { case, world, holder, others }
     }
 
-    async fn theirs(case: Case) -> Self {
+    async fn upstream(case: Case) -> Self {
         let world = World::new();
         let servers = world.servers(entry(case.holder.strategy));
         let peer = async || Rc::new(Peer::start(&servers, WATCHDOG).await);
-        let holder = Box::new(case.holder.theirs(&peer().await, 1, case.key));
+        let holder = Box::new(case.holder.upstream(&peer().await, 1, case.key));
         let peer = peer().await;
         let other =
-            |thread| -> Box<dyn Caller> { Box::new(case.other.theirs(&peer, thread, case.key)) };
+            |thread| -> Box<dyn Caller> { Box::new(case.other.upstream(&peer, thread, case.key)) };
         let others = (1..=THREADS).map(other).collect();
         Self { case, world, holder, others }
     }
@@ -85,7 +85,7 @@ impl Scene {
     /// holder and from the contender.
     async fn run_steps(mut self) -> Vec<[String; 2]> {
         let mut monitor = Monitor::start(self.servers()[0]).await;
-        let mut told = Vec::new();
+        let mut traces = Vec::new();
         for title in self.case.steps {
             match *title {
                 "First use" | "Free" => self.free().await,
@@ -96,14 +96,14 @@ impl Scene {
                 "Renewed" => self.renewed().await,
                 other => unreachable!("no such act: {other}"),
             }
-            let all = monitor.told().await;
+            let all = monitor.take_commands().await;
             let is_in_order = *title != TEN_WAITERS;
-            told.push(if is_in_order { all } else { all.map(|told| counted(&told)) });
+            traces.push(if is_in_order { all } else { all.map(|traces| counted(&traces)) });
         }
-        told
+        traces
     }
 
-    /// Waits until no latch or subscription remains.
+    /// Waits until no unlock latch key or subscription remains.
     async fn quiet(&self) {
         for server in self.servers() {
             until("all is quiet", || {
@@ -144,7 +144,7 @@ impl Scene {
             until("the other waits", || server.calls_of(case.waits.0) >= case.waits.1).await;
             if case.other.strategy == WRITER.strategy {
                 // The broadcast reaches only upstream threads that are already asleep.
-                observer.sees_asleep(1).await;
+                observer.wait_until_asleep(1).await;
             }
             assert!(holder.release().await);
         };
@@ -210,76 +210,76 @@ const WITHOUT_TEN_WAITERS: [&str; 6] = [STEPS[0], STEPS[1], STEPS[2], STEPS[3], 
 const UNCONTENDED: [&str; 4] = [STEPS[0], STEPS[1], STEPS[2], STEPS[6]];
 
 /// Compares lockbench's commands with upstream's, and with the snapshot.
-async fn sends_what_the_original_sends(case: Case) {
-    let ours = Scene::ours(case).await.run_steps().await;
-    let theirs = Scene::theirs(case).await.run_steps().await;
+async fn assert_commands_match_upstream(case: Case) {
+    let native = Scene::native(case).await.run_steps().await;
+    let upstream = Scene::upstream(case).await.run_steps().await;
     let mut blocks = Vec::new();
-    for ((act, ours), theirs) in case.steps.iter().zip(&ours).zip(&theirs) {
+    for ((act, native), upstream) in case.steps.iter().zip(&native).zip(&upstream) {
         let about = format!("{}: {act}", case.title);
-        assert_eq!(once(&ours[0]), once(&theirs[0]), "{about}: the holder");
-        assert_eq!(once(&ours[1]), once(&theirs[1]), "{about}: the other");
-        blocks.push(block(act, ours));
+        assert_eq!(once(&native[0]), once(&upstream[0]), "{about}: the holder");
+        assert_eq!(once(&native[1]), once(&upstream[1]), "{about}: the other");
+        blocks.push(block(act, native));
     }
     snapshot::check(case.title, &blocks.join("\n"));
 }
 
 #[tokio::test(flavor = "local")]
-async fn redisson_lock_sends_what_the_original_sends() {
-    sends_what_the_original_sends(Case::of(LOCK)).await;
+async fn redisson_lock_commands_match_upstream() {
+    assert_commands_match_upstream(Case::of(LOCK)).await;
 }
 
 #[tokio::test(flavor = "local")]
-async fn redisson_spin_lock_sends_what_the_original_sends() {
+async fn redisson_spin_lock_commands_match_upstream() {
     let kind = Kind::exclusive("redisson-spin-lock", "spin-lock");
-    sends_what_the_original_sends(Case { steps: &WITHOUT_TEN_WAITERS, ..Case::of(kind) }).await;
+    assert_commands_match_upstream(Case { steps: &WITHOUT_TEN_WAITERS, ..Case::of(kind) }).await;
 }
 
 #[tokio::test(flavor = "local")]
-async fn redisson_fair_lock_sends_what_the_original_sends() {
-    sends_what_the_original_sends(Case::of(FAIR_LOCK)).await;
+async fn redisson_fair_lock_commands_match_upstream() {
+    assert_commands_match_upstream(Case::of(FAIR_LOCK)).await;
 }
 
 #[tokio::test(flavor = "local")]
-async fn redisson_fenced_lock_sends_what_the_original_sends() {
+async fn redisson_fenced_lock_commands_match_upstream() {
     let kind = Kind::exclusive("redisson-fenced-lock", "fenced-lock");
-    sends_what_the_original_sends(Case::of(kind)).await;
+    assert_commands_match_upstream(Case::of(kind)).await;
 }
 
 #[tokio::test(flavor = "local")]
-async fn redisson_read_write_lock_sends_what_the_original_sends() {
+async fn redisson_read_write_lock_commands_match_upstream() {
     let title = "redisson-read-write-lock-writer";
     let case = Case { title, other: READER, steps: &WITHOUT_TEN_WAITERS, ..Case::of(WRITER) };
-    sends_what_the_original_sends(case).await;
+    assert_commands_match_upstream(case).await;
     let title = "redisson-read-write-lock-reader";
-    sends_what_the_original_sends(Case { title, holder: READER, other: WRITER, ..case }).await;
+    assert_commands_match_upstream(Case { title, holder: READER, other: WRITER, ..case }).await;
 }
 
 #[tokio::test(flavor = "local")]
-async fn redisson_semaphore_sends_what_the_original_sends() {
+async fn redisson_semaphore_commands_match_upstream() {
     let case = Case { steps: &PERMITS, waits: ("get", 3), ..Case::of(semaphore(1)) };
-    sends_what_the_original_sends(case).await;
+    assert_commands_match_upstream(case).await;
 }
 
 #[tokio::test(flavor = "local")]
-async fn redisson_permit_semaphore_sends_what_the_original_sends() {
+async fn redisson_permit_semaphore_commands_match_upstream() {
     let case = Case { steps: &PERMITS, waits: ("zrange", 2), ..Case::of(permit_semaphore(1)) };
-    sends_what_the_original_sends(case).await;
+    assert_commands_match_upstream(case).await;
 }
 
 #[tokio::test(flavor = "local")]
-async fn redisson_multi_lock_sends_what_the_original_sends() {
-    sends_what_the_original_sends(Case::of(MULTI_LOCK)).await;
+async fn redisson_multi_lock_commands_match_upstream() {
+    assert_commands_match_upstream(Case::of(MULTI_LOCK)).await;
 }
 
 #[tokio::test(flavor = "local")]
-async fn redisson_red_lock_sends_what_the_original_sends() {
-    sends_what_the_original_sends(Case { steps: &UNCONTENDED, ..Case::of(RED_LOCK) }).await;
+async fn redisson_red_lock_commands_match_upstream() {
+    assert_commands_match_upstream(Case { steps: &UNCONTENDED, ..Case::of(RED_LOCK) }).await;
 }
 
 #[tokio::test(flavor = "local")]
-async fn redis_pubsub_lock_sends_what_the_original_sends() {
+async fn redis_pubsub_lock_commands_match_upstream() {
     // Only one thread of a registry contacts the server. The others wait on a local lock.
     let (waits, all_wait) = (("get", 2), 2);
     let case = Case { waits, all_wait, key: "lockbench:item", ..Case::of(REGISTRY) };
-    sends_what_the_original_sends(case).await;
+    assert_commands_match_upstream(case).await;
 }

@@ -1,4 +1,4 @@
-//! A TCP proxy that can delay a server's replies.
+//! A TCP proxy (the gate) that can hold back a server's replies.
 
 use std::cell::Cell;
 use std::rc::Rc;

@@ -7,7 +7,7 @@ mod contention;
 mod fidelity;
 mod gate;
 mod listing;
-mod oddities;
 mod peer;
 mod replicated;
 mod trace;
+mod upstream_quirks;

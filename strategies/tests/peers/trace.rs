@@ -44,20 +44,20 @@ impl Monitor {
     }
 
     /// The commands since the last call, by client: the first holder's, then the other's.
-    pub(crate) async fn told(&mut self) -> [String; 2] {
+    pub(crate) async fn take_commands(&mut self) -> [String; 2] {
         test_servers::ask::<String>(&self.server, &["ECHO", "enough"]);
-        let mut told = Vec::new();
+        let mut logged = Vec::new();
         loop {
             let line = read(&self.line().await);
             if line.words == ["ECHO", "enough"] {
                 break;
             }
-            told.push(line);
+            logged.push(line);
         }
-        told.retain(|line| !IGNORED.contains(&&*line.words[0].to_uppercase()));
+        logged.retain(|line| !IGNORED.contains(&&*line.words[0].to_uppercase()));
         // Commands without an owner are attributed by connection. The holder sends the first.
-        let first = told.iter().find_map(owner).unwrap_or_default();
-        let firsts: BTreeSet<_> = told
+        let first = logged.iter().find_map(owner).unwrap_or_default();
+        let firsts: BTreeSet<_> = logged
             .iter()
             .enumerate()
             .filter(|(place, line)| match owner(line) {
@@ -68,7 +68,7 @@ impl Monitor {
             .collect();
         // A script's commands follow the call that ran it.
         let (mut texts, mut whose) = ([String::new(), String::new()], 0);
-        for line in told {
+        for line in logged {
             let script = line.connection == "lua";
             if !script {
                 whose = usize::from(!firsts.contains(&line.connection));
@@ -178,9 +178,9 @@ fn variable_arguments_are_normalized() {
     let latch = "redisson_unlock_latch:{k}:e199d9723dbdc001e060fa2dc7830358";
     let line =
         format!("+1.2 [0 127.0.0.1:5] \"EVALSHA\" \"{}\" \"{owner}\" \"k\"", "ab".repeat(20));
-    let told = read(&line);
-    assert_eq!((&*told.connection, told.words.len()), ("127.0.0.1:5", 4));
-    assert_eq!(normalize(&told, owner), "EVALSHA SHA HOLDER K");
+    let logged = read(&line);
+    assert_eq!((&*logged.connection, logged.words.len()), ("127.0.0.1:5", 4));
+    assert_eq!(normalize(&logged, owner), "EVALSHA SHA HOLDER K");
     assert_eq!(normalize_word(latch, owner), "LATCH");
     assert_eq!(normalize_word("18304", owner), "16..20s");
     assert_eq!(normalize_word(&format!("a:{{k}}:{owner}"), owner), "A:{K}:HOLDER");
@@ -195,7 +195,7 @@ fn variable_arguments_are_normalized() {
     );
     assert_eq!(normalize_word("Zk3hR0b8QpLm2XyT", owner), "PERMIT");
     assert_eq!(read("+1.2 [0 lua] \"get\" \"k\"").connection, "lua");
-    let told = read(r#"+1.2 [0 127.0.0.1:5] "EXPIRE" "k" "60000" """#);
-    assert_eq!(normalize(&told, owner), r#"EXPIRE K 60000 """#);
+    let logged = read(r#"+1.2 [0 127.0.0.1:5] "EXPIRE" "k" "60000" """#);
+    assert_eq!(normalize(&logged, owner), r#"EXPIRE K 60000 """#);
     assert_eq!(read(r#"+1.2 [0 lua] "zscore" "k" "\xac\"""#).words[2], r#"\xac\""#);
 }

@@ -26,7 +26,7 @@ pub(crate) struct Hold {
     pub(crate) worker: usize,
 }
 
-/// Clients that wait for their next round.
+/// Clients that stay idle until `round` starts a period of load.
 pub(crate) struct Load {
     rounds: Vec<UnboundedSender<Duration>>,
     holds: Receiver<Vec<Hold>>,
@@ -45,14 +45,14 @@ impl Load {
         let (mut rounds, mut threads) = (Vec::new(), Vec::new());
         for number in 0..clients {
             let keys = keys.iter().cloned().enumerate().skip(number).step_by(clients).collect();
-            let (round, told) = unbounded_channel();
+            let (round, round_lengths) = unbounded_channel();
             let (endpoints, done) = (endpoints.clone(), done.clone());
             rounds.push(round);
             threads.push(std::thread::spawn(move || {
                 let mut builder = tokio::runtime::Builder::new_current_thread();
                 let options = tokio::runtime::LocalOptions::default();
                 let runtime = builder.enable_all().build_local(options).unwrap();
-                runtime.block_on(client(strategy, endpoints, keys, (told, done)));
+                runtime.block_on(client(strategy, endpoints, keys, (round_lengths, done)));
             }));
         }
         Self { rounds, holds, threads }

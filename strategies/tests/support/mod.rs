@@ -192,7 +192,7 @@ impl World {
 
     /// One worker in a new instance of `entry`, with generous timeouts.
     pub(crate) async fn client(&self, entry: &Entry) -> Box<dyn LockClient> {
-        self.client_with(entry, &patient(entry), Rc::new(Silent)).await
+        self.client_with(entry, &generous_options(entry), Rc::new(Silent)).await
     }
 
     pub(crate) async fn client_with(
@@ -206,7 +206,7 @@ impl World {
 }
 
 /// The default options of `entry`, with timeouts long enough for a busy machine.
-pub(crate) fn patient(entry: &Entry) -> Value {
+pub(crate) fn generous_options(entry: &Entry) -> Value {
     let mut options = (entry.build)(&Value::Null).unwrap().options();
     for (name, patience) in [
         ("node-timeout", "20s"),

@@ -28,7 +28,7 @@ pub(crate) struct Original {
     input: ChildStdin,
     answers: Receiver<String>,
     early: HashMap<u32, String>,
-    told: u32,
+    last_request: u32,
 }
 
 impl Original {
@@ -77,19 +77,19 @@ impl Original {
                 }
             }
         });
-        let original = Self { child, input, answers, early: HashMap::new(), told: 0 };
+        let original = Self { child, input, answers, early: HashMap::new(), last_request: 0 };
         assert_eq!(original.next_line(), "ready");
         original
     }
 
     /// Sends `worker` a command such as `try-lock mutex name 500`, and returns its request number.
     pub(crate) fn tell(&mut self, worker: u32, words: &str) -> u32 {
-        self.told += 1;
+        self.last_request += 1;
         let mut words: Vec<&str> = words.split(' ').collect();
-        let (number, worker) = (self.told.to_string(), worker.to_string());
+        let (number, worker) = (self.last_request.to_string(), worker.to_string());
         words.splice(0..0, [&*number, &*worker]);
         writeln!(self.input, "{}", words.join(" ")).unwrap();
-        self.told
+        self.last_request
     }
 
     /// Waits for the reply to request `number`: `ok`, `denied` or `error WORDS`.

@@ -12,7 +12,7 @@ use super::{World, request};
 
 /// A probe that records a lock's events.
 #[derive(Debug, Default)]
-pub(crate) struct Heard {
+pub(crate) struct RecordingProbe {
     pub(crate) woken: RefCell<Vec<WakeUp>>,
     pub(crate) renewed: Cell<u32>,
     pub(crate) gone: Cell<u32>,
@@ -20,7 +20,7 @@ pub(crate) struct Heard {
     pub(crate) still_held: Cell<u32>,
 }
 
-impl Heard {
+impl RecordingProbe {
     /// How many requests of this kind failed with this error code.
     pub(crate) fn failed_with(&self, request: Request, code: &str) -> usize {
         self.failures
@@ -31,7 +31,7 @@ impl Heard {
     }
 }
 
-impl Probe for Heard {
+impl Probe for RecordingProbe {
     fn failed(&self, request: Request, error: &LockError) {
         self.failures.borrow_mut().push((request, error.to_string()));
     }
@@ -44,8 +44,8 @@ impl Probe for Heard {
         self.woken.borrow_mut().push(by);
     }
 
-    fn renewed(&self, ours: bool) {
-        let count = if ours { &self.renewed } else { &self.gone };
+    fn renewed(&self, still_owned: bool) {
+        let count = if still_owned { &self.renewed } else { &self.gone };
         count.set(count.get() + 1);
     }
 }
@@ -56,8 +56,8 @@ pub(crate) fn renewed(key: &str, patience: u64, lease: u64) -> AcquireRequest {
     AcquireRequest { lease, ..request(key, patience, 0) }
 }
 
-/// The keys on the server, except latches. A client that dies before deleting a latch leaves it
-/// until it expires.
+/// The keys on the server, except unlock latches (keys that make a retried release idempotent). A
+/// client that dies before deleting a latch leaves it until it expires.
 pub(crate) fn left(server: &RedisServer) -> Vec<String> {
     server.keys().into_iter().filter(|key| !key.contains("latch")).collect()
 }

@@ -1,4 +1,4 @@
-//! Servers that are busy, full or half gone: the error names the real cause.
+//! When a server is busy, out of connections or partly down, the error names the real cause.
 
 use std::net::{TcpListener, TcpStream};
 
@@ -40,7 +40,7 @@ pub(super) fn error_of_agent(strategy: &str, kind: BackendKind, address: &str) -
 }
 
 #[test]
-fn a_busy_redis() {
+fn busy_redis_is_diagnosed() {
     let redis = RedisServer::start(&["--lua-time-limit", "1"]);
     let mut script = redis::Client::open(redis.url()).unwrap().get_connection().unwrap();
     let blocking = redis::cmd("EVAL").arg("while true do end").arg(0).get_packed_command();
@@ -56,7 +56,7 @@ fn a_busy_redis() {
 }
 
 #[test]
-fn a_full_redis() {
+fn redis_client_limit_is_diagnosed() {
     let redis = RedisServer::start(&["--maxclients", "8"]);
     let backend = format!("redis: {}", redis.url());
     diagnosed(
@@ -86,7 +86,8 @@ fn a_full_redis() {
 fn zookeeper_session(server: &str) -> Option<TcpStream> {
     use std::io::{Read as _, Write as _};
     let mut request = [0; 49];
-    // The length, the timeout, and the length of the password.
+    // Set the fields of the connect request: its length, the session timeout and the password
+    // length.
     for (at, value) in [(0, 45_u32), (16, 60_000), (28, 16)] {
         request[at..at + 4].copy_from_slice(&value.to_be_bytes());
     }
@@ -96,7 +97,7 @@ fn zookeeper_session(server: &str) -> Option<TcpStream> {
 }
 
 #[test]
-fn max_client_cnxns() {
+fn zookeeper_connection_limit_is_diagnosed() {
     let ensemble = ZooKeeperEnsemble::with_connection_limit(6);
     let address = format!("zookeeper://{}", ensemble.connect_string());
     let with =
@@ -117,7 +118,7 @@ fn max_client_cnxns() {
 }
 
 #[test]
-fn max_connections() {
+fn postgres_connection_limit_is_diagnosed() {
     let postgres = PostgresServer::start();
     let with = |options: &str, address: &str, workers| {
         let strategy = format!("postgres-advisory-lock: {{ {options} }}");
@@ -145,7 +146,7 @@ fn closing_port() -> u16 {
 }
 
 #[test]
-fn a_quorum_node_that_closes_is_down() {
+fn quorum_node_that_closes_connections_counts_as_down() {
     let nodes = RedisServer::start_several(2);
     let with = |last: &str| {
         let urls = [nodes[0].url(), nodes[1].url(), format!("{last}127.0.0.1:{}", closing_port())];
@@ -158,7 +159,7 @@ fn a_quorum_node_that_closes_is_down() {
 }
 
 #[test]
-fn every_backend_names_a_closed_connection() {
+fn closed_connection_is_diagnosed_on_every_backend() {
     for (strategy, kind) in [
         ("zookeeper-mutex", "zookeeper"),
         ("etcd-mutex", "etcd"),
@@ -170,7 +171,7 @@ fn every_backend_names_a_closed_connection() {
 }
 
 #[test]
-fn a_cluster_with_unknown_endpoints() {
+fn cluster_with_unknown_endpoints_works_and_missing_hostnames_are_diagnosed() {
     let cluster = ClusteredRedis::start();
     let prefer =
         |kind| cluster.first.ask::<()>(&["CONFIG", "SET", "cluster-preferred-endpoint-type", kind]);

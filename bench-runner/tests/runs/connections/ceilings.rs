@@ -1,4 +1,5 @@
-//! lockbench's own clients pace themselves under a ceiling, on every backend.
+//! On every backend, lockbench's own clients stay under the ceiling: the request rate that a
+//! scenario allows on an external server.
 
 use test_servers::{EtcdCluster, PostgresServer, RedisServer, ZooKeeperEnsemble};
 
@@ -29,14 +30,14 @@ fn catches_up(strategy: &str, backend: &str, rate: u32, read: impl FnMut() -> (u
 }
 
 #[test]
-fn redis() {
+fn redis_client_stays_under_the_ceiling() {
     let server = RedisServer::start(&[]);
     let backend = format!("redis: {{ address: '{}', CEILING }}", server.url());
     catches_up("redis-set-nx", &backend, 18, || redis_traffic(&server));
 }
 
 #[test]
-fn zookeeper() {
+fn zookeeper_client_stays_under_the_ceiling() {
     let ensemble = ZooKeeperEnsemble::single();
     let backend = format!("zookeeper: {{ address: '{}', CEILING }}", ensemble.connect_string());
     let mut readings = 0;
@@ -47,7 +48,7 @@ fn zookeeper() {
 }
 
 #[test]
-fn etcd() {
+fn etcd_client_stays_under_the_ceiling() {
     let cluster = EtcdCluster::start(1);
     let backend = format!("etcd: {{ address: '{}', CEILING }}", cluster.url());
     catches_up("etcd-mutex: { session-ttl: 20s }", &backend, 8, || {
@@ -56,7 +57,7 @@ fn etcd() {
 }
 
 #[test]
-fn postgres() {
+fn postgres_client_stays_under_the_ceiling() {
     let server = PostgresServer::start();
     let backend = format!("postgres: {{ address: '{}', CEILING }}", server.url("postgres"));
     // PostgreSQL publishes its counters only once a second.

@@ -1,4 +1,4 @@
-//! One rule for passwords and addresses.
+//! Every backend accepts passwords and addresses in the same forms.
 
 use std::process::Command;
 
@@ -20,7 +20,7 @@ fn accepts_every_spelling(strategy: &str, kind: &str, user: &str, server: &str) 
 }
 
 #[test]
-fn redis_takes_any_password_a_short_user_and_every_address_form() {
+fn redis_accepts_any_password_a_short_user_name_and_every_address_form() {
     let folder = tempfile::tempdir().unwrap();
     let socket = format!("{}/redis.sock", folder.path().display());
     let redis = RedisServer::start(&["--unixsocket", &socket]);
@@ -56,7 +56,7 @@ fn redis_takes_any_password_a_short_user_and_every_address_form() {
 }
 
 #[test]
-fn postgres_takes_any_password() {
+fn postgres_accepts_any_password() {
     let postgres = PostgresServer::start_with_password(PASSWORD);
     accepts_every_spelling(
         "postgres-advisory-lock",
@@ -67,7 +67,7 @@ fn postgres_takes_any_password() {
 }
 
 #[test]
-fn etcd_takes_any_password_and_outlives_its_tokens() {
+fn etcd_accepts_any_password_and_survives_auth_token_expiry() {
     let keys = tempfile::tempdir().unwrap();
     let key = keys.path().join("key");
     std::fs::write(&key, "a signing key").unwrap();
@@ -106,7 +106,7 @@ fn etcd_takes_any_password_and_outlives_its_tokens() {
 }
 
 #[test]
-fn zookeeper_takes_a_connect_string() {
+fn zookeeper_accepts_a_connect_string() {
     let ensemble = ZooKeeperEnsemble::single();
     ensemble.create("/lab");
     works(&bench(

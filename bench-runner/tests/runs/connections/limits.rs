@@ -53,7 +53,7 @@ fn a_huge_reply_is_rejected_within_a_memory_cap() {
 }
 
 #[tokio::test]
-async fn the_connection_of_a_lock_has_the_same_limit() {
+async fn lock_connection_rejects_a_huge_reply() {
     let (address, long) = (
         ServerAddress::new(format!("redis://{}", flood(b"$1073741824\r\n"))),
         std::time::Duration::from_secs(30),

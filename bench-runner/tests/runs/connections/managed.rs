@@ -1,4 +1,4 @@
-//! Managed servers in an awkward environment.
+//! Servers that lockbench starts itself, with unusual environment variables and under clock jumps.
 
 use std::os::unix::fs::PermissionsExt;
 
@@ -46,7 +46,7 @@ fn every_clock_jump_is_confirmed() {
     let (bench, cell) = measured(&text.replace("keys: 1,", "keys: 4,"));
     let injections = injections(&bench, &cell);
     assert!(proved(&cell).0 > 0, "{injections:?}");
-    // The end of the trial may interrupt the last one.
+    // Only the last injection may be unconfirmed, because the end of the trial can interrupt it.
     let mut reasons = injections.iter().filter_map(|it| it["unproved"].as_str());
     assert!(reasons.all(|it| it.starts_with("the trial ended")), "{injections:?}");
 }

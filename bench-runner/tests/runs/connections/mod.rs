@@ -14,7 +14,8 @@ use serde_json::Value;
 use crate::support::single::scenario;
 use crate::support::{Bench, Ended, files, lockbench};
 
-/// In the variable `PW`. It has every character that is special in a URL, and a valid escape.
+/// The password, passed in the environment variable `PW`. It has every character that is special in
+/// a URL, and a valid percent escape.
 const PASSWORD: &str = "hush/a+b=#?@:%41,密";
 
 fn bench(strategies: &str, backends: &str, more: &[&str]) -> Bench {

@@ -29,7 +29,7 @@ fn pgbouncer_in_transaction_mode_over_tcp_and_its_socket() {
 }
 
 #[test]
-fn twemproxy_runs_what_it_forwards_and_names_the_rest() {
+fn twemproxy_works_and_unsupported_commands_are_reported() {
     let redis = RedisServer::start(&[]);
     let config = format!(
         "locks:\n  listen: 127.0.0.1:PORT\n  redis: true\n  servers:\n    - 127.0.0.1:{}:1\n",

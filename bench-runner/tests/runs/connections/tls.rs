@@ -46,7 +46,7 @@ fn mutual(files: &Path, strategy: &str, kind: &str, address: &str) {
 }
 
 #[test]
-fn redis_and_its_sentinel() {
+fn redis_and_sentinel_work_with_mutual_tls() {
     let files = certificates();
     let at = files.path().display();
     let config = format!(
@@ -72,7 +72,7 @@ fn redis_and_its_sentinel() {
 }
 
 #[test]
-fn etcd_member() {
+fn etcd_works_with_mutual_tls() {
     let files = certificates();
     let etcd = etcd(
         "https",
@@ -85,14 +85,14 @@ fn etcd_member() {
 }
 
 #[test]
-fn zookeeper() {
+fn zookeeper_works_with_mutual_tls() {
     let files = certificates();
     let (_ensemble, address) = ZooKeeperEnsemble::with_tls(files.path(), "need");
     mutual(files.path(), "zookeeper-mutex", "zookeeper", &address);
 }
 
 #[test]
-fn postgres_also_takes_the_options_of_libpq() {
+fn postgres_also_accepts_libpq_tls_options() {
     let files = certificates();
     let postgres = PostgresServer::behind_tls(files.path());
     let url = postgres.url("postgres").replace("127.0.0.1", "localhost");

@@ -1,4 +1,4 @@
-//! Sentinel, Cluster and quorum by address.
+//! External Redis deployments: Sentinel, Cluster and a quorum of independent servers.
 
 use nix::sys::signal::Signal;
 use test_servers::{Daemon, RedisServer, ask, eventually, free_port, try_ask};
@@ -66,7 +66,7 @@ fn fails_over_and_cleans(
     );
     let running = start(&run);
     let agents = running.agents();
-    // An agent that sees its input close could still release its locks.
+    // Stop the agents first, or they could release their locks when the controller dies.
     for pid in &agents {
         nix::sys::signal::kill(nix::unistd::Pid::from_raw(pid.cast_signed()), Signal::SIGSTOP)
             .unwrap();
@@ -80,7 +80,7 @@ fn fails_over_and_cleans(
 }
 
 #[test]
-fn sentinel_with_its_own_password() {
+fn sentinel_with_its_own_password_fails_over_and_is_cleaned() {
     let servers = [(); 2].map(|()| RedisServer::start(&["--repl-diskless-sync-delay", "0"]));
     servers[1].follow(&servers[0]);
     synced(&servers[1]);
@@ -122,7 +122,7 @@ fn sentinel_with_its_own_password() {
                 ask::<(String, u16)>(&url, &["SENTINEL", "GET-MASTER-ADDR-BY-NAME", "shop"]).1
                     == servers[1].port()
             });
-            // Sentinel would do this some ten seconds later.
+            // Demote the old master now. Sentinel would only do so about ten seconds later.
             servers[0].ask::<()>(&["REPLICAOF", "127.0.0.1", &servers[1].port().to_string()]);
         },
     );
@@ -173,7 +173,7 @@ fn cluster_from_one_seed() {
 }
 
 #[test]
-fn a_quorum_runs_without_a_minority_but_not_without_a_majority() {
+fn quorum_runs_with_a_minority_down_but_not_with_a_majority_down() {
     let mut nodes = RedisServer::start_several(3);
     let urls: Vec<_> = nodes.iter().map(RedisServer::url).collect();
     let bench = bench("redlock: { node-timeout: 1s }", &format!("redis-quorum: {urls:?}"), &[]);

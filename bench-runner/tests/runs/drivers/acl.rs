@@ -131,13 +131,13 @@ fn url(sentinel: &Daemon) -> String {
 fn apply<'a>(server: &str, rules: impl Iterator<Item = &'a str>) {
     for rule in rules.map(|it| it.replace("PASSWORD", "secret")) {
         let applied = try_ask::<()>(server, &rule.split(' ').collect::<Vec<_>>());
-        // A server may be too old for an addition.
+        // Only the base rule must succeed: an old server may not know the commands in the others.
         assert!(applied.is_ok() || !rule.contains(" reset "), "{rule}: {applied:?}");
     }
 }
 
 #[test]
-fn two_libraries_on_a_cluster() {
+fn acl_suffices_for_two_libraries_on_a_cluster() {
     let libraries = "java-redisson: { BACKEND }, python-redis: { BACKEND, version: 5.2.1 }";
     Deployment::cluster().denies_nothing(libraries, ("lock-only: { hold: 1ms }", "20s"));
 }
@@ -165,27 +165,27 @@ fn every_library_on(deployment: &Deployment) {
 }
 
 #[test]
-fn every_library_on_one_server() {
+fn acl_suffices_for_every_library_on_one_server() {
     every_library_on(&Deployment::single());
 }
 
 #[test]
-fn every_library_on_sentinel() {
+fn acl_suffices_for_every_library_on_sentinel() {
     every_library_on(&Deployment::sentinel());
 }
 
 #[test]
-fn every_library_on_a_cluster() {
+fn acl_suffices_for_every_library_on_a_cluster() {
     every_library_on(&Deployment::cluster());
 }
 
 #[test]
-fn every_library_on_a_quorum() {
+fn acl_suffices_for_every_library_on_a_quorum() {
     Deployment::quorum().denies_nothing("go-redsync", (EXCLUSIVE, RENEWED));
 }
 
 #[test]
-fn every_library_on_zookeeper() {
+fn acl_suffices_for_every_library_on_zookeeper() {
     let ensemble = ZooKeeperEnsemble::single();
     let backend =
         format!("zookeeper: 'lockbench:PASSWORD@{}/lockbench'", ensemble.connect_string());

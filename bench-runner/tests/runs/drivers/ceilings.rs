@@ -1,4 +1,5 @@
-//! Ceilings hold for what a driver really sends, which no estimate knows.
+//! The ceiling of an external server (its allowed request rate and connections) is enforced on a
+//! driver's real traffic, which the planner can only estimate.
 
 use std::fs;
 use std::net::TcpStream;
@@ -56,7 +57,7 @@ fn too_many_commands_stop_the_run_and_do_not_reach_the_server() {
         assert!(ended.stderr.contains(part), "{ended:?}");
     }
     traffic.assert_within(400, 20);
-    // Two seconds at the ceiling, after the second that exceeded it.
+    // The run may continue at the ceiling for two seconds after the second that exceeded it.
     let most = 400 * (1 + promised(2).as_secs()) + 100;
     assert!((400..=most).contains(&servers[0].calls_of("ping")), "{}", servers[0].calls());
     assert_eq!(servers.each_ref().map(RedisServer::keys), [[""; 0]; 2]);
@@ -180,7 +181,7 @@ fn every_library_and_topology_works_through_the_proxy() {
 }
 
 #[test]
-fn the_estimate_knows_the_polling_and_the_pools_of_libraries() {
+fn traffic_estimate_includes_library_polling_and_connection_pools() {
     let ceiling = "ceiling: { operations: 1000/s, connections: 80 }";
     let node = |port| format!("{{ address: 'redis://127.0.0.1:{port}', {ceiling} }}");
     let quorum = format!("backends: {{ redis-quorum: [{}] }}", [1, 2, 3].map(node).join(", "));

@@ -26,7 +26,7 @@ fn faulty(command: &str, more: &[&str]) -> Bench {
 }
 
 #[test]
-fn a_failed_driver_gives_unknown_and_its_log() {
+fn failed_driver_gives_an_unknown_verdict_and_shows_its_log() {
     assert_eq!(cells(&faulty("python3, faulty.py, none", &[ONE_AGENT]), 0)[0]["verdict"], "valid");
     for (how, reason) in
         [("crash", "exited with code 7"), ("hang", "hung"), ("garbage", "invalid reply")]

@@ -42,7 +42,7 @@ fn ends_with_everything(running: Running, word: &str, signal: Signal) {
         children = running.children();
         children.iter().any(|(_, words)| words.iter().any(|it| it == word))
     });
-    // Frozen, so that it cannot pass this test by finishing.
+    // Stop the process, so that it cannot pass this test by finishing on its own.
     let (pid, _) = children.iter().find(|(_, words)| words.iter().any(|it| it == word)).unwrap();
     let _ = nix::sys::signal::kill(nix::unistd::Pid::from_raw(pid.cast_signed()), Signal::SIGSTOP);
     running.signal(signal);
@@ -54,13 +54,13 @@ fn ends_with_everything(running: Running, word: &str, signal: Signal) {
 fn an_interrupted_build_leaves_no_process() {
     let bench = Bench::new(&scenario(&["strategies: [python-redis]"]));
     for signal in [Signal::SIGINT, Signal::SIGTERM, Signal::SIGKILL] {
-        // `venv` starts it as a process of its own.
+        // `venv` starts `ensurepip` as a separate process.
         ends_with_everything(bench.run(&[]), "ensurepip", signal);
     }
 }
 
 #[test]
-fn an_interrupted_check_leaves_nothing_of_a_driver_that_builds_itself() {
+fn interrupted_driver_check_leaves_no_child_process() {
     let bench = Bench::new("");
     let check = ["driver", "check", "--", "sh", "-c", "sleep 3599; true"];
     let temporary = tempfile::tempdir().unwrap();

@@ -10,16 +10,16 @@ use crate::support::single::{assert_reported, scenario};
 use crate::support::{Bench, files, lockbench};
 
 const ONE_AGENT: &str = "clients: { agents: 1, instances: 2, workers: 2 }";
-const PATIENT: &str = "lock: { lease: 20s, acquire-timeout: 10s }";
+const LONG_TIMEOUTS: &str = "lock: { lease: 20s, acquire-timeout: 10s }";
 
 #[test]
-fn each_library_excludes_and_reports_its_loaded_version() {
+fn each_library_keeps_mutual_exclusion_and_reports_its_version() {
     let bench = cached(&scenario(&[
         "strategies: [java-redisson, java-curator, go-redsync, python-redis: { version: 5.2.1 }]",
         "backends: { zookeeper: { managed: { nodes: 1 } } }",
         "measure: 3s",
         ONE_AGENT,
-        PATIENT,
+        LONG_TIMEOUTS,
     ]));
     assert_eq!(
         exits(&bench, 0, "plan scenario.yaml --format needs").stdout,
@@ -94,7 +94,7 @@ fn every_kind_topology_and_oldest_version_works() {
             "backends: { redis-replicated: { managed: { sentinels: 3 } } }",
             "measure: 3s",
             ONE_AGENT,
-            PATIENT,
+            LONG_TIMEOUTS,
         ])),
         0,
     );
@@ -114,7 +114,7 @@ fn a_redisson_configuration_keeps_its_settings_but_not_its_server() {
         &backends,
         "measure: 3s",
         ONE_AGENT,
-        PATIENT,
+        LONG_TIMEOUTS,
     ]));
     let config = format!(
         "singleServerConfig: {{ address: '{}', password: hunter3, clientName: team-app }}",
@@ -160,7 +160,7 @@ fn the_session_of_a_jvm_can_be_expired() {
             "faults: [expire-session: { at: 0ms }]",
             "measure: 4s",
             "gates: []",
-            PATIENT,
+            LONG_TIMEOUTS,
         ])),
         0,
     );

@@ -2,12 +2,12 @@
 
 mod acl;
 pub(super) mod ceilings;
+mod custom;
 mod failures;
 mod faults;
 mod leftovers;
 mod libraries;
 mod options;
-mod own;
 mod secrets;
 mod traces;
 

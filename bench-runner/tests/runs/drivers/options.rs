@@ -26,7 +26,7 @@ serve("options", "1", Lock)
 "#;
 
 #[test]
-fn the_driver_receives_the_digits_and_can_still_calculate() {
+fn decimal_option_keeps_its_digits_and_is_still_a_number() {
     let bench = Bench::new("");
     let folder = bench.folder.path();
     fs::write(folder.join("driver.py"), include_str!("../../../../drivers/python/driver.py"))

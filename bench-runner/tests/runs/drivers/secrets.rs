@@ -97,7 +97,7 @@ fn an_invalid_redisson_configuration_is_named_by_line_and_not_quoted() {
 }
 
 #[test]
-fn a_killed_run_is_cleaned_even_if_a_release_damaged_its_scenario() {
+fn killed_run_is_cleaned_even_if_its_saved_scenario_is_damaged() {
     let redis = RedisServer::start(&[]);
     redis.ask::<()>(&["ACL", "SETUSER", "app", "on", ">hush", "~*", "&*", "+@all"]);
     let text = scenario(&[
@@ -119,13 +119,14 @@ fn a_killed_run_is_cleaned_even_if_a_release_damaged_its_scenario() {
     assert_eq!(fs::read_to_string(&saved).unwrap(), text);
 
     edit(&saved, "{ lock: { lease: 5m } }", "*** } }");
-    // From now on, a new connection needs the login from the intact part.
+    // From now on, connecting requires the credentials in the undamaged part of the scenario.
     let admin = redis.url_as("app:hush");
     redis.ask::<()>(&["CONFIG", "SET", "requirepass", "other"]);
     let cleaned = start("clean runs/latest").ends();
     assert_eq!(cleaned.code, Some(0), "{cleaned:?}");
     let mut connection = redis::Client::open(admin).unwrap().get_connection().unwrap();
     let left: Vec<String> = redis::cmd("KEYS").arg("*").query(&mut connection).unwrap();
-    // The latch of an interrupted release has a random name, and expires.
+    // An interrupted Redisson release leaves its unlock latch, a key with a random name that
+    // expires by itself.
     assert!(left.iter().all(|it| it.starts_with("redisson_unlock_latch")), "{left:?}");
 }

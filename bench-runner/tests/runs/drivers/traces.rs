@@ -17,7 +17,8 @@ fn a_fixed_lease_is_shown() {
     }
 }
 
-/// One client wins a lock during the delay only at random, so there are many clients and items.
+/// Whether a client acquires a lock during the delay is random, so the scenario has many clients
+/// and items.
 #[test]
 fn redisson_returns_an_expired_lock_after_a_delayed_reply() {
     let bench = cached(

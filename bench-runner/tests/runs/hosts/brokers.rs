@@ -1,4 +1,4 @@
-//! Brokers with account limits, permissions and several nodes.
+//! NATS brokers with account limits, permissions and several nodes.
 
 use std::fs;
 

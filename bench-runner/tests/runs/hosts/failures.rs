@@ -103,7 +103,7 @@ fn an_interrupt_collects_what_was_measured() {
 }
 
 #[test]
-fn a_host_without_its_controller_heals_and_stops() {
+fn host_undoes_its_faults_and_stops_after_losing_the_controller() {
     let mut rig = Rig::loopback(0);
     (0..2).for_each(|_| rig.add_host("--once"));
     rig.scenario(&[

@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::rig::{Rig, exits};
-use crate::support::faulted::{by_the_lock, count, injections, overlapped, proved};
+use crate::support::faulted::{count, injections, overlapped, overlaps_within_lease, proved};
 
 const PAUSE: &str = "faults: [pause-client: { at: 100ms, for: 1500ms, point: before-write }]";
 const SHORT_LEASE: &str = "lock: { lease: 500ms, acquire-timeout: 3s }";
@@ -21,7 +21,7 @@ fn a_paused_holder_is_detected_and_fencing_protects_the_resource() {
         "gates: []",
     ]);
     for (cell, damaged) in cells.iter().zip([true, false]) {
-        assert!(overlapped(cell) && by_the_lock(cell) == 0, "{}", cell["violations"]);
+        assert!(overlapped(cell) && overlaps_within_lease(cell) == 0, "{}", cell["violations"]);
         assert_eq!(count(cell, "stale-write-accepted") > 0, damaged);
         assert_eq!(cell["impact"]["overruns"]["count"], count(cell, "mutual-exclusion"));
         let injection = &injections(&rig.bench, cell)[0];
@@ -33,7 +33,7 @@ fn a_paused_holder_is_detected_and_fencing_protects_the_resource() {
 }
 
 #[test]
-fn client_and_link_faults_are_injected_once_and_proved() {
+fn client_and_network_faults_are_injected_once_and_confirmed() {
     let rig = Rig::private(3);
     let faults = "faults:
   - kill-client: { at: 200ms, every: 1s }
@@ -51,7 +51,7 @@ fn client_and_link_faults_are_injected_once_and_proved() {
         let (all, due) =
             (injections(&rig.bench, &cell), if cell["fault"] == "kill-client" { 2 } else { 1 });
         assert_eq!((all.len() as u64, proved(&cell).0), (due, due), "{all:?}");
-        assert_eq!(by_the_lock(&cell), 0);
+        assert_eq!(overlaps_within_lease(&cell), 0);
     }
 }
 

@@ -101,7 +101,8 @@ fn missing_busy_duplicate_and_outdated_hosts_are_named() {
 #[test]
 fn passwords_and_tls_keys_reach_the_hosts_but_not_jetstream() {
     let mut rig = Rig::loopback(2);
-    // The trace has every message. A small payload limit also makes replies span several messages.
+    // `--trace` makes the broker log every message. A small payload limit also makes replies span
+    // several messages.
     fs::write(rig.path("small.conf"), "max_payload: 10000").unwrap();
     rig.start_broker("--jetstream --user bench --pass hush-nats --trace --config $RIG/small.conf");
     let port = free_port();

@@ -1,11 +1,12 @@
-//! Points and contenders across hosts.
+//! Injection points and contenders across hosts. A contender is an extra client that tries to
+//! acquire a held lock during a fault.
 
 use super::rig::Rig;
 use crate::runs::opportunities::ONE_RELEASE;
-use crate::support::faulted::{by_the_lock, injections, proved};
+use crate::support::faulted::{injections, overlaps_within_lease, proved};
 
 #[test]
-fn a_point_fault_takes_the_first_client_of_any_host() {
+fn point_fault_hits_the_first_client_to_arrive_on_any_host() {
     let rig = Rig::loopback(3);
     let faults = ["faults:
   - kill-client: { point: before-release, at: 0ms }
@@ -32,7 +33,7 @@ fn only_one_host_injects_when_several_reach_the_point() {
 }
 
 #[test]
-fn contenders_ask_during_the_faults_of_other_hosts_and_of_the_controller() {
+fn contenders_try_the_lock_during_faults_of_other_hosts_and_the_controller() {
     let rig = Rig::loopback(2);
     let cells = rig.cells(&[
         "strategies: [redisson-lock]",
@@ -45,6 +46,6 @@ fn contenders_ask_during_the_faults_of_other_hosts_and_of_the_controller() {
         "measure: 3s",
         "gates: []",
     ]);
-    assert!(by_the_lock(&cells[0]) > 0, "{}", cells[0]);
-    assert_eq!((proved(&cells[1]), by_the_lock(&cells[1])), ((1, 1), 0), "{}", cells[1]);
+    assert!(overlaps_within_lease(&cells[0]) > 0, "{}", cells[0]);
+    assert_eq!((proved(&cells[1]), overlaps_within_lease(&cells[1])), ((1, 1), 0), "{}", cells[1]);
 }

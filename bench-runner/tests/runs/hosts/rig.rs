@@ -41,7 +41,7 @@ impl Process {
         self
     }
 
-    /// Signals the host below `unshare`.
+    /// Signals the `lockbench host` process, which is the child of `unshare`.
     pub(super) fn signal_host(&self, signal: Signal) {
         kill(Pid::from_raw(self.running.children()[0].0.cast_signed()), signal).unwrap();
     }
@@ -51,7 +51,7 @@ pub(super) struct Rig {
     pub(super) hosts: Vec<Process>,
     pub(super) broker: Option<Process>,
     servers: Vec<Process>,
-    /// Keeps the namespaces of the private network.
+    /// A process that keeps the namespaces of the private network alive.
     network: Option<Process>,
     /// The ports of NATS, the lock server and the resource store.
     pub(super) ports: [u16; 3],

@@ -1,4 +1,5 @@
-//! Latency and faults between clients and the backends that have more than a fixed Redis address.
+//! Added latency and network faults between clients and Sentinel, Cluster, ZooKeeper, etcd or
+//! PostgreSQL.
 
 use serde_json::Value;
 
@@ -93,7 +94,8 @@ fn sessions_expire_behind_a_proxy_that_agents_share() {
     );
     for cell in bench.run_json()["cells"].as_array().unwrap() {
         let injection = &injections(&bench, cell)[0];
-        // The sessions of the agent's instance and contender, but none of the other agent's.
+        // The fault expires both sessions of one agent (its instance's and its extra contending
+        // client's), and none of the other agent's.
         assert!(injection["proof"].to_string().contains("\"2 sessions"), "{injection}");
         assert_eq!(
             cell["impact"]["overruns"]["injections"], 1,

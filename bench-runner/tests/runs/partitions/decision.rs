@@ -1,11 +1,11 @@
-//! The decision matrix of a real run, in every format.
+//! The decision matrix of a real run (the report's table that compares the locks), in every format.
 
 use super::SENTINEL;
 use crate::support::Bench;
 use crate::support::browser::browse;
 
 #[test]
-fn the_matrix_tells_lost_from_unavailable_and_not_applicable() {
+fn matrix_distinguishes_lost_unavailable_and_not_applicable() {
     let bench = Bench::new(&format!(
         "name: decision
 strategies: [{SENTINEL}, redis-lua-wait: {{ replicas-timeout: 200ms }}]

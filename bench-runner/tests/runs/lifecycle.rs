@@ -41,7 +41,7 @@ fn results(run: &Path) -> Vec<PathBuf> {
 }
 
 /// Every JSON file of a run can be read to its end.
-fn all_json_is_whole(run: &Path) {
+fn assert_json_files_parse(run: &Path) {
     for file in files(run) {
         match file.extension().and_then(|ending| ending.to_str()) {
             Some("json") => drop(json(&file)),
@@ -51,7 +51,7 @@ fn all_json_is_whole(run: &Path) {
     }
 }
 
-fn nothing_lives(pids: &[u32]) {
+fn assert_all_exited(pids: &[u32]) {
     within(soon(), "everything is gone", || !pids.iter().any(|pid| alive(*pid)));
 }
 
@@ -98,7 +98,7 @@ fn run_measures_checks_saves_and_leaves_nothing_behind() {
     assert_eq!(ended.code, Some(0), "{ended:?}");
     assert!(ended.stdout.contains("redis-lua") && ended.stdout.contains("valid"), "{ended:?}");
     assert!(ended.stdout.contains("report.html"), "{ended:?}");
-    nothing_lives(&servers);
+    assert_all_exited(&servers);
     let run = bench.run_json();
     assert_eq!(run["trusted"], true);
     assert_eq!(run["partial"], false);
@@ -113,7 +113,7 @@ fn run_measures_checks_saves_and_leaves_nothing_behind() {
         let pid = pid.as_u64().unwrap().try_into().unwrap();
         assert!(!alive(pid), "{name} is alive");
     }
-    all_json_is_whole(&bench.latest());
+    assert_json_files_parse(&bench.latest());
     let by_name = bench.command(&["report", run["run"].as_str().unwrap()]).ends();
     assert_eq!(by_name.code, Some(0), "a report names its run, not a folder: {by_name:?}");
 }
@@ -130,13 +130,13 @@ fn printed_command_works_with_a_custom_output_directory() {
         let mut lines = shown.stdout.lines();
         let command = lines.find_map(|line| line.trim().strip_prefix("lockbench "));
         let words: Vec<&str> = command.expect("the gate fails").split(' ').collect();
-        let told = bench.command(&words).ends();
-        assert_eq!(told.code, Some(0), "{words:?}: {told:?}");
+        let printed = bench.command(&words).ends();
+        assert_eq!(printed.code, Some(0), "{words:?}: {printed:?}");
     }
 }
 
 #[test]
-fn only_drops_the_gates_of_unselected_cells() {
+fn only_flag_drops_the_gates_of_unselected_cells() {
     let no_data = "recovery.max < 1s where strategy == redis-lua";
     let text = scenario(1, "300ms")
         .replace("[redis-lua]", "[redis-lua, redis-set-nx]")
@@ -148,8 +148,8 @@ fn only_drops_the_gates_of_unselected_cells() {
     let resumed = bench.run(&["--resume", "runs/latest"]).ends();
     for ended in again.iter().chain([&part, &resumed]) {
         assert_eq!(ended.code, Some(0), "{ended:?}");
-        let told = format!("filter `redis-set-nx.*`: 1 cell; gate {no_data}\n");
-        assert!(ended.stdout.replace("\n  ", " ").contains(&told), "{ended:?}");
+        let printed = format!("filter `redis-set-nx.*`: 1 cell; gate {no_data}\n");
+        assert!(ended.stdout.replace("\n  ", " ").contains(&printed), "{ended:?}");
     }
     let junit = bench.command(&["report", "runs/latest", "--format", "junit"]).ends().stdout;
     assert!(junit.contains("tests=\"2\" skipped=\"1\" errors=\"0\" failures=\"0\""), "{junit}");
@@ -167,10 +167,10 @@ fn a_killed_run_leaves_nothing_running_and_is_resumed() {
     let everything = pids(&running);
     assert!(everything.len() >= 5, "supervisor, two servers, two agents: {everything:?}");
     running.signal(Signal::SIGKILL);
-    nothing_lives(&everything);
+    assert_all_exited(&everything);
     drop(running);
     let run = bench.latest();
-    all_json_is_whole(&run);
+    assert_json_files_parse(&run);
     assert_eq!(bench.run_json()["partial"], true);
     let finished = results(&run);
     let written = fs::metadata(&finished[0]).unwrap().modified().unwrap();
@@ -205,7 +205,7 @@ fn run_killed_in_its_first_trial_is_reported_and_checked_as_partial() {
     assert!(!meanwhile.stdout.contains("truncated"), "it may come to its end yet: {meanwhile:?}");
     let everything = pids(&running);
     running.signal(Signal::SIGKILL);
-    nothing_lives(&everything);
+    assert_all_exited(&everything);
     drop(running);
 
     for (command, code) in [("report", 0), ("judge", 4), ("report", 0)] {
@@ -266,11 +266,11 @@ fn one_interrupt_saves_and_checks_partial_results() {
         let ended = running.ends_within(promised(10));
         assert_eq!(ended.code, Some(code), "{ended:?}");
         assert!(asked.elapsed() < promised(3), "{:?}", asked.elapsed());
-        nothing_lives(&everything);
+        assert_all_exited(&everything);
         let run = bench.run_json();
         assert_eq!(run["partial"], true);
         assert!(run["cells"][0]["outcomes"]["granted"].as_u64().unwrap() > 0, "{run}");
-        all_json_is_whole(&bench.latest());
+        assert_json_files_parse(&bench.latest());
     }
 }
 
@@ -288,13 +288,13 @@ fn sigterm_to_all_processes_saves_partial_results_and_leaves_nothing() {
     running.signal(Signal::SIGTERM);
     let ended = running.ends_within(promised(10));
     assert_eq!(ended.code, Some(143), "{ended:?}");
-    nothing_lives(&everything.iter().map(|(pid, _)| *pid).collect::<Vec<_>>());
+    assert_all_exited(&everything.iter().map(|(pid, _)| *pid).collect::<Vec<_>>());
     assert_eq!(folders(&everything), 0, "the supervisor removed its own");
     assert!(bench.run_json()["cells"][0]["outcomes"]["granted"].as_u64() > Some(0));
 }
 
 #[test]
-fn two_interrupts_end_at_once_with_whole_files() {
+fn second_interrupt_exits_immediately_with_intact_files() {
     let bench = Bench::new(&scenario(3, "3s"));
     let running = bench.run(&[]);
     until_trial(&bench, &running, 1);
@@ -314,8 +314,8 @@ fn two_interrupts_end_at_once_with_whole_files() {
     let ended = running.ends_within(promised(10));
     assert_eq!(ended.code, Some(130), "{ended:?}");
     assert!(asked.elapsed() < soon(), "{:?}", asked.elapsed());
-    nothing_lives(&everything);
-    all_json_is_whole(&bench.latest());
+    assert_all_exited(&everything);
+    assert_json_files_parse(&bench.latest());
     assert_eq!(bench.run_json()["cells"][0]["trials"], 1);
 }
 
@@ -334,7 +334,7 @@ fn server_crash_gives_a_partial_run() {
 }
 
 #[test]
-fn a_run_that_loses_its_supervisor_keeps_what_it_has_and_leaves_nothing() {
+fn supervisor_loss_keeps_the_results_and_leaves_nothing_behind() {
     for (signal, patience) in [(Signal::SIGKILL, PATIENCE), (Signal::SIGSTOP, PATIENCE * 2)] {
         let bench = Bench::new(&scenario(2, "3s"));
         let running = bench.run(&[]);
@@ -349,7 +349,7 @@ fn a_run_that_loses_its_supervisor_keeps_what_it_has_and_leaves_nothing() {
         let expected = if signal == Signal::SIGKILL { 4 } else { 0 };
         assert_eq!(ended.code, Some(expected), "{ended:?}");
         assert!(ended.stdout.contains("report.html"), "{ended:?}");
-        nothing_lives(&processes.into_iter().map(|(pid, _)| pid).collect::<Vec<_>>());
+        assert_all_exited(&processes.into_iter().map(|(pid, _)| pid).collect::<Vec<_>>());
         let left = fs::read_dir(std::env::temp_dir()).unwrap().flatten();
         let left = left.filter(|file| file.file_name().to_string_lossy().starts_with(&folder));
         assert_eq!(left.count(), 0, "{folder} is left after {signal}");
@@ -385,7 +385,7 @@ fn moved_trial_folders_are_rejected() {
 }
 
 #[test]
-fn a_full_disk_stops_the_run_and_what_was_finished_is_whole() {
+fn full_disk_stops_the_run_and_keeps_finished_trials_intact() {
     let bench = Bench::new(&scenario(60, "400ms").replace("hold: 1ms", "hold: 0ms"));
     fs::create_dir(bench.folder.path().join("runs")).unwrap();
     // The small tmpfs exists only in this shell's mount namespace, so its contents are copied out at the end. It is
@@ -422,7 +422,7 @@ fn a_full_disk_stops_the_run_and_what_was_finished_is_whole() {
 }
 
 #[test]
-fn a_folder_that_cannot_take_runs_is_refused_before_anything_starts() {
+fn unusable_output_directory_is_rejected_before_anything_starts() {
     let bench = Bench::new(&scenario(1, "500ms"));
     for out in ["scenario.yaml/below", "scenario.yaml", "/proc/1"] {
         let ended = bench.run(&["--out", out]).ends();
@@ -456,7 +456,7 @@ fn too_many_connections_for_this_machine_are_refused_with_the_number() {
 
 /// The preflight, the load loop and the checkers support every exclusive lock that runs on a single Redis.
 #[test]
-fn every_lock_of_one_redis_runs() {
+fn every_single_redis_lock_runs() {
     let alone = STRATEGIES.iter().filter(|entry| entry.needs == [BackendKind::Redis]);
     let exclusive = alone.filter(|entry| {
         let strategy = (entry.build)(&Value::Null).unwrap();
@@ -487,7 +487,7 @@ fn interrupt_is_not_delayed_by_unresponsive_servers() {
     running.signal(Signal::SIGINT);
     let ended = running.ends_within(promised(5));
     assert_eq!(ended.code, Some(130), "{}", ended.stderr);
-    nothing_lives(&processes.into_iter().map(|(pid, _)| pid).collect::<Vec<_>>());
+    assert_all_exited(&processes.into_iter().map(|(pid, _)| pid).collect::<Vec<_>>());
 }
 
 #[test]
@@ -496,9 +496,9 @@ fn lost_run_json_is_rebuilt_from_the_trials() {
     assert_eq!(bench.run(&[]).ends().code, Some(0));
     let before = bench.run_json();
     fs::remove_file(bench.latest().join("run.json")).unwrap();
-    let told = bench.command(&["report", "runs/latest"]).ends();
-    assert_eq!(told.code, Some(2), "{told:?}");
-    assert!(told.stderr.contains("lockbench judge"), "{told:?}");
+    let printed = bench.command(&["report", "runs/latest"]).ends();
+    assert_eq!(printed.code, Some(2), "{printed:?}");
+    assert!(printed.stderr.contains("lockbench judge"), "{printed:?}");
     let judged = bench.command(&["judge", "runs/latest"]).ends();
     assert_eq!(judged.code, Some(0), "{judged:?}");
     assert!(judged.stdout.contains("rebuilt from the trials"), "{judged:?}");
@@ -510,7 +510,7 @@ fn lost_run_json_is_rebuilt_from_the_trials() {
 }
 
 #[test]
-fn a_key_or_a_format_that_is_not_there_is_refused() {
+fn unknown_key_or_format_is_rejected() {
     let bench = Bench::new(&scenario(1, "300ms"));
     assert_eq!(bench.run(&[]).ends().code, Some(0));
     let run = bench.run_json();

@@ -20,10 +20,10 @@ async fn peer(world: &World) -> Rc<Peer> {
 #[tokio::test(flavor = "local")]
 async fn only_upstream_reuses_the_previous_lease() {
     let world = World::new();
-    let mut theirs = LOCK.theirs(&peer(&world).await, 1, "theirs");
-    assert_eq!(lease_after_a_minute(&world, &mut theirs).await, "60000");
-    let mut ours = LOCK.ours(&world, "ours", Rc::new(Silent)).await;
-    assert_eq!(lease_after_a_minute(&world, &mut ours).await, WATCHDOG.to_string());
+    let mut upstream = LOCK.upstream(&peer(&world).await, 1, "theirs");
+    assert_eq!(lease_after_a_minute(&world, &mut upstream).await, "60000");
+    let mut native = LOCK.native(&world, "ours", Rc::new(Silent)).await;
+    assert_eq!(lease_after_a_minute(&world, &mut native).await, WATCHDOG.to_string());
 }
 
 /// The initial TTL of a renewed hold that re-enters a one-minute hold.
@@ -31,8 +31,8 @@ async fn lease_after_a_minute(world: &World, caller: &mut dyn Caller) -> String 
     assert!(caller.acquire(0, Length::Fixed).await);
     let mut monitor = Monitor::start(&world.server).await;
     assert!(caller.acquire(0, Length::Renewed).await);
-    let told = monitor.told().await.concat();
-    let first = told.lines().find(|line| line.contains("PEXPIRE")).unwrap();
+    let commands = monitor.take_commands().await.concat();
+    let first = commands.lines().find(|line| line.contains("PEXPIRE")).unwrap();
     first.rsplit(' ').next().unwrap().to_owned()
 }
 
@@ -41,19 +41,19 @@ async fn only_upstream_misses_an_early_broadcast() {
     let world = World::new();
     let gate = Gate::before(&world.server).await;
     let peer = Rc::new(Peer::at(&gate.url(), WATCHDOG).await);
-    let mut theirs = READER.theirs(&peer, 1, "written");
-    assert!(!reads_after_the_writer(&world, &gate, &mut theirs).await);
+    let mut upstream = READER.upstream(&peer, 1, "written");
+    assert!(!reads_after_the_writer(&world, &gate, &mut upstream).await);
     // The lock was available all along.
-    assert!(theirs.acquire(0, Length::Fixed).await && theirs.release().await);
-    let mut ours = READER.ours_at(&gate.url(), "written").await;
-    assert!(reads_after_the_writer(&world, &gate, &mut ours).await);
-    assert!(ours.release().await);
+    assert!(upstream.acquire(0, Length::Fixed).await && upstream.release().await);
+    let mut native = READER.native_at(&gate.url(), "written").await;
+    assert!(reads_after_the_writer(&world, &gate, &mut native).await);
+    assert!(native.release().await);
 }
 
 /// Whether a reader acquires the lock if the writer's release message overtakes the reply to its
 /// failed attempt.
 async fn reads_after_the_writer(world: &World, gate: &Gate, reader: &mut dyn Caller) -> bool {
-    let mut writer = WRITER.ours(world, "written", Rc::new(Silent)).await;
+    let mut writer = WRITER.native(world, "written", Rc::new(Silent)).await;
     assert!(writer.acquire(0, Length::Fixed).await);
     // This loads the script.
     assert!(!reader.acquire(0, Length::Fixed).await);
@@ -75,7 +75,7 @@ async fn upstream_renews_an_orphaned_lock_forever() {
     let gate = Gate::before(&world.server).await;
     let peer = Rc::new(Peer::at(&gate.url(), WATCHDOG).await);
     // This loads the script.
-    assert!(LOCK.theirs(&peer, 1, "before").acquire(0, Length::Fixed).await);
+    assert!(LOCK.upstream(&peer, 1, "before").acquire(0, Length::Fixed).await);
     gate.close_after(0);
     let interrupted = async {
         until("it was granted", || world.server.exists("orphan")).await;
@@ -94,12 +94,12 @@ async fn upstream_renews_an_orphaned_lock_forever() {
 async fn only_upstream_accumulates_renewal_timers() {
     let world = World::new();
     let tick = Duration::from_millis(WATCHDOG / 3);
-    let mut theirs = LOCK.theirs(&peer(&world).await, 1, "theirs");
-    let lasted = renewals_last(&world, &mut theirs, 30).await;
+    let mut upstream = LOCK.upstream(&peer(&world).await, 1, "theirs");
+    let lasted = renewals_last(&world, &mut upstream, 30).await;
     assert!(lasted < 15 * tick, "one timer takes twice as long at least: {lasted:?}");
-    assert!(theirs.release().await);
-    let mut ours = LOCK.ours(&world, "ours", Rc::new(Silent)).await;
-    let lasted = renewals_last(&world, &mut ours, 4).await;
+    assert!(upstream.release().await);
+    let mut native = LOCK.native(&world, "ours", Rc::new(Silent)).await;
+    let lasted = renewals_last(&world, &mut native, 4).await;
     assert!(lasted >= 3 * tick, "there is more than one timer: {lasted:?}");
 }
 
@@ -120,7 +120,7 @@ async fn upstream_stops_renewing_a_writer_after_its_read_release() {
     let world = World::new();
     let peer = peer(&world).await;
     let (mut writer, mut same) =
-        (WRITER.theirs(&peer, 1, "nested"), READER.theirs(&peer, 1, "nested"));
+        (WRITER.upstream(&peer, 1, "nested"), READER.upstream(&peer, 1, "nested"));
     assert!(writer.acquire(0, Length::Renewed).await && same.acquire(0, Length::Renewed).await);
     assert!(same.release().await);
     until("its lease has ended", || !world.server.exists("nested")).await;
@@ -128,10 +128,10 @@ async fn upstream_stops_renewing_a_writer_after_its_read_release() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn an_interrupted_waiter_of_the_original_keeps_its_place_in_the_queue() {
+async fn interrupted_upstream_waiter_stays_in_the_queue() {
     let world = World::new();
     let peer = peer(&world).await;
-    let mut holder = FAIR_LOCK.ours(&world, "left", Rc::new(Silent)).await;
+    let mut holder = FAIR_LOCK.native(&world, "left", Rc::new(Silent)).await;
     assert!(holder.acquire(0, Length::Fixed).await);
     let interrupted = async {
         until("it waits", || world.server.calls_of("pttl") >= 2).await;
@@ -154,12 +154,12 @@ async fn only_upstream_spins_behind_a_crashed_head() {
     let deadline = ((now.0 + 600) * 1_000).to_string();
     server.ask::<()>(&["RPUSH", "redisson_lock_queue:{spun}", "dead"]);
     server.ask::<()>(&["ZADD", "redisson_lock_timeout:{spun}", &deadline, "dead"]);
-    let mut theirs = FAIR_LOCK.theirs(&peer(&world).await, 1, "spun");
-    assert!(!theirs.acquire(3_000, Length::Fixed).await);
+    let mut upstream = FAIR_LOCK.upstream(&peer(&world).await, 1, "spun");
+    assert!(!upstream.acquire(3_000, Length::Fixed).await);
     assert!(server.calls_of("evalsha") > 100, "{}", server.calls());
-    let mut ours = FAIR_LOCK.ours(&world, "spun", Rc::new(Silent)).await;
+    let mut native = FAIR_LOCK.native(&world, "spun", Rc::new(Silent)).await;
     server.forget_calls();
-    assert!(!ours.acquire(3_000, Length::Fixed).await);
+    assert!(!native.acquire(3_000, Length::Fixed).await);
     // Ten attempts per second, plus joining and leaving the queue.
     assert!(server.calls_of("evalsha") < 40, "{}", server.calls());
 }

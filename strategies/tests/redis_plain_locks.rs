@@ -125,7 +125,7 @@ async fn owner_values_are_unique_and_stored_in_the_key() {
 }
 
 #[tokio::test]
-async fn setnx_then_crash_leaves_a_key_for_ever() {
+async fn crash_after_setnx_leaves_a_key_without_expiry() {
     let world = World::new();
     let listener = PausingProbe::stopping_at(Point::AfterSetnx);
     let mut crashing =
@@ -322,7 +322,7 @@ async fn flushed_script_is_reloaded_once() {
 }
 
 #[tokio::test]
-async fn a_server_without_the_command_is_refused_before_the_trial() {
+async fn unsupported_delete_command_fails_when_the_client_opens() {
     let world = World::new();
     for (option, command) in [("delex", "DELEX"), ("delifeq", "DELIFEQ")] {
         let known: Vec<redis::Value> = world.server.ask(&["COMMAND", "INFO", command]);
@@ -341,7 +341,7 @@ async fn a_server_without_the_command_is_refused_before_the_trial() {
 }
 
 #[tokio::test]
-async fn an_instance_opens_as_many_connections_as_its_option_says() {
+async fn instance_opens_the_configured_number_of_connections() {
     let world = World::new();
     let options =
         [(json!("per-worker"), 6), (json!({ "shared": 2 }), 2), (json!({ "pool": 3 }), 3)];

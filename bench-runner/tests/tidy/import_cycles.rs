@@ -1,4 +1,4 @@
-//! No two modules of a crate import each other, directly or around a loop.
+//! The modules of a crate have no import cycle, direct or indirect.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,8 +14,8 @@ fn module_of(path_in_src: &str) -> String {
     if stem == "lib" || stem == "main" { String::new() } else { stem.replace('/', "::") }
 }
 
-/// Every path that `use` trees and expressions of `code` begin with `crate`, `super` or `self`,
-/// or with the name of a child module.
+/// Every path in the `use` trees and expressions of `code` that begins with `crate`, `super`,
+/// `self` or the name of a child module.
 fn paths(code: &str, children: &[&str]) -> Vec<String> {
     let mut found = Vec::new();
     let mut rest = code;

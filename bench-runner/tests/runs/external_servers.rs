@@ -38,7 +38,7 @@ const LADDER: &str =
     "[redis-setnx-expire, redis-set-nx, redis-owner-check, redis-lua, redis-lua-fenced]";
 
 #[test]
-fn the_acl_that_the_plan_prints_is_enough_and_no_more() {
+fn printed_acl_is_sufficient_and_minimal() {
     let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
     let as_bench = |server: &RedisServer| server.url_as("bench:secret");
     let text = scenario(&as_bench(&redis), &as_bench(&witness), LADDER, "1s");
@@ -85,14 +85,14 @@ fn the_acl_that_the_plan_prints_is_enough_and_no_more() {
 
 /// Tests each lock alone, so that the permissions of one cannot cover for another.
 #[test]
-fn the_acl_is_enough_for_locks_that_tell_by_messages() {
+fn acl_suffices_for_pub_sub_locks() {
     for lock in ["redisson-lock", "redisson-fair-lock", "redisson-fenced-lock", "redis-pubsub-lock"]
     {
-        is_enough(&format!("[{lock}]"));
+        assert_acl_suffices(&format!("[{lock}]"));
     }
 }
 
-fn is_enough(family: &str) {
+fn assert_acl_suffices(family: &str) {
     let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
     let as_bench = |server: &RedisServer| server.url_as("bench:secret");
     let bench = Bench::new(&scenario(&as_bench(&redis), &as_bench(&witness), family, "1s"));
@@ -125,7 +125,7 @@ fn guarded(redis: &str, witness: &str, workload: &str) -> String {
         "concurrency-limit" => ("redis-lua, no-lock", "none, atomic"),
         _ => ("redis-lua, redis-lua-fenced, no-lock", "none, fence, cas, atomic"),
     };
-    let shape = brisk(workload);
+    let shape = quick_workload(workload);
     format!(
         "name: rights
 strategies: [{strategies}]
@@ -146,7 +146,7 @@ backends:
 }
 
 /// `workload` with options that exercise all its code paths within half a second.
-fn brisk(workload: &str) -> String {
+fn quick_workload(workload: &str) -> String {
     match workload {
         "seckill" => "seckill: { items: 1, stock: 20, work: 1ms, duplicates: 0.5 }".to_owned(),
         "cache-rebuild" => {
@@ -168,7 +168,7 @@ fn brisk(workload: &str) -> String {
 }
 
 #[test]
-fn the_acl_is_enough_and_no_more_for_every_workload() {
+fn acl_suffices_and_is_minimal_for_every_workload() {
     let mut wrong = Vec::new();
     let uses_resource = |name: &str| !["lock-only", "reentrant"].contains(&name);
     for entry in workloads::catalog::WORKLOADS.iter().filter(|entry| uses_resource(entry.name)) {

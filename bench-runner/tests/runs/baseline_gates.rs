@@ -1,4 +1,4 @@
-//! A run that is gated against a base: a variant of it, or a saved run.
+//! Gates that compare a run with a baseline: one of its own variants, or a saved run.
 
 use std::fs;
 use std::path::Path;
@@ -162,7 +162,7 @@ fn extra_violation_fails_and_too_few_samples_give_no_data() {
 }
 
 #[test]
-fn an_untrusted_run_and_a_damaged_plan_are_never_green() {
+fn untrusted_run_or_damaged_plan_never_passes() {
     let bench = Bench::new(&scenario("1ms", "[throughput > 0/s]"));
     assert_eq!(bench.run(&[]).ends().code, Some(0));
     let run = bench.latest();
