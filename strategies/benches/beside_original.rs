@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use load::{Hold, Load, median, rate};
-use original::Original;
+use original::UpstreamProcess;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use test_servers::{RedisServer, ZooKeeperEnsemble, cpu_us};
 
@@ -41,7 +41,7 @@ struct Pair<'a> {
     kind: &'static str,
     endpoints: Endpoints,
     /// Starts the given number of upstream clients.
-    original: &'a dyn Fn(usize) -> Original,
+    original: &'a dyn Fn(usize) -> UpstreamProcess,
     /// The server's process id.
     server: u32,
     /// Reads the server's cumulative request counts.
@@ -113,7 +113,7 @@ fn ratio(native: &[f64], upstream: &[f64]) -> String {
 }
 
 /// Runs one round of the upstream library.
-fn round(original: &mut Original, kind: &str, keys: &[String]) -> Vec<Hold> {
+fn round(original: &mut UpstreamProcess, kind: &str, keys: &[String]) -> Vec<Hold> {
     let length = ROUND.as_millis();
     let tell = |(worker, key): (u32, &String)| {
         original.tell(worker, &format!("keep-on {kind} {key} {length}"))
@@ -194,7 +194,7 @@ fn redisson(rounds: usize) {
         strategy: "redisson-lock",
         kind: "lock",
         endpoints: Endpoints { redis, ..Endpoints::default() },
-        original: &|clients| Original::fast_redisson(&server.url(), clients),
+        original: &|clients| UpstreamProcess::fast_redisson(&server.url(), clients),
         server: server.pid(),
         request_counts: &request_counts,
     };
@@ -209,7 +209,7 @@ fn curator(rounds: usize) {
         strategy: "zookeeper-mutex",
         kind: "mutex",
         endpoints: Endpoints::of_service(BackendKind::ZooKeeper, url),
-        original: &|clients| Original::fast_curator(&servers, clients),
+        original: &|clients| UpstreamProcess::fast_curator(&servers, clients),
         server: ensemble.first().pid(),
         request_counts: &|| {
             [("requests".to_owned(), ensemble.first().figure("packets_received"))].into()

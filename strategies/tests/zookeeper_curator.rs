@@ -12,7 +12,7 @@ use strategies::probe::Silent;
 use test_servers::{ZooKeeperEnsemble, ZooKeeperServer};
 
 use crate::cable::{Cable, Cut};
-use crate::original::Original;
+use crate::original::UpstreamProcess;
 use crate::support;
 use crate::support::{DEADLINE, entry, granted, is_denied, request, until};
 
@@ -45,7 +45,7 @@ async fn native_at(
 #[tokio::test(flavor = "local")]
 async fn excludes_and_wakes_curator() {
     let ensemble = ZooKeeperEnsemble::shared();
-    let mut curator = Original::curator(&ensemble.connect_string());
+    let mut curator = UpstreamProcess::curator(&ensemble.connect_string());
     for (kind, name) in KINDS {
         let (_instance, mut client) = native(ensemble, name).await;
         let (take, give) =
@@ -70,7 +70,7 @@ async fn excludes_and_wakes_curator() {
 #[tokio::test(flavor = "local")]
 async fn waiters_of_both_clients_share_one_order() {
     let ensemble = ZooKeeperEnsemble::shared();
-    let mut curator = Original::curator(&ensemble.connect_string());
+    let mut curator = UpstreamProcess::curator(&ensemble.connect_string());
     let (instance, mut holder) = native(ensemble, "zookeeper-mutex").await;
     let lease = granted(holder.acquire(&request("queue", 0, 1)).await);
     let queued_at = async |place: usize| {
@@ -102,7 +102,7 @@ async fn waiters_of_both_clients_share_one_order() {
 #[tokio::test(flavor = "local")]
 async fn shares_semaphore_permits_with_curator() {
     let ensemble = ZooKeeperEnsemble::shared();
-    let mut curator = Original::curator(&ensemble.connect_string());
+    let mut curator = UpstreamProcess::curator(&ensemble.connect_string());
     let (_instance, mut client) = native(ensemble, "zookeeper-semaphore").await;
     let mode = Mode::Permit { of: NonZeroU32::new(3).unwrap() };
     let one = |patience| AcquireRequest { mode, ..request("permits", patience, 1) };
@@ -127,7 +127,7 @@ const SESSION: u64 = 4_000;
 #[tokio::test(flavor = "local")]
 async fn crashed_curator_holder_expires_with_its_session() {
     let ensemble = ZooKeeperEnsemble::shared();
-    let mut curator = Original::curator_for_a_session(&ensemble.connect_string(), SESSION);
+    let mut curator = UpstreamProcess::curator_for_a_session(&ensemble.connect_string(), SESSION);
     for (kind, _) in KINDS {
         assert_eq!(curator.ask(1, &format!("try-lock {kind} crashed-{kind} 0")), "ok");
     }
@@ -142,7 +142,7 @@ async fn crashed_curator_holder_expires_with_its_session() {
 #[tokio::test(flavor = "local")]
 async fn crashed_lockbench_holder_expires_with_its_session() {
     let ensemble = ZooKeeperEnsemble::shared();
-    let mut curator = Original::curator(&ensemble.connect_string());
+    let mut curator = UpstreamProcess::curator(&ensemble.connect_string());
     let cable = Cable::to(ensemble.first().port());
     let options = json!({ "session-timeout": format!("{SESSION}ms") });
     let mut crashed = Vec::new();
@@ -164,7 +164,7 @@ async fn crashed_lockbench_holder_expires_with_its_session() {
 #[tokio::test(flavor = "local")]
 async fn readers_share_with_curator() {
     let ensemble = ZooKeeperEnsemble::shared();
-    let mut curator = Original::curator(&ensemble.connect_string());
+    let mut curator = UpstreamProcess::curator(&ensemble.connect_string());
     let (_instance, mut client) = native(ensemble, "zookeeper-read-write-lock").await;
     let read = AcquireRequest { mode: Mode::Shared, ..request("read", 0, 1) };
     let reading = granted(client.acquire(&read).await);
@@ -193,7 +193,7 @@ const CYCLES: u64 = 20;
 #[tokio::test(flavor = "local")]
 async fn request_counts_match_curator() {
     let ensemble = ZooKeeperEnsemble::single();
-    let mut curator = Original::curator(&ensemble.connect_string());
+    let mut curator = UpstreamProcess::curator(&ensemble.connect_string());
     for (kind, name) in KINDS {
         let (_instance, mut client) = native(&ensemble, name).await;
         let mut upstream = async |key: &str, rounds: u64| {
@@ -237,7 +237,7 @@ async fn request_counts_match_curator() {
 async fn timeout_removes_its_watch_unlike_curator() {
     let ensemble = ZooKeeperEnsemble::single();
     let watches = || ensemble.first().figure("watch_count");
-    let mut curator = Original::curator(&ensemble.connect_string());
+    let mut curator = UpstreamProcess::curator(&ensemble.connect_string());
     let (instance, mut holder) = native(&ensemble, "zookeeper-mutex").await;
     let mut client = instance.client(1).await.unwrap();
     let asked = request("denied", 0, 1);
@@ -270,7 +270,7 @@ async fn both_clients_create_a_duplicate_node_on_a_slow_ensemble() {
     let mut ensemble = ZooKeeperEnsemble::with_observers(Duration::from_millis(400));
     let ports: Vec<_> = ensemble.servers().iter().map(ZooKeeperServer::port).collect();
     let observers = format!("127.0.0.1:{},127.0.0.1:{}", ports[2], ports[3]);
-    let mut curator = Original::curator_for_a_session(&observers, 6_000);
+    let mut curator = UpstreamProcess::curator_for_a_session(&observers, 6_000);
     assert_eq!(curator.ask(1, "try-lock mutex theirs 30000"), "ok");
     assert_eq!(curator.ask(1, "unlock mutex theirs"), "ok");
     let options = json!({ "session-timeout": "6s" });

@@ -10,7 +10,7 @@ use strategies::lock::{Acquisition, Lease, LockClient, LockInstance};
 use strategies::probe::Silent;
 use test_servers::ZooKeeperEnsemble;
 
-use crate::original::Original;
+use crate::original::UpstreamProcess;
 use crate::support;
 use crate::support::{entry, request, until};
 
@@ -91,7 +91,7 @@ impl Counted {
 /// A sequential lock client, either lockbench's or Curator's.
 enum Caller {
     Native { _instance: Box<dyn LockInstance>, client: Box<dyn LockClient>, held: Vec<Lease> },
-    Upstream { curator: Box<Original>, kind: &'static str },
+    Upstream { curator: Box<UpstreamProcess>, kind: &'static str },
 }
 
 impl Caller {
@@ -104,7 +104,7 @@ impl Caller {
     }
 
     fn upstream(server: &Server, kind: &'static str) -> Self {
-        let curator = Box::new(Original::curator(&server.ensemble.connect_string()));
+        let curator = Box::new(UpstreamProcess::curator(&server.ensemble.connect_string()));
         Self::Upstream { curator, kind }
     }
 

@@ -23,7 +23,7 @@ const FAST: &[&str] = &["-Xmx512m"];
 const WATCHDOG: &str = "30000";
 
 /// Upstream clients in one process, which is killed when dropped.
-pub(crate) struct Original {
+pub(crate) struct UpstreamProcess {
     child: Child,
     input: ChildStdin,
     answers: Receiver<String>,
@@ -31,7 +31,7 @@ pub(crate) struct Original {
     last_request: u32,
 }
 
-impl Original {
+impl UpstreamProcess {
     /// One client of the real Curator.
     pub(crate) fn curator(connect_string: &str) -> Self {
         Self::start("java-curator", QUICK_START, &["CuratorPeer", connect_string])
@@ -120,7 +120,7 @@ impl Original {
     }
 }
 
-impl Drop for Original {
+impl Drop for UpstreamProcess {
     fn drop(&mut self) {
         self.child.kill().unwrap();
         self.child.wait().unwrap();
