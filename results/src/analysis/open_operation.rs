@@ -171,7 +171,7 @@ impl OpenOperation {
                 self.record_access(event);
             }
             EventKind::Exit if answered => {
-                (self.section.inside, self.sequence) = (false, event.seq)
+                (self.section.inside, self.sequence) = (false, event.seq);
             }
             EventKind::Check if answered => {
                 (self.last_valid_check, self.checked_sequence) = (event.at, self.sequence);

@@ -133,8 +133,8 @@ async fn throttle(process: Process, (still, runs): (Duration, Duration), pauses:
         sleep(still).await;
         if process.stands_still() {
             pauses.count.fetch_add(1, Ordering::Relaxed);
-            let paused = u64::try_from(Moment::now().since(since).as_micros()).unwrap_or(u64::MAX);
-            pauses.micros.fetch_add(paused, Ordering::Relaxed);
+            let micros = u64::try_from(Moment::now().since(since).as_micros()).unwrap_or(u64::MAX);
+            pauses.micros.fetch_add(micros, Ordering::Relaxed);
         }
         if process.signal(Signal::SIGCONT).is_err() {
             return;
