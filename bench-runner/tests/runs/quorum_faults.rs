@@ -71,25 +71,31 @@ fn minority_fault_on_a_single_server_is_rejected() {
     assert_eq!(ended.code, Some(2), "{ended:?}");
 }
 
-/// Partitions two of five nodes while the first client releases the lock and a second acquires it. They rejoin just
-/// before `then` affects one of the other three. By then, the lease that the first client could not release on them has
-/// expired.
-fn smallest_majority(then: &str) -> Value {
-    let cut = "partition: { nodes: minority, which: last, agents: all, how: reset, at: 100ms, for: 2900ms }";
-    let fault = format!("[{cut}, {then}: {{ which: first, at: 3200ms }}]");
-    let text = scenario("redlock", "2s", &fault)
-        .replace("lease: 400ms", "lease: 2600ms")
+/// Asserts that `fault` on one node causes an overlap if the holder has a bare majority.
+///
+/// Two of five nodes are partitioned while the first client releases the lock and a second acquires it, 6 s into the
+/// trial. By the time they rejoin, the lease that the first client could not release on them has expired. `fault`
+/// affects one of the other three. Both happen in the middle of the second hold, so each step may be seconds late.
+fn breaks_a_bare_majority(fault: &str) {
+    let cut =
+        "partition: { nodes: minority, which: last, agents: all, how: reset, at: 100ms, for: 8s }";
+    let faults = format!("[{cut}, {fault}: {{ which: first, at: 8500ms }}]");
+    let text = scenario("redlock", "6s", &faults)
+        .replace("lease: 400ms", "lease: 7s")
         .replace("workers: 2", "workers: 1")
-        .replace("measure: 2500ms", "measure: 5s");
-    measured(&text).1
+        .replace("measure: 2500ms", "measure: 12s");
+    let (bench, cell) = measured(&text);
+    assert!(overlapped(&cell), "{:?}: {cell}", injections(&bench, &cell));
 }
 
 #[test]
-fn fault_on_one_node_of_a_bare_majority_loses_the_lock() {
-    for then in ["clock-jump", "restart-server"] {
-        let cell = smallest_majority(then);
-        assert!(overlapped(&cell), "{then}: {cell}");
-    }
+fn clock_jump_on_one_node_of_a_bare_majority_loses_the_lock() {
+    breaks_a_bare_majority("clock-jump");
+}
+
+#[test]
+fn restart_of_one_node_of_a_bare_majority_loses_the_lock() {
+    breaks_a_bare_majority("restart-server");
 }
 
 #[test]
